@@ -1,8 +1,8 @@
 /**
  * HTTP requests that never use a proxy. `fetch` obeys `HTTP_PROXY`, and so does `node:http` with `NODE_USE_ENV_PROXY`.
  * A proxy would read the token for this server's own agent, would ask the metadata service of its own machine, and
- * could reach a tie-breaker from the other side of a partition. The house test finds requests that do not go through
- * this module.
+ * could reach a tie-breaker from the other side of a partition. The house test finds requests that go neither through
+ * this module nor through `direct_fetch.ts`.
  *
  * @module
  */

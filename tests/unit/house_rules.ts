@@ -209,7 +209,7 @@ const HTTP_REQUEST =
   /\bimport\s*\{[^}]*\b(?:request|get)\b[^}]*\}\s*from\s*["']node:https?["']|\bimport\s+(?:\*\s+as\s+)?\w+\s+from\s*["']node:https?["']|\bimport\s*\(\s*["']node:https?["']/g;
 /** Webhooks are on the internet, and decide nothing. */
 const WEBHOOKS = "core/notify/senders/webhook.ts";
-const DIRECT_FILES = ["core/base/direct_request.ts", "sandbox/demo/ask_directly.ts"];
+const DIRECT_FILES = ["core/base/direct_request.ts", "core/base/direct_fetch.ts", "sandbox/demo/ask_directly.ts"];
 
 /** Where a callback that throws must be told with its name: all that runs in the process that renews leases. */
 const GUARDED_ROOMS = [
@@ -311,8 +311,10 @@ export function violations(path: string, source: string): string[] {
       forbid(code, /\.power\s*\(/g, `is asked for in ${POWER_CALLERS.join(", ")} only`);
     }
     const ask = `obeys HTTP_PROXY or NODE_USE_ENV_PROXY; ask with ${DIRECT_FILES[0]}`;
-    if (path !== WEBHOOKS && room !== "core/console") forbid(code, PROXIED, ask);
-    if (!DIRECT_FILES.includes(path)) forbid(source, HTTP_REQUEST, ask);
+    if (!DIRECT_FILES.includes(path)) {
+      if (path !== WEBHOOKS && room !== "core/console") forbid(code, PROXIED, ask);
+      forbid(source, HTTP_REQUEST, ask);
+    }
     if (path !== MACHINE_CHOICE) forbid(code, REAL_MACHINES, `is made in ${MACHINE_CHOICE} only`);
   }
   if (path.startsWith("tests/unit/") && !UNQUICK_HELPERS.includes(path)) {

@@ -72,8 +72,9 @@ export class Channel {
         return false;
       },
       answer: async ({ method, target, headers, body }, from, work) => {
-        const url = URL.parse(`http://agent${target}`);
-        if (url === null || !target.startsWith("/")) return new Response(null, { status: 400 });
+        // The client sends a whole URL, which RFC 9112 allows in section 3.2.2.
+        const url = URL.parse(target.startsWith("/") ? `http://agent${target}` : target);
+        if (url?.protocol !== "http:" || url.username + url.password !== "") return new Response(null, { status: 400 });
         return await app.fetch(new Request(url, { method, headers }), {
           from,
           work,

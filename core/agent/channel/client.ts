@@ -6,9 +6,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import type { IncomingMessage } from "node:http";
-import { later } from "../../base/callbacks.ts";
-import { directRequest } from "../../base/direct_request.ts";
+import { directFetch, TooLarge } from "../../base/direct_fetch.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import { elapsed } from "../../base/pause.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
@@ -27,10 +25,7 @@ export interface ClientParts {
   sealer: Sealer;
 }
 
-/**
- * The time that an address has to take a connection, and again to give a ticket, before the client tries the next one.
- * It grows with each round.
- */
+/** The time that an address has to give a ticket, before the client tries the next one. It grows with each round. */
 const PATIENCE_MS = 500;
 /** The pause between two rounds. */
 const AGAIN_MS = 200;
@@ -74,7 +69,7 @@ export class Client {
   async hold(server: string, { name }: Question<null, null>, signal: AbortSignal): Promise<HeldConnection> {
     const key = this.parts.keys.for(server);
     for (const [path, endpoint] of (this.parts.peers.get(server) ?? []).entries()) {
-      const to = { server, endpoint, from: this.#ownFor(endpoint, path), connectMs: PATIENCE_MS };
+      const to = { server, endpoint, from: this.#ownFor(endpoint, path), greetingMs: PATIENCE_MS };
       let letter: Letter;
       try {
         letter = await this.#write(to, key, { name, asked: null }, signal);
@@ -101,9 +96,10 @@ export class Client {
     let trouble: string | undefined;
     for (let round = 1; !signal.aborted; round++) {
       for (const [path, endpoint] of endpoints.entries()) {
-        const to = { server, endpoint, from: this.#ownFor(endpoint, path), connectMs: PATIENCE_MS * round };
+        const to = { server, endpoint, from: this.#ownFor(endpoint, path), greetingMs: PATIENCE_MS * round };
         try {
-          letter ??= await this.#write(to, key, content, signal);
+          if (letter) await this.#reach(to, key, signal);
+          else letter = await this.#write(to, key, content, signal);
           return await this.#post(to, key, letter, signal);
         } catch (error) {
           if (error instanceof Answered) throw error;
@@ -116,17 +112,36 @@ export class Client {
     throw trouble !== undefined && signal.reason?.name === "TimeoutError" ? new Error(trouble) : signal.reason;
   }
 
-  /** Gets a ticket, and seals the question with it. */
-  async #write(to: Destination, key: Uint8Array, content: unknown, signal: AbortSignal): Promise<Letter> {
+  /** Returns a new ticket. */
+  async #greet(to: Destination, key: Uint8Array, signal: AbortSignal): Promise<string> {
     const { cluster, me, sealer } = this.parts;
     const { server } = to;
     const hello = await sealer.seal(key, "hello", [cluster, server], { from: me });
     const authorization = Buffer.from(hello).toString("base64url");
-    const soon = AbortSignal.any([signal, AbortSignal.timeout(to.connectMs)]);
-    const greeting = await request(to, "GET", authorization, undefined, soon);
+    const soon = AbortSignal.any([signal, AbortSignal.timeout(to.greetingMs)]);
+    const greeting = await request(to, "GET", authorization, null, soon);
     const ticket = await sealer.open(key, "greeting", [cluster, server, me, digest(hello)], greeting);
     if (typeof ticket !== "string") throw new Answered(FORGED);
-    const sealed = await sealer.seal(key, "question", [cluster, me, server, ticket], content);
+    return ticket;
+  }
+
+  /**
+   * Rejects if the address does not answer in time. A question can't show that, because its answer may take long. A
+   * refusal counts as an answer: only the question itself can find out whether it was handled before.
+   */
+  async #reach(to: Destination, key: Uint8Array, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#greet(to, key, signal);
+    } catch (error) {
+      if (!(error instanceof Answered)) throw error;
+    }
+  }
+
+  /** Gets a ticket, and seals the question with it. */
+  async #write(to: Destination, key: Uint8Array, content: unknown, signal: AbortSignal): Promise<Letter> {
+    const { cluster, me, sealer } = this.parts;
+    const ticket = await this.#greet(to, key, signal);
+    const sealed = await sealer.seal(key, "question", [cluster, me, to.server, ticket], content);
     if (sealed.length > MAX_QUESTION_BYTES) {
       throw new Answered(`${sealed.length} bytes are more than servers ask each other (${MAX_QUESTION_BYTES})`);
     }
@@ -162,7 +177,7 @@ interface Destination {
   server: string;
   endpoint: Endpoint;
   from: string | undefined;
-  connectMs: number;
+  greetingMs: number;
 }
 
 const FORGED = "its answer was not sealed with the key of this cluster, or was changed on its way";
@@ -173,50 +188,21 @@ const REFUSALS: Readonly<Record<number, string>> = {
 };
 
 /** Sends a request. Resolves with the body of a 200. */
-function request(
-  { endpoint: { host, port }, from, connectMs }: Destination,
+async function request(
+  { endpoint, from }: Destination,
   method: "GET" | "POST",
   authorization: string,
-  body: Uint8Array | undefined,
+  body: Uint8Array<ArrayBuffer> | null,
   signal: AbortSignal,
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const url = `http://${host.includes(":") ? `[${host}]` : host}:${port}/`;
-  const headers = { Authorization: authorization, "Content-Length": body?.length ?? 0 };
-  const options = { method, headers, signal, ...(from === undefined ? {} : { localAddress: from }) };
-  return new Promise((resolve, reject) => {
-    const fail = (error: Error) => {
-      clearTimeout(timer);
-      reject(error);
-      sent.destroy();
-    };
-    const onResponse = (response: IncomingMessage) => {
-      const parts: Buffer[] = [];
-      let bytes = 0;
-      response.on("error", fail);
-      response.on("data", (part: Buffer) => {
-        bytes += part.length;
-        if (bytes <= MAX_ANSWER_BYTES) parts.push(part);
-        else fail(new Answered(`its answer is larger than ${MAX_ANSWER_BYTES} bytes`));
-      });
-      response.on("end", () => {
-        const { statusCode = 0 } = response;
-        if (statusCode === 200) resolve(Uint8Array.from(Buffer.concat(parts)));
-        else reject(new Answered(REFUSALS[statusCode] ?? `it answered with status ${statusCode}`));
-        sent.destroy();
-      });
-    };
-    const sent = directRequest(url, options, onResponse);
-    const timer = later("the wait for a connection", connectMs, () => fail(new Error("nobody answers")));
-    sent.on("socket", (socket) => socket.once("connect", () => clearTimeout(timer)));
-    sent.on("error", fail);
-    sent.end(body);
-  });
+  const asked = { method, headers: { Authorization: authorization }, body, signal };
+  const { status, bytes } = await directFetch(endpoint, "/", { ...asked, from, maxBytes: MAX_ANSWER_BYTES })
+    .catch((error) => Promise.reject(error instanceof TooLarge ? new Answered(`its ${error.message}`) : error));
+  if (status !== 200) throw new Answered(REFUSALS[status] ?? `it answered with status ${status}`);
+  return bytes;
 }
 
 function said(error: unknown): string {
-  const { name, message, code } = error as NodeJS.ErrnoException;
-  if (code === "ECONNREFUSED") return "nobody listens there";
-  // The runtime gives this message also without a code.
-  if (code === "ECONNRESET" || code === "EPIPE" || message === "socket hang up") return "the connection was broken off";
+  const { name, message } = error as Error;
   return name === "TimeoutError" || name === "AbortError" ? "nobody answers" : message;
 }

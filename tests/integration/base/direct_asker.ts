@@ -2,6 +2,7 @@
  * Asks the URL of its argument in each way that Baton has, and prints what came; run with proxies in its environment.
  */
 import { askImds } from "../../../core/aws/imds_request.ts";
+import { directFetch } from "../../../core/base/direct_fetch.ts";
 import { askAgent } from "../../../core/cli/agent_request.ts";
 import { requestHttp } from "../../../core/plugin/http.ts";
 import { postJson } from "../../../plugins/lib/etcd_request.ts";
@@ -16,6 +17,10 @@ const ways: Record<string, () => Promise<unknown>> = {
   tieBreaker: async () => (await askHttp({ url, method: "GET", contains: "yes" }, signal)).found,
   etcd: async () => (await postJson({ url, body: {}, tls: {} }, 5_000, signal)).text,
   metadata: () => askImds(url, "/", { method: "GET", headers: {}, signal }),
+  channel: async () => {
+    const at = { host: "127.0.0.1", port: Number(new URL(url).port) };
+    return new TextDecoder().decode((await directFetch(at, "/", { from: at.host, maxBytes: 9, signal })).bytes);
+  },
   demo: () => askDirectly(url, 5_000),
   // Nothing there speaks TLS: what counts is who was asked.
   securely: () => requestHttp(secure, {}, signal),

@@ -16,7 +16,7 @@ Deno.test("no question that is meant for one address goes to a proxy, however th
     assert.deepEqual(proxy.heard, []);
     assert.deepEqual(
       lines.slice(0, -1),
-      ['agent "yes"', 'plugin "yes"', "tieBreaker true", 'etcd "yes"', 'metadata "yes"', "demo yes"],
+      ['agent "yes"', 'plugin "yes"', "tieBreaker true", 'etcd "yes"', 'metadata "yes"', 'channel "yes"', "demo yes"],
       new TextDecoder().decode(stderr),
     );
     assert.match(lines.at(-1)!, /^securely failed: /);

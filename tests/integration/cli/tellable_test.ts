@@ -54,6 +54,7 @@ const CAUGHT: Readonly<Record<string, string>> = {
   ImdsStatus: "the metadata client, which makes a Fault of it",
   EtcdFault: "nobody; it is a Fault",
   Refused: "the status endpoint, which answers with it",
+  TooLarge: "the client of the channel, which makes an Answered of it",
 };
 
 Deno.test("errors: each class is known to end a command with a number, or to be caught before", async () => {

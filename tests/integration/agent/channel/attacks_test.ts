@@ -141,7 +141,10 @@ Deno.test("channel: what is no request is not answered, what is none of a server
     const statuses = {
       "GET / HTTP/1.1": 401,
       "GET / HTTP/1.1\r\nAuthorization: x": 401,
-      "GET http://a/ HTTP/1.1": 400,
+      "GET http://a/ HTTP/1.1": 401,
+      "GET http://user@a/ HTTP/1.1": 400,
+      "GET file:/// HTTP/1.1": 400,
+      "GET * HTTP/1.1": 400,
       "GET /status HTTP/1.1": 404,
       "DELETE / HTTP/1.1": 404,
       "POST / HTTP/1.1\r\nTransfer-Encoding: chunked": 409,

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
+import { Socket } from "node:net";
 import * as z from "zod/mini";
 import { done, handler, type Question } from "../../../../core/agent/channel/question.ts";
 import { KeyRing } from "../../../../core/agent/keys/key_ring.ts";
 import type { Endpoint } from "../../../../core/plugin/options.ts";
 import { freePorts, heartbeatOf } from "../../../unit/agent/helpers.ts";
-import { at, echo, echoing, KEY, open, overRelay, pair, soon } from "./helpers.ts";
+import { at, echo, echoing, KEY, open, overRelay, pair, Relay, soon } from "./helpers.ts";
 
 const OTHER_KEY = new TextEncoder().encode("z".repeat(64));
 
@@ -87,6 +88,36 @@ Deno.test("channel: the next address is asked when one does not answer; an agent
     await Promise.all([one.close(), two.close()]);
   }
 });
+
+Deno.test("channel: a question whose address falls silent after its ticket goes to the next address", async () => {
+  const [a, b] = (await freePorts(2)).map(at) as [Endpoint, Endpoint];
+  await using relay = new Relay(() => b);
+  // It passes the ticket, breaks the question off, and swallows all that follows.
+  relay.alter = (part, _way, connection) => connection === 0 ? part : connection === 1 ? undefined : new Uint8Array();
+  const one = await open("server1", [a], { server2: [relay.at, relay.at, b] });
+  const two = await open("server2", [b], { server1: [a] }, { handlers: [echoing] });
+  try {
+    assert.equal(await one.ask("server2", echo, "x", soon()), "x");
+  } finally {
+    await Promise.all([one.close(), two.close()]);
+  }
+});
+
+Deno.test("channel: a question opens no socket of node:net, because Deno 2.7 never frees one", () =>
+  pair([echoing], async (one) => {
+    const { connect } = Socket.prototype;
+    let opened = 0;
+    Socket.prototype.connect = function (this: Socket, ...args: unknown[]) {
+      opened++;
+      return Reflect.apply(connect, this, args);
+    };
+    try {
+      assert.equal(await one.ask("server2", echo, "x", soon()), "x");
+    } finally {
+      Socket.prototype.connect = connect;
+    }
+    assert.equal(opened, 0);
+  }));
 
 Deno.test("channel: who can't be reached is not waited for longer than the signal lasts, and the error says why", async () => {
   const [a, dead] = (await freePorts(2)).map(at) as [Endpoint, Endpoint];

@@ -1,0 +1,61 @@
+/**
+ * A plain HTTP request to an address, without a proxy and without `node:net`. Deno 2.7 never frees a socket of
+ * `node:net`, and agents ask each other all day. `direct_request.ts` says why a proxy is wrong, and has the requests
+ * that need names, TLS or the moment of the connection.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+
+/** A request. */
+export interface Fetched extends Pick<RequestInit, "method" | "headers" | "body"> {
+  /** The local address to connect from. Undefined: the kernel chooses. */
+  from: string | undefined;
+  /** Most bytes in the body of the answer. */
+  maxBytes: number;
+  signal: AbortSignal;
+}
+
+/** The body of an answer has more bytes than the caller takes. */
+export class TooLarge extends Error {}
+
+/**
+ * Sends a request on a connection of its own, and reads the whole answer. Redirects are not followed. Rejects with the
+ * reason of `signal`, with {@linkcode TooLarge}, or with an error that says what became of the connection.
+ */
+export async function directFetch(
+  { host, port }: { host: string; port: number },
+  path: string,
+  { from, maxBytes, ...request }: Fetched,
+): Promise<{ status: number; bytes: Uint8Array<ArrayBuffer> }> {
+  const hostname = host.includes(":") ? `[${host}]` : host;
+  // Despite its name, this is no proxy: it fixes the other end of the connection, so the environment has no say.
+  using client = Deno.createHttpClient({
+    proxy: { transport: "tcp", hostname, port },
+    ...(from === undefined ? {} : { localAddress: from }),
+  });
+  const options = { ...request, client, redirect: "manual" as const };
+  try {
+    // The URL has no port, because `fetch` refuses those that browsers must not use.
+    const response = await fetch(`http://${hostname}${path}`, options);
+    const parts: Uint8Array[] = [];
+    let length = 0;
+    for await (const part of response.body ?? []) {
+      length += part.length;
+      if (length > maxBytes) throw new TooLarge(`answer is larger than ${maxBytes} bytes`);
+      parts.push(part);
+    }
+    return { status: response.status, bytes: Uint8Array.from(Buffer.concat(parts)) };
+  } catch (error) {
+    request.signal.throwIfAborted();
+    throw error instanceof TooLarge ? error : new Error(fateOf(error as Error), { cause: error });
+  }
+}
+
+/** `fetch` has no codes. Its message is a chain of causes, with the system's number of the error at its end. */
+function fateOf({ message, cause }: Error): string {
+  const chain = cause instanceof Error ? cause.message : message;
+  if (/os error (111|10061)\b/.test(chain)) return "nobody listens there";
+  if (!chain.includes("(Connect)")) return "the connection was broken off";
+  return chain.split(": ").at(-1)!.replace(/ \(os error \d+\)$/, "");
+}

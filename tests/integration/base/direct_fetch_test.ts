@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { gzipSync } from "node:zlib";
+import { directFetch, TooLarge } from "../../../core/base/direct_fetch.ts";
+
+const HOST = "127.0.0.1";
+
+/** Asks a server that answers with `handler`, and takes up to 100 bytes. */
+async function askOf(handler: Deno.ServeHandler<Deno.NetAddr>, from?: string) {
+  await using server = Deno.serve({ hostname: HOST, port: 0, onListen: () => {} }, handler);
+  const request = { from, maxBytes: 100, signal: AbortSignal.timeout(20_000) };
+  const { status, bytes } = await directFetch({ host: HOST, port: server.addr.port }, "/", request);
+  return [status, new TextDecoder().decode(bytes)];
+}
+
+Deno.test("direct fetch: the request comes from the given address", async () => {
+  const sender: Deno.ServeHandler<Deno.NetAddr> = (_, { remoteAddr }) => new Response(remoteAddr.hostname);
+  assert.deepEqual(await askOf(sender, "127.0.0.7"), [200, "127.0.0.7"]);
+  await assert.rejects(askOf(sender, "192.0.2.1"), { message: /^[^:]*address[^:]*$/i });
+});
+
+Deno.test("direct fetch: a redirect is an answer", async () => {
+  assert.deepEqual(await askOf(() => Response.redirect(`http://${HOST}/elsewhere`, 307)), [307, ""]);
+});
+
+Deno.test("direct fetch: an answer ends at the limit, also one that is compressed", async () => {
+  assert.deepEqual(await askOf(() => new Response("x".repeat(100))), [200, "x".repeat(100)]);
+  await assert.rejects(askOf(() => new Response("x".repeat(101))), TooLarge);
+  const packed = Uint8Array.from(gzipSync("x".repeat(10_000)));
+  await assert.rejects(askOf(() => new Response(packed, { headers: { "Content-Encoding": "gzip" } })), TooLarge);
+});
+
+Deno.test("direct fetch: a request that is given up closes its connection, and rejects with the reason", async () => {
+  using listener = Deno.listen({ hostname: HOST, port: 0 });
+  const caller = new AbortController();
+  const request = { from: undefined, maxBytes: 100, signal: caller.signal };
+  const asked = directFetch({ host: HOST, port: listener.addr.port }, "/", request);
+  const connection = await listener.accept();
+  caller.abort(new Error("given up"));
+  await assert.rejects(asked, { message: "given up" });
+  await connection.readable.pipeTo(new WritableStream(), { signal: AbortSignal.timeout(20_000) });
+});
