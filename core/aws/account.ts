@@ -5,10 +5,10 @@
  */
 import { given } from "../base/given.ts";
 import type { Instance, Tag } from "@aws-sdk/client-ec2";
-import { awsFault } from "./aws_fault.ts";
 import type { CallOptions } from "./ec2.ts";
 import { Ec2Calls } from "./ec2_calls.ts";
 import type { Ec2Sdk } from "./ec2_sdk.ts";
+import { readPages, type SendPage } from "./pages.ts";
 
 /** An instance with its first network interface. */
 export interface AccountInstance {
@@ -49,10 +49,6 @@ export interface Account {
   addresses: { allocationId: string; publicIp: string; name: string; eniId?: string }[];
 }
 
-/** Most pages that are read of one listing. */
-const MAX_PAGES = 50;
-const PAGE_SIZE = 100;
-
 /** Reads everything in parallel. Throws a `Fault`. */
 export async function readAccount(sdk: Ec2Sdk, options: CallOptions): Promise<Account> {
   const reader = new AccountReader(new Ec2Calls(sdk, () => 0), options.signal);
@@ -71,15 +67,12 @@ class AccountReader {
   constructor(private readonly calls: Ec2Calls, private readonly signal: AbortSignal) {}
 
   async vpcs(): Promise<Account["vpcs"]> {
-    const found = await this.#pages("DescribeVpcs", async (page) => {
-      const { Vpcs = [], NextToken } = await this.calls.read(
-        { action: "DescribeVpcs", subject: "all VPCs" },
-        this.signal,
-        ({ client, commands }, abortSignal) => client.send(new commands.DescribeVpcsCommand(page), { abortSignal }),
-      );
-      return { items: Vpcs, token: NextToken };
-    });
-    return found.map((vpc) => ({
+    const pages = await this.#pages(
+      "DescribeVpcs",
+      "all VPCs",
+      ({ client, commands }, page, options) => client.send(new commands.DescribeVpcsCommand(page), options),
+    );
+    return pages.flatMap(({ Vpcs = [] }) => Vpcs).map((vpc) => ({
       id: vpc.VpcId ?? "",
       name: nameOf(vpc.Tags),
       blocks: [
@@ -92,15 +85,12 @@ class AccountReader {
   }
 
   async subnets(): Promise<Account["subnets"]> {
-    const found = await this.#pages("DescribeSubnets", async (page) => {
-      const { Subnets = [], NextToken } = await this.calls.read(
-        { action: "DescribeSubnets", subject: "all subnets" },
-        this.signal,
-        ({ client, commands }, abortSignal) => client.send(new commands.DescribeSubnetsCommand(page), { abortSignal }),
-      );
-      return { items: Subnets, token: NextToken };
-    });
-    return found.map((subnet) => ({
+    const pages = await this.#pages(
+      "DescribeSubnets",
+      "all subnets",
+      ({ client, commands }, page, options) => client.send(new commands.DescribeSubnetsCommand(page), options),
+    );
+    return pages.flatMap(({ Subnets = [] }) => Subnets).map((subnet) => ({
       id: subnet.SubnetId ?? "",
       vpcId: subnet.VpcId ?? "",
       zone: subnet.AvailabilityZone ?? "",
@@ -109,16 +99,12 @@ class AccountReader {
   }
 
   async tables(): Promise<AccountTable[]> {
-    const found = await this.#pages("DescribeRouteTables", async (page) => {
-      const { RouteTables = [], NextToken } = await this.calls.read(
-        { action: "DescribeRouteTables", subject: "all route tables" },
-        this.signal,
-        ({ client, commands }, abortSignal) =>
-          client.send(new commands.DescribeRouteTablesCommand(page), { abortSignal }),
-      );
-      return { items: RouteTables, token: NextToken };
-    });
-    return found.map((table) => ({
+    const pages = await this.#pages(
+      "DescribeRouteTables",
+      "all route tables",
+      ({ client, commands }, page, options) => client.send(new commands.DescribeRouteTablesCommand(page), options),
+    );
+    return pages.flatMap(({ RouteTables = [] }) => RouteTables).map((table) => ({
       id: table.RouteTableId ?? "",
       vpcId: table.VpcId ?? "",
       main: (table.Associations ?? []).some(({ Main }) => Main === true),
@@ -135,18 +121,16 @@ class AccountReader {
 
   /** Includes stopped instances: a cluster may be set up before they are started. */
   async instances(): Promise<AccountInstance[]> {
-    const states = ["pending", "running", "stopping", "stopped"];
-    const found = await this.#pages("DescribeInstances", async (page) => {
-      const input = { ...page, Filters: [{ Name: "instance-state-name", Values: states }] };
-      const { Reservations = [], NextToken } = await this.calls.read(
-        { action: "DescribeInstances", subject: "all instances" },
-        this.signal,
-        ({ client, commands }, abortSignal) =>
-          client.send(new commands.DescribeInstancesCommand(input), { abortSignal }),
-      );
-      return { items: Reservations.flatMap(({ Instances }) => Instances ?? []), token: NextToken };
-    });
-    return found.map(instanceOf);
+    const Filters = [{ Name: "instance-state-name", Values: ["pending", "running", "stopping", "stopped"] }];
+    const pages = await this.#pages(
+      "DescribeInstances",
+      "all instances",
+      ({ client, commands }, page, options) =>
+        client.send(new commands.DescribeInstancesCommand({ ...page, Filters }), options),
+    );
+    return pages.flatMap(({ Reservations = [] }) => Reservations).flatMap(({ Instances = [] }) => Instances).map(
+      instanceOf,
+    );
   }
 
   async addresses(): Promise<Account["addresses"]> {
@@ -163,19 +147,8 @@ class AccountReader {
     }));
   }
 
-  async #pages<Item>(
-    action: string,
-    read: (page: { MaxResults: number; NextToken?: string }) => Promise<{ items: Item[]; token: string | undefined }>,
-  ): Promise<Item[]> {
-    const all: Item[] = [];
-    let token: string | undefined;
-    for (let page = 0; page < MAX_PAGES; page++) {
-      const answer = await read({ MaxResults: PAGE_SIZE, ...given({ NextToken: token }) });
-      all.push(...answer.items);
-      token = answer.token;
-      if (!token) return all;
-    }
-    throw awsFault(new Error(`the list does not end after ${MAX_PAGES} pages`), { action, subject: "the region" });
+  #pages<Answer extends object>(action: string, subject: string, send: SendPage<Answer>): Promise<Answer[]> {
+    return readPages(this.calls, { action, subject }, this.signal, send);
   }
 }
 

@@ -29,6 +29,7 @@ import { instanceStateOf, type SpotKind, stopAccepted, stopRefusal } from "./ins
 import { instanceStatuses } from "./instance_statuses.ts";
 import { learntRoutes } from "./route_servers.ts";
 import { requireFence, withLastLook } from "./lease.ts";
+import { readPages } from "./pages.ts";
 import { assignAddress, unassignAddress } from "./private_addresses.ts";
 import * as volumes from "./volumes.ts";
 import {
@@ -56,10 +57,6 @@ export interface Ec2Binding {
   /** True for a fence. Only a fence may stop instances. It has no lease, because it is about to claim a group. */
   fence?: boolean;
 }
-
-/** Most pages that are read of one listing. A VPC has 200 route tables by default, a page has 100. */
-const MAX_PAGES = 50;
-const PAGE_SIZE = 100;
 
 /**
  * Creates an `Ec2` over the shared client. Cheap enough for one per context; nothing is loaded before the first call.
@@ -119,23 +116,14 @@ class BoundEc2 implements Ec2 {
     if (query.destination !== undefined) filters.push(routeFilter(query.destination));
     // A filter, because the parameter for ids makes the whole call fail when one id does not exist.
     if (query.tableIds !== undefined) filters.push({ Name: "route-table-id", Values: [...query.tableIds] });
-    const tables: RouteTable[] = [];
-    let token: string | undefined;
-    for (let page = 0; page < MAX_PAGES; page++) {
-      const answer = await this.calls.read(call, signal, ({ client, commands }, abortSignal) =>
-        client.send(
-          new commands.DescribeRouteTablesCommand({
-            Filters: filters,
-            MaxResults: PAGE_SIZE,
-            ...(token ? { NextToken: token } : {}),
-          }),
-          { abortSignal },
-        ));
-      tables.push(...(answer.RouteTables ?? []).map(routeTableOf));
-      token = answer.NextToken;
-      if (!token) return tables;
-    }
-    throw awsFault(new Error(`the list of route tables does not end after ${MAX_PAGES} pages`), call);
+    const pages = await readPages(
+      this.calls,
+      call,
+      signal,
+      ({ client, commands }, page, options) =>
+        client.send(new commands.DescribeRouteTablesCommand({ Filters: filters, ...page }), options),
+    );
+    return pages.flatMap(({ RouteTables = [] }) => RouteTables).map(routeTableOf);
   }
 
   async replaceRoute(

@@ -5,7 +5,7 @@
  */
 import { given } from "../base/given.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { type AwsCall, awsFault } from "./aws_fault.ts";
+import type { AwsCall } from "./aws_fault.ts";
 import type { CallOptions } from "./ec2.ts";
 import { Ec2Calls, type Send } from "./ec2_calls.ts";
 import type { Ec2Sdk, LoadedSdk } from "./ec2_sdk.ts";
@@ -21,12 +21,9 @@ import type {
   TrialCall,
 } from "./inspection.ts";
 import { inspectedInterface, inspectedTable, networkAclOf, securityGroupOf } from "./inspection_shapes.ts";
+import { readPages } from "./pages.ts";
 import { routeServer } from "./route_servers.ts";
 import { destinationOf } from "./shapes.ts";
-
-/** Pages of one listing that are read at most. */
-const MAX_PAGES = 50;
-const PAGE_SIZE = 100;
 
 /** Creates the calls over the shared client; nothing is loaded before the first. */
 export function createInspection(sdk: Ec2Sdk): Ec2Inspection {
@@ -91,27 +88,16 @@ class Inspection implements Ec2Inspection {
   }
 
   async tables(vpcId: string, { signal }: CallOptions): Promise<InspectedTable[]> {
-    const tables: InspectedTable[] = [];
-    let token: string | undefined;
-    for (let page = 0; page < MAX_PAGES; page++) {
-      const input = {
-        Filters: [{ Name: "vpc-id", Values: [vpcId] }],
-        MaxResults: PAGE_SIZE,
-        ...given({ NextToken: token }),
-      };
-      const answer = await this.#read(
-        "DescribeRouteTables",
-        vpcId,
-        signal,
-        ({ client, commands }, abortSignal) =>
-          client.send(new commands.DescribeRouteTablesCommand(input), { abortSignal }),
-      );
-      tables.push(...(answer.RouteTables ?? []).map(inspectedTable));
-      token = answer.NextToken;
-      if (!token) return tables;
-    }
     const call = { action: "DescribeRouteTables", subject: vpcId };
-    throw awsFault(new Error(`the list of route tables does not end after ${MAX_PAGES} pages`), call);
+    const Filters = [{ Name: "vpc-id", Values: [vpcId] }];
+    const pages = await readPages(
+      this.#calls,
+      call,
+      signal,
+      ({ client, commands }, page, options) =>
+        client.send(new commands.DescribeRouteTablesCommand({ Filters, ...page }), options),
+    );
+    return pages.flatMap(({ RouteTables = [] }) => RouteTables).map(inspectedTable);
   }
 
   async securityGroups(ids: readonly string[], { signal }: CallOptions): Promise<SecurityGroup[]> {

@@ -4,23 +4,15 @@
  * @module
  */
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/given.ts";
-import { awsFault } from "./aws_fault.ts";
 import type { LearntRoute } from "./ec2.ts";
 import type { Ec2Calls } from "./ec2_calls.ts";
-import type { LoadedSdk } from "./ec2_sdk.ts";
 import type { RouteServer } from "./inspection.ts";
-
-/** Most pages that are read of one listing. */
-const MAX_PAGES = 50;
-
-type Page = { NextToken?: string };
-type SendPage<Answer> = (loaded: LoadedSdk, page: Page, options: { abortSignal: AbortSignal }) => Promise<Answer>;
+import { readPages, type SendPage } from "./pages.ts";
 
 /** Returns the set-up of a route server. Throws a `Fault`, also if there is none with this id. */
 export async function routeServer(calls: Ec2Calls, id: string, signal: AbortSignal): Promise<RouteServer> {
   const read = <Answer extends object>(action: string, send: SendPage<Answer>) =>
-    pages(calls, { action, subject: id }, signal, send);
+    readPages(calls, { action, subject: id }, signal, send);
   // One after the other: of two parallel calls, the second would continue after the first has failed.
   const servers = await read(
     "DescribeRouteServers",
@@ -79,7 +71,7 @@ export async function learntRoutes(
   { routeServerId: RouteServerId, destination }: { routeServerId: string; destination: string },
   signal: AbortSignal,
 ): Promise<LearntRoute[]> {
-  const answers = await pages(
+  const answers = await readPages(
     calls,
     { action: "GetRouteServerRoutingDatabase", subject: RouteServerId },
     signal,
@@ -94,20 +86,4 @@ export async function learntRoutes(
     rejected: tables.filter((one) => one.RouteInstallationStatus === "rejected")
       .map((one) => ({ tableId: one.RouteTableId ?? "", why: one.RouteInstallationStatusReason ?? "" })),
   }));
-}
-
-async function pages<Answer extends object>(
-  calls: Ec2Calls,
-  call: { action: string; subject: string },
-  signal: AbortSignal,
-  send: SendPage<Answer>,
-): Promise<Answer[]> {
-  const answers: Answer[] = [];
-  for (let page: Page = {}; answers.length < MAX_PAGES;) {
-    const answer: Answer = await calls.read(call, signal, (loaded, abortSignal) => send(loaded, page, { abortSignal }));
-    answers.push(answer);
-    page = given({ NextToken: (answer as Page).NextToken });
-    if (!page.NextToken) return answers;
-  }
-  throw awsFault(new Error(`the list does not end after ${MAX_PAGES} pages`), call);
 }

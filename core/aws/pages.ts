@@ -1,0 +1,40 @@
+/**
+ * Reads a listing that EC2 gives in pages.
+ *
+ * @module
+ */
+import { given } from "../base/given.ts";
+import { awsFault } from "./aws_fault.ts";
+import type { Ec2Calls } from "./ec2_calls.ts";
+import type { LoadedSdk } from "./ec2_sdk.ts";
+
+/** Most pages that are read of one listing. */
+const MAX_PAGES = 50;
+/** The items of one page. It is the most that `DescribeRouteTables` allows. */
+const PAGE_SIZE = 100;
+
+/** Sends the call for one page; `page` belongs into its input. */
+export type SendPage<Answer> = (
+  loaded: LoadedSdk,
+  page: { MaxResults: number; NextToken?: string },
+  options: { abortSignal: AbortSignal },
+) => Promise<Answer>;
+
+/** Returns the answers of all pages. Throws a `Fault` when a call fails, or when the listing does not end. */
+export async function readPages<Answer extends object>(
+  calls: Ec2Calls,
+  call: { action: string; subject: string },
+  signal: AbortSignal,
+  send: SendPage<Answer>,
+): Promise<Answer[]> {
+  const answers: Answer[] = [];
+  let NextToken: string | undefined;
+  while (answers.length < MAX_PAGES) {
+    const page = { MaxResults: PAGE_SIZE, ...given({ NextToken }) };
+    const answer = await calls.read(call, signal, (loaded, abortSignal) => send(loaded, page, { abortSignal }));
+    answers.push(answer);
+    ({ NextToken } = answer as { NextToken?: string });
+    if (!NextToken) return answers;
+  }
+  throw awsFault(new Error(`the list does not end after ${MAX_PAGES} pages`), call);
+}
