@@ -353,6 +353,8 @@ export function historyProblem({ kind, message }: HistoryTrouble): string {
       return "its disk is full";
     case "slow":
       return "its disk does not answer in time";
+    case "no-thread":
+      return `its thread does not run: ${message}`;
     default:
       return message;
   }

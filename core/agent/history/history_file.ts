@@ -45,10 +45,12 @@ export interface HistoryFileParts {
 
 type Asked = ToStore extends infer One ? One extends unknown ? Omit<One, "id"> : never : never;
 
+type Answer = FromStore | { ok: false; fault: HistoryTrouble };
+
 /** The file of one agent. */
 export class HistoryFile {
   #thread: Worker | undefined;
-  readonly #open = new Map<number, (answer: FromStore) => void>();
+  readonly #open = new Map<number, (answer: Answer) => void>();
   #waiting: HistoryRecord[] = [];
   #lost = 0;
   #asked = 0;
@@ -147,9 +149,15 @@ export class HistoryFile {
     };
     thread.onerror = (raised) => {
       raised.preventDefault();
-      // Nothing is written any more, and the agent goes on.
-      this.#closed = true;
-      this.#reportTrouble({ kind: "failed", message: raised.message });
+      thread.terminate();
+      if (this.#thread !== thread) return;
+      // The next question starts another thread. Records that this one has written already are only replaced.
+      this.#thread = undefined;
+      this.#answered = false;
+      for (const answer of this.#open.values()) {
+        answer({ ok: false, fault: { kind: "no-thread", message: raised.message } });
+      }
+      this.#open.clear();
     };
     thread.postMessage({ dir: parts.dir, ...(parts.limits ? { limits: parts.limits } : {}) } satisfies StoreStart);
     return thread;
@@ -181,17 +189,17 @@ export class HistoryFile {
     this.#writing = undefined;
   }
 
-  #ask(asked: Asked, signal?: AbortSignal): Promise<FromStore> {
+  #ask(asked: Asked, signal?: AbortSignal): Promise<Answer> {
     const id = ++this.#asked;
-    const failed = (message: string) =>
-      Promise.resolve({ id, ok: false as const, fault: { kind: "failed", message } as const });
-    if (this.#closed) return failed("the history is closed");
+    const failed = (kind: HistoryTrouble["kind"], message: string) =>
+      Promise.resolve({ ok: false as const, fault: { kind, message } });
+    if (this.#closed) return failed("failed", "the history is closed");
     let thread: Worker;
     try {
       thread = this.#thread ??= this.#start();
     } catch (thrown) {
       // The system gives no further thread, for instance because of a limit on processes. It may later.
-      return failed(`its thread does not start: ${(thrown as Error).message}`);
+      return failed("no-thread", (thrown as Error).message);
     }
     return new Promise((resolve, reject) => {
       const off = signal &&

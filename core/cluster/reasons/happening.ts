@@ -229,9 +229,9 @@ export interface Unprepared extends Failed {
   name: string;
 }
 
-/** Why the history of a server can't be written now: because of its disk or its file. */
+/** Why the history of a server can't be written now: because of its disk, its file or its thread. */
 export interface HistoryTrouble {
-  kind: "full" | "damaged" | "other-version" | "failed" | "slow";
+  kind: "full" | "damaged" | "other-version" | "failed" | "slow" | "no-thread";
   /** Words of the system; for `slow`, empty. */
   message: string;
 }

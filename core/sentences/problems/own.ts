@@ -55,6 +55,8 @@ export const OWN_WORDS: Words<Kinds> = {
     todo: [
       problem.kind === "other-version"
         ? "start the version that wrote the file, or move the file away: then a new one begins"
+        : problem.kind === "no-thread"
+        ? "look at the agent's limits on threads and memory; if they are not the cause, install Baton again"
         : "look at the disk of its state folder with df: votes are written there too",
     ],
   }),

@@ -133,12 +133,36 @@ Deno.test("history file: without a thread records wait, and the agent goes on an
         await assert.rejects(file.select({ limit: 10 }, signal), /Resource temporarily unavailable/);
         globalThis.Worker = Worker;
         await eventually("it is over", () => problems.length === 2);
-        assert.deepEqual(problems, ["failed", null]);
+        assert.deepEqual(problems, ["no-thread", null]);
       });
     } finally {
       globalThis.Worker = Worker;
     }
     assert.deepEqual(numbers(dir), [1]);
+  }));
+
+Deno.test("history file: a thread that fails is replaced, and no record is lost", () =>
+  inFolder(async (dir) => {
+    const { Worker } = globalThis;
+    globalThis.Worker = class extends Worker {
+      constructor(_url: string | URL, options?: WorkerOptions) {
+        super(`data:text/javascript,throw new Error("its code is broken")`, options);
+      }
+    };
+    try {
+      await withFile(dir, {}, async ({ file, problems }) => {
+        file.add(line(1));
+        await eventually("it is told", () => problems.length === 1);
+        await assert.rejects(file.select({ limit: 10 }, AbortSignal.timeout(20_000)), /its code is broken/);
+        file.add(line(2));
+        globalThis.Worker = Worker;
+        await eventually("it is over", () => problems.length === 2);
+        assert.deepEqual(problems, ["no-thread", null]);
+      });
+    } finally {
+      globalThis.Worker = Worker;
+    }
+    assert.deepEqual(numbers(dir), [1, 2]);
   }));
 
 Deno.test("history file: a full disk is told, and the agent goes on", () =>
