@@ -6,6 +6,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { given } from "./given.ts";
 
 /** A request. */
 export interface Fetched extends Pick<RequestInit, "method" | "headers" | "body"> {
@@ -29,11 +30,7 @@ export async function directFetch(
   { from, maxBytes, ...request }: Fetched,
 ): Promise<{ status: number; bytes: Uint8Array<ArrayBuffer> }> {
   const hostname = host.includes(":") ? `[${host}]` : host;
-  // Despite its name, this is no proxy: it fixes the other end of the connection, so the environment has no say.
-  using client = Deno.createHttpClient({
-    proxy: { transport: "tcp", hostname, port },
-    ...(from === undefined ? {} : { localAddress: from }),
-  });
+  using client = clientFor(hostname, port, from);
   const options = { ...request, client, redirect: "manual" as const };
   try {
     // The URL has no port, because `fetch` refuses those that browsers must not use.
@@ -49,6 +46,17 @@ export async function directFetch(
   } catch (error) {
     request.signal.throwIfAborted();
     throw error instanceof TooLarge ? error : new Error(fateOf(error as Error), { cause: error });
+  }
+}
+
+function clientFor(hostname: string, port: number, from: string | undefined): Deno.HttpClient {
+  try {
+    // Despite its name, this is no proxy: it fixes the other end of the connection, so the environment has no say.
+    return Deno.createHttpClient({ proxy: { transport: "tcp", hostname, port }, ...given({ localAddress: from }) });
+  } catch (cause) {
+    // The runtime reads its certificates also for a client that needs none.
+    const remedy = "correct DENO_CERT or DENO_TLS_CA_STORE in the environment of this agent";
+    throw new Error(`this server can't send requests (${(cause as Error).message}); ${remedy}`, { cause });
   }
 }
 

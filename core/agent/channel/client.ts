@@ -1,7 +1,8 @@
 /**
  * Asks another agent. The client tries its addresses in order, again and again until the caller's time is over, because
  * an agent that starts again is back in a moment. It seals a question once, with one ticket. So it may send the
- * question again when a connection breaks, and the other agent handles it at most once.
+ * question again when a connection breaks, and the other agent handles it at most once. An address that falls
+ * silent right after its greeting keeps the question until the caller's time is over: that looks like a slow answer.
  *
  * @module
  */

@@ -29,6 +29,15 @@ Deno.test("direct fetch: an answer ends at the limit, also one that is compresse
   await assert.rejects(askOf(() => new Response(packed, { headers: { "Content-Encoding": "gzip" } })), TooLarge);
 });
 
+Deno.test("direct fetch: a missing file of certificates is blamed on this server", async () => {
+  const module = import.meta.resolve("../../../core/base/direct_fetch.ts");
+  const code = `const { directFetch } = await import(${JSON.stringify(module)});
+    await directFetch({ host: "${HOST}", port: 9 }, "/", {}).catch(({ message }) => console.log(message));`;
+  const env = { DENO_CERT: "/no/such/file.pem", DENO_NO_UPDATE_CHECK: "1" };
+  const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["eval", code], env }).output();
+  assert.match(new TextDecoder().decode(stdout), /^this server can't send requests \(.+\); correct DENO_CERT/);
+});
+
 Deno.test("direct fetch: a request that is given up closes its connection, and rejects with the reason", async () => {
   using listener = Deno.listen({ hostname: HOST, port: 0 });
   const caller = new AbortController();
