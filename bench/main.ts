@@ -17,12 +17,14 @@ import { PEER_TOOLS, peers, subsecond } from "./peers/part.ts";
 import { type Figure, tableOf } from "./report/figure.ts";
 import { addresses } from "./scale/addresses.ts";
 import { groups, heap, scale } from "./scale/part.ts";
+import { agents } from "./scale/real_agents.ts";
 
 const PARTS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   peers,
   subsecond,
   groups,
   addresses,
+  agents,
   scale,
   heap,
   load,
@@ -40,20 +42,21 @@ and root; installs Debian packages. Run nothing else meanwhile.
                    subsecond  at 1 s and 500 ms (6 min)
                    groups     100 groups start and fail over (2 min)
                    addresses  round trips for 50 tables, and an EIP (1 min)
+                   agents     the cost of 2, 3 and 16 real agents (4 min)
                    scale      up to 32 servers and 500 monitors (10 min)
                    heap       who owns the heap of an agent (2 min)
                    load       short detection times on a busy machine (1 h)
                    soak       does anything grow? (2 h)
   --runs N       losses of power for each contender; default 30
   --minutes N    how long load and soak last; at least 6
-  --before FILE  an earlier executable, which takes part in peers and groups
+  --before FILE  an earlier executable, for peers, groups and agents
   --out FOLDER   write the figures as JSON there, and the pictures
 
 BATON_EXECUTABLE names the executable; without it one is built.
 Exit status: 0 all was measured, 1 not all, 2 usage error.`;
 
 const options = taskOptions(USAGE, {
-  only: { type: "string", default: "peers,subsecond,groups,addresses,scale,heap" },
+  only: { type: "string", default: "peers,subsecond,groups,addresses,agents,scale,heap" },
   runs: { type: "string", default: "30" },
   minutes: { type: "string" },
   before: { type: "string" },
