@@ -9,6 +9,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { sleep } from "../../tests/lab/commands.ts";
+import type { Episode } from "../../tests/lab/drawn/episode.ts";
 import type { LocalAgent } from "../measure/local_agent.ts";
 import { onThisDeno } from "../measure/on_this_deno.ts";
 import { usageOf } from "../measure/usage.ts";
@@ -71,9 +72,12 @@ export async function soak({ executable, report, minutes = 120 }: Bench): Promis
     if (labRuns) lab.kill();
     await labEnded;
   }
-  const { episodes }: { episodes: { fault: string; problems: string[] }[] } = JSON.parse(await Deno.readTextFile(json));
+  const { episodes }: { episodes: Episode[] } = JSON.parse(await Deno.readTextFile(json));
   const failed = episodes.filter(({ problems }) => problems.length > 0);
-  for (const { fault, problems } of failed) console.log(`${fault}: ${problems.join("; ")}`);
+  for (const { number, fault, problems, starvedMs, journal } of failed) {
+    console.log(`fault ${number} (${fault}): ${problems.join("; ")}`);
+    console.log(`The service waited up to ${starvedMs} ms for a processor.\n${journal.join("\n")}`);
+  }
   report.add({
     what: "faults that did not end as they must",
     who: `${episodes.length} drawn`,
@@ -91,6 +95,8 @@ export async function soak({ executable, report, minutes = 120 }: Bench): Promis
     const lost = agents.flatMap((agent) => agent.journal()).filter(({ kind }) => kind === "lease-lost");
     report.add({ what: "leases lost", who, unit: "", values: [lost.length] });
     report.add({ what: "heartbeats missed, at most", who, unit: "", values: [await missedHeartbeats(agents)] });
+    const late = (await Promise.all(agents.map((agent) => agent.status()))).flatMap(({ lateBy = [] }) => lateBy);
+    report.add({ what: "latest step", who, unit: "ms", values: [Math.max(0, ...late.map(({ worstMs }) => worstMs))] });
   }
   const panels = Object.entries(WATCHED).map(([key, title]) => ({
     title,
