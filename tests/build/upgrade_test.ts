@@ -10,7 +10,7 @@ import { countRequests, serveHttp } from "../e2e/counted_requests.ts";
 import { allReady, carriesFirst, online, until } from "../e2e/waiting.ts";
 import { buildExecutable, buildVersion, type Built } from "./executable.ts";
 
-const NEXT = "0.1.0-next";
+const NEXT = "0.2.0-next";
 
 let built: Built[] = [];
 

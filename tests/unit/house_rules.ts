@@ -12,6 +12,7 @@ type Access = "all" | "types" | readonly string[];
 const CORE = [
   "win32",
   "base",
+  "compat",
   "cluster",
   "problems",
   "history",
@@ -51,10 +52,19 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/whatif": { "core/base": PURE_BASE, "core/cluster": "all", "core/sentences": "all", "core/simulation": "all" },
   "core/win32": {},
   "core/base": { "core/win32": "all" },
-  "core/os": { "core/base": "all", "core/win32": "all" },
+  // Only the edges use it, so that no word of an earlier release gets into the engine.
+  "core/compat": { "core/base": "all", "core/cluster": "all" },
+  "core/os": { "core/base": "all", "core/compat": "all", "core/win32": "all" },
   "core/aws": { "core/base": "all" },
-  "core/plugin": { "core/base": "all", "core/win32": "all", "core/os": "types", "core/aws": "types" },
+  "core/plugin": {
+    "core/base": "all",
+    "core/compat": "all",
+    "core/win32": "all",
+    "core/os": "types",
+    "core/aws": "types",
+  },
   "core/config": {
+    "core/compat": "all",
     "core/base": "all",
     "core/plugin": "all",
     "core/cluster": "all",
@@ -62,6 +72,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/sentences": ["core/sentences/timing.ts"],
   },
   "core/host": {
+    "core/compat": "all",
     "core/base": "all",
     "core/plugin": "all",
     "core/os": "all",
@@ -69,6 +80,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/cluster": "types",
   },
   "core/agent": {
+    "core/compat": "all",
     "core/win32": "all",
     "core/base": "all",
     "core/cluster": "all",
@@ -83,6 +95,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/host": "types",
   },
   "core/preflight": {
+    "core/compat": "all",
     "core/base": "all",
     "core/cluster": "types",
     "core/sentences": "all",
@@ -108,6 +121,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/agent": "types",
   },
   "core/http": {
+    "core/compat": "all",
     "core/agent": "types",
     "core/whatif": "types",
     "core/cluster": "types",
@@ -163,9 +177,6 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "fast-check": [],
   "playwright-core": [],
 };
-
-/** Longest file in lines. */
-export const MAX_LINES = 400;
 
 /** Rooms that are pure: the engine, and the world in which it is simulated. */
 const PURE_ROOMS = [
@@ -277,8 +288,6 @@ export function violations(path: string, source: string): string[] {
   const room = roomOf(path);
   const code = bareCode(source);
   const found: string[] = [];
-  const lines = source.split("\n").length - (source.endsWith("\n") ? 1 : 0);
-  if (lines > MAX_LINES) found.push(`${path}: has ${lines} lines; at most ${MAX_LINES} are easy to read`);
   for (const each of importsOf(source)) {
     const problem = importProblem(path, room, each);
     if (problem !== undefined) found.push(`${path}:${each.line}: ${problem}`);

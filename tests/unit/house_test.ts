@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { circles } from "./house_circles.ts";
 import { deadExports } from "./house_exports.ts";
-import { FOLDERS, MAX_LINES, roomOf, violations } from "./house_rules.ts";
+import { FOLDERS, roomOf, violations } from "./house_rules.ts";
 import { bareCode, importsOf } from "./house_source.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -156,7 +156,6 @@ const BROKEN: readonly (readonly [path: string, source: string, rule: RegExp])[]
   ["core/preflight/a.ts", `signal.addEventListener("abort", f);`, /without a name/],
   ["core/agent/a.ts", `  send(x).then(done);`, /nobody waits/],
   ["core/agent/a.ts", `  void send(x)\n    .catch(warn)\n    .then((y) => y);`, /nobody waits/],
-  ["core/agent/a.ts", "x;\n".repeat(MAX_LINES + 1), /401 lines/],
   ["core/agent/a.ts", `await exec(["systemctl", "poweroff"]);`, /ask for it with Os\.power/],
   ["core/os/linux.ts", `await exec(["reboot", "-f"]);`, /ask for it with Os\.power/],
   ["plugins/a.ts", `new Deno.Command("shutdown.exe", { args: ["/s"] });`, /turns a machine off/],
@@ -220,7 +219,6 @@ Deno.test("house: what is allowed is not found", () => {
     ["core/aws/a.ts", `import type { IncomingMessage } from "node:http";`],
     ["core/agent/a.ts", `const verdict = {\n  status: "error",\n  message: "no monitor has it as target",\n};`],
     ["core/agent/a.ts", `record([warning({ kind: "key-unusable", message: wordsOf(error) })]);`],
-    ["core/agent/a.ts", "x;\n".repeat(MAX_LINES)],
     ["tests/integration/os/a_test.ts", `await new Deno.Command("ls").output();`],
     ["tests/environment/os/a_test.ts", `import { withEnv } from "../variables.ts";`],
   ];

@@ -1,0 +1,49 @@
+/**
+ * The releases of Baton, and their executables, which are built from the history of this repository.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { BUILD_MS, builtOnce } from "../lab/cache.ts";
+import { run } from "../lab/commands.ts";
+
+const ROOT = fileURLToPath(new URL("../..", import.meta.url));
+
+/** A release: its name, its commit, and the options with which that commit builds for Linux from the registries. */
+export interface Release {
+  readonly name: string;
+  readonly commit: string;
+  readonly build: readonly string[];
+}
+
+export const PREVIEW: Release = { name: "preview", commit: "32fdd5a", build: ["--runtime", "npm"] };
+export const LATEST: Release = {
+  name: "0.1.0",
+  commit: "1ca70a40",
+  build: ["--runtime", "registry", "--target", "linux-x64"],
+};
+
+/** All releases, the oldest first. */
+export const RELEASES: readonly Release[] = [PREVIEW, LATEST];
+
+/** Writes the source of a release into a folder. A shallow clone does not have it. */
+export async function unpack(release: Release, folder: string): Promise<void> {
+  const archive = join(folder, "source.tar");
+  await run(["git", "-C", ROOT, "archive", "--output", archive, release.commit]);
+  await run(["tar", "-xf", archive, "-C", folder]);
+  await Deno.remove(archive);
+}
+
+/** Returns the path of the executable of a release. A machine builds it once. */
+export function executableOf(release: Release): Promise<string> {
+  return builtOnce(`baton-${release.commit}`, async (folder) => {
+    await unpack(release, folder);
+    await run(
+      [Deno.execPath(), "task", "--cwd", folder, "--config", join(folder, "deno.json"), "build", ...release.build],
+      undefined,
+      BUILD_MS,
+    );
+    return join(folder, "dist", "baton-linux-x64");
+  });
+}
