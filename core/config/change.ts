@@ -245,6 +245,8 @@ function names(things: readonly { name: string }[]): string[] {
 function text(value: unknown): string {
   return JSON.stringify(value, (key, inner) => {
     if (key === "plugin" && typeof inner?.kind === "string") return undefined;
+    // A default means the same when it is written out.
+    if (key === "written" && inner instanceof Map) return undefined;
     return inner instanceof Map ? Object.fromEntries([...inner].sort(([a], [b]) => a < b ? -1 : 1)) : inner;
   });
 }

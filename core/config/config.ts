@@ -158,6 +158,7 @@ export interface ResourceConfig extends ResourceSpec {
   type: string;
   plugin: ResourcePlugin;
   options: PerServer;
+  written: WrittenOptions;
   activateTimeoutMs: number;
   deactivateTimeoutMs: number;
 }
@@ -187,3 +188,6 @@ export interface RecoveryScript {
 
 /** The options of every server: the common values overlaid with the server's own, validated, with defaults. */
 export type PerServer = ReadonlyMap<string, Readonly<Record<string, unknown>>>;
+
+/** For every server, the options that the file has, and where it has each of them first. All others are defaults. */
+export type WrittenOptions = ReadonlyMap<string, ReadonlyMap<string, "common" | "individually">>;

@@ -8,7 +8,7 @@ import type { OptionSpecs } from "../plugin/options.ts";
 import { parseOption } from "../plugin/option_values.ts";
 import type { PluginOf } from "../plugin/registry.ts";
 import { FAULT_CODES } from "../base/fault.ts";
-import type { PerServer } from "./config.ts";
+import type { PerServer, WrittenOptions } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
 import type { Place } from "./problem.ts";
@@ -87,6 +87,17 @@ export async function readPerServer(request: PerServerRequest, context: FileCont
   reportSharedValues(request, result, context);
   await validateEach(request, result, sound, context);
   return result;
+}
+
+/** Returns the options that a section has for every server. */
+export function writtenOptions(
+  { written, specs, servers }: Pick<PerServerRequest, "written" | "specs" | "servers">,
+): WrittenOptions {
+  return new Map(servers.map((server) => {
+    const own = written.get("individually")?.get(server);
+    const names = Object.keys(specs).filter((name) => written.has(name) || own?.get(name) !== undefined);
+    return [server, new Map(names.map((name) => [name, written.has(name) ? "common" : "individually"]))];
+  }));
 }
 
 function readLayer(written: ReadonlyMap<string, Cursor>, specs: OptionSpecs, context: FileContext): Layer {

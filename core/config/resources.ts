@@ -10,7 +10,7 @@ import type { ResourceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
 import { COMMON_MONITOR_KEYS } from "./monitors.ts";
-import { INDIVIDUALLY_SHAPE, optionPlace, readPerServer, rulesOf } from "./per_server.ts";
+import { INDIVIDUALLY_SHAPE, optionPlace, readPerServer, rulesOf, writtenOptions } from "./per_server.ts";
 import type { Place } from "./problem.ts";
 import { readSection } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
@@ -169,6 +169,7 @@ export async function readResource(
     type,
     plugin,
     options,
+    written: writtenOptions({ written, specs: plugin.options, servers: group.servers }),
     address: plugin.address ?? false,
     activateTimeoutMs: activation?.timeout ?? plugin.defaults?.activateTimeoutMs ?? RESOURCE_DEFAULTS.activateTimeoutMs,
     deactivateTimeoutMs: deactivation?.timeout ?? plugin.defaults?.deactivateTimeoutMs ??

@@ -24,7 +24,15 @@ export function toSpec(config: ClusterConfig): ClusterSpec {
 }
 
 /** The keys of a resource that only the agent needs. */
-const OF_RESOURCE = ["group", "type", "plugin", "options", "activateTimeoutMs", "deactivateTimeoutMs"] as const;
+const OF_RESOURCE = [
+  "group",
+  "type",
+  "plugin",
+  "options",
+  "written",
+  "activateTimeoutMs",
+  "deactivateTimeoutMs",
+] as const;
 /** The keys of a monitor that only the agent needs. */
 const OF_MONITOR = [
   "type",

@@ -2,11 +2,20 @@
  * Remembers as what the frozen groups of this server were started, for as long as they go on without an agent. An agent
  * that starts with another `cluster.yaml` would look for other resources, and could never stop the ones that run.
  *
+ * Only what the user wrote counts: the names and types of the resources, and each option that the file had at the
+ * freeze or has now. So a type may gain options and defaults meanwhile.
+ *
+ * A group has two files. `frozen.NAME.digest` is the one that 0.1.0 reads and writes, and `frozen.NAME.json` has the
+ * options one by one. 0.1.0 leaves the second one behind when it thaws the group, so that counts only beside the digest
+ * that it names.
+ *
  * @module
  */
+import * as z from "zod/mini";
 import { duration } from "../../base/durations.ts";
 import { join } from "node:path";
 import { atMost } from "../../base/deadline.ts";
+import { frozenTextOfFirstRelease } from "../../compat/frozen_digest.ts";
 import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
 import { digestOf, replaceSynced } from "../apply/file_text.ts";
 import { StateError } from "../state/state_error.ts";
@@ -14,7 +23,24 @@ import { StateError } from "../state/state_error.ts";
 /** The longest wait for a disk that hangs, in milliseconds. */
 const DISK_MS = 2_000;
 
-/** The frozen groups of one server, with one file for each in the state folder. */
+const definitionSchema = z.object({
+  format: z.literal(2),
+  /** The content of the other file. */
+  digest: z.string(),
+  resources: z.array(z.object({
+    name: z.string(),
+    type: z.string(),
+    /** A digest of each value, because it may be a secret. Null on a server that does not carry the group. */
+    options: z.nullable(z.record(z.string(), z.string())),
+    /** The options that are no defaults. */
+    written: z.array(z.string()),
+  })),
+});
+
+/** The resources that a server has active while a group is online there. */
+type Definition = z.infer<typeof definitionSchema>;
+
+/** The frozen groups of one server, with their files in the state folder. */
 export class FrozenDefinitions {
   /** The latest change. The next one waits for it, so that a slow one undoes nothing later. */
   #changed: Promise<unknown> = Promise.resolve();
@@ -23,23 +49,34 @@ export class FrozenDefinitions {
 
   /** Notes what runs. Rejects if the disk does not take it in time. */
   async save(group: GroupConfig): Promise<void> {
-    const written = this.#next(async () => replaceSynced(this.#path(group), await definition(group, this.server)));
+    const written = this.#next(async () => {
+      const definition = await definitionOf(group, this.server);
+      // The digest comes first: it is enough by itself if the agent dies in between.
+      await replaceSynced(this.#path(group, "digest"), definition.digest);
+      await replaceSynced(this.#path(group, "json"), JSON.stringify(definition));
+    });
     if (!await atMost(DISK_MS, written)) {
-      throw new Error(`${this.#path(group)} was not written within ${duration(DISK_MS)}`);
+      throw new Error(`${this.#path(group, "json")} was not written within ${duration(DISK_MS)}`);
     }
     await written;
   }
 
   /** Removes the note of a group that is not frozen here any more. Never rejects. */
   async forget(group: Pick<GroupConfig, "name">): Promise<void> {
-    await atMost(DISK_MS, this.#next(() => Deno.remove(this.#path(group))));
+    const paths = [this.#path(group, "digest"), this.#path(group, "json")];
+    await atMost(DISK_MS, this.#next(() => Promise.allSettled(paths.map((path) => Deno.remove(path)))));
   }
 
   /** Throws a {@linkcode StateError} if a group that may still run was started as something else than `config` says. */
   async check({ groups }: Pick<ClusterConfig, "groups">, adopts: (group: string) => boolean): Promise<void> {
     for (const group of groups.filter(({ name }) => adopts(name))) {
-      const noted = await Deno.readTextFile(this.#path(group)).catch(() => undefined);
-      if (noted === undefined || noted === await definition(group, this.server)) continue;
+      const digest = await Deno.readTextFile(this.#path(group, "digest")).catch(() => undefined);
+      if (digest === undefined) continue;
+      const now = await definitionOf(group, this.server);
+      if (digest === now.digest) continue;
+      const noted = await Deno.readTextFile(this.#path(group, "json"))
+        .then((text) => definitionSchema.parse(JSON.parse(text))).catch(() => undefined);
+      if (noted?.digest === digest && isWrittenAlike(noted, now)) continue;
       throw new StateError(
         `${group.name} is frozen and runs here, but cluster.yaml describes its resources differently than when it was ` +
           "frozen",
@@ -48,19 +85,43 @@ export class FrozenDefinitions {
     }
   }
 
-  #next(change: () => Promise<void>): Promise<void> {
+  #next(change: () => Promise<unknown>): Promise<unknown> {
     const done = this.#changed.then(change);
     this.#changed = done.catch(() => {});
     return done;
   }
 
-  #path({ name }: Pick<GroupConfig, "name">): string {
-    return join(this.dir, `frozen.${encodeURIComponent(name)}.digest`);
+  #path({ name }: Pick<GroupConfig, "name">, ending: "digest" | "json"): string {
+    return join(this.dir, `frozen.${encodeURIComponent(name)}.${ending}`);
   }
 }
 
-/** Returns a digest of what `server` has active while the group is online there. */
-function definition({ resources }: GroupConfig, server: string): Promise<string> {
-  const parts = resources.map(({ name, type, options }) => [name, type, options.get(server) ?? null]);
-  return digestOf(JSON.stringify(parts));
+async function definitionOf(group: GroupConfig, server: string): Promise<Definition> {
+  const here = group.resources.map(({ name, type, options, written }) => ({
+    name,
+    type,
+    options: options.get(server),
+    written: written.get(server),
+  }));
+  const resources = await Promise.all(here.map(async ({ name, type, options, written }) => ({
+    name,
+    type,
+    options: options === undefined ? null : await digestsOf(options),
+    written: [...written?.keys() ?? []],
+  })));
+  return { format: 2, digest: await digestOf(frozenTextOfFirstRelease(here)), resources };
+}
+
+async function digestsOf(options: Readonly<Record<string, unknown>>): Promise<Record<string, string>> {
+  const digests = Object.entries(options).map(async (option) => [option[0], await digestOf(JSON.stringify(option))]);
+  return Object.fromEntries(await Promise.all(digests));
+}
+
+/** Returns whether both have the same resources, and the same value of each option that one of the files has. */
+function isWrittenAlike(before: Definition, after: Definition): boolean {
+  return before.resources.length === after.resources.length && before.resources.every((was, index) => {
+    const is = after.resources[index]!;
+    return was.name === is.name && was.type === is.type && (was.options === null) === (is.options === null) &&
+      [...was.written, ...is.written].every((option) => was.options?.[option] === is.options?.[option]);
+  });
 }

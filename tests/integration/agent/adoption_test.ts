@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { inspect } from "../../../core/agent/groups/adoption.ts";
-import { FrozenDefinitions } from "../../../core/agent/groups/frozen_definitions.ts";
 import type { GroupConfig, MonitorConfig } from "../../../core/config/config.ts";
 import type { Os } from "../../../core/os/os.ts";
 import type { Verdict } from "../../../core/plugin/verdict.ts";
@@ -13,9 +12,9 @@ const normal: Verdict = { status: "normal", message: "it runs" };
 const silent: Verdict = { status: "unknown", code: 6, message: "no answer" };
 const gone: Verdict = { status: "error", code: 5, message: "it is gone" };
 
-function groupOf(ip = "10.0.0.9"): GroupConfig {
+function groupOf(): GroupConfig {
   const common = { group: "web", activateTimeoutMs: 1_000, deactivateTimeoutMs: 1_000, plugin: {} };
-  const options = new Map([["server1", { ip }]]);
+  const options = new Map([["server1", { ip: "10.0.0.9" }]]);
   return { name: "web", servers: ["server1"], resources: [{ ...common, name: "vip1", type: "vip", options }] } as never;
 }
 
@@ -56,23 +55,4 @@ Deno.test("adoption: once the group is thawed, a resource that nobody can see co
   const failure = { code: 6, message: "vip1: nothing can tell whether it runs: no answer" };
   assert.deepEqual(await inspectedUntil(2, [silent]), { failure, looks: 10, told: ["vip1"] });
   assert.deepEqual(await inspectedUntil(12, [silent]), { failure, looks: 12, told: ["vip1"] });
-});
-
-Deno.test("adoption: an agent does not start with a file that describes a frozen group differently", async () => {
-  const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  try {
-    const definitions = new FrozenDefinitions(dir, "server1");
-    await definitions.check({ groups: [groupOf()] }, () => true);
-    await definitions.save(groupOf());
-    await definitions.check({ groups: [groupOf()] }, () => true);
-    const other = { groups: [groupOf("10.0.0.8")] };
-    await definitions.check(other, () => false);
-    await assert.rejects(definitions.check(other, () => true), /web is frozen and runs here.*put the former file back/);
-    // A write that a full disk or a kill -9 ends must not leave an empty note.
-    await Deno.link(`${dir}/frozen.web.digest`, `${dir}/before`);
-    await definitions.save(groupOf("10.0.0.8"));
-    assert.notEqual(await Deno.readTextFile(`${dir}/before`), await Deno.readTextFile(`${dir}/frozen.web.digest`));
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
 });

@@ -84,7 +84,7 @@ Deno.test("what runs is noted for as long as the group is frozen", () =>
       async ({ order, orders }) => {
         await order(up("app"));
         await orders.guard(false);
-        assert.deepEqual(await noted(), ["frozen.g.digest"]);
+        assert.deepEqual((await noted()).sort(), ["frozen.g.digest", "frozen.g.json"]);
         await orders.guard(true);
         assert.deepEqual(await noted(), [], "the group is thawed");
         await orders.guard(false);

@@ -135,6 +135,7 @@ export function resource(name: string, plugin: Partial<ResourcePlugin>, more: Pa
       ...plugin,
     },
     options: OPTIONS,
+    written: new Map(),
     activateTimeoutMs: 2_000,
     deactivateTimeoutMs: 2_000,
     activateRetries: 0,

@@ -31,7 +31,7 @@ Deno.test("config: the smallest file has every default", async () => {
     [group?.servers, group?.startup, group?.failover, group?.failback],
     [["server1", "server2"], "auto", "auto", "manual"],
   );
-  const { plugin: _p, options: _o, ...resource } = group?.resources[0] ?? assert.fail();
+  const { plugin: _p, options: _o, written: _w, ...resource } = group?.resources[0] ?? assert.fail();
   assert.deepEqual(resource, {
     address: false,
     name: "app",
