@@ -173,6 +173,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   nodemailer: ["core/notify"],
   yaml: ["core/config"],
   zod: ["core/agent", "core/cli", "core/http", "core/notify", "core/config", "plugins", "sandbox"],
+  "@sinonjs/fake-timers": [],
   "axe-core": [],
   "fast-check": [],
   "playwright-core": [],

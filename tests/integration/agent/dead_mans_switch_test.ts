@@ -4,6 +4,7 @@ import { Contexts } from "../../../core/agent/contexts.ts";
 import { GroupSwitch } from "../../../core/agent/groups/dead_mans_switch.ts";
 import type { DeadMansSwitch, Os, SwitchPlan } from "../../../core/os/os.ts";
 import { eventually, FakeOs, group, quiet, resource, sleep } from "../../unit/agent/helpers.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 
 const TIMING = { pauseMs: 90, stopMs: 1_000 };
 const signal = new AbortController().signal;
@@ -23,7 +24,7 @@ function guarded(os = new FakeOs(), told: Happening[] = []) {
   return { os, lease, guard, contexts };
 }
 
-Deno.test("a switch is told the end of the lease and the pause as soon as it is armed", async () => {
+timerTest("a switch is told the end of the lease and the pause as soon as it is armed", async () => {
   const { os, guard, contexts } = guarded();
   guard.live();
   assert.deepEqual(os.alive, []);
@@ -33,7 +34,7 @@ Deno.test("a switch is told the end of the lease and the pause as soon as it is 
   contexts.close();
 });
 
-Deno.test("only a lease that ends noticeably later is news; one that has ended is none", async () => {
+timerTest("only a lease that ends noticeably later is news; one that has ended is none", async () => {
   const { os, lease, guard, contexts } = guarded();
   await guard.arm(signal);
   guard.live();
@@ -54,7 +55,7 @@ Deno.test("only a lease that ends noticeably later is news; one that has ended i
   contexts.close();
 });
 
-Deno.test("a fence keeps the switch off for a pause at a time, and no longer than it lasts", async () => {
+timerTest("a fence keeps the switch off for a pause at a time, and no longer than it lasts", async () => {
   const { os, lease, guard, contexts } = guarded();
   await guard.arm(signal);
   lease.leftMs = -1;
@@ -86,7 +87,7 @@ class Deadly extends FakeOs {
   }
 }
 
-Deno.test("a switch that somebody killed is armed again while the lease lasts, and no longer", async () => {
+timerTest("a switch that somebody killed is armed again while the lease lasts, and no longer", async () => {
   const os = new Deadly();
   const { lease, guard, contexts } = guarded(os);
   await guard.arm(signal);
@@ -105,7 +106,7 @@ Deno.test("a switch that somebody killed is armed again while the lease lasts, a
   contexts.close();
 });
 
-Deno.test("a switch that has fired beside the agent is not armed again, although the lease lasts", async () => {
+timerTest("a switch that has fired beside the agent is not armed again, although the lease lasts", async () => {
   const os = new Deadly();
   const { guard, contexts } = guarded(os);
   await guard.arm(signal);
@@ -129,23 +130,26 @@ class Poor extends Deadly {
   }
 }
 
-Deno.test("a switch that was killed and can't be started again is told of, once, and tried again until it can", async () => {
-  const os = new Poor();
-  const told: Happening[] = [];
-  const { guard, contexts } = guarded(os, told);
-  await guard.arm(signal);
-  os.poor = true;
-  os.ends[0]!();
-  await eventually("two more attempts", () => os.asked === 3);
-  assert.deepEqual(told, [{ kind: "switch-lost", group: "g", message: "no memory" }]);
-  os.poor = false;
-  await eventually("a new one", () => os.ends.length === 2);
-  await eventually("it is told", () => os.alive.length === 2);
-  await guard.disarm();
-  contexts.close();
-});
+timerTest(
+  "a switch that was killed and can't be started again is told of, once, and tried again until it can",
+  async () => {
+    const os = new Poor();
+    const told: Happening[] = [];
+    const { guard, contexts } = guarded(os, told);
+    await guard.arm(signal);
+    os.poor = true;
+    os.ends[0]!();
+    await eventually("two more attempts", () => os.asked === 3);
+    assert.deepEqual(told, [{ kind: "switch-lost", group: "g", message: "no memory" }]);
+    os.poor = false;
+    await eventually("a new one", () => os.ends.length === 2);
+    await eventually("it is told", () => os.alive.length === 2);
+    await guard.disarm();
+    contexts.close();
+  },
+);
 
-Deno.test("a group that is down needs no new switch", async () => {
+timerTest("a group that is down needs no new switch", async () => {
   const os = new Poor();
   const { guard, contexts } = guarded(os);
   await guard.arm(signal);
@@ -159,7 +163,7 @@ Deno.test("a group that is down needs no new switch", async () => {
   contexts.close();
 });
 
-Deno.test("the plan has the order and the shares of a fence, and each command its part", async () => {
+timerTest("the plan has the order and the shares of a fence, and each command its part", async () => {
   const os = new FakeOs();
   const contexts = new Contexts("server1", os as unknown as Os, { callTimeoutMs: 1 }, () => quiet, () => 500);
   const off = (name: string, more = {}) =>
@@ -188,7 +192,7 @@ Deno.test("the plan has the order and the shares of a fence, and each command it
   contexts.close();
 });
 
-Deno.test("a stop time that is too short for the stop commands is refused with the numbers", async () => {
+timerTest("a stop time that is too short for the stop commands is refused with the numbers", async () => {
   const os = new FakeOs();
   const contexts = new Contexts("server1", os as unknown as Os, { callTimeoutMs: 1 }, () => quiet, () => 500);
   const many = Array.from({ length: 9 }, (_, i) => resource(`r${i}`, { guard: () => Promise.resolve([["off"]]) }));
@@ -201,7 +205,7 @@ Deno.test("a stop time that is too short for the stop commands is refused with t
   contexts.close();
 });
 
-Deno.test("a switch that is disarmed while it is being armed stays off", async () => {
+timerTest("a switch that is disarmed while it is being armed stays off", async () => {
   const os = new FakeOs();
   os.armMs = 30;
   const { guard, contexts } = guarded(os);
@@ -219,7 +223,7 @@ class Closed extends FakeOs {
   }
 }
 
-Deno.test("a switch that ends with the cgroup of the agent is told of, once", async () => {
+timerTest("a switch that ends with the cgroup of the agent is told of, once", async () => {
   const told: Happening[] = [];
   const { guard, contexts } = guarded(new Closed(), told);
   for (let time = 0; time < 2; time++) {

@@ -7,8 +7,8 @@ import { Engine } from "../../../core/cluster/engine.ts";
 import type { Command, Event, Output } from "../../../core/cluster/events.ts";
 import { info } from "../../../core/cluster/reasons.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
-import { Stopwatch } from "../../unit/stopwatch.ts";
 import { eventually, heartbeatOf, sleep } from "../../unit/agent/helpers.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 
 /** An engine that answers with what it was given, in order. */
 function scripted(...outputs: Partial<Output>[]) {
@@ -59,7 +59,7 @@ const exit: Command = { do: "exit", reason: { kind: "leaves", server: "x" } };
 const tick: Event = { type: "tick" };
 const settle = () => sleep(0);
 
-Deno.test("nothing waits for the disk: the engine is told when a write has ended", async () => {
+timerTest("nothing waits for the disk: the engine is told when a write has ended", async () => {
   const { engine, events } = scripted(
     {
       persist: write(1),
@@ -91,7 +91,7 @@ Deno.test("nothing waits for the disk: the engine is told when a write has ended
   await driver.stop();
 });
 
-Deno.test("a step that was due counts as late, whatever has come before its timer", async () => {
+timerTest("a step that was due counts as late, whatever has come before its timer", async () => {
   const { engine } = scripted({ wakeMs: 100 }, { wakeMs: 600 }, { wakeMs: 900 });
   let nowMs = 0;
   const { own } = ports({ clock: { nowMs: () => nowMs, suspendedMs: () => 0 } });
@@ -103,7 +103,7 @@ Deno.test("a step that was due counts as late, whatever has come before its time
   await driver.stop();
 });
 
-Deno.test("every write of the state is measured", async () => {
+timerTest("every write of the state is measured", async () => {
   const { engine } = scripted({ persist: write(1) });
   let nowMs = 0;
   const { own, writes } = ports({ clock: { nowMs: () => nowMs, suspendedMs: () => 0 } });
@@ -116,30 +116,36 @@ Deno.test("every write of the state is measured", async () => {
   assert.deepEqual([count, sumMs], [1, 1_600]);
 });
 
-Deno.test("all commands of a step are accepted, and its heartbeat is out, before one of them takes effect", async () => {
-  const { engine } = scripted({ heartbeat: heartbeatOf("s", 1), commands: [activate, emergencyStop] });
-  const { said, own } = ports();
-  const driver = new Driver(engine, own);
-  driver.handle(tick);
-  assert.deepEqual(said, ["accept activate", "accept emergency-stop", "heartbeat 1", "activate", "emergency-stop"]);
-  await driver.stop();
-});
-
-Deno.test("a write that ends, or fails, after the end of the agent is no news: nothing depends on it any more", async () => {
-  for (const end of ["resolve", "reject"] as const) {
-    const { engine, events } = scripted({ persist: write(1), heartbeat: heartbeatOf("s", 1) });
-    const { said, writes, own } = ports();
+timerTest(
+  "all commands of a step are accepted, and its heartbeat is out, before one of them takes effect",
+  async () => {
+    const { engine } = scripted({ heartbeat: heartbeatOf("s", 1), commands: [activate, emergencyStop] });
+    const { said, own } = ports();
     const driver = new Driver(engine, own);
     driver.handle(tick);
-    const stopped = driver.stop();
-    writes[0]![end](new Error("let go"));
-    await stopped;
-    assert.deepEqual(said, ["save 1", "heartbeat 1"]);
-    assert.deepEqual(events, [tick]);
-  }
-});
+    assert.deepEqual(said, ["accept activate", "accept emergency-stop", "heartbeat 1", "activate", "emergency-stop"]);
+    await driver.stop();
+  },
+);
 
-Deno.test("a disk that fails is told once, and from then on only what takes groups down goes out", async () => {
+timerTest(
+  "a write that ends, or fails, after the end of the agent is no news: nothing depends on it any more",
+  async () => {
+    for (const end of ["resolve", "reject"] as const) {
+      const { engine, events } = scripted({ persist: write(1), heartbeat: heartbeatOf("s", 1) });
+      const { said, writes, own } = ports();
+      const driver = new Driver(engine, own);
+      driver.handle(tick);
+      const stopped = driver.stop();
+      writes[0]![end](new Error("let go"));
+      await stopped;
+      assert.deepEqual(said, ["save 1", "heartbeat 1"]);
+      assert.deepEqual(events, [tick]);
+    }
+  },
+);
+
+timerTest("a disk that fails is told once, and from then on only what takes groups down goes out", async () => {
   const { engine } = scripted(
     { persist: write(1), heartbeat: heartbeatOf("s", 1) },
     { persist: write(2), heartbeat: heartbeatOf("s", 3), commands: [activate, power] },
@@ -157,7 +163,7 @@ Deno.test("a disk that fails is told once, and from then on only what takes grou
   await driver.stop();
 });
 
-Deno.test("a suspension is told to the engine before what came after it", async () => {
+timerTest("a suspension is told to the engine before what came after it", async () => {
   const { engine, events } = scripted({ heartbeat: heartbeatOf("s", 1) }, { heartbeat: heartbeatOf("s", 2) });
   const clock: Clock = { nowMs: () => 0, suspendedMs: () => 5_000 };
   const { said, own } = ports({ clock });
@@ -168,7 +174,7 @@ Deno.test("a suspension is told to the engine before what came after it", async 
   await driver.stop();
 });
 
-Deno.test("the answer to an operator is handed on, and a stopped driver takes nothing any more", async () => {
+timerTest("the answer to an operator is handed on, and a stopped driver takes nothing any more", async () => {
   const { engine, events } = scripted({ refused: { kind: "no-group", group: "g", groups: [] } }, {});
   const { said, own } = ports();
   const driver = new Driver(engine, own);
@@ -181,7 +187,7 @@ Deno.test("the answer to an operator is handed on, and a stopped driver takes no
   assert.deepEqual(said, []);
 });
 
-Deno.test("wake-ups come by themselves at the time the engine asked for", async () => {
+timerTest("wake-ups come by themselves at the time the engine asked for", async () => {
   const times: number[] = [];
   const engine = {
     step(_: Event, nowMs: number): Output {
@@ -250,19 +256,22 @@ function real(more: Partial<DriverPorts> = {}) {
   return { engine, driver, done };
 }
 
-Deno.test("a real engine brings a group online through the driver and keeps its lease by its own wake-ups", async () => {
-  const { engine, driver, done } = real();
-  driver.handle(tick);
-  driver.handle({ type: "swept", group: "g" });
-  await eventually("online", () => engine.view().groups[0]!.status === "online");
-  // Longer than the lease lasts.
-  await sleep(1_500);
-  assert.equal(engine.view().groups[0]!.status, "online");
-  assert.deepEqual(done, ["activate"]);
-  await driver.stop();
-});
+timerTest(
+  "a real engine brings a group online through the driver and keeps its lease by its own wake-ups",
+  async () => {
+    const { engine, driver, done } = real();
+    driver.handle(tick);
+    driver.handle({ type: "swept", group: "g" });
+    await eventually("online", () => engine.view().groups[0]!.status === "online");
+    // Longer than the lease lasts.
+    await sleep(1_500);
+    assert.equal(engine.view().groups[0]!.status, "online");
+    assert.deepEqual(done, ["activate"]);
+    await driver.stop();
+  },
+);
 
-Deno.test("a real engine carries on, says so, and fences after a suspension, although its disk hangs", async () => {
+timerTest("a real engine carries on, says so, and fences after a suspension, although its disk hangs", async () => {
   let suspendedMs = 0;
   let hangs = false;
   let heartbeats = 0;
@@ -295,16 +304,15 @@ Deno.test("a real engine carries on, says so, and fences after a suspension, alt
   await stopped;
 });
 
-Deno.test("a step is due when the ports say so, also where the engine asks for none", async () => {
+timerTest("a step is due when the ports say so, also where the engine asks for none", async () => {
   const { engine, events } = scripted();
-  const watch = new Stopwatch();
   const startedMs = performance.now();
   const { own } = ports({ dueMs: () => startedMs + 50 * events.length });
   const driver = new Driver(engine, own);
   driver.handle(tick);
   await eventually("some steps", () => events.length >= 4);
-  const { passedMs, ownMs } = watch;
-  assert.ok(passedMs >= 145 && ownMs < 1_000, `${passedMs} ms, ${ownMs} ms its own`);
+  const passedMs = performance.now() - startedMs;
+  assert.ok(passedMs >= 150 && passedMs <= 160, `${passedMs} ms`);
   await driver.stop();
 });
 
@@ -331,7 +339,7 @@ Deno.test("a wall clock that is set ahead or back neither causes an emergency st
   await driver.stop();
 });
 
-Deno.test("a monotonic clock that goes back fences at once: how long it stood still nobody knows", async () => {
+timerTest("a monotonic clock that goes back fences at once: how long it stood still nobody knows", async () => {
   let setBackMs = 0;
   const clock = new SystemClock(() => performance.now() - setBackMs, {
     nowMs: () => performance.now() - setBackMs,
@@ -347,7 +355,7 @@ Deno.test("a monotonic clock that goes back fences at once: how long it stood st
   await driver.stop();
 });
 
-Deno.test("an error of the history keeps nothing from the engine, and no command, and is reported", async () => {
+timerTest("an error of the history keeps nothing from the engine, and no command, and is reported", async () => {
   const { engine, events } = scripted({ commands: [activate] });
   const fail = () => {
     throw new Error("no such record");

@@ -6,7 +6,7 @@ import type { FenceContext, FencePlugin } from "../../../core/plugin/contract.ts
 import { Fault } from "../../../core/base/fault.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
 import { contextsOn, eventually, FakeOs, sleep } from "../../unit/agent/helpers.ts";
-import { Stopwatch } from "../../unit/stopwatch.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 
 interface World {
   fences: FenceRunner;
@@ -56,7 +56,7 @@ async function withFences(
   assert.deepEqual([answers.length, reasons.length], counts, "nothing is told after the end");
 }
 
-Deno.test("fences: one answer for each attempt, with its number, and the options of both servers", async () => {
+timerTest("fences: one answer for each attempt, with its number, and the options of both servers", async () => {
   const seen: FenceContext[] = [];
   const config = fence({
     stop: (context) => {
@@ -77,7 +77,7 @@ Deno.test("fences: one answer for each attempt, with its number, and the options
   });
 });
 
-Deno.test("fences: a fault is the answer no, with its number and what to do", () =>
+timerTest("fences: a fault is the answer no, with its number and what to do", () =>
   withFences(
     fence({ stop: () => Promise.reject(new Fault(5, "not allowed", { remedy: "allow it" })) }),
     async ({ fences, answers }) => {
@@ -88,7 +88,7 @@ Deno.test("fences: a fault is the answer no, with its number and what to do", ()
     },
   ));
 
-Deno.test("fences: with --no-power no request stops a server; the fence is still checked", () => {
+timerTest("fences: with --no-power no request stops a server; the fence is still checked", () => {
   const config = fence({ stop: () => assert.fail("it was stopped") });
   return withFences(config, async ({ fences, answers, reasons }) => {
     fences.start();
@@ -101,7 +101,7 @@ Deno.test("fences: with --no-power no request stops a server; the fence is still
   }, true);
 });
 
-Deno.test("fences: what ends well without saying how it knows is no confirmation", async () => {
+timerTest("fences: what ends well without saying how it knows is no confirmation", async () => {
   for (const bad of [undefined, "", true, {}]) {
     await withFences(fence({ stop: () => Promise.resolve(bad as string) }), async ({ fences, answers }) => {
       await fences.fenceServer("server2", 1);
@@ -120,18 +120,21 @@ Deno.test("fences: what ends well without saying how it knows is no confirmation
   });
 });
 
-Deno.test("fences: at its deadline an attempt has failed, also one that notices nothing and succeeds later", async () => {
-  const late = Promise.withResolvers<string>();
-  await withFences(fence({ stop: () => late.promise }, { timeoutMs: 60 }), async ({ fences, answers }) => {
-    await fences.fenceServer("server2", 3);
-    assert.deepEqual([answers.length, answers[0]?.stopped, answers[0]?.code], [1, false, 6]);
-    late.resolve("too late");
-    await sleep(10);
-    assert.equal(answers.length, 1);
-  });
-});
+timerTest(
+  "fences: at its deadline an attempt has failed, also one that notices nothing and succeeds later",
+  async () => {
+    const late = Promise.withResolvers<string>();
+    await withFences(fence({ stop: () => late.promise }, { timeoutMs: 60 }), async ({ fences, answers }) => {
+      await fences.fenceServer("server2", 3);
+      assert.deepEqual([answers.length, answers[0]?.stopped, answers[0]?.code], [1, false, 6]);
+      late.resolve("too late");
+      await sleep(10);
+      assert.equal(answers.length, 1);
+    });
+  },
+);
 
-Deno.test("fences: attempts at one server run one after the other, at two servers side by side", async () => {
+timerTest("fences: attempts at one server run one after the other, at two servers side by side", async () => {
   let running = 0;
   let most = 0;
   const ran: string[] = [];
@@ -157,7 +160,7 @@ Deno.test("fences: attempts at one server run one after the other, at two server
   });
 });
 
-Deno.test("fences: too many attempts at once are answered, not kept", async () => {
+timerTest("fences: too many attempts at once are answered, not kept", async () => {
   const gate = Promise.withResolvers<string>();
   let begun = 0;
   const stop = () => {
@@ -181,7 +184,7 @@ Deno.test("fences: too many attempts at once are answered, not kept", async () =
   });
 });
 
-Deno.test("fences: nobody, itself, and no fence at all are answered no", async () => {
+timerTest("fences: nobody, itself, and no fence at all are answered no", async () => {
   await withFences(fence({}), async ({ fences, answers }) => {
     await fences.fenceServer("server1", 1);
     await fences.fenceServer("nobody", 2);
@@ -196,21 +199,21 @@ Deno.test("fences: nobody, itself, and no fence at all are answered no", async (
   });
 });
 
-Deno.test("fences: the end calls an attempt off, and answers it", () =>
+timerTest("fences: the end calls an attempt off, and answers it", () =>
   withFences(
     fence({ stop: ({ signal }) => new Promise((_, reject) => signal.onabort = () => reject(signal.reason)) }),
     async ({ fences, answers }) => {
       const attempt = fences.fenceServer("server2", 1);
       await eventually("it runs", () => fences.state!.targets[0]!.stopping);
-      const watch = new Stopwatch();
+      const startedMs = performance.now();
       await fences.close();
       await attempt;
-      assert.ok(watch.ownMs < 500);
+      assert.equal(performance.now(), startedMs);
       assert.deepEqual(answers.map(({ stopped }) => stopped), [false]);
     },
   ));
 
-Deno.test("fences: readiness is looked at again and again, told when it changes, and nothing is stopped", async () => {
+timerTest("fences: readiness is looked at again and again, told when it changes, and nothing is stopped", async () => {
   let allowed = true;
   let stops = 0;
   const prepared: string[] = [];
@@ -248,13 +251,16 @@ Deno.test("fences: readiness is looked at again and again, told when it changes,
   assert.deepEqual([stops, prepared], [0, ["server1"]]);
 });
 
-Deno.test("fences: a look that hangs, gives no verdict, or a preparation that fails is unknown, not the end", async () => {
-  const bad: FencePlugin["ready"][] = [() => new Promise(() => {}), () => Promise.resolve(undefined as never)];
-  for (const ready of bad) {
-    const config = fence({ ready, prepare: () => Promise.reject(new Error("no way")) }, { timeoutMs: 30 });
-    await withFences(config, async ({ fences }) => {
-      fences.start();
-      await eventually("looked at", () => fences.state!.targets.every((target) => target.ready === "unknown"));
-    });
-  }
-});
+timerTest(
+  "fences: a look that hangs, gives no verdict, or a preparation that fails is unknown, not the end",
+  async () => {
+    const bad: FencePlugin["ready"][] = [() => new Promise(() => {}), () => Promise.resolve(undefined as never)];
+    for (const ready of bad) {
+      const config = fence({ ready, prepare: () => Promise.reject(new Error("no way")) }, { timeoutMs: 30 });
+      await withFences(config, async ({ fences }) => {
+        fences.start();
+        await eventually("looked at", () => fences.state!.targets.every((target) => target.ready === "unknown"));
+      });
+    }
+  },
+);

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { Fault } from "../../../core/base/fault.ts";
 import { down, emergencyStop, recording, stubborn, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { eventually, FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
-import { Stopwatch } from "../../unit/stopwatch.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 
-Deno.test("an order that waited for the disk while a later one was given is not carried out", async () => {
+timerTest("an order that waited for the disk while a later one was given is not carried out", async () => {
   const said: string[] = [];
   await withOrders(recording(said, ["app"]), async ({ orders, answers }) => {
     const early = orders.ticket();
@@ -16,29 +16,32 @@ Deno.test("an order that waited for the disk while a later one was given is not 
   });
 });
 
-Deno.test("an emergency stop drops what is in flight, takes all addresses first and the rest in reverse order", async () => {
-  const said: string[] = [];
-  const resources = recording(said, ["ip1", "disk", "ip2", "app"]);
-  resources[3]!.plugin.activate = ({ signal }) =>
-    new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
-  await withOrders(resources, async ({ order, answers, os }) => {
-    for (const name of ["ip1", "disk", "ip2"]) await order(up(name));
-    said.length = 0;
-    const hanging = order(up("app"));
-    await sleep(5);
-    await Promise.all([order(emergencyStop(1_000)), hanging]);
-    assert.deepEqual(said, [
-      "down ip2 emergency-stop",
-      "down ip1 emergency-stop",
-      "down app emergency-stop",
-      "down disk emergency-stop",
-    ]);
-    assert.deepEqual(answers.at(-1), { type: "emergency-stopped", group: "g", epoch: 1 });
-    await eventually("disarmed", () => os.armed === 0);
-  });
-});
+timerTest(
+  "an emergency stop drops what is in flight, takes all addresses first and the rest in reverse order",
+  async () => {
+    const said: string[] = [];
+    const resources = recording(said, ["ip1", "disk", "ip2", "app"]);
+    resources[3]!.plugin.activate = ({ signal }) =>
+      new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+    await withOrders(resources, async ({ order, answers, os }) => {
+      for (const name of ["ip1", "disk", "ip2"]) await order(up(name));
+      said.length = 0;
+      const hanging = order(up("app"));
+      await sleep(5);
+      await Promise.all([order(emergencyStop(1_000)), hanging]);
+      assert.deepEqual(said, [
+        "down ip2 emergency-stop",
+        "down ip1 emergency-stop",
+        "down app emergency-stop",
+        "down disk emergency-stop",
+      ]);
+      assert.deepEqual(answers.at(-1), { type: "emergency-stopped", group: "g", epoch: 1 });
+      await eventually("disarmed", () => os.armed === 0);
+    });
+  },
+);
 
-Deno.test("an emergency stop is answered within its budget although everything ignores its signal", async () => {
+timerTest("an emergency stop is answered within its budget although everything ignores its signal", async () => {
   for (const budgetMs of [200, 500]) {
     const deaf = ["ip", "disk", "app"].map((name) =>
       resource(name, { address: name === "ip", activate: stubborn(400), deactivate: stubborn(2 * budgetMs) })
@@ -46,17 +49,17 @@ Deno.test("an emergency stop is answered within its budget although everything i
     await withOrders(deaf, async ({ order, answers }) => {
       void order(up("app"));
       await sleep(5);
-      const watch = new Stopwatch();
+      const startedMs = performance.now();
       await order(emergencyStop(budgetMs));
-      const tookMs = watch.ownMs;
-      assert.ok(tookMs <= budgetMs + 100, `${tookMs} of ${budgetMs} ms`);
+      const tookMs = performance.now() - startedMs;
+      assert.ok(tookMs <= budgetMs, `${tookMs} of ${budgetMs} ms`);
       const { failure } = answers[0] as { failure: { message: string } };
       for (const name of ["ip", "disk", "app"]) assert.ok(failure.message.includes(`${name}: `), failure.message);
     });
   }
 });
 
-Deno.test("an address that hangs does not keep the rest of a group alive", async () => {
+timerTest("an address that hangs does not keep the rest of a group alive", async () => {
   const said: string[] = [];
   const resources = [resource("ip", { address: true, deactivate: stubborn(500) }), ...recording(said, ["app"])];
   await withOrders(resources, async ({ order, answers }) => {
@@ -66,7 +69,7 @@ Deno.test("an address that hangs does not keep the rest of a group alive", async
   });
 });
 
-Deno.test("an emergency stop that leaves something keeps the switch armed", async () => {
+timerTest("an emergency stop that leaves something keeps the switch armed", async () => {
   const os = new FakeOs();
   const app = resource("app", {
     deactivate: () => Promise.reject(new Fault(1, "it hangs", { remedy: "kill it" })),
@@ -83,22 +86,25 @@ Deno.test("an emergency stop that leaves something keeps the switch armed", asyn
   }, os);
 });
 
-Deno.test("the answer to an emergency stop does not wait for the switch, and the next activation has one again", async () => {
-  const os = new FakeOs();
-  os.disarmMs = 300;
-  await withOrders(recording([], ["app"]), async ({ order, answers }) => {
-    await order(up("app"));
-    const watch = new Stopwatch();
-    await order(emergencyStop(1_000));
-    assert.ok(watch.ownMs < 200);
-    assert.deepEqual(answers.at(-1), { type: "emergency-stopped", group: "g", epoch: 1 });
-    await order(up("app", 2));
-    assert.deepEqual(os.said, ["arm", "disarm", "arm"]);
-    assert.equal(os.armed, 1);
-  }, os);
-});
+timerTest(
+  "the answer to an emergency stop does not wait for the switch, and the next activation has one again",
+  async () => {
+    const os = new FakeOs();
+    os.disarmMs = 300;
+    await withOrders(recording([], ["app"]), async ({ order, answers }) => {
+      await order(up("app"));
+      const startedMs = performance.now();
+      await order(emergencyStop(1_000));
+      assert.equal(performance.now(), startedMs);
+      assert.deepEqual(answers.at(-1), { type: "emergency-stopped", group: "g", epoch: 1 });
+      await order(up("app", 2));
+      assert.deepEqual(os.said, ["arm", "disarm", "arm"]);
+      assert.equal(os.armed, 1);
+    }, os);
+  },
+);
 
-Deno.test("an activation that is told to end while the switch is being armed never begins", async () => {
+timerTest("an activation that is told to end while the switch is being armed never begins", async () => {
   const os = new FakeOs();
   os.armMs = 150;
   const said: string[] = [];
@@ -111,24 +117,27 @@ Deno.test("an activation that is told to end while the switch is being armed nev
   }, os);
 });
 
-Deno.test("what an activation that ignored its end puts up late is taken down again before the emergency stop is answered", async () => {
-  let on = false;
-  const late = resource("app", {
-    activate: stubborn(300, () => on = true),
-    deactivate: () => Promise.resolve(void (on = false)),
-  });
-  await withOrders([late], async ({ order, answers }) => {
-    void order(up("app"));
-    await sleep(5);
-    await order(emergencyStop(1_000));
-    assert.deepEqual(answers, [{ type: "emergency-stopped", group: "g", epoch: 1 }]);
-    assert.equal(on, false);
-    await sleep(350);
-    assert.equal(on, false);
-  });
-});
+timerTest(
+  "what an activation that ignored its end puts up late is taken down again before the emergency stop is answered",
+  async () => {
+    let on = false;
+    const late = resource("app", {
+      activate: stubborn(300, () => on = true),
+      deactivate: () => Promise.resolve(void (on = false)),
+    });
+    await withOrders([late], async ({ order, answers }) => {
+      void order(up("app"));
+      await sleep(5);
+      await order(emergencyStop(1_000));
+      assert.deepEqual(answers, [{ type: "emergency-stopped", group: "g", epoch: 1 }]);
+      assert.equal(on, false);
+      await sleep(350);
+      assert.equal(on, false);
+    });
+  },
+);
 
-Deno.test("nothing counts as down while an activation of it still runs", async () => {
+timerTest("nothing counts as down while an activation of it still runs", async () => {
   const late = resource("app", { activate: stubborn(900) }, { activateTimeoutMs: 20, deactivateTimeoutMs: 100 });
   await withOrders([late], async ({ order, answers }) => {
     await order(up("app"));
@@ -141,22 +150,25 @@ Deno.test("nothing counts as down while an activation of it still runs", async (
   });
 });
 
-Deno.test("an emergency stop that is ordered once more while the first one hangs is the one that is answered, and the switch is held all the time", async () => {
-  const os = new FakeOs();
-  let hangs = true;
-  const app = resource("app", {
-    deactivate: () => hangs ? stubborn(1_500)() : Promise.resolve(),
-    guard: () => Promise.resolve([["off"]]),
-  });
-  await withOrders([app], async ({ order, answers }) => {
-    await order(up("app"));
-    const first = order(emergencyStop(1_000));
-    await sleep(200);
-    hangs = false;
-    await order(emergencyStop(3_000));
-    assert.deepEqual(answers.at(-1), { type: "emergency-stopped", group: "g", epoch: 1 });
-    await first;
-    assert.equal(answers.filter(({ type }) => type === "emergency-stopped").length, 1);
-    await eventually("disarmed", () => os.armed === 0);
-  }, os);
-});
+timerTest(
+  "an emergency stop that is ordered once more while the first one hangs is the one that is answered, and the switch is held all the time",
+  async () => {
+    const os = new FakeOs();
+    let hangs = true;
+    const app = resource("app", {
+      deactivate: () => hangs ? stubborn(1_500)() : Promise.resolve(),
+      guard: () => Promise.resolve([["off"]]),
+    });
+    await withOrders([app], async ({ order, answers }) => {
+      await order(up("app"));
+      const first = order(emergencyStop(1_000));
+      await sleep(200);
+      hangs = false;
+      await order(emergencyStop(3_000));
+      assert.deepEqual(answers.at(-1), { type: "emergency-stopped", group: "g", epoch: 1 });
+      await first;
+      assert.equal(answers.filter(({ type }) => type === "emergency-stopped").length, 1);
+      await eventually("disarmed", () => os.armed === 0);
+    }, os);
+  },
+);

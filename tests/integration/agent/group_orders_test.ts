@@ -4,8 +4,9 @@ import { tryPauseMs } from "../../../core/cluster/groups/try_pause.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { down, emergencyStop, recording, stubborn, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 
-Deno.test("orders are carried out one after the other and answered with their epoch", async () => {
+timerTest("orders are carried out one after the other and answered with their epoch", async () => {
   const said: string[] = [];
   await withOrders(recording(said, ["disk", "app"]), async ({ order, answers }) => {
     await order(up("disk", 3, "failover"));
@@ -22,7 +23,7 @@ Deno.test("orders are carried out one after the other and answered with their ep
   });
 });
 
-Deno.test("the switch is armed before the first activation and disarmed after the last deactivation", async () => {
+timerTest("the switch is armed before the first activation and disarmed after the last deactivation", async () => {
   const os = new FakeOs();
   await withOrders(recording(os.said, ["disk", "ip", "app"]), async ({ order }) => {
     for (const name of ["disk", "ip", "app"]) await order(up(name));
@@ -43,7 +44,7 @@ Deno.test("the switch is armed before the first activation and disarmed after th
   }, os);
 });
 
-Deno.test("a group with nothing for a switch has none", async () => {
+timerTest("a group with nothing for a switch has none", async () => {
   const os = new FakeOs();
   await withOrders([resource("app", { guard: () => Promise.resolve([]) }), resource("b", {})], async ({ order }) => {
     await order(up("app"));
@@ -52,7 +53,7 @@ Deno.test("a group with nothing for a switch has none", async () => {
   }, os);
 });
 
-Deno.test("nothing is activated when the switch can't be armed", async () => {
+timerTest("nothing is activated when the switch can't be armed", async () => {
   const os = new FakeOs();
   os.deadMansSwitch = () => Promise.reject(new Fault(99, "no process can be started", { remedy: "end some" }));
   const said: string[] = [];
@@ -66,7 +67,7 @@ Deno.test("nothing is activated when the switch can't be armed", async () => {
   }, os);
 });
 
-Deno.test("a failure carries its code, its text and its remedy", async () => {
+timerTest("a failure carries its code, its text and its remedy", async () => {
   const thrown: [unknown, { code: number; message: RegExp }][] = [
     [new Fault(5, "refused", { remedy: "allow it" }), { code: 5, message: /^refused; allow it$/ }],
     [new Fault(8, "the route is gone"), { code: 8, message: /^the route is gone$/ }],
@@ -89,7 +90,7 @@ Deno.test("a failure carries its code, its text and its remedy", async () => {
   }
 });
 
-Deno.test("a drop-in that throws at once, or gives no promise, is a failure or a success like any other", async () => {
+timerTest("a drop-in that throws at once, or gives no promise, is a failure or a success like any other", async () => {
   const odd = resource("app", {
     activate: () => {
       throw new Error("at once");
@@ -104,7 +105,7 @@ Deno.test("a drop-in that throws at once, or gives no promise, is a failure or a
   });
 });
 
-Deno.test("tries of one start or stop have pauses between them that grow, and a later order ends a pause", async () => {
+timerTest("tries of one start or stop have pauses between them that grow, and a later order ends a pause", async () => {
   assert.deepEqual([1, 2, 3, 4, 7, 99].map(tryPauseMs), [0, 500, 1_000, 2_000, 10_000, 10_000]);
   const calls: string[] = [];
   await withOrders(recording(calls, ["a"]), async ({ order, answers }) => {
@@ -120,7 +121,7 @@ Deno.test("tries of one start or stop have pauses between them that grow, and a 
   });
 });
 
-Deno.test("an activation that takes too long is a timeout with code 6", async () => {
+timerTest("an activation that takes too long is a timeout with code 6", async () => {
   const slow = resource("app", {
     activate: ({ signal }) => new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason))),
   }, { activateTimeoutMs: 30 });
@@ -130,7 +131,7 @@ Deno.test("an activation that takes too long is a timeout with code 6", async ()
   });
 });
 
-Deno.test("a new order ends the one before it, waits for its end, and only the latest is answered", async () => {
+timerTest("a new order ends the one before it, waits for its end, and only the latest is answered", async () => {
   const said: string[] = [];
   const app = resource("app", {
     activate: ({ signal }) =>
@@ -154,7 +155,7 @@ Deno.test("a new order ends the one before it, waits for its end, and only the l
   });
 });
 
-Deno.test("two activations in a row never start two switches, however long one takes to be armed", async () => {
+timerTest("two activations in a row never start two switches, however long one takes to be armed", async () => {
   const os = new FakeOs();
   os.armMs = 400;
   await withOrders(recording([], ["app"]), async ({ order }) => {
@@ -166,7 +167,7 @@ Deno.test("two activations in a row never start two switches, however long one t
   }, os);
 });
 
-Deno.test("a stop is announced to the history, except of what only a change in a cloud takes away", async () => {
+timerTest("a stop is announced to the history, except of what only a change in a cloud takes away", async () => {
   const hangs = { address: true, cloudOnly: true, deactivate: stubborn(600) };
   const resources = [...recording([], ["app"]), resource("eip", hangs)];
   await withOrders(resources, async ({ order, changes }) => {

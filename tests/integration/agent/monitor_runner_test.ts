@@ -4,7 +4,7 @@ import type { MonitorConfig } from "../../../core/config/config.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { normal, type Verdict } from "../../../core/plugin/verdict.ts";
 import { contextsOn, eventually, FakeOs, monitor, sleep } from "../../unit/agent/helpers.ts";
-import { Stopwatch } from "../../unit/stopwatch.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 
 /** Runs a monitor until `count` verdicts are there. */
 async function verdictsOf(config: MonitorConfig, count: number): Promise<Verdict[]> {
@@ -22,28 +22,20 @@ async function verdictsOf(config: MonitorConfig, count: number): Promise<Verdict
   return verdicts;
 }
 
-Deno.test("a check begins each interval, however long the one before took", async () => {
-  const watch = new Stopwatch();
-  const starts: Pick<Stopwatch, "passedMs" | "ownMs">[] = [];
+timerTest("a check begins each interval, however long the one before took", async () => {
+  const starts: number[] = [];
   await verdictsOf(
     monitor(async () => {
-      starts.push({ passedMs: watch.passedMs, ownMs: watch.ownMs });
+      starts.push(performance.now());
       await sleep(starts.length % 2 === 0 ? 30 : 1);
       return normal("well");
     }, { intervalMs: 60, timeoutMs: 1_000 }),
     6,
   );
-  for (const [index, { passedMs, ownMs }] of starts.slice(0, 6).entries()) {
-    const ms = passedMs - starts[0]!.passedMs;
-    const lateMs = passedMs - ownMs;
-    assert.ok(
-      Math.abs(ms - 60 * index) < 50 + lateMs,
-      `check ${index} began ${ms} ms after the first; this machine was late by ${lateMs} ms`,
-    );
-  }
+  assert.deepEqual(starts.slice(0, 6).map((ms) => ms - starts[0]!), [0, 60, 120, 180, 240, 300]);
 });
 
-Deno.test("checks never run beside each other and do not pile up behind a slow one", async () => {
+timerTest("checks never run beside each other and do not pile up behind a slow one", async () => {
   let running = 0;
   let count = 0;
   const startedMs = performance.now();
@@ -60,18 +52,21 @@ Deno.test("checks never run beside each other and do not pile up behind a slow o
   assert.ok(count <= (performance.now() - startedMs) / 50);
 });
 
-Deno.test("a check without an answer in time is unknown with code 6, whether it honours its signal or not", async () => {
-  const honest = ({ signal }: { signal: AbortSignal }) =>
-    new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
-  for (const check of [honest, () => new Promise<never>(() => {})]) {
-    const [verdict] = await verdictsOf(monitor(check, { timeoutMs: 20 }), 1);
-    assert.equal(verdict!.status, "unknown");
-    assert.equal(verdict!.code, 6);
-    assert.match(verdict!.message, /^Timeout occurred: no answer within 20 ms/);
-  }
-});
+timerTest(
+  "a check without an answer in time is unknown with code 6, whether it honours its signal or not",
+  async () => {
+    const honest = ({ signal }: { signal: AbortSignal }) =>
+      new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+    for (const check of [honest, () => new Promise<never>(() => {})]) {
+      const [verdict] = await verdictsOf(monitor(check, { timeoutMs: 20 }), 1);
+      assert.equal(verdict!.status, "unknown");
+      assert.equal(verdict!.code, 6);
+      assert.match(verdict!.message, /^Timeout occurred: no answer within 20 ms/);
+    }
+  },
+);
 
-Deno.test("a check that throws is unknown with code 99, a fault with its own code, and checking goes on", async () => {
+timerTest("a check that throws is unknown with code 99, a fault with its own code, and checking goes on", async () => {
   const thrown = [new TypeError("oh no"), new Fault(5, "refused"), "a string"];
   const [first, second, third] = await verdictsOf(
     monitor(() => {
@@ -85,7 +80,7 @@ Deno.test("a check that throws is unknown with code 99, a fault with its own cod
   assert.deepEqual([third!.status, third!.code], ["unknown", 99]);
 });
 
-Deno.test("what is no verdict never reaches the engine", async () => {
+timerTest("what is no verdict never reaches the engine", async () => {
   for (const value of [undefined, null, 7, {}, { status: "fine", message: "" }, { status: "normal" }]) {
     const [verdict] = await verdictsOf(monitor(() => Promise.resolve(value as unknown as Verdict)), 1);
     assert.deepEqual([verdict!.status, verdict!.code], ["unknown", 99]);
@@ -93,13 +88,13 @@ Deno.test("what is no verdict never reaches the engine", async () => {
   }
 });
 
-Deno.test("the first check waits for the start delay", async () => {
+timerTest("the first check waits for the start delay", async () => {
   const startedMs = performance.now();
   await verdictsOf(monitor(() => Promise.resolve(normal("")), { startDelayMs: 80 }), 1);
   assert.ok(performance.now() - startedMs >= 79);
 });
 
-Deno.test("a monitor stops promptly in the middle of a check, reports nothing more, and starts again", async () => {
+timerTest("a monitor stops promptly in the middle of a check, reports nothing more, and starts again", async () => {
   const contexts = contextsOn(new FakeOs());
   const reports: string[] = [];
   let checks = 0;
@@ -121,9 +116,9 @@ Deno.test("a monitor stops promptly in the middle of a check, reports nothing mo
   runner.run(true);
   await eventually("a report", () => reports.length >= 2);
   assert.equal(reports[0], "check 2");
-  const watch = new Stopwatch();
+  const startedMs = performance.now();
   await runner.close();
-  assert.ok(watch.ownMs < 200);
+  assert.equal(performance.now(), startedMs);
   const count = reports.length;
   await sleep(30);
   assert.equal(reports.length, count);
@@ -131,7 +126,7 @@ Deno.test("a monitor stops promptly in the middle of a check, reports nothing mo
   contexts.close();
 });
 
-Deno.test("closing waits for the check of a monitor that was told to stop right before", async () => {
+timerTest("closing waits for the check of a monitor that was told to stop right before", async () => {
   const contexts = contextsOn(new FakeOs());
   let ended = false;
   let begun = false;
@@ -157,7 +152,7 @@ Deno.test("closing waits for the check of a monitor that was told to stop right 
   contexts.close();
 });
 
-Deno.test("the engine is told how long a check took, and whether it ended in time", async () => {
+timerTest("the engine is told how long a check took, and whether it ended in time", async () => {
   const contexts = contextsOn(new FakeOs());
   const seen: CheckTiming[] = [];
   let checks = 0;
@@ -180,7 +175,7 @@ Deno.test("the engine is told how long a check took, and whether it ended in tim
   assert.ok(quick.took.ms < late.took.ms);
 });
 
-Deno.test("what is on this machine is looked at between the checks, also while one waits for a cloud", async () => {
+timerTest("what is on this machine is looked at between the checks, also while one waits for a cloud", async () => {
   const said: Verdict[] = [];
   const contexts = contextsOn(new FakeOs());
   let [here, checks] = [true, 0];
@@ -210,7 +205,7 @@ Deno.test("what is on this machine is looked at between the checks, also while o
   assert.ok(said.slice(1).every(({ message }) => message === "it is gone" || message === "check 2"));
 });
 
-Deno.test("after a bad look the next good one is followed by a check, which says how everything is", async () => {
+timerTest("after a bad look the next good one is followed by a check, which says how everything is", async () => {
   const said: string[] = [];
   const contexts = contextsOn(new FakeOs());
   let here = false;
@@ -232,17 +227,17 @@ Deno.test("after a bad look the next good one is followed by a check, which says
   contexts.close();
 });
 
-Deno.test("what a monitor of the cloud sees on this machine, it sees within seconds, not at its interval", async () => {
+timerTest("what a monitor of the cloud sees on this machine, it sees within seconds, not at its interval", async () => {
   const contexts = contextsOn(new FakeOs());
   const config = monitor(() => Promise.resolve(normal("well")), { intervalMs: 30_000 });
   let looks = 0;
   const look = () => Promise.resolve(normal(`look ${++looks}`));
   const runner = new MonitorRunner({ ...config, plugin: { ...config.plugin, look } }, contexts, () => {});
-  const watch = new Stopwatch();
+  const startedMs = performance.now();
   runner.run(true);
   await eventually("the first look", () => looks === 1);
-  const { passedMs, ownMs } = watch;
+  const passedMs = performance.now() - startedMs;
   await runner.close();
   contexts.close();
-  assert.ok(passedMs >= 4_990 && ownMs < 5_500, `it took ${Math.round(passedMs)} ms`);
+  assert.ok(passedMs >= 5_000 && passedMs <= 5_005, `it took ${passedMs} ms`);
 });

@@ -6,6 +6,7 @@ import { Monitors } from "../../../core/agent/monitors/monitors.ts";
 import type { MonitorConfig } from "../../../core/config/config.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
 import { contextsOn, eventually, FakeOs, monitor, sleep } from "../../unit/agent/helpers.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 
 /** Checks that take a moment to end when they are called off, and what was seen of them. */
 function slowChecks() {
@@ -41,7 +42,7 @@ async function withMonitors(
   }
 }
 
-Deno.test("the end or removal of a monitor waits for the check that is in flight", async () => {
+timerTest("the end or removal of a monitor waits for the check that is in flight", async () => {
   for (const end of [(all: Monitors) => all.close(), (all: Monitors) => all.remove("m")]) {
     const { seen, config } = slowChecks();
     await withMonitors(config, async (monitors) => {
@@ -53,65 +54,74 @@ Deno.test("the end or removal of a monitor waits for the check that is in flight
   }
 });
 
-Deno.test("a monitor that is changed is checked in the new way when the check before is over, and keeps what it last said", async () => {
-  const { seen, config } = slowChecks();
-  await withMonitors(monitor(() => Promise.resolve(normal("as before"))), async (monitors, told) => {
-    monitors.run("m", true);
-    await eventually("it has said something", () => told.length > 0);
-    await monitors.change(config);
-    assert.equal(monitors.checks["m"]?.verdict.message, "as before");
-    await eventually("it is checked in the new way", () => seen.running === 1);
-    let running: number | undefined;
-    await monitors.change(monitor(() => {
-      running ??= seen.running;
-      return Promise.resolve(normal("in a third way"));
-    }));
-    await eventually("it is checked in the third way", () => told.at(-1) === "in a third way");
-    assert.equal(running, 0, "two ways at once");
-  });
-});
+timerTest(
+  "a monitor that is changed is checked in the new way when the check before is over, and keeps what it last said",
+  async () => {
+    const { seen, config } = slowChecks();
+    await withMonitors(monitor(() => Promise.resolve(normal("as before"))), async (monitors, told) => {
+      monitors.run("m", true);
+      await eventually("it has said something", () => told.length > 0);
+      await monitors.change(config);
+      assert.equal(monitors.checks["m"]?.verdict.message, "as before");
+      await eventually("it is checked in the new way", () => seen.running === 1);
+      let running: number | undefined;
+      await monitors.change(monitor(() => {
+        running ??= seen.running;
+        return Promise.resolve(normal("in a third way"));
+      }));
+      await eventually("it is checked in the third way", () => told.at(-1) === "in a third way");
+      assert.equal(running, 0, "two ways at once");
+    });
+  },
+);
 
-Deno.test("a monitor that is changed, or comes, while nobody wants it is not checked; one that is wanted is", async () => {
-  const { seen, config } = slowChecks();
-  await withMonitors(monitor(() => Promise.resolve(normal("well"))), async (monitors, told) => {
-    await monitors.change(config);
-    await sleep(20);
-    assert.deepEqual([seen.begun, told], [0, []]);
-    await monitors.change({ ...config, name: "another" });
-    monitors.add({ ...monitor(() => Promise.resolve(normal("another"))), name: "another" });
-    assert.deepEqual(monitors.checks, { m: null, another: null });
-    monitors.run("another", true);
-    await eventually("it is checked", () => told.includes("another"));
-    await monitors.remove("another");
-    assert.deepEqual(Object.keys(monitors.checks), ["m"]);
-    const count = told.length;
-    await sleep(80);
-    assert.equal(told.length, count, "checked after it was removed");
-  });
-});
+timerTest(
+  "a monitor that is changed, or comes, while nobody wants it is not checked; one that is wanted is",
+  async () => {
+    const { seen, config } = slowChecks();
+    await withMonitors(monitor(() => Promise.resolve(normal("well"))), async (monitors, told) => {
+      await monitors.change(config);
+      await sleep(20);
+      assert.deepEqual([seen.begun, told], [0, []]);
+      await monitors.change({ ...config, name: "another" });
+      monitors.add({ ...monitor(() => Promise.resolve(normal("another"))), name: "another" });
+      assert.deepEqual(monitors.checks, { m: null, another: null });
+      monitors.run("another", true);
+      await eventually("it is checked", () => told.includes("another"));
+      await monitors.remove("another");
+      assert.deepEqual(Object.keys(monitors.checks), ["m"]);
+      const count = told.length;
+      await sleep(80);
+      assert.equal(told.length, count, "checked after it was removed");
+    });
+  },
+);
 
-Deno.test("of two changes that overlap the later one counts, and a monitor that goes meanwhile is not checked again", async () => {
-  const { seen, config } = slowChecks();
-  await withMonitors(config, async (monitors, told) => {
-    monitors.run("m", true);
-    await eventually("a check is in flight", () => seen.running === 1);
-    const named = (message: string) => monitor(() => Promise.resolve(normal(message)));
-    const changes = [monitors.change(named("first")), monitors.change(named("second"))];
-    await Promise.all(changes);
-    await eventually("it is checked", () => told.length >= 2);
-    assert.deepEqual([...new Set(told)], ["second"]);
-    const { seen: slow, config: last } = slowChecks();
-    await monitors.change(last);
-    await eventually("a check is in flight", () => slow.running === 1);
-    const change = monitors.change(named("third"));
-    await monitors.remove("m");
-    await change;
-    await sleep(20);
-    assert.ok(!told.includes("third"));
-  });
-});
+timerTest(
+  "of two changes that overlap the later one counts, and a monitor that goes meanwhile is not checked again",
+  async () => {
+    const { seen, config } = slowChecks();
+    await withMonitors(config, async (monitors, told) => {
+      monitors.run("m", true);
+      await eventually("a check is in flight", () => seen.running === 1);
+      const named = (message: string) => monitor(() => Promise.resolve(normal(message)));
+      const changes = [monitors.change(named("first")), monitors.change(named("second"))];
+      await Promise.all(changes);
+      await eventually("it is checked", () => told.length >= 2);
+      assert.deepEqual([...new Set(told)], ["second"]);
+      const { seen: slow, config: last } = slowChecks();
+      await monitors.change(last);
+      await eventually("a check is in flight", () => slow.running === 1);
+      const change = monitors.change(named("third"));
+      await monitors.remove("m");
+      await change;
+      await sleep(20);
+      assert.ok(!told.includes("third"));
+    });
+  },
+);
 
-Deno.test("a monitor whose change is in flight at the end is not checked after it", async () => {
+timerTest("a monitor whose change is in flight at the end is not checked after it", async () => {
   const { seen, config } = slowChecks();
   await withMonitors(config, async (monitors, told) => {
     monitors.run("m", true);

@@ -5,6 +5,7 @@ import { info, type Reason, warning } from "../../../core/cluster/reasons.ts";
 import type { QuorumConfig } from "../../../core/config/config.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
 import { contextsOn, eventually, FakeOs, sleep, tieBreaker } from "../../unit/agent/helpers.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 
 interface Answer {
   startedMs: number;
@@ -45,26 +46,32 @@ async function ask(
 const reached = () => Promise.resolve(normal("answers"));
 const silent = () => Promise.resolve({ status: "error", message: "is silent" } as const);
 
-Deno.test("any tie-breaker that answers is an answer, and the silence of another is not reported", () =>
-  ask([tieBreaker("nat", silent), tieBreaker("endpoint", reached)], async ({ answers, states }) => {
-    await eventually("answers", () => answers.length >= 5);
-    assert.ok(answers.every((answer) => answer.reached));
-    assert.deepEqual(states.map((state) => [state.name, state.reached]), [["nat", false], ["endpoint", true]]);
-  }));
+timerTest(
+  "any tie-breaker that answers is an answer, and the silence of another is not reported",
+  () =>
+    ask([tieBreaker("nat", silent), tieBreaker("endpoint", reached)], async ({ answers, states }) => {
+      await eventually("answers", () => answers.length >= 5);
+      assert.ok(answers.every((answer) => answer.reached));
+      assert.deepEqual(states.map((state) => [state.name, state.reached]), [["nat", false], ["endpoint", true]]);
+    }),
+);
 
-Deno.test("only a tie-breaker that is normal has answered: a warning, an unknown and an error are no vote", async () => {
-  for (const status of ["warning", "unknown", "error"] as const) {
-    const doubtful = () => Promise.resolve({ status, code: 6, message: "half of it answers" });
-    await ask([tieBreaker("nat", doubtful)], async ({ answers, states }) => {
-      await eventually("answers", () => answers.length >= 2);
-      assert.ok(answers.every((answer) => !answer.reached), status);
-      assert.equal(states[0]!.reached, false);
-      assert.match(answers[0]!.message, status === "error" ? /\(6 : half/ : /\(106 : half/);
-    });
-  }
-});
+timerTest(
+  "only a tie-breaker that is normal has answered: a warning, an unknown and an error are no vote",
+  async () => {
+    for (const status of ["warning", "unknown", "error"] as const) {
+      const doubtful = () => Promise.resolve({ status, code: 6, message: "half of it answers" });
+      await ask([tieBreaker("nat", doubtful)], async ({ answers, states }) => {
+        await eventually("answers", () => answers.length >= 2);
+        assert.ok(answers.every((answer) => !answer.reached), status);
+        assert.equal(states[0]!.reached, false);
+        assert.match(answers[0]!.message, status === "error" ? /\(6 : half/ : /\(106 : half/);
+      });
+    }
+  },
+);
 
-Deno.test("a tie-breaker that answers at once is asked again at its interval, not sooner", () => {
+timerTest("a tie-breaker that answers at once is asked again at its interval, not sooner", () => {
   const intervalMs = 40;
   return ask([{ ...tieBreaker("nat", reached), intervalMs }], async ({ answers }) => {
     await eventually("answers", () => answers.length >= 4);
@@ -74,37 +81,43 @@ Deno.test("a tie-breaker that answers at once is asked again at its interval, no
   });
 });
 
-Deno.test("answers count on the engine's clock, which goes on where it was when the system's has gone back", async () => {
-  let backMs = 0;
-  // Another clock than the one of `performance.now()`, as it is after it has gone back once.
-  const clock = new SystemClock(() => performance.now() + 1_000_000 - backMs, { nowMs: () => NaN, noiseMs: 0 });
-  const contexts = contextsOn(new FakeOs());
-  const agesMs: number[] = [];
-  const asked = new TieBreakers({ quorum: [tieBreaker("nat", reached)], tieBreaker: "any" }, contexts, {
-    answer: (startedMs) => void agesMs.push(clock.nowMs() - startedMs),
-    record: () => {},
-  }, () => clock.nowMs());
-  asked.start();
-  try {
-    await eventually("answers", () => agesMs.length >= 2);
-    backMs = 60_000;
-    const count = agesMs.length;
-    await eventually("more answers", () => agesMs.length >= count + 3);
-    assert.ok(agesMs.every((ms) => ms >= 0 && ms < 10_000), `ages in ms: ${agesMs.join(", ")}`);
-  } finally {
-    await asked.close();
-    contexts.close();
-  }
-});
+timerTest(
+  "answers count on the engine's clock, which goes on where it was when the system's has gone back",
+  async () => {
+    let backMs = 0;
+    // Another clock than the one of `performance.now()`, as it is after it has gone back once.
+    const clock = new SystemClock(() => performance.now() + 1_000_000 - backMs, { nowMs: () => NaN, noiseMs: 0 });
+    const contexts = contextsOn(new FakeOs());
+    const agesMs: number[] = [];
+    const asked = new TieBreakers({ quorum: [tieBreaker("nat", reached)], tieBreaker: "any" }, contexts, {
+      answer: (startedMs) => void agesMs.push(clock.nowMs() - startedMs),
+      record: () => {},
+    }, () => clock.nowMs());
+    asked.start();
+    try {
+      await eventually("answers", () => agesMs.length >= 2);
+      backMs = 60_000;
+      const count = agesMs.length;
+      await eventually("more answers", () => agesMs.length >= count + 3);
+      assert.ok(agesMs.every((ms) => ms >= 0 && ms < 10_000), `ages in ms: ${agesMs.join(", ")}`);
+    } finally {
+      await asked.close();
+      contexts.close();
+    }
+  },
+);
 
-Deno.test("when all are silent, that is reported with what the last one said", () =>
-  ask([tieBreaker("nat", silent), tieBreaker("endpoint", silent)], async ({ answers }) => {
-    await eventually("answers", () => answers.length >= 3);
-    assert.ok(answers.every((answer) => !answer.reached));
-    assert.match(answers[0]!.message, /^endpoint: is silent$/);
-  }));
+timerTest(
+  "when all are silent, that is reported with what the last one said",
+  () =>
+    ask([tieBreaker("nat", silent), tieBreaker("endpoint", silent)], async ({ answers }) => {
+      await eventually("answers", () => answers.length >= 3);
+      assert.ok(answers.every((answer) => !answer.reached));
+      assert.match(answers[0]!.message, /^endpoint: is silent$/);
+    }),
+);
 
-Deno.test("all: one silent tie-breaker is silence, by its name; each answers again and all do", async () => {
+timerTest("all: one silent tie-breaker is silence, by its name; each answers again and all do", async () => {
   let answers = true;
   const flaky = tieBreaker("endpoint", () => answers ? reached() : silent());
   await ask([tieBreaker("nat", reached), flaky], async ({ answers: told, states }) => {
@@ -122,7 +135,7 @@ Deno.test("all: one silent tie-breaker is silence, by its name; each answers aga
   }, "all");
 });
 
-Deno.test("several tie-breakers: each that changes is a line in the journal, before it is needed", async () => {
+timerTest("several tie-breakers: each that changes is a line in the journal, before it is needed", async () => {
   let answers = true;
   const flaky = tieBreaker("nat", () => answers ? reached() : silent());
   await ask([flaky, tieBreaker("endpoint", reached)], async ({ answers: told, notes }) => {
@@ -140,13 +153,16 @@ Deno.test("several tie-breakers: each that changes is a line in the journal, bef
   });
 });
 
-Deno.test("a single tie-breaker is told of by the engine alone", () =>
-  ask([tieBreaker("nat", silent)], async ({ answers, notes }) => {
-    await eventually("answers", () => answers.length >= 3);
-    assert.deepEqual(notes, []);
-  }));
+timerTest(
+  "a single tie-breaker is told of by the engine alone",
+  () =>
+    ask([tieBreaker("nat", silent)], async ({ answers, notes }) => {
+      await eventually("answers", () => answers.length >= 3);
+      assert.deepEqual(notes, []);
+    }),
+);
 
-Deno.test("a tie-breaker that is lost and found is reported as it changes", async () => {
+timerTest("a tie-breaker that is lost and found is reported as it changes", async () => {
   let answers = true;
   await ask([tieBreaker("nat", () => answers ? reached() : silent())], async ({ answers: told }) => {
     await eventually("reached", () => told.at(-1)?.reached === true);
@@ -157,7 +173,7 @@ Deno.test("a tie-breaker that is lost and found is reported as it changes", asyn
   });
 });
 
-Deno.test("the time that counts is when the question began, not when the answer came", () => {
+timerTest("the time that counts is when the question began, not when the answer came", () => {
   const begun: number[] = [];
   const slow = tieBreaker("nat", async () => {
     begun.push(performance.now());
@@ -170,7 +186,7 @@ Deno.test("the time that counts is when the question began, not when the answer 
   });
 });
 
-Deno.test("no answer in time, an exception, and anything that is no verdict are silence", async () => {
+timerTest("no answer in time, an exception, and anything that is no verdict are silence", async () => {
   const bad: QuorumConfig["plugin"]["probe"][] = [
     () => new Promise(() => {}),
     () => Promise.reject(new Error("oh no")),
@@ -188,10 +204,12 @@ Deno.test("no answer in time, an exception, and anything that is no verdict are 
   }
 });
 
-Deno.test("no tie-breaker at all says nothing", () =>
-  ask([], ({ answers }) => Promise.resolve(assert.deepEqual(answers, []))));
+timerTest(
+  "no tie-breaker at all says nothing",
+  () => ask([], ({ answers }) => Promise.resolve(assert.deepEqual(answers, []))),
+);
 
-Deno.test("other tie-breakers are asked beside those that count until they answer, then in their place", async () => {
+timerTest("other tie-breakers are asked beside those that count until they answer, then in their place", async () => {
   const contexts = contextsOn(new FakeOs());
   const said: string[] = [];
   const named = (message: string) => () => Promise.resolve(normal(message));
@@ -217,7 +235,7 @@ Deno.test("other tie-breakers are asked beside those that count until they answe
   }
 });
 
-Deno.test("other tie-breakers that don't answer take nobody's place, and why is told", async () => {
+timerTest("other tie-breakers that don't answer take nobody's place, and why is told", async () => {
   const contexts = contextsOn(new FakeOs());
   const said: boolean[] = [];
   const asked = new TieBreakers({ quorum: [tieBreaker("old", reached)], tieBreaker: "any" }, contexts, {
@@ -241,7 +259,7 @@ Deno.test("other tie-breakers that don't answer take nobody's place, and why is 
   }
 });
 
-Deno.test("when it is told that other tie-breakers don't answer, the last question to them is over", async () => {
+timerTest("when it is told that other tie-breakers don't answer, the last question to them is over", async () => {
   const contexts = contextsOn(new FakeOs());
   let [begun, over] = [0, 0];
   const slow: Parameters<typeof tieBreaker>[1] = ({ signal }) => {
@@ -269,34 +287,37 @@ Deno.test("when it is told that other tie-breakers don't answer, the last questi
   }
 });
 
-Deno.test("the end waits for the question that is in flight, also of tie-breakers whose place others have taken", async () => {
-  const contexts = contextsOn(new FakeOs());
-  const over: string[] = [];
-  let running = 0;
-  const slow = (name: string, first: () => boolean) =>
-    tieBreaker(name, ({ signal }) => {
-      if (first()) return reached();
-      running++;
-      return new Promise((_, reject) =>
-        signal.addEventListener("abort", async () => {
-          await sleep(50);
-          over.push(name);
-          reject(signal.reason);
-        })
-      );
-    }, { timeoutMs: 60_000 });
-  let asked = 0;
-  const tieBreakers = new TieBreakers({ quorum: [slow("old", () => false)], tieBreaker: "any" }, contexts, {
-    answer: () => {},
-    record: () => {},
-  });
-  tieBreakers.start();
-  await eventually("the old one is asked", () => running === 1);
-  const next = { quorum: [slow("new", () => asked++ === 0)], tieBreaker: "any" as const };
-  const others = await tieBreakers.others(next, new AbortController().signal);
-  await eventually("the new one is asked again", () => running === 2);
-  others.take();
-  await tieBreakers.close();
-  contexts.close();
-  assert.deepEqual(over.sort(), ["new", "old"]);
-});
+timerTest(
+  "the end waits for the question that is in flight, also of tie-breakers whose place others have taken",
+  async () => {
+    const contexts = contextsOn(new FakeOs());
+    const over: string[] = [];
+    let running = 0;
+    const slow = (name: string, first: () => boolean) =>
+      tieBreaker(name, ({ signal }) => {
+        if (first()) return reached();
+        running++;
+        return new Promise((_, reject) =>
+          signal.addEventListener("abort", async () => {
+            await sleep(50);
+            over.push(name);
+            reject(signal.reason);
+          })
+        );
+      }, { timeoutMs: 60_000 });
+    let asked = 0;
+    const tieBreakers = new TieBreakers({ quorum: [slow("old", () => false)], tieBreaker: "any" }, contexts, {
+      answer: () => {},
+      record: () => {},
+    });
+    tieBreakers.start();
+    await eventually("the old one is asked", () => running === 1);
+    const next = { quorum: [slow("new", () => asked++ === 0)], tieBreaker: "any" as const };
+    const others = await tieBreakers.others(next, new AbortController().signal);
+    await eventually("the new one is asked again", () => running === 2);
+    others.take();
+    await tieBreakers.close();
+    contexts.close();
+    assert.deepEqual(over.sort(), ["new", "old"]);
+  },
+);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { GRACE_MS } from "../../../core/base/deadline.ts";
 import * as fc from "fast-check";
 import { readRecord, recordText } from "../../../core/agent/votes/witness_record.ts";
 import { WitnessRunner } from "../../../core/agent/votes/witness_runner.ts";
@@ -7,8 +8,8 @@ import type { WitnessConfig } from "../../../core/config/config.ts";
 import type { WitnessPlugin } from "../../../core/plugin/contract.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { contextsOn, eventually, FakeOs, sleep } from "../../unit/agent/helpers.ts";
-import { Stopwatch } from "../../unit/stopwatch.ts";
 import { MAX_COUNT, MAX_PROMISE_MS } from "../../../core/cluster/numbers.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 
 const RECORD: WitnessRecord = {
   epoch: 3,
@@ -71,7 +72,7 @@ async function on(plugin: Partial<WitnessPlugin>, work: (bench: Bench) => Promis
   }
 }
 
-Deno.test("a record is one line of JSON and comes back as it was", () => {
+timerTest("a record is one line of JSON and comes back as it was", () => {
   assert.equal(recordText(RECORD), TEXT);
   const name = fc.string({ minLength: 1, maxLength: 40 });
   const record = fc.record({
@@ -90,31 +91,34 @@ Deno.test("a record is one line of JSON and comes back as it was", () => {
   }));
 });
 
-Deno.test("a read asks for CLUSTER/GROUP with the options of this server, and copies the number of the request", async () => {
-  const asked: unknown[] = [];
-  const read: WitnessPlugin["read"] = ({ options, name, group }, key) => {
-    asked.push([options, name, group, key]);
-    return Promise.resolve({ version: "v1", text: TEXT });
-  };
-  await on({ read }, async ({ read, next, answers, runner }) => {
-    assert.deepEqual(runner.state, {
-      name: "votes",
-      type: "fake",
-      reached: null,
-      message: "not asked yet",
-      failure: null,
-      latencyMs: null,
+timerTest(
+  "a read asks for CLUSTER/GROUP with the options of this server, and copies the number of the request",
+  async () => {
+    const asked: unknown[] = [];
+    const read: WitnessPlugin["read"] = ({ options, name, group }, key) => {
+      asked.push([options, name, group, key]);
+      return Promise.resolve({ version: "v1", text: TEXT });
+    };
+    await on({ read }, async ({ read, next, answers, runner }) => {
+      assert.deepEqual(runner.state, {
+        name: "votes",
+        type: "fake",
+        reached: null,
+        message: "not asked yet",
+        failure: null,
+        latencyMs: null,
+      });
+      read("g1");
+      assert.deepEqual(await next(), { kind: "record", version: "v1", record: RECORD });
+      assert.deepEqual(asked, [[{ bucket: "b" }, "votes", "g1", "cluster/g1"]]);
+      assert.deepEqual([answers[0]!.group, answers[0]!.request], ["g1", 1]);
+      assert.deepEqual([runner.state.reached, runner.state.message], [true, "answered"]);
+      assert.ok(runner.state.latencyMs! >= 0);
     });
-    read("g1");
-    assert.deepEqual(await next(), { kind: "record", version: "v1", record: RECORD });
-    assert.deepEqual(asked, [[{ bucket: "b" }, "votes", "g1", "cluster/g1"]]);
-    assert.deepEqual([answers[0]!.group, answers[0]!.request], ["g1", 1]);
-    assert.deepEqual([runner.state.reached, runner.state.message], [true, "answered"]);
-    assert.ok(runner.state.latencyMs! >= 0);
-  });
-});
+  },
+);
 
-Deno.test("every way a call can end is an outcome", async () => {
+timerTest("every way a call can end is an outcome", async () => {
   const fault = new Fault(5, "it was denied", { uncertain: true, remedy: "allow it" });
   const failure = { code: 5, message: "it was denied; allow it" };
   const denied: WitnessOutcome = { kind: "unreached", message: "(5 : it was denied; allow it)", failure };
@@ -144,7 +148,7 @@ Deno.test("every way a call can end is an outcome", async () => {
   }
 });
 
-Deno.test("a write hands on what it expects and the record as text", async () => {
+timerTest("a write hands on what it expects and the record as text", async () => {
   const asked: unknown[] = [];
   const write: WitnessPlugin["write"] = (_, ...parts) => {
     asked.push(parts);
@@ -159,7 +163,7 @@ Deno.test("a write hands on what it expects and the record as text", async () =>
   });
 });
 
-Deno.test("a record that can't be understood is unreached, and says which one it is", async () => {
+timerTest("a record that can't be understood is unreached, and says which one it is", async () => {
   const texts = [
     "",
     "no JSON",
@@ -183,26 +187,32 @@ Deno.test("a record that can't be understood is unreached, and says which one it
   }
 });
 
-Deno.test("a record that a server of another cluster holds is not acted upon; one that it has released is", async () => {
-  const held = (holder: string | null, released: boolean) => recordText({ ...RECORD, holder, released });
-  for (
-    const [text, kind] of [[held("east1", false), "unreached"], [held("east1", true), "record"], [
-      held("server2", false),
-      "record",
-    ], [held(null, false), "record"]] as const
-  ) {
-    await on({ read: () => Promise.resolve({ version: "v", text }) }, async ({ read, next, runner }) => {
-      read();
-      const outcome = await next();
-      assert.equal(outcome.kind, kind, text);
-      assert.equal(runner.state.reached, kind === "record");
-      if (outcome.kind !== "unreached") return;
-      assert.match(outcome.message, /^\(44 : another cluster named cluster uses this record: east1, .*cluster\/g.*\)$/);
-    });
-  }
-});
+timerTest(
+  "a record that a server of another cluster holds is not acted upon; one that it has released is",
+  async () => {
+    const held = (holder: string | null, released: boolean) => recordText({ ...RECORD, holder, released });
+    for (
+      const [text, kind] of [[held("east1", false), "unreached"], [held("east1", true), "record"], [
+        held("server2", false),
+        "record",
+      ], [held(null, false), "record"]] as const
+    ) {
+      await on({ read: () => Promise.resolve({ version: "v", text }) }, async ({ read, next, runner }) => {
+        read();
+        const outcome = await next();
+        assert.equal(outcome.kind, kind, text);
+        assert.equal(runner.state.reached, kind === "record");
+        if (outcome.kind !== "unreached") return;
+        assert.match(
+          outcome.message,
+          /^\(44 : another cluster named cluster uses this record: east1, .*cluster\/g.*\)$/,
+        );
+      });
+    }
+  },
+);
 
-Deno.test("a drop-in that gives nonsense is unreached", async () => {
+timerTest("a drop-in that gives nonsense is unreached", async () => {
   for (const nonsense of [undefined, 7, "conflict", {}, { version: "" }, { version: 1, text: TEXT }]) {
     const read = (() => Promise.resolve(nonsense)) as unknown as WitnessPlugin["read"];
     await on({ read }, async ({ read, next }) => {
@@ -223,7 +233,7 @@ Deno.test("a drop-in that gives nonsense is unreached", async () => {
   }
 });
 
-Deno.test("a call has its deadline, also when it does not honour its signal", async () => {
+timerTest("a call has its deadline, also when it does not honour its signal", async () => {
   const never = Promise.withResolvers<null>();
   const plugins: WitnessPlugin["read"][] = [
     ({ signal }) => new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason))),
@@ -231,60 +241,63 @@ Deno.test("a call has its deadline, also when it does not honour its signal", as
   ];
   for (const read of plugins) {
     await on({ read }, async ({ read, next }) => {
-      const watch = new Stopwatch();
+      const startedMs = performance.now();
       read();
       const outcome = await next();
-      const { passedMs, ownMs } = watch;
+      const passedMs = performance.now() - startedMs;
       assert.deepEqual(outcome, {
         kind: "unreached",
         message: `(6 : Timeout occurred: no answer within ${TIMEOUT_MS} ms)`,
         failure: { code: 6, symptom: "too-slow", message: `Timeout occurred: no answer within ${TIMEOUT_MS} ms` },
       });
-      assert.ok(passedMs >= TIMEOUT_MS - 5 && ownMs < TIMEOUT_MS + 1_500, `${passedMs}, ${ownMs} its own`);
+      assert.ok(passedMs >= TIMEOUT_MS && passedMs <= TIMEOUT_MS + GRACE_MS + 5, `${passedMs} ms`);
     });
   }
   never.resolve(null);
 });
 
-Deno.test("one call at a time for each group, in the order of the commands; groups don't wait for each other", async () => {
-  let inFlight = 0;
-  let most = 0;
-  const order: string[] = [];
-  const doors = new Map([["a", Promise.withResolvers<void>()], ["b", Promise.withResolvers<void>()]]);
-  const call = async (group: string, what: string) => {
-    if (group === "a") most = Math.max(most, ++inFlight);
-    order.push(`${group} ${what}`);
-    await doors.get(group)!.promise;
-    if (group === "a") inFlight--;
-  };
-  await on({
-    read: async ({ group }) => {
-      await call(group!, "read");
-      return null;
-    },
-    write: async ({ group }) => {
-      await call(group!, "write");
-      return { version: "1" };
-    },
-  }, async ({ read, write, answers }) => {
-    read("a");
-    write(null, "a");
-    read("b");
-    doors.get("b")!.resolve();
-    await eventually("b is answered", () => answers.length === 1);
-    assert.deepEqual(answers.map(({ group, request }) => [group, request]), [["b", 3]]);
-    doors.get("a")!.resolve();
-    await eventually("a is answered", () => answers.length === 3);
-    assert.deepEqual(answers.slice(1).map(({ request, outcome }) => [request, outcome.kind]), [[1, "none"], [
-      2,
-      "written",
-    ]]);
-    assert.equal(most, 1);
-    assert.deepEqual(order, ["a read", "b read", "a write"]);
-  });
-});
+timerTest(
+  "one call at a time for each group, in the order of the commands; groups don't wait for each other",
+  async () => {
+    let inFlight = 0;
+    let most = 0;
+    const order: string[] = [];
+    const doors = new Map([["a", Promise.withResolvers<void>()], ["b", Promise.withResolvers<void>()]]);
+    const call = async (group: string, what: string) => {
+      if (group === "a") most = Math.max(most, ++inFlight);
+      order.push(`${group} ${what}`);
+      await doors.get(group)!.promise;
+      if (group === "a") inFlight--;
+    };
+    await on({
+      read: async ({ group }) => {
+        await call(group!, "read");
+        return null;
+      },
+      write: async ({ group }) => {
+        await call(group!, "write");
+        return { version: "1" };
+      },
+    }, async ({ read, write, answers }) => {
+      read("a");
+      write(null, "a");
+      read("b");
+      doors.get("b")!.resolve();
+      await eventually("b is answered", () => answers.length === 1);
+      assert.deepEqual(answers.map(({ group, request }) => [group, request]), [["b", 3]]);
+      doors.get("a")!.resolve();
+      await eventually("a is answered", () => answers.length === 3);
+      assert.deepEqual(answers.slice(1).map(({ request, outcome }) => [request, outcome.kind]), [[1, "none"], [
+        2,
+        "written",
+      ]]);
+      assert.equal(most, 1);
+      assert.deepEqual(order, ["a read", "b read", "a write"]);
+    });
+  },
+);
 
-Deno.test("more questions than can wait are answered too, each once", async () => {
+timerTest("more questions than can wait are answered too, each once", async () => {
   const door = Promise.withResolvers<null>();
   await on({ read: () => door.promise }, async ({ read, answers }) => {
     for (let question = 0; question < 12; question++) read();
@@ -297,7 +310,7 @@ Deno.test("more questions than can wait are answered too, each once", async () =
   });
 });
 
-Deno.test("after the end nothing is answered, and nothing that waits is begun", async () => {
+timerTest("after the end nothing is answered, and nothing that waits is begun", async () => {
   let calls = 0;
   const read: WitnessPlugin["read"] = ({ signal }) => {
     calls++;
@@ -315,7 +328,7 @@ Deno.test("after the end nothing is answered, and nothing that waits is begun", 
   });
 });
 
-Deno.test("the end waits for what is in flight: nothing of it comes after", async () => {
+timerTest("the end waits for what is in flight: nothing of it comes after", async () => {
   let [begun, over] = [false, false];
   const read: WitnessPlugin["read"] = ({ signal }) => {
     begun = true;
@@ -335,7 +348,7 @@ Deno.test("the end waits for what is in flight: nothing of it comes after", asyn
   });
 });
 
-Deno.test("what could not be prepared is told, and calls work all the same", async () => {
+timerTest("what could not be prepared is told, and calls work all the same", async () => {
   const prepare = () => Promise.reject(new Fault(5, "no credentials", { remedy: "attach a role" }));
   await on({ prepare }, async ({ runner, read, next }) => {
     assert.deepEqual(await runner.prepare(), {

@@ -6,6 +6,7 @@ import type { Notification } from "../../../core/notify/alert.ts";
 import { Receiver } from "../../../core/notify/receiver.ts";
 import { eventually, sleep } from "../../unit/agent/helpers.ts";
 import { alert, brief, receiverConfig } from "../../unit/notify/alerts.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 
 const times = { lookMs: 5, apartMs: 10, askMs: 200, firstRetryMs: 10, longestRetryMs: 40 };
 
@@ -62,7 +63,7 @@ class Servers implements AsyncDisposable {
   }
 }
 
-Deno.test("receiver: five servers see twenty problems at the same moments, and each is told once", async () => {
+timerTest("receiver: five servers see twenty problems at the same moments, and each is told once", async () => {
   await using servers = new Servers();
   for (const name of "abcde") servers.add(name);
   const expected: string[] = [];
@@ -76,7 +77,7 @@ Deno.test("receiver: five servers see twenty problems at the same moments, and e
   assert.deepEqual(servers.told(), expected);
 });
 
-Deno.test("receiver: another server sends what one can't, whether that one fails or hangs", async () => {
+timerTest("receiver: another server sends what one can't, whether that one fails or hangs", async () => {
   await using servers = new Servers();
   const fails = servers.add("a", () => false);
   const hangs = servers.add("b", () => new Promise(() => {}), { timeoutMs: 50 });
@@ -88,34 +89,40 @@ Deno.test("receiver: another server sends what one can't, whether that one fails
   assert.equal(servers.arrived[0]!.server, "c");
 });
 
-Deno.test("receiver: attempts keep their id, and a receiver that is back gets the present state and the events", async () => {
-  await using servers = new Servers();
-  let works = false;
-  const one = servers.add("a", () => works);
-  one.look([alert("g")]);
-  one.add(alert("e", { status: "event", severity: "warning" }));
-  await eventually("it tries again", () => servers.attempts.length >= 3);
-  assert.equal(new Set(servers.attempts.map(({ id }) => id)).size, 1);
-  one.look([alert("h")]);
-  await eventually("it has other news", () => servers.attempts.at(-1)!.id !== servers.attempts[0]!.id);
-  works = true;
-  await eventually("it is told", () => servers.told().length > 0);
-  assert.deepEqual([servers.told(), servers.troubles], [["firing h", "event e"], ["a: refused"]]);
-});
+timerTest(
+  "receiver: attempts keep their id, and a receiver that is back gets the present state and the events",
+  async () => {
+    await using servers = new Servers();
+    let works = false;
+    const one = servers.add("a", () => works);
+    one.look([alert("g")]);
+    one.add(alert("e", { status: "event", severity: "warning" }));
+    await eventually("it tries again", () => servers.attempts.length >= 3);
+    assert.equal(new Set(servers.attempts.map(({ id }) => id)).size, 1);
+    one.look([alert("h")]);
+    await eventually("it has other news", () => servers.attempts.at(-1)!.id !== servers.attempts[0]!.id);
+    works = true;
+    await eventually("it is told", () => servers.told().length > 0);
+    assert.deepEqual([servers.told(), servers.troubles], [["firing h", "event e"], ["a: refused"]]);
+  },
+);
 
-Deno.test("receiver: a problem of one server stays open while it is there, and ends when that server is gone", async () => {
-  await using servers = new Servers();
-  const [one] = [servers.add("a"), servers.add("b")];
-  one.look([alert("g")]);
-  await eventually("the other one knows", () => servers.all.get("b")!.state.entries.length === 1);
-  await sleep(4 * times.askMs);
-  assert.deepEqual(servers.told(), ["firing g"]);
-  servers.remove("a");
-  await eventually("its end is told", () => servers.told().length === 2);
-  assert.deepEqual([servers.told()[1], servers.arrived[1]!.server], ["resolved g", "b"]);
-});
+timerTest(
+  "receiver: a problem of one server stays open while it is there, and ends when that server is gone",
+  async () => {
+    await using servers = new Servers();
+    const [one] = [servers.add("a"), servers.add("b")];
+    one.look([alert("g")]);
+    await eventually("the other one knows", () => servers.all.get("b")!.state.entries.length === 1);
+    await sleep(4 * times.askMs);
+    assert.deepEqual(servers.told(), ["firing g"]);
+    servers.remove("a");
+    await eventually("its end is told", () => servers.told().length === 2);
+    assert.deepEqual([servers.told()[1], servers.arrived[1]!.server], ["resolved g", "b"]);
+  },
+);
 
-Deno.test("receiver: 120 problems at once are three notifications", async () => {
+timerTest("receiver: 120 problems at once are three notifications", async () => {
   await using servers = new Servers();
   servers.add("a").look(Array.from({ length: 120 }, (_, number) => alert(`g${number}`)));
   await eventually("all are told", () => servers.told().length === 120);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { JournalLine, JournalListener } from "../../../core/agent/journal.ts";
 import { EventFeed } from "../../../core/http/event_feed.ts";
+import { timerTest } from "../fake_clock.ts";
 
 /** A feed, the function that adds lines to its journal, and clients as the texts that they get. */
 function feedOf(before = 0) {
@@ -20,7 +21,7 @@ function feedOf(before = 0) {
 const textsIn = (events: string) => [...events.matchAll(/"text":"([^"]*)"/g)].map(([, text]) => text);
 const idIn = (events: string) => [...events.matchAll(/^id: (.*)$/gm)].at(-1)![1]!;
 
-Deno.test("events: a client gets what comes after it, in one piece if it comes at once", async () => {
+timerTest("events: a client gets what comes after it, in one piece if it comes at once", async () => {
   const { open, tell } = feedOf(2);
   const client = await open();
   const other = await open();
@@ -32,7 +33,7 @@ Deno.test("events: a client gets what comes after it, in one piece if it comes a
   await Promise.all([client.close(), other.close()]);
 });
 
-Deno.test("events: a client that was away gets what it has missed; one that was away too long is told so", async () => {
+timerTest("events: a client that was away gets what it has missed; one that was away too long is told so", async () => {
   const { open, tell } = feedOf();
   const client = await open();
   tell(1);
@@ -52,7 +53,7 @@ Deno.test("events: a client that was away gets what it has missed; one that was 
   }
 });
 
-Deno.test("events: a slow client has no queue, and misses nothing", async () => {
+timerTest("events: a slow client has no queue, and misses nothing", async () => {
   const { open, tell } = feedOf();
   const client = await open();
   for (let count = 1; count <= 3; count++) {
@@ -65,7 +66,7 @@ Deno.test("events: a slow client has no queue, and misses nothing", async () => 
   await client.close();
 });
 
-Deno.test("events: all streams end at once, also those that nobody has read yet, and leave no timers", async () => {
+timerTest("events: all streams end at once, also those that nobody has read yet, and leave no timers", async () => {
   const { feed, open, tell } = feedOf();
   const client = await open();
   tell(1);
@@ -83,7 +84,7 @@ Deno.test("events: all streams end at once, also those that nobody has read yet,
 });
 
 // The runner fails a test that leaves a timer behind.
-Deno.test("events: no timer outlives the last client, however many lines have come", async () => {
+timerTest("events: no timer outlives the last client, however many lines have come", async () => {
   const { open, tell } = feedOf();
   const client = await open();
   tell(1);
@@ -92,7 +93,7 @@ Deno.test("events: no timer outlives the last client, however many lines have co
   tell(3);
 });
 
-Deno.test("events: nothing piles up for a client that has stopped reading", async () => {
+timerTest("events: nothing piles up for a client that has stopped reading", async () => {
   const { open, tell } = feedOf();
   const [slow, quick] = [await open(), await open()];
   const first = slow.next();
@@ -104,7 +105,7 @@ Deno.test("events: nothing piles up for a client that has stopped reading", asyn
   await Promise.all([slow.close(), quick.close()]);
 });
 
-Deno.test("events: other work gets its turn before all of many clients are served", async () => {
+timerTest("events: other work gets its turn before all of many clients are served", async () => {
   const { feed, open, tell } = feedOf();
   const clients = await Promise.all(Array.from({ length: 1_000 }, () => open()));
   let served = 0;
@@ -117,7 +118,7 @@ Deno.test("events: other work gets its turn before all of many clients are serve
   assert.ok(atFirst < clients.length, `${atFirst} at once`);
 });
 
-Deno.test("events: a client that comes back and has missed nothing gets nothing twice", async () => {
+timerTest("events: a client that comes back and has missed nothing gets nothing twice", async () => {
   const { feed, open, tell } = feedOf();
   const client = await open();
   tell(1);

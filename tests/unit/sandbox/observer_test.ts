@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import type { Machine } from "../../../sandbox/demo/machine.ts";
 import { Observer } from "../../../sandbox/demo/observer.ts";
+import { timerTest } from "../fake_clock.ts";
 
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-Deno.test("demo: the longest outage counts, and a late observer has seen none", async () => {
+timerTest("demo: the longest outage counts, and a late observer has seen none", async (clock) => {
   let up = true;
   const machine = { name: "server1", appRuns: () => up, addresses: () => [], pids: [] } as unknown as Machine;
   const observer = new Observer({
@@ -23,7 +24,7 @@ Deno.test("demo: the longest outage counts, and a late observer has seen none", 
   try {
     await pause(50);
     // Nobody looks meanwhile.
-    for (const untilMs = performance.now() + 150; performance.now() < untilMs;);
+    clock.jump(150);
     await pause(50);
     assert.equal(observer.takeLongest(), null);
     await isDown(300);
