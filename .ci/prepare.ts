@@ -1,9 +1,13 @@
-/** Builds what later lanes find in their caches, so that a new machine does it beside the first lanes. */
+/**
+ * `prepare.ts [kernel|windows]`: builds what these labs find in their caches, so that a new machine does it beside the
+ * first lanes. Without an argument it builds both.
+ */
 import { GUEST_TOOLS } from "../tests/kernel/lab/guests.ts";
 import { rootImage } from "../tests/kernel/lab/image.ts";
 import { ensureTools } from "../tests/lab/tools.ts";
 import { wineRoot } from "../tests/windows/lab/root.ts";
 
+const [only] = Deno.args;
 await ensureTools(GUEST_TOOLS);
-await wineRoot();
-await rootImage();
+if (only !== "kernel") await wineRoot();
+if (only !== "windows") await rootImage();

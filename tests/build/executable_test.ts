@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { buildExecutable, type Built, runBare } from "./executable.ts";
-import { failOver } from "./failover.ts";
 import { describeMemory } from "./memory.ts";
 import { startAlone } from "./alone.ts";
 
-/** Resident memory above this is a fault of the bundle or a leak, in megabytes. */
-const MAX_AWS_MB = 220;
-/** The same without AWS resources: the SDK must not be loaded. The runtime alone has 55. */
+/** The limit of resident memory without AWS resources, in megabytes: no SDK is loaded. The runtime alone has 55. */
 const MAX_PLAIN_MB = 105;
 /** From the start of the process to its first heartbeat, in milliseconds; a machine that does other things is slow. */
 const MAX_FIRST_HEARTBEAT_MS = 3_000;
@@ -30,20 +27,6 @@ async function inFolder(work: (folder: string) => Promise<void>): Promise<void> 
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
-}
-
-for (const kind of ["vip", "eip"] as const) {
-  Deno.test(`${kind}: two copies of the executable hand the group over`, () =>
-    inFolder(async (folder) => {
-      const { took, memory: [carrier, standby] } = await failOver(kind, built.path, folder);
-      for (const [what, ms] of took) console.log(`${kind}: ${what}: ${Math.round(ms)} ms`);
-      console.log(
-        `${kind}: with AWS resources: carrier ${describeMemory(carrier)}; standby ${describeMemory(standby)}`,
-      );
-      assert.equal(took.size, kind === "eip" ? 6 : 5);
-      assert.ok(carrier.rssMb < MAX_AWS_MB && standby.rssMb < MAX_AWS_MB);
-      assert.ok((await Deno.readTextFile(join(folder, "server1", "cluster.yaml"))).includes("key: baton.key"));
-    }));
 }
 
 Deno.test("a reader that stops after the beginning of a result ends it quietly", async () => {

@@ -1,0 +1,146 @@
+# shellcheck shell=bash
+# The parts that .ci/run and .ci/labs share: installing tools, running lanes, and the count on the last line.
+# Both run as root on Debian with Node and npm, from the root of the repository.
+
+deno() { npx -y deno@2.9.6 "$@"; }
+
+# Prepares a run.
+begin() {
+  export NO_COLOR=1 DENO_NO_UPDATE_CHECK=1
+  # What needs root, ping and the like is not left out here: a test that can't run has failed (tests/needs.ts).
+  export BATON_TEST_ALL=1
+  unset RUST_BACKTRACE BATON_EXECUTABLE
+  scratch=$(mktemp -d) || exit 1
+  declare -gA background=()
+  # Downloads keep the disk busy for minutes, and agents rightly act on a slow disk. Tests that are about something
+  # else get their folders in memory. /dev/shm won't do: Deno gives drop-ins nothing below /dev.
+  memory=$(mktemp -d) || exit 1
+  mount -t tmpfs -o mode=1777,size=4g tmpfs "$memory" || chmod 1777 "$memory"
+  trap 'kill "${background[@]}" 2>/dev/null; umount -l "$memory" 2>/dev/null; rm -rf "$scratch" "$memory"' EXIT
+  # Lanes that start together must not each install Deno.
+  lane "Deno" deno --version
+}
+
+# Installs those of these packages that are missing: Debian's, and PowerShell, which Debian does not have.
+needs() {
+  local package missing=()
+  for package in $(printf '%s\n' "$@" | sort -u); do
+    if [ "$package" = powershell ]; then
+      command -v pwsh >/dev/null && continue
+      lane "install PowerShell" micromamba create -y -p "$scratch/powershell" -c conda-forge powershell=7.6.6
+      PATH="$PATH:$scratch/powershell/bin"
+    elif [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" != installed ]; then
+      missing+=("$package")
+    fi
+  done
+  if [ ${#missing[@]} -gt 0 ]; then lane "install ${missing[*]}" apt_install "${missing[@]}"; fi
+}
+apt_install() {
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y -qq --no-install-recommends "$@"
+}
+
+# Adds to the count. Lanes also run in other shells than this one.
+count() { echo "$1 $2 $name" >>"$scratch/counts"; }
+
+# How long a lane took, and when it ended.
+took() { echo "$((SECONDS - start)) s, until minute $((SECONDS / 60))"; }
+
+# A lane that counts as one test.
+lane() {
+  local name=$1 log=$scratch/$BASHPID.log start=$SECONDS
+  shift
+  echo "== $name"
+  if "$@" </dev/null >"$log" 2>&1; then
+    count 1 0
+    tail -n 4 "$log"
+    echo "ok: $name ($(took))"
+  else
+    count 0 1
+    tail -n 120 "$log"
+    tail -n 25 "$log" >>"$scratch/errors"
+    echo "FAILED: $name ($(took))"
+  fi
+}
+
+# Tests that count themselves.
+suite() {
+  local name=$1 log=$scratch/$BASHPID.log start=$SECONDS
+  shift
+  echo "== $name"
+  "$@" </dev/null >"$log" 2>&1
+  local status=$? passed failed
+  read -r passed failed < <(sed -nE -e 's/^(ok|FAILED) \| ([0-9]+) passed.*\| ([0-9]+) failed.*/\2 \3/p' \
+    -e 's/^([0-9]+) passed, ([0-9]+) failed.*/\1 \2/p' "$log" | tail -n 1) || passed=0 failed=1
+  # A run that ends badly without a failed test has still failed.
+  if [ $status -ne 0 ] && [ "$failed" -eq 0 ]; then failed=1; fi
+  count "$passed" "$failed"
+  if [ "$failed" -ne 0 ]; then
+    grep -vx '[.,]' "$log" | tail -n 200
+    grep -F ' => ./tests/' "$log" | sort -u >>"$scratch/errors"
+    grep -E -A 24 '^error: [A-Z]\w*:|FAILED: |^Caused by' "$log" | head -n 40 >>"$scratch/errors"
+  else
+    grep -E '^(figure|[0-9]+ requests|\w+_test\.ts: )' "$log"
+  fi
+  echo "$passed passed, $failed failed: $name ($(took))"
+}
+
+# A suite of `deno test`, and which files of it took longest.
+tests() {
+  local report
+  report=$(mktemp -p "$scratch")
+  suite "$@" --junit-path="$report"
+  if [ -s "$report" ]; then deno run -A .ci/slowest.ts "$report"; fi
+}
+
+# files PLACE JOBS: runs the test files of a place (.ci/places.sh), so many at once.
+files() {
+  local found
+  mapfile -t found < <(files_of "$1")
+  # Without files, Deno would run all that it finds.
+  if [ ${#found[@]} -eq 0 ]; then
+    echo "no test file has the place $1"
+    return 1
+  fi
+  DENO_JOBS=$2 deno test -A --no-check --parallel --reporter=dot "${found[@]}" "${@:3}"
+}
+
+# Runs a command with its temporary folders in memory.
+in_memory() { TMPDIR=$memory "$@"; }
+
+# beside NAME COMMAND…: starts lanes, which run while the next ones do.
+beside() {
+  { "${@:2}"; : >"$scratch/$1.done"; } >"$scratch/$1.out" 2>&1 &
+  background[$1]=$!
+}
+
+# Waits for each of them, and prints its output.
+arrive() {
+  local one
+  for one in "$@"; do
+    wait "${background[$one]}"
+    unset "background[$one]"
+    cat "$scratch/$one.out"
+    [ -e "$scratch/$one.done" ] || lane "$one: all of its lanes have run" false
+  done
+}
+
+# `deno` for lanes that only compute: they take what the others leave. Linux may share the processors between sessions
+# first, so the lane gets a session of its own, with the same low priority.
+behind() {
+  setsid --wait sh -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 npx -y deno@2.9.6 "$@"' behind "$@"
+}
+
+# Builds the executable, for all targets or with the options given. Later lanes test this one.
+build() {
+  lane "build ${*:-for all targets}" deno task build --runtime registry --out "$scratch/dist" "$@"
+  export BATON_EXECUTABLE=$scratch/dist/baton-linux-x64
+}
+
+# Repeats what failed, prints the count, and fails if a test has.
+finish() {
+  if [ -s "$scratch/errors" ]; then echo "== the errors again" && cut -c 1-200 "$scratch/errors" | head -n 80; fi
+  sed -nE 's/^[0-9]+ ([1-9][0-9]*) /\1 failed in: /p' "$scratch/counts"
+  echo "all lanes: $((SECONDS / 60)) min $((SECONDS % 60)) s"
+  awk '{ passed += $1; failed += $2 } END { print passed " passed, " failed " failed"; exit failed != 0 }' "$scratch/counts"
+}

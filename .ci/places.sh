@@ -1,0 +1,76 @@
+# shellcheck shell=bash
+# Two tables: where each test file runs, and which labs a changed path can affect. In patterns, * also matches /.
+
+shopt -s extglob
+
+# Prints the place of a test file: a part of the gate (gate-…), or a lab. Every file has one; the first match counts.
+place_of() {
+  local file=${1#tests/}
+  case ${file%_test.ts} in
+    unit/* | scenarios/* | smoke/*) echo gate-quick ;;
+    releases/*) echo gate-releases ;;
+
+    # These assert a real duration, or depend on one.
+    integration/agent/@(check_leftovers|emergency_stop|interconnect|power_log|switch_pid_files|understanding) | \
+      integration/aws/@(assume_role|deadline|last_look|store_client) | integration/http/events | \
+      integration/os/@(dead_mans_switch|marked_processes|power|slow_start|switch_plan) | \
+      integration/plugins/@(aws_eip|aws_secondary_ip|aws_stop|aws_vip|http|script)) echo integration ;;
+    # These take long for what they show, or need a large tool.
+    integration/cli/@(endless|output_width|progress) | integration/cluster/adopt_chain | integration/config/every_key | \
+      integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|windows_volumes) | \
+      integration/plugins/mirror_way_out | integration/preflight/@(broken_*|iam_policy|other_account|route_server) | \
+      integration/task_help) echo integration ;;
+    integration/*) echo gate-integration ;;
+
+    e2e/@(emergency_stop|exit_status|failover|fence|freeze|maintenance|restart|witness_partition)) echo gate-agents ;;
+    e2e/*) echo agents ;;
+    build/@(bundle|failover)) echo gate-executable ;;
+    build/*) echo build ;;
+
+    kernel/*/*) echo other ;;
+    sim/* | explore/*) echo simulator ;;
+    bgp/* | console/* | disk/* | environment/* | independent/* | kernel/* | ocf/* | windows/*) echo "${file%%/*}" ;;
+    *) echo other ;;
+  esac
+}
+
+# Prints the test files of a place.
+files_of() {
+  local file
+  find tests -name '*_test.ts' | LC_ALL=C sort | while read -r file; do
+    if [ "$(place_of "$file")" = "$1" ]; then echo "$file"; fi
+  done
+}
+
+# Prints the labs that a change of this path can affect. The first match counts, and an unknown path affects all.
+labs_for() {
+  case $1 in
+    tests/*_test.ts) echo types "$(place_of "$1" | grep -v ^gate-)" ;;
+    README.md) echo agents independent ;;
+    docs/* | examples/*) echo agents console integration independent ;;
+    *.md | LICENSE | .editorconfig | .gitignore | .ci/run | tests/scenarios/*.txt) ;;
+    bench/* | tests/@(overload|quick|releases)/*) echo types ;;
+
+    core/cluster/*) echo simulator explorer integration agents disk mirror namespaces demo ;;
+    core/@(simulation|whatif)/* | tests/@(sim|explore|scenarios)/*) echo types simulator explorer integration ;;
+    core/console/* | core/http/console/* | tests/console/*) echo types console ;;
+    core/win32/* | core/os/windows/* | tests/windows/*) echo types integration windows ;;
+    core/@(aws|notify)/*) echo mutants integration environment agents independent demo ;;
+    core/http/*) echo mutants integration agents independent console flood ;;
+    core/@(host|plugin)/*) echo mutants integration environment agents build ocf windows ;;
+    core/@(cli|compat|config|explain|history|preflight|problems|sentences)/*)
+      echo types mutants integration environment agents build independent console demo
+      ;;
+    plugins/*@(drbd|mirror)*) echo integration kernel mirror ;;
+    plugins/*@(bgp|bird|route_server)*) echo integration bgp ;;
+    plugins/ocf/*) echo integration ocf ;;
+    plugins/*) echo mutants integration agents independent bgp kernel namespaces ;;
+    packaging/*) echo environment build kernel windows ;;
+
+    tests/@(bgp|build|disk|environment|flood|independent|ocf)/*) echo types "$(cut -d / -f 2 <<<"$1")" ;;
+    tests/kernel/*) echo types kernel mirror ;;
+    tests/mutation/*) echo types mutants ;;
+    tests/@(conformance|integration|unit)/*) echo types integration environment agents independent windows ;;
+    *) echo all ;;
+  esac
+}

@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { inFolder } from "../unit/agent/helpers.ts";
+import { buildExecutable, type Built } from "./executable.ts";
+import { failOver } from "./failover.ts";
+import { describeMemory } from "./memory.ts";
+
+/** Resident memory above this is a fault of the bundle or a leak, in megabytes. */
+const MAX_AWS_MB = 220;
+
+let built: Built;
+
+Deno.test.beforeAll(async () => {
+  built = await buildExecutable();
+});
+
+Deno.test.afterAll(async () => {
+  await built?.remove();
+});
+
+for (const kind of ["vip", "eip"] as const) {
+  Deno.test(`${kind}: two copies of the executable hand the group over`, () =>
+    inFolder(async (folder) => {
+      const { took, memory: [carrier, standby] } = await failOver(kind, built.path, folder);
+      for (const [what, ms] of took) console.log(`${kind}: ${what}: ${Math.round(ms)} ms`);
+      console.log(
+        `${kind}: with AWS resources: carrier ${describeMemory(carrier)}; standby ${describeMemory(standby)}`,
+      );
+      assert.equal(took.size, kind === "eip" ? 6 : 5);
+      assert.ok(carrier.rssMb < MAX_AWS_MB && standby.rssMb < MAX_AWS_MB);
+      assert.ok((await Deno.readTextFile(join(folder, "server1", "cluster.yaml"))).includes("key: baton.key"));
+    }));
+}
