@@ -1,6 +1,6 @@
 /**
  * Requirements of tests that not every machine meets: there they are left out with a message. With `BATON_TEST_ALL=1`,
- * as `.ci/run` has it, everything is there, or the run fails.
+ * as the gate and the labs have it, everything is there, or the run fails.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * A slow disk in real processes: `deno task test:slow` (Linux, a C compiler). Each prints what it has measured.
+ * A slow disk in real processes: `deno task test:disk` (Linux, a C compiler). Each prints what it has measured.
  */
 import assert from "node:assert/strict";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
