@@ -1,12 +1,12 @@
 /**
- * A cluster of the demo: a topology of the guide in the sandbox, two machines with a `cluster.yaml` each, the
+ * A cluster of the demo: a topology of the guide in the sandbox, machines with a `cluster.yaml` each, the
  * connections between them, and functions that break them.
  */
 import type { Kind } from "./kind.ts";
 import { join } from "node:path";
 import { eipTopology, type Sandbox, startSandbox, type Topology, vipTopology } from "../mod.ts";
 import { APP } from "./app.ts";
-import { eipFile, type FileParts, vipFile, witnessFile } from "./cluster_file.ts";
+import { eipFile, type FileParts, threeFile, vipFile, witnessFile } from "./cluster_file.ts";
 import { RegionalEndpoint } from "./endpoint.ts";
 import { Machine } from "./machine.ts";
 import { Observer } from "./observer.ts";
@@ -20,6 +20,8 @@ export const EC2_LATENCY_MS = 150;
 const S3_LATENCY_MS = 20;
 /** The EC2 calls of a VIP. */
 const VIP_ACTIONS = ["Describe*", "*Route", "*NetworkInterface*"] as const;
+
+const THREE = ["server1", "server2", "server3"] as const;
 
 const BUCKET = "demo-votes";
 
@@ -47,7 +49,7 @@ export class DemoCluster {
    * it, of the key and of the service, and needs nothing else.
    */
   static async make(kind: Kind, folder: string, executable?: string, times = SHORTEST): Promise<DemoCluster> {
-    const topology = kind === "eip" ? eipTopology() : vipTopology();
+    const topology = kind === "eip" ? eipTopology() : vipTopology(kind === "three" ? { servers: THREE } : {});
     const played = new Map<string, Machine>();
     const wires: Wire[] = [];
     const sandbox = await startSandbox(topology, {
@@ -187,6 +189,7 @@ const FILES: Readonly<Record<Kind, (parts: FileParts) => string>> = {
   vip: vipFile,
   eip: eipFile,
   witness: witnessFile,
+  three: threeFile,
 };
 
 /**

@@ -18,18 +18,23 @@ export interface FileParts {
 
 /** Returns the file for chapter 4: a VIP behind routes, with NAT instances as tie-breakers. */
 export function vipFile(parts: FileParts): string {
-  return vipWith("demo-vip", `nat: { type: ping, addresses: [${parts.nats.join(", ")}] }`, parts);
+  return vipWith("demo-vip", `quorum:\n  nat: { type: ping, addresses: [${parts.nats.join(", ")}] }`, parts);
 }
 
 /** Returns the same file with a witness in a bucket. */
 export function witnessFile(parts: FileParts): string {
-  return vipWith("demo-witness", `witness: { type: s3, bucket: ${parts.bucket} }`, parts);
+  return vipWith("demo-witness", `quorum:\n  witness: { type: s3, bucket: ${parts.bucket} }`, parts);
 }
 
-function vipWith(cluster: string, vote: string, parts: FileParts): string {
+/** Returns the same file for three servers, which need no further vote. */
+export function threeFile(parts: FileParts): string {
+  return vipWith("demo-three", "", parts);
+}
+
+function vipWith(cluster: string, quorum: string, parts: FileParts): string {
+  const others = parts.enis.slice(1).map(({ name, eni }) => `${name}: { eni: ${eni} }`);
   return `${head(cluster, parts)}
-quorum:
-  ${vote}
+${quorum}
 
 groups:
   failover1:
@@ -40,7 +45,7 @@ groups:
         ip: 10.1.0.20
         vpc: vpc-1234abcd
         eni: ${parts.enis[0]!.eni}
-        individually: { ${parts.enis[1]!.name}: { eni: ${parts.enis[1]!.eni} } }
+        individually: { ${others.join(", ")} }
         monitor: { interval: 2s, timeout: 2s }
 
 monitors:

@@ -1,2 +1,4 @@
-/** The two topologies of the guide with their own votes, and the first of them with a witness. */
-export type Kind = "vip" | "eip" | "witness";
+/**
+ * The two topologies of the guide with their own votes, and the first of them with a witness or with a third server.
+ */
+export type Kind = "vip" | "eip" | "witness" | "three";

@@ -32,6 +32,13 @@ interface SeenReason {
   text: string;
 }
 
+/** The result of a command. */
+interface Ran {
+  status: number;
+  text: string;
+  answer: string;
+}
+
 /** The parts of an agent's status that the demo uses. */
 export interface SeenStatus {
   view: {
@@ -150,8 +157,13 @@ export class Machine {
   /**
    * Runs a command of `baton` on this server. `answer`: only its standard output, which is JSON if that was asked for.
    */
-  async baton(...args: string[]): Promise<{ status: number; text: string; answer: string }> {
-    const { program, ...options } = this.#program([...args, "-c", this.#config]);
+  baton(...args: string[]): Promise<Ran> {
+    return this.batonOf(this.parts.executable, ...args);
+  }
+
+  /** Runs a command of another executable than its own on this server. */
+  async batonOf(executable: string | undefined, ...args: string[]): Promise<Ran> {
+    const { program, ...options } = this.#program([...args, "-c", this.#config], executable);
     const pipes = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
     const command = startOrdinary(() => new Deno.Command(program, { ...options, ...pipes, clearEnv: true }).spawn());
     this.#commands.add(command.pid);
@@ -202,8 +214,8 @@ export class Machine {
     return join(this.parts.folder, "machine", "nics", "eth0", "addresses");
   }
 
-  #program(args: string[]): Program {
-    const { executable, folder } = this.parts;
+  #program(args: string[], executable = this.parts.executable): Program {
+    const { folder } = this.parts;
     const own = { ...this.parts.env, BATON_SANDBOX: join(folder, "machine"), NO_COLOR: "1" };
     // An executable has to work with the environment of a bare server.
     if (executable) return { program: executable, args, env: { ...own, PATH: "/usr/bin:/bin", HOME: "" }, cwd: folder };

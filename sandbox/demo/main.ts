@@ -14,7 +14,7 @@ import { type Step, Story } from "./story.ts";
 import { table } from "./table.ts";
 import { taskOptions } from "./task_options.ts";
 
-const TITLES: Record<Kind, string> = {
+const TITLES: Record<Exclude<Kind, "three">, string> = {
   vip: "VIP control: a route of the VPC follows the active server (chapter 4 of the guide)",
   eip: "EIP control: an Elastic IP follows the active server (chapter 5 of the guide)",
   witness: "A sound vote: the same partition as before, with a witness in a bucket instead of the pinged NATs",

@@ -10,8 +10,6 @@ import { fileURLToPath } from "node:url";
 import { EXECUTABLE } from "../baton.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
-/** The input of a build. */
-const SOURCES = ["main.ts", "core", "plugins", "packaging", "deno.json", "deno.lock"];
 
 const TRIAL = ["--runtime", "registry", "--target", "linux-x64"];
 
@@ -26,30 +24,11 @@ export interface Built {
 /** Builds it. The downloads are cached, so that only the first build on a machine takes minutes. */
 export async function buildExecutable(): Promise<Built> {
   if (EXECUTABLE !== undefined) return { path: EXECUTABLE, said: "", remove: () => Promise.resolve() };
-  return await buildFrom(ROOT);
-}
-
-/** Builds another version from the same source: only its number differs. */
-export async function buildVersion(version: string): Promise<Built> {
-  const root = await Deno.makeTempDir({ prefix: "baton-source-" });
-  try {
-    const copy = new Deno.Command("cp", { args: ["-r", ...SOURCES.map((name) => join(ROOT, name)), root] });
-    assert.equal((await copy.output()).code, 0);
-    const path = join(root, "deno.json");
-    const manifest = JSON.parse(await Deno.readTextFile(path));
-    await Deno.writeTextFile(path, JSON.stringify({ ...manifest, version }));
-    return await buildFrom(root);
-  } finally {
-    await Deno.remove(root, { recursive: true });
-  }
-}
-
-async function buildFrom(root: string): Promise<Built> {
   const out = await Deno.makeTempDir({ prefix: "baton-built-" });
   const remove = () => Deno.remove(out, { recursive: true });
   try {
     const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "-q", join(root, "packaging", "build.ts"), ...TRIAL, "--out", out],
+      args: ["run", "-A", "-q", join(ROOT, "packaging", "build.ts"), ...TRIAL, "--out", out],
       env: { NO_COLOR: "1" },
       stdin: "null",
     }).output();

@@ -1,0 +1,216 @@
+/**
+ * The executable of the latest release beside today's, in one cluster: the upgrade of one server after the other,
+ * failovers and commands across the versions, and the way back. The service says who carries, not the agents.
+ */
+import assert from "node:assert/strict";
+import { join, resolve } from "node:path";
+import manifest from "../../deno.json" with { type: "json" };
+import { DemoCluster } from "../../sandbox/demo/cluster.ts";
+import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { buildExecutable } from "../build/executable.ts";
+import { countRequests, serveHttp } from "../e2e/counted_requests.ts";
+import { STANDARD } from "../e2e/times.ts";
+import { answerOf, carriesFirst, online, until } from "../e2e/waiting.ts";
+import { executableOf, LATEST } from "./releases.ts";
+
+const GROUP = "failover1";
+const WAIT = ["--wait", "240"];
+
+/** The two versions, each with the `path` of its executable and its `version`. */
+let released, today;
+let built;
+
+Deno.test.beforeAll(async () => {
+  released = { path: await executableOf(LATEST), version: LATEST.name };
+  built = await buildExecutable();
+  today = { path: resolve(built.path), version: manifest.version };
+});
+
+Deno.test.afterAll(() => built?.remove());
+
+/** Returns the standard output of a command that has to succeed. */
+async function done(command) {
+  const { status, text, answer } = await command;
+  assert.equal(status, 0, text);
+  return answer;
+}
+
+/** A cluster that the latest release has founded, and what an operator does with it. */
+class MixedCluster {
+  constructor(cluster) {
+    this.cluster = cluster;
+    this.observer = cluster.observer;
+    this.machines = cluster.machines;
+  }
+
+  async found() {
+    const [one, ...others] = this.machines;
+    for (const machine of this.machines) {
+      await serveHttp(machine);
+      // On a busy machine, no monitor may start a recovery.
+      const file = join(machine.folder, "cluster.yaml");
+      const yaml = await Deno.readTextFile(file);
+      await Deno.writeTextFile(file, yaml.replaceAll(/(interval: 2s,?\s+timeout): [12]s/g, "$1: 30s"));
+    }
+    this.observer.start();
+    for (const machine of this.machines) machine.start();
+    await this.settled();
+    await carriesFirst(one, others, this.observer);
+    await this.serves(one);
+  }
+
+  /** Waits until each server sees that all of them are there and could take the group. */
+  async settled() {
+    for (const machine of this.machines) {
+      await answerOf(machine);
+      await until(`${machine.name} sees all servers ready`, async () => {
+        const view = (await machine.status())?.view;
+        return view?.servers.every(({ status }) => status === "online") &&
+          view.groups[0].servers.every(({ name, ready }) => ready || name === this.drained);
+      });
+    }
+  }
+
+  /** Waits until clients are sent to this server and get its answer, and no other server has a part of the group. */
+  async serves(machine) {
+    await until(
+      `${machine.name} serves`,
+      async () => this.observer.answering() === machine.name && await online(machine),
+    );
+    assert.deepEqual(await countRequests(machine)(), { sent: 1, lost: 0 });
+    assert.deepEqual(this.observer.carriers(), [machine.name]);
+    assert.equal(this.observer.overlaps, 0);
+  }
+
+  /** Lets a server vote, but take no group. */
+  async drain(machine) {
+    await done(machine.baton("drain", machine.name, ...WAIT));
+    this.drained = machine.name;
+  }
+
+  /** Stops the agent in order, and starts that of another version on the same file and state. */
+  async replace(machine, { path, version }, meanwhile = () => {}) {
+    assert.equal(await machine.stop(), 0);
+    await meanwhile();
+    const installed = join(machine.folder, "baton");
+    await Deno.remove(installed);
+    await Deno.symlink(path, installed);
+    machine.start();
+    await until(`${machine.name} answers or ends`, async () => machine.pid === undefined || await machine.status());
+    assert.ok(machine.pid, await Deno.readTextFile(join(machine.folder, "agent.log")));
+    assert.equal((await answerOf(machine)).version, version);
+    await this.settled();
+  }
+
+  /** Does something that clients must not notice. */
+  async unnoticed(carrier, work) {
+    this.observer.takeLongest();
+    const stop = countRequests(carrier);
+    try {
+      await work();
+    } finally {
+      await stop();
+    }
+    await this.serves(carrier);
+    const { sent, lost } = await stop();
+    assert.equal(lost, 0, `${lost} of ${sent} requests were lost`);
+    assert.equal(this.observer.takeLongest(), null, "the address or a route was gone");
+  }
+
+  /** Replaces the agent of the carrier under a freeze, which `other` ends. */
+  replaceFrozen(carrier, version, other) {
+    return this.unnoticed(carrier, async () => {
+      await done(carrier.baton("freeze", GROUP, ...WAIT));
+      await this.replace(carrier, version);
+      await this.serves(carrier);
+      await done(other.baton("thaw", GROUP, ...WAIT));
+    });
+  }
+
+  /** Kills the agent of the carrier, and starts it again when `next` serves. */
+  async failOver(carrier, next) {
+    await this.settled();
+    await carrier.kill();
+    await this.serves(next);
+    await this.unnoticed(next, async () => {
+      carrier.start();
+      await this.settled();
+    });
+  }
+
+  /** Moves the group with the command line of a version, typed on the server that is to get it. */
+  async move({ path }, to) {
+    await this.settled();
+    await done(to.batonOf(path, "move", GROUP, to.name, ...WAIT));
+    await this.serves(to);
+  }
+
+  /** Both command lines learn from the agents of both servers that the group has gone from one to the other. */
+  async tells(from, to) {
+    for (const asked of [from, to]) {
+      await until(`${asked.name} knows where the group is online`, async () => {
+        const { carrier, servers } = (await answerOf(asked)).view.groups[0];
+        return carrier === to.name &&
+          servers.every(({ name, status }) => status === (name === to.name ? "online" : "offline"));
+      });
+      for (const { path } of [released, today]) {
+        const { groups } = JSON.parse(await done(asked.batonOf(path, "status", "--json")));
+        assert.deepEqual([groups[0].state, groups[0].servers], ["online", [to.name]]);
+        assert.match(await done(asked.batonOf(path, "status")), new RegExp(`${GROUP} .*${to.name}`));
+        // Each history is written in the background.
+        let told;
+        await until(`${asked.name} tells the change from the histories of all servers`, async () => {
+          told = await asked.batonOf(path, "why", GROUP, "--json");
+          const { story, missing } = told.status === 0 ? JSON.parse(told.answer) : {};
+          return missing?.length === 0 && story?.from?.server === from.name && story.to?.server === to.name;
+        }, { told: () => told.text });
+        assert.match(await done(asked.batonOf(path, "why", GROUP)), new RegExp(`${from.name}.*${to.name}`, "s"));
+      }
+    }
+  }
+}
+
+for (const [kind, title] of [["witness", "two servers and a witness"], ["three", "three servers"]]) {
+  Deno.test(`${LATEST.name} beside today's version: ${title}`, async (t) => {
+    const folder = await Deno.makeTempDir({ prefix: "baton-mixed-" });
+    const cluster = await DemoCluster.make(kind, folder, released.path, STANDARD);
+    const mixed = new MixedCluster(cluster);
+    const [one, two, three] = cluster.machines;
+    // Each step needs the ones before it.
+    const step = async (name, work) => assert.ok(await t.step(name, work), name);
+    try {
+      await step("the release founds the cluster", async () => {
+        await mixed.found();
+        // So each failover goes to the other version, and needs the vote of a server of the first one.
+        if (three) await mixed.drain(three);
+      });
+      await step("a standby is upgraded", () => mixed.unnoticed(one, () => mixed.replace(two, today)));
+      await step("a failover to today's version", async () => {
+        await mixed.failOver(one, two);
+        await mixed.tells(one, two);
+      });
+      if (three) {
+        await step("the third server is upgraded", () => mixed.unnoticed(two, () => mixed.replace(three, today)));
+      }
+      await step("a failover to the release", () => mixed.failOver(two, one));
+      await step("each command line moves the group through the agent of the other version", async () => {
+        await mixed.move(released, two);
+        await mixed.move(today, one);
+        await mixed.tells(two, one);
+      });
+      await step("the carrier is upgraded under a freeze", () => mixed.replaceFrozen(one, today, two));
+      await step("its dead man's switch is armed again", () => mixed.failOver(one, two));
+      await step("the way back: the carrier under a freeze", () => mixed.replaceFrozen(two, released, one));
+      await step("the way back: a carrier without a freeze, and the rest", async () => {
+        await mixed.move(today, one);
+        await mixed.replace(one, released, () => mixed.serves(two));
+        if (three) await mixed.unnoticed(two, () => mixed.replace(three, released));
+      });
+      await step("the release fails over as before", () => mixed.failOver(two, one));
+    } finally {
+      await cluster.close();
+      await removeFolder(folder);
+    }
+    assert.equal(cluster.observer.overlaps, 0);
+  });
+}
