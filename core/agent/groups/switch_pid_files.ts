@@ -7,6 +7,7 @@
 import { duration } from "../../base/durations.ts";
 import { join } from "node:path";
 import process from "node:process";
+import { PREVIEW_SWITCH_NAME } from "../../compat/preview_layouts.ts";
 import { SWITCH_NAME } from "../../os/switch_lines.ts";
 import { atMost } from "../../base/deadline.ts";
 import { elapsed } from "../../base/pause.ts";
@@ -70,7 +71,8 @@ async function isSwitch(pid: number): Promise<boolean> {
   if (Deno.build.os === "windows") return programOf(pid)?.startsWith(SWITCH_NAME) ?? false;
   if (Deno.build.os === "linux") {
     try {
-      return (await Deno.readTextFile(`/proc/${pid}/cmdline`)).includes(SWITCH_NAME);
+      const line = await Deno.readTextFile(`/proc/${pid}/cmdline`);
+      return line.includes(SWITCH_NAME) || line.includes(PREVIEW_SWITCH_NAME);
     } catch {
       return false;
     }

@@ -6,6 +6,7 @@
 import { Buffer } from "node:buffer";
 import { type Account, exposed } from "../../base/ownership.ts";
 import { hidingCommand } from "../../base/private_files.ts";
+import { previewKeys } from "../../compat/preview_key_file.ts";
 
 /** A problem with the key that keeps the agent from starting. */
 export class KeyError extends Error {
@@ -39,7 +40,7 @@ export async function readKeys(path: string, account?: Account): Promise<Uint8Ar
   if (open !== undefined) throw new KeyError(`the key file ${open.message}; run \`${open.remedy}\``);
   const hiding = await hidingCommand(path);
   if (hiding !== undefined) throw new KeyError(`the key file ${path} can be read by others; run \`${hiding}\``);
-  const lines = text.split("\n").map((line) => line.trim()).filter((line) => line !== "");
+  const lines = previewKeys(text, isList) ?? linesOf(text);
   if (lines.length > MAX_KEYS) {
     throw new KeyError(
       `the key file ${path} has ${lines.length} lines, and each is a key; ${MAX_KEYS} are the most: the new one, and ` +
@@ -55,6 +56,15 @@ export async function readKeys(path: string, account?: Account): Promise<Uint8Ar
     }
     return key;
   });
+}
+
+function linesOf(text: string): string[] {
+  return text.split("\n").map((line) => line.trim()).filter((line) => line !== "");
+}
+
+function isList(text: string): boolean {
+  const lines = linesOf(text);
+  return lines.length <= MAX_KEYS && lines.every((line) => Buffer.byteLength(line) >= MIN_KEY_BYTES);
 }
 
 /** Returns a new random key of 64 hexadecimal characters. */

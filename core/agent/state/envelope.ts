@@ -8,12 +8,15 @@
  * begin. `format` changes when the meaning of something changes. A new field needs no new format: a version that does
  * not know a field refuses the file as soon as there is something in it, and the way back is open until then.
  *
+ * A file of the preview is read in translation (`core/compat/preview_layouts.ts`), and never written.
+ *
  * A file of another version throws a {@linkcode StateError}, and nobody may change or move it.
  *
  * @module
  */
 import { createHash } from "node:crypto";
 import type { DurableState } from "../../cluster/votes/durable.ts";
+import { previewState } from "../../compat/preview_layouts.ts";
 import type { MachineFacts } from "../../os/os.ts";
 import { count, durableSchema, factsSchema, firstProblem, isOfNumbers, withoutBadWishes } from "../schemas.ts";
 import { StateError } from "./state_error.ts";
@@ -41,7 +44,10 @@ interface Envelope extends Owner {
 
 /** An intact state. */
 export interface Found {
+  /** 0 for a file of the preview, which has no number. */
   number: number;
+  /** True if the preview has written it. */
+  preview: boolean;
   state: DurableState;
   /** The machine on which it was written. */
   machine: MachineFacts;
@@ -90,7 +96,8 @@ export function stateIn(text: string, path: string, owner: Owner): Found | Unusa
   if (typeof format === "number" && format !== FORMAT) {
     throw otherVersion(path, envelope, `its format is ${format}, and this version reads only format ${FORMAT}`);
   }
-  if (!envelope || format !== FORMAT || !envelope.state || !count.safeParse(envelope.number).success) {
+  const preview = previewState(envelope);
+  if (!envelope || format !== FORMAT || !envelope.state || !(preview || count.safeParse(envelope.number).success)) {
     return { problem: `${path} is no state file`, interrupted: false };
   }
   const { number = 0, cluster, server } = envelope;
@@ -100,11 +107,11 @@ export function stateIn(text: string, path: string, owner: Owner): Found | Unusa
       "set another `state` folder, or remove the file if that server is gone for good",
     );
   }
-  if (envelope.sha256 !== digest(number, envelope.state)) {
+  if (!(preview?.intact ?? envelope.sha256 === digest(number, envelope.state))) {
     return { problem: `${path} is torn (its checksum does not match)`, interrupted: true };
   }
   // From here on it is what some version of Baton wanted to write.
-  const { state: sound, names: forgotten } = withoutBadWishes(envelope.state);
+  const { state: sound, names: forgotten } = withoutBadWishes((preview ?? envelope).state);
   const state = durableSchema.safeParse(sound);
   if (!state.success && isOfNumbers(state.error)) {
     return { problem: `${path} has a number that can't be (${firstProblem(state.error)})`, interrupted: false };
@@ -114,7 +121,8 @@ export function stateIn(text: string, path: string, owner: Owner): Found | Unusa
   }
   const unknown = droppedFrom(sound, state.data);
   if (unknown !== undefined) throw otherVersion(path, envelope, `this version does not know \`${unknown}\` in it`);
-  return { number, state: state.data, forgotten, machine: factsOf(envelope.machine), text };
+  const machine = factsOf((preview ?? envelope).machine);
+  return { number, preview: preview !== undefined, state: state.data, forgotten, machine, text };
 }
 
 function otherVersion(path: string, envelope: Partial<Envelope> | null, why: string): StateError {

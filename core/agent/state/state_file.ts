@@ -14,6 +14,10 @@
  * forgets. So the agent writes it once more to the same file, byte for byte, and syncs it, before it counts. Until then
  * it does not touch the other file, which may be the only one on the disk.
  *
+ * The preview had the latest state in the first file and the one before it in the second, and a crash could leave both
+ * as links to one file. So its second file is no memory, and the first write replaces its first file in one step. The
+ * preview can't read that, so it never takes an outdated state for its memory either.
+ *
  * One case is not covered: a file that is damaged after it was synced, in the moment before the other has the same
  * content. That takes a disk that loses what it has synced.
  *
@@ -61,7 +65,7 @@ export class StateFile {
   readonly folder: FolderWatch;
   readonly #paths: readonly [string, string];
   /** The number of the latest state, and which of the two files has it; null before the first look. */
-  #latest: { number: number; file: 0 | 1 } | null = null;
+  #latest: { number: number; file: 0 | 1; preview?: boolean } | null = null;
   /** The timer after which the other file gets the same content, and the work on that. */
   #evenTimer: ReturnType<typeof setTimeout> | undefined;
   #evening: Promise<void> = Promise.resolve();
@@ -133,12 +137,13 @@ export class StateFile {
       complaints.push({ kind: "state-unreadable", path, message: read.problem, kept: `${path}.torn` });
       await rename(path, `${path}.torn`).catch(() => {});
     }
-    const [first, second] = found;
-    const file = (second?.number ?? 0) >= (first?.number ?? 0) ? 1 : 0;
+    const file = latestOf(found);
     const latest = found[file];
-    this.#latest = { number: latest?.number ?? 0, file };
+    this.#latest = { number: latest?.number ?? 0, file, preview: latest?.preview ?? false };
     if (!latest) return { state: emptyDurableState(), remembers: false, complaints };
-    if (complaints.length === 0 && latest.number > 1 && !found[1 - file]) {
+    const isOutdated = latest.preview && file === 1;
+    if (isOutdated) certain = false;
+    if (complaints.length === 0 && (latest.number > 1 || isOutdated) && !found[1 - file]) {
       certain = false;
       complaints.push({ kind: "state-missing", path: this.#paths[file === 0 ? 1 : 0] });
     }
@@ -183,16 +188,16 @@ export class StateFile {
     clearTimeout(this.#evenTimer);
     await this.#evening;
     if (this.#latest === null) await this.recall();
-    const { number: before, file: full } = this.#latest!;
+    const { number: before, file: full, preview } = this.#latest!;
     const number = before + 1;
-    const file = full === 0 ? 1 : 0;
+    const file = preview || full === 1 ? 0 : 1;
     const bytes = new TextEncoder().encode(textOf(state, number, this));
-    const isNew = await this.#put(this.#paths[file], bytes, true);
-    if (isNew) await this.#syncFolder();
+    if (preview) await this.#replace(this.#paths[file], bytes);
+    else if (await this.#put(this.#paths[file], bytes, true)) await this.#syncFolder();
     this.#latest = { number, file };
     if (this.#closed) return;
     this.#evenTimer = later("the second copy of the state", EVEN_MS, () => {
-      this.#evening = this.#even(this.#paths[full], bytes);
+      this.#evening = this.#even(this.#paths[file === 0 ? 1 : 0], bytes);
     });
   }
 
@@ -206,6 +211,13 @@ export class StateFile {
     } finally {
       this.#ended();
     }
+  }
+
+  /** Replaces a file in one step. */
+  async #replace(path: string, bytes: Uint8Array): Promise<void> {
+    await this.#put(`${path}.next`, bytes, true);
+    await rename(`${path}.next`, path);
+    await this.#syncFolder();
   }
 
   /** Writes one file. Returns true if it is new. */
@@ -268,26 +280,44 @@ export class StateFile {
   }
 }
 
+/** Returns which of the two files has the latest state. */
+function latestOf([first, second]: readonly (Found | null)[]): 0 | 1 {
+  if (!first || !second) return first ? 0 : 1;
+  return first.number > second.number || second.preview ? 0 : 1;
+}
+
+/** The content of a state folder. */
+export interface Stored {
+  /** The latest state; undefined if there is none. */
+  state: DurableState | undefined;
+  /** The problems with files that cost an agent its memory, as sentences without their full stop. */
+  damage: string[];
+}
+
 /**
- * Returns the latest state in `dir`; undefined if there is none. Only reads, so an agent may be at work there. Throws a
- * {@linkcode StateError} if an agent of this version would not start with it.
+ * Only reads, so an agent may be at work in `dir`. Throws a {@linkcode StateError} if an agent of this version would not
+ * start with the files.
  */
-export async function storedState(dir: string, owner: Owner): Promise<DurableState | undefined> {
-  let latest: Found | undefined;
+export async function storedState(dir: string, owner: Owner): Promise<Stored> {
+  const files: (Found | Unusable | null)[] = [];
   for (const name of FILES) {
     const path = join(dir, name);
-    let text: string;
     try {
-      text = await whenFree(() => Deno.readTextFile(path));
+      files.push(stateIn(await whenFree(() => Deno.readTextFile(path)), path, owner));
     } catch (thrown) {
-      if (thrown instanceof Deno.errors.NotFound) continue;
-      throw thrown;
+      if (!(thrown instanceof Deno.errors.NotFound)) throw thrown;
+      files.push(null);
     }
-    // An agent may be writing one of them just now.
-    const found = stateIn(text, path, owner);
-    if ("state" in found && found.number >= (latest?.number ?? 0)) latest = found;
   }
-  return latest?.state;
+  const found = files.map((read) => read && "state" in read ? read : null);
+  const file = latestOf(found);
+  const latest = found[file];
+  // One torn file costs nothing, and an agent may be writing it just now.
+  const mayBeTorn = latest && !(latest.preview && file === 1);
+  const damage = files.flatMap((read) =>
+    read && "problem" in read && !(read.interrupted && mayBeTorn) ? [read.problem] : []
+  );
+  return { state: latest?.state, damage };
 }
 
 async function exists(path: string): Promise<boolean> {

@@ -5,6 +5,7 @@
  */
 import * as z from "zod/mini";
 import type { WitnessRecord } from "../../cluster/events.ts";
+import { currentWitnessRecord } from "../../compat/preview_layouts.ts";
 import { count, dataRecord, firstProblem, pins, promiseMs } from "../schemas.ts";
 
 const name = z.string().check(z.minLength(1), z.maxLength(256));
@@ -28,7 +29,7 @@ export function recordText(record: WitnessRecord): string {
   return JSON.stringify({ epoch, holder, won, released, detectionMs, writer, write, pins, data });
 }
 
-/** Reads a record. Returns the problem with the text, without a full stop, if it is none. */
+/** Reads a record of any release. Returns the problem with the text, without a full stop, if it is none. */
 export function readRecord(text: string): { record: WitnessRecord } | { problem: string } {
   let value: unknown;
   try {
@@ -36,6 +37,6 @@ export function readRecord(text: string): { record: WitnessRecord } | { problem:
   } catch {
     return { problem: "it is no JSON" };
   }
-  const read = schema.safeParse(value);
+  const read = schema.safeParse(currentWitnessRecord(value));
   return read.success ? { record: read.data } : { problem: firstProblem(read.error) };
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import { SWITCH_NAME } from "../../../core/os/switch_lines.ts";
+import { sleep } from "../../unit/agent/helpers.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 
 async function withFiles(work: (files: SwitchPidFiles, dir: string) => Promise<void>): Promise<void> {
@@ -58,4 +59,24 @@ Deno.test("a process with the same number that is no switch is not waited for, n
     await files.outlived("never there", 10_000, never);
     assert.ok(watch.ownMs < 2_000);
     assert.deepEqual([...Deno.readDirSync(dir)], []);
+  }));
+
+Deno.test("a successor also waits for a switch of the preview", () =>
+  withFiles(async (files) => {
+    const child = new Deno.Command("sh", {
+      args: ["-c", "echo; read _", "baton-guard"],
+      stdin: "piped",
+      stdout: "piped",
+    })
+      .spawn();
+    // It has its command line when it speaks.
+    const output = child.stdout.getReader();
+    await output.read();
+    await output.cancel();
+    await files.add("failover1", child.pid);
+    const waiting = files.outlived("failover1", 240_000, never).then(() => "outlived");
+    const first = await Promise.race([waiting, sleep(200)]);
+    await child.stdin.close();
+    await Promise.all([child.status, waiting]);
+    assert.notEqual(first, "outlived");
   }));

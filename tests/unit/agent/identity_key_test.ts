@@ -102,3 +102,18 @@ Deno.test("a key file that does not exist is named with the command that makes o
     );
     await assert.rejects(readKeys(dir), /can't be read/);
   }));
+
+Deno.test("a key of several lines, as the preview took it, is one key; a list with a mistake is still refused", () =>
+  inFolder(async (dir) => {
+    const read = async (text: string) =>
+      (await readKeys(await keyFile(dir, text))).map((key) => new TextDecoder().decode(key));
+    const [line, key] = ["Ab+/".repeat(16), newKey()];
+    for (const wrapped of [`${line}\nAbCdEfGhIjKlMnOpQrStUv==`, `${line}\n${line}\n${line}`]) {
+      assert.deepEqual(await read(`${wrapped}\n`), [wrapped]);
+      assert.deepEqual(await read(`${key}\n${wrapped}\n`), [key, wrapped], "after baton key --add");
+    }
+    assert.deepEqual(await read(`${line}\n${line}x\n`), [line, `${line}x`]);
+    await assert.rejects(read(`${key}\nshort\n`), /has 5 characters/);
+    await assert.rejects(read(`${key}\n${newKey()}\n${newKey()}\n`), /has 3 lines/);
+    await assert.rejects(read("too\nshort\n"), /has 9 characters/);
+  }));
