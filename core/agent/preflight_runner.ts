@@ -28,6 +28,7 @@ import {
   preflightAnswer,
   preflightQuestion,
 } from "./peer_questions.ts";
+import { readRecord } from "./votes/witness_record.ts";
 
 /** The preflights for the status. */
 export interface PreflightState {
@@ -181,6 +182,7 @@ export class PreflightRunner {
     const { signal } = this.#stop;
     const peers = await this.#askAll();
     return await runPreflight({
+      readRecord,
       config,
       server,
       version,

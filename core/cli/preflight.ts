@@ -8,11 +8,14 @@ import { Contexts } from "../agent/contexts.ts";
 import { bounded } from "../base/deadline.ts";
 import { identify } from "../agent/identity.ts";
 import type { PreflightState } from "../agent/preflight_runner.ts";
+import { readRecord } from "../agent/votes/witness_record.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import { DropIns } from "../host/drop_ins.ts";
 import { createOs } from "../os/mod.ts";
-import { usesEc2 } from "../preflight/plugins.ts";
-import { readinessOf } from "../preflight/report.ts";
+import { unclear } from "../plugin/finding.ts";
+import type { PreflightParts } from "../preflight/parts.ts";
+import { usesEc2, witnessRecordFindings } from "../preflight/plugins.ts";
+import { readinessOf, type ReportedFinding } from "../preflight/report.ts";
 import { runPreflight } from "../preflight/run.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import { AgentClient } from "./agent_client.ts";
@@ -32,7 +35,10 @@ export async function preflightHere(config: ClusterConfig, options: Options): Pr
   const client = await runningAgent(config, options);
   if (client !== undefined) {
     try {
-      return await withStoredFiles(config, await client.preflight(false));
+      const found = await client.preflight(false);
+      // An agent says only whether its own version can read the witness's records.
+      const other = found.own !== null && found.own.version !== VERSION ? found.own.server : undefined;
+      return await withStoredFiles(config, found, other === undefined ? [] : await readRecords(config, other));
     } catch (error) {
       if (!(error instanceof WorkError)) throw error;
       printMessage(`warning: the agent could not be asked: ${error.message}`);
@@ -40,7 +46,7 @@ export async function preflightHere(config: ClusterConfig, options: Options): Pr
   }
   const waiting = new Waiting(options.boolean("json"));
   const found = await waiting.for("the preflight of this server", () => preflightAlone(config.path, options));
-  return await withStoredFiles(config, found);
+  return await withStoredFiles(config, found, []);
 }
 
 /** Runs preflights of all servers by their agents. Throws a {@linkcode WorkError} when none runs here. */
@@ -68,27 +74,55 @@ async function runningAgent(config: ClusterConfig, options: Options): Promise<Ag
   }
 }
 
+/** Runs a preflight of this server without its agent. */
+export function preflightAlone(path: string, options: Options): Promise<PreflightState> {
+  return withParts(path, options.string("server"), async (parts, contexts) => {
+    const { config, server } = parts;
+    if (usesEc2(config)) await contexts.warmUp(new AbortController().signal);
+    const own = await runPreflight(parts);
+    const groups = config.groups.filter(({ servers }) => servers.includes(server));
+    return { own, peers: {}, readiness: groups.map(({ name }) => readinessOf(name, server, own)) };
+  });
+}
+
+/** Reads the witness's records with this version, and with the rights of this command. */
+async function readRecords({ path, witness }: ClusterConfig, server: string): Promise<ReportedFinding[]> {
+  if (witness === undefined) return [];
+  try {
+    return await withParts(path, server, witnessRecordFindings);
+  } catch (thrown) {
+    const message = `whether this version can read its records is not known: ${(thrown as Error).message}`;
+    const remedy = "repeat the command with the account of the agent";
+    return [{ ...unclear(witness.name, FAULT_CODES.requestFailed, message, remedy), group: "*" }];
+  }
+}
+
+type Work<Result> = (parts: PreflightParts, contexts: Contexts) => Promise<Result>;
+
 /** A preflight may run programs that the file names, with the rights of this command. */
-export async function preflightAlone(path: string, options: Options): Promise<PreflightState> {
+async function withParts<Result>(path: string, named: string | undefined, work: Work<Result>): Promise<Result> {
   await trustFile(path);
   const dropIns = new DropIns({ log: () => SILENT, trust: trustDropIn });
   try {
-    return await lookAround(await openConfig(path, dropIns), options);
+    return await lookAround(await openConfig(path, dropIns), named, work);
   } finally {
     await dropIns.close();
   }
 }
 
-async function lookAround(config: ClusterConfig, options: Options): Promise<PreflightState> {
+async function lookAround<Result>(
+  config: ClusterConfig,
+  named: string | undefined,
+  work: Work<Result>,
+): Promise<Result> {
   const os = createOs();
   const nics = await os.nics(AbortSignal.timeout(IDENTIFY_MS));
   const addresses = nics.flatMap((nic) => nic.addresses.map(({ ip }) => ip));
-  const server = identify(config.servers, { hostname: os.hostname(), addresses }, options.string("server"));
+  const server = identify(config.servers, { hostname: os.hostname(), addresses }, named);
   const { signal } = new AbortController();
   const contexts = new Contexts(server, os, config.aws, () => SILENT, () => 0);
   try {
-    if (usesEc2(config)) await contexts.warmUp(signal);
-    const own = await runPreflight({
+    return await work({
       config,
       server,
       version: VERSION,
@@ -101,10 +135,9 @@ async function lookAround(config: ClusterConfig, options: Options): Promise<Pref
       context: (subject, within) => contexts.preflight(subject, true, within),
       fenceContext: (subject, target, within) => contexts.fence(subject, target, within),
       inspection: () => contexts.inspection(),
-      bounded: (ms, work) => bounded(signal, ms, work),
-    });
-    const groups = config.groups.filter(({ servers }) => servers.includes(server));
-    return { own, peers: {}, readiness: groups.map(({ name }) => readinessOf(name, server, own)) };
+      readRecord,
+      bounded: (ms, look) => bounded(signal, ms, look),
+    }, contexts);
   } finally {
     contexts.close();
   }

@@ -82,7 +82,7 @@ async function checkStart(path: string | undefined, server: string): Promise<voi
   await trustFile(await configPath(path));
   const config = await openConfig(path);
   await readKeys(config.keyFile);
-  const [wrong] = await stateFindings(config, server, VERSION);
+  const wrong = (await stateFindings(config, server, VERSION)).find(({ status }) => status !== "warning");
   if (wrong) throw new WorkError(`${wrong.message}; ${wrong.remedy}. Nothing was restarted.`, FAULT_CODES.stateFolder);
 }
 

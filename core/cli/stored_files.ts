@@ -14,14 +14,19 @@ import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import { broken, doubtful, type Finding, unclear } from "../plugin/finding.ts";
-import { readinessOf, sorted } from "../preflight/report.ts";
+import { readinessOf, type ReportedFinding, sorted } from "../preflight/report.ts";
 import { VERSION } from "./version.ts";
 
-/** Adds what is wrong with the stored files to the preflight of this server. */
-export async function withStoredFiles(config: ClusterConfig, found: PreflightState): Promise<PreflightState> {
+/** Adds what is wrong with the stored files to the preflight of this server, and the findings about `records`. */
+export async function withStoredFiles(
+  config: ClusterConfig,
+  found: PreflightState,
+  records: readonly ReportedFinding[],
+): Promise<PreflightState> {
   if (found.own === null) return found;
   const { server, version, findings } = found.own;
   const more = [
+    ...records,
     ...(await stateFindings(config, server, version)).map((finding) => ({ ...finding, group: "*" })),
     ...historyFindings(config.stateDir, version).map((finding) => ({ ...finding, group: null })),
   ];
@@ -31,16 +36,17 @@ export async function withStoredFiles(config: ClusterConfig, found: PreflightSta
   return { ...found, own, readiness };
 }
 
-/** Returns what keeps an agent of this version from going on with the state of `server`. */
+/** Returns what keeps an agent of this version from going on with the whole state of `server`. */
 export async function stateFindings(config: ClusterConfig, server: string, version: string): Promise<Finding[]> {
   const { stateDir, cluster } = config;
   const subject = `state ${stateDir}`;
   try {
-    const state = await storedState(stateDir, { cluster, server });
+    const { state, damage } = await storedState(stateDir, { cluster, server });
     // An agent that starts under a frozen group has to find the same resources.
     const isFrozen = (group: string) => isOn(state?.pins[group]?.[server] ?? NO_PIN);
     await new FrozenDefinitions(stateDir, server).check(config, isFrozen);
-    return [];
+    const remedy = "an agent would set the file aside, and ask the other servers for what it may have forgotten";
+    return damage.map((problem) => doubtful(subject, FAULT_CODES.stateFolder, problem, remedy));
   } catch (thrown) {
     if (!(thrown instanceof StateError)) return unread(subject, thrown, version);
     return [broken(subject, FAULT_CODES.stateFolder, thrown.what, thrown.remedy)];

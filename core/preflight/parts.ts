@@ -4,6 +4,7 @@
  * @module
  */
 import type { Ec2Inspection } from "../aws/inspection.ts";
+import type { WitnessRecord } from "../cluster/events.ts";
 import type { ClusterConfig, PerServer } from "../config/config.ts";
 import type { Os } from "../os/os.ts";
 import type { FenceContext, PreflightContext } from "../plugin/contract.ts";
@@ -28,6 +29,8 @@ export interface PreflightParts {
   context(subject: PreflightSubject, signal: AbortSignal): PreflightContext;
   fenceContext(subject: PreflightSubject, target: string, signal: AbortSignal): FenceContext;
   inspection(): Promise<Ec2Inspection>;
+  /** Reads the text of a witness record as an agent of this version does. */
+  readRecord(text: string): { record: WitnessRecord } | { problem: string };
   /** Runs `work` with a deadline in milliseconds. Settles soon after it, whatever `work` does. */
   bounded<T>(ms: number, work: (signal: AbortSignal) => Promise<T>): Promise<T>;
 }

@@ -10,7 +10,7 @@ import { FAULT_CODES } from "../base/fault.ts";
 import { type Finding, findingOfThrown, findingOfVerdict, unclear } from "../plugin/finding.ts";
 import type { PreflightParts, PreflightSubject } from "./parts.ts";
 import type { ReportedFinding } from "./report.ts";
-import { holderFindings } from "./witness_holder.ts";
+import { recordFindings } from "./witness_holder.ts";
 
 /** The time limit of one check, in milliseconds. */
 const LOOK_MS = 20_000;
@@ -30,7 +30,32 @@ interface Look {
 
 /** Runs all of them, a few at a time. */
 export async function pluginFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
-  const looks = [...resources(parts), ...monitors(parts), ...votes(parts), ...fences(parts)];
+  const [found, records] = await Promise.all([
+    carryOutAll(parts, [...resources(parts), ...monitors(parts), ...votes(parts), ...fences(parts)]),
+    witnessRecordFindings(parts),
+  ]);
+  // A store that does not answer is reported once, not for each group.
+  const isReported = found.some(({ subject, status }) => subject === parts.config.witness?.name && status !== "ok");
+  return [...found, ...records.filter(({ status }) => !isReported || status !== "unknown")];
+}
+
+/** Reads the witness's record of every group, and changes nothing. */
+export function witnessRecordFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
+  const { witness, groups } = parts.config;
+  if (witness === undefined) return Promise.resolve([]);
+  const { name, options } = witness;
+  return carryOutAll(
+    parts,
+    groups.map(({ name: group }) => ({
+      name,
+      group,
+      withinMs: LOOK_MS,
+      work: (signal) => recordFindings(parts, group, parts.context({ name, options, group }, signal)),
+    })),
+  );
+}
+
+async function carryOutAll(parts: PreflightParts, looks: readonly Look[]): Promise<ReportedFinding[]> {
   const found: ReportedFinding[][] = looks.map(() => []);
   let next = 0;
   const worker = async () => {
@@ -112,22 +137,10 @@ function votes(parts: PreflightParts): Look[] {
         : await plugin.preflight(context);
     },
   }));
-  if (witness === undefined) return tieBreakers;
-  const holders = parts.config.groups.map(({ name: group }): Look => ({
-    name: witness.name,
-    group,
-    withinMs: LOOK_MS,
-    work: (signal) =>
-      holderFindings(
-        parts.config,
-        group,
-        parts.context({ name: witness.name, options: witness.options, group }, signal),
-      ),
-  }));
-  if (witness.plugin.preflight === undefined) return [...tieBreakers, ...holders];
+  if (witness?.plugin.preflight === undefined) return tieBreakers;
   const { name, options, plugin } = witness;
   const work = (signal: AbortSignal) => plugin.preflight!(parts.context({ name, options }, signal));
-  return [...tieBreakers, { name, group: null, withinMs: LOOK_MS, work }, ...holders];
+  return [...tieBreakers, { name, group: null, withinMs: LOOK_MS, work }];
 }
 
 function fences(parts: PreflightParts): Look[] {

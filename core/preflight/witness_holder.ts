@@ -1,15 +1,15 @@
 /**
- * Checks that the holder of a witness record belongs to this cluster. Two clusters with the same name, store and prefix
- * would take each other's records for their own, and nothing else in a record shows that.
+ * Checks that this version can read a witness record, and that its holder belongs to this cluster. Two clusters with the
+ * same name, store and prefix would take each other's records for their own, and nothing else in a record shows that.
  *
  * @module
  */
 import type { Said } from "../cluster/reasons/kinds.ts";
 import type { WitnessRecord } from "../cluster/events.ts";
-import type { ClusterConfig } from "../config/config.ts";
 import { FAULT_CODES } from "../base/fault.ts";
-import { broken, type Finding } from "../plugin/finding.ts";
+import { broken, type Finding, findingOfThrown } from "../plugin/finding.ts";
 import type { PreflightContext } from "../plugin/contract.ts";
+import type { PreflightParts } from "./parts.ts";
 
 /** Only an operator knows which of the two cases it is. */
 const REMEDY =
@@ -37,24 +37,30 @@ export function foreignFailure(...given: Parameters<typeof foreignHolder>): Said
   return wrong === undefined ? undefined : { code: FAULT_CODES.foreign, message: `${wrong}; ${REMEDY}` };
 }
 
-/**
- * Checks the record of a group. A store that does not answer, or a record that can't be understood, is reported by the
- * check of the witness itself and by the agent, so it is ignored here.
- */
-export async function holderFindings(
-  { cluster, servers, witness }: ClusterConfig,
+/** Checks the record of a group. Only reads. */
+export async function recordFindings(
+  { config: { cluster, servers, witness }, readRecord }: Pick<PreflightParts, "config" | "readRecord">,
   group: string,
   context: PreflightContext,
 ): Promise<Finding[]> {
-  let record: unknown;
+  const key = `${cluster}/${group}`;
+  let text: string | undefined;
   try {
-    const found = await witness?.plugin.read(context, `${cluster}/${group}`);
-    record = JSON.parse(found?.text ?? "null");
-  } catch {
-    return [];
+    text = (await witness?.plugin.read(context, key))?.text;
+  } catch (thrown) {
+    const finding = findingOfThrown(context.name, thrown);
+    return [{ ...finding, status: "unknown", message: `the record ${key} was not read: ${finding.message}` }];
   }
-  const { holder, released } = (record ?? {}) as Record<string, unknown>;
-  if (typeof holder !== "string" || typeof released !== "boolean") return [];
-  const wrong = foreignHolder({ holder, released }, cluster, group, servers.map(({ name }) => name));
+  if (text === undefined) return [];
+  const read = readRecord(text);
+  if ("problem" in read) {
+    return [broken(
+      context.name,
+      FAULT_CODES.requestFailed,
+      `this version can't read the record ${key} (${read.problem}), so the witness would not vote for ${group}`,
+      "use the version of Baton that wrote it; if another program did, stop all agents and delete the record",
+    )];
+  }
+  const wrong = foreignHolder(read.record, cluster, group, servers.map(({ name }) => name));
   return wrong === undefined ? [] : [broken(context.name, FAULT_CODES.foreign, wrong, REMEDY)];
 }

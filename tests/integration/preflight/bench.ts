@@ -18,6 +18,7 @@ import { wayTo } from "../../conformance/sandbox_way.ts";
 import { setEnv } from "../../environment/variables.ts";
 import type { RoleSpec } from "../../../sandbox/roles.ts";
 import { eipTopology, type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts";
+import { readRecord } from "../../../core/agent/votes/witness_record.ts";
 
 export const SELF = "server2";
 const NAT = "10.0.10.100";
@@ -104,6 +105,7 @@ export async function onBench(
       folder,
       run: ({ peers, bootMs = null, thorough = true } = {}) =>
         runPreflight({
+          readRecord,
           config,
           server: SELF,
           version: "1.0.0",

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import type { PreflightContext, WitnessPlugin } from "../../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
+import { readRecord, recordText } from "../../../core/agent/votes/witness_record.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { pluginFindings } from "../../../core/preflight/plugins.ts";
 import type { PreflightParts } from "../../../core/preflight/parts.ts";
-import { holderFindings } from "../../../core/preflight/witness_holder.ts";
+import { recordFindings } from "../../../core/preflight/witness_holder.ts";
 import { witnessPreflight } from "../../../plugins/lib/witness_preflight.ts";
 
 /** A store in memory; `deaf` takes conditions and ignores them. */
@@ -32,6 +33,9 @@ function store(deaf: boolean) {
 const context = (thorough: boolean) =>
   ({ name: "votes", thorough, signal: new AbortController().signal }) as unknown as PreflightContext;
 
+const heldBy = (holder: string, released = false) =>
+  recordText({ epoch: 1, holder, won: true, released, detectionMs: 1_000, writer: "w", write: 1 });
+
 Deno.test("preflight of a witness: a record that a stranger holds is another cluster's of the same name", async () => {
   const { plugin } = store(false);
   const config = {
@@ -42,35 +46,72 @@ Deno.test("preflight of a witness: a record that a stranger holds is another clu
   const look = async (text: string) => {
     const found = await plugin.read(context(true), "web/g");
     await plugin.write(context(true), "web/g", found?.version ?? null, text);
-    return await holderFindings(config, "g", context(true));
+    return await recordFindings({ config, readRecord }, "g", context(true));
   };
-  assert.deepEqual(await holderFindings(config, "g", context(true)), [], "there is no record yet");
-  const [found] = await look('{"holder":"east1","released":false}');
+  assert.deepEqual(await recordFindings({ config, readRecord }, "g", context(true)), [], "there is no record yet");
+  const [found] = await look(heldBy("east1"));
   assert.deepEqual([found?.status, found?.code, found?.subject], ["error", 44, "votes"]);
   assert.match(found!.message, /^another cluster named web uses this record: east1, /);
-  for (const text of ['{"holder":"server2","released":false}', '{"holder":"east1","released":true}', "7", "no JSON"]) {
+  for (const text of [heldBy("server2"), heldBy("east1", true)]) {
     assert.deepEqual(await look(text), [], text);
   }
 });
 
-Deno.test("preflight: a stranger's record is found by the server's preflight, for the group whose record it is", async () => {
-  const { plugin } = store(false);
-  await plugin.write(context(true), "web/b", null, '{"holder":"east1","released":false}');
-  const group = (name: string) => ({ name, servers: ["server1"], resources: [] });
-  const found = await pluginFindings({
+/** Runs the checks of a server with the groups `a` and `b`, of which it can carry only the first. */
+function findingsWith(plugin: WitnessPlugin) {
+  return pluginFindings({
     config: {
       cluster: "web",
-      servers: [{ name: "server1" }],
-      groups: [group("a"), group("b")],
+      servers: [{ name: "server1" }, { name: "server2" }],
+      groups: [{ name: "a", servers: ["server1"], resources: [] }, { name: "b", servers: ["server2"], resources: [] }],
       monitors: [],
       quorum: [],
       witness: { name: "votes", plugin, options: new Map() },
     },
     server: "server1",
+    readRecord,
     context: () => context(false),
     bounded: (_ms: number, work: (signal: AbortSignal) => Promise<unknown>) => work(context(false).signal),
   } as unknown as PreflightParts);
+}
+
+Deno.test("preflight: a stranger's record is found by the server's preflight, for the group whose record it is", async () => {
+  const { plugin } = store(false);
+  await plugin.write(context(true), "web/b", null, heldBy("east1"));
+  const found = await findingsWith(plugin);
   assert.deepEqual(found.map(({ group, subject, code }) => [group, subject, code]), [["b", "votes", 44]]);
+});
+
+Deno.test("preflight: a record that this version can't read is named, and nothing is written", async () => {
+  for (const text of ["7", "no JSON", '{"format":99}', heldBy("server1").replace("{", '{"until":3,')]) {
+    const { plugin, writes } = store(false);
+    await plugin.write(context(true), "web/a", null, heldBy("server1"));
+    await plugin.write(context(true), "web/b", null, text);
+    const found = await findingsWith(plugin);
+    assert.deepEqual(found.map(({ group, status }) => [group, status]), [["b", "error"]], text);
+    assert.match(found[0]!.message, /can't read the record web\/b /);
+    assert.equal(writes(), 2);
+  }
+});
+
+Deno.test("preflight: a record that the store does not give is named, unless the store itself is reported", async () => {
+  const { plugin } = store(false);
+  const refusing = (refuses: (key: string) => boolean): WitnessPlugin => {
+    const witness: WitnessPlugin = {
+      ...plugin,
+      read: (context, key) =>
+        refuses(key) ? Promise.reject(new Fault(FAULT_CODES.requestFailed, "refused")) : plugin.read(context, key),
+      preflight: (context) => witnessPreflight(witness, context),
+    };
+    return witness;
+  };
+  const troubles = async (witness: WitnessPlugin) =>
+    (await findingsWith(witness)).filter(({ status }) => status !== "ok").map(({ group, message }) => [group, message]);
+  assert.deepEqual(await troubles(refusing((key) => key === "web/b")), [[
+    "b",
+    "the record web/b was not read: refused",
+  ]]);
+  assert.deepEqual(await troubles(refusing(() => true)), [[null, "refused"]]);
 });
 
 Deno.test("preflight of a witness: a store that honours conditions is well", async () => {
