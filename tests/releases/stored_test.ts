@@ -1,0 +1,164 @@
+/** Today's code opens the files that each release really wrote (`stored/record.ts`), and finds all that is in them. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { fileURLToPath } from "node:url";
+import { ConfigStore } from "../../core/agent/apply/config_store.ts";
+import { recordsIn } from "../../core/agent/history/record_schema.ts";
+import { MOST_RECORDS, Store, STORE_LIMITS } from "../../core/agent/history/store.ts";
+import { readKeys } from "../../core/agent/keys/key.ts";
+import { PowerLog } from "../../core/agent/power/power_log.ts";
+import { readRecord, recordText } from "../../core/agent/votes/witness_record.ts";
+import { openConfig } from "../../core/cli/config_file.ts";
+import { journalTail } from "../../core/cli/journal_tail.ts";
+import { stateFindings } from "../../core/cli/stored_files.ts";
+import { readHashes } from "../../core/http/tokens.ts";
+import { fileState } from "../../core/plugin/state.ts";
+import { recall, using } from "../integration/agent/state_files.ts";
+import { run } from "../lab/commands.ts";
+import { inFolder } from "../unit/agent/helpers.ts";
+import { PREVIEW, RELEASES } from "./releases.ts";
+
+/** Registers a test that gets the unpacked folder of the server, and its state folder. */
+function stored(archive: string, what: string, work: (home: string, dir: string) => Promise<void>): void {
+  Deno.test(`stored by ${archive}: ${what}`, () =>
+    inFolder(async (home) => {
+      const path = fileURLToPath(new URL(`stored/${archive}.tar.gz`, import.meta.url));
+      await run(["tar", "-xzf", path, "--no-same-owner", "-C", home]);
+      await work(home, join(home, "state"));
+    }));
+}
+
+const textOf = (...path: string[]) => Deno.readTextFileSync(join(...path));
+const jsonOf = (...path: string[]) => JSON.parse(textOf(...path));
+
+/** Returns the state that an agent begins with, and checks that it is still the same after the agent has written it. */
+async function memoryIn(dir: string) {
+  const { state, remembers, complaints } = await recall(dir);
+  assert.deepEqual([remembers, complaints], [true, []]);
+  await using(dir, (file) => file.save(state));
+  assert.deepEqual(await recall(dir), { state, remembers, complaints });
+  return state;
+}
+
+/** Returns the state as it stands in the later one of the two files. */
+function writtenIn(dir: string) {
+  const [first, second] = [jsonOf(dir, "state.json"), jsonOf(dir, "state.before.json")];
+  return (second.number > first.number ? second : first).state;
+}
+
+function recordIn(home: string, group: string) {
+  const read = readRecord(textOf(home, "witness", group));
+  assert.ok("record" in read, JSON.stringify(read));
+  return read.record;
+}
+
+for (const release of RELEASES) {
+  const { name } = release;
+
+  stored(name, "votes, promised times, and who stopped which group", async (_, dir) => {
+    const { voteRecords, intents, served, voteTransfer, detectionMs, theirDetectionMs } = await memoryIn(dir);
+    const { epoch, ...running } = voteRecords.running!;
+    assert.ok(epoch > 0);
+    assert.deepEqual(running, { holder: "server1", won: true, released: false });
+    assert.equal(voteRecords.stopped?.released, true);
+    assert.deepEqual([intents.stopped?.run, typeof intents.stopped?.by], [false, "string"]);
+    assert.deepEqual([intents.abandoned?.run, intents.abandoned?.by], [false, {
+      kind: "final-action",
+      server: "server1",
+    }]);
+    assert.deepEqual([intents.running?.to, served.running], ["server1", intents.running?.version]);
+    assert.deepEqual([voteTransfer.closed, detectionMs, theirDetectionMs], [{ server1: 0 }, 15_000, {
+      server2: 15_000,
+    }]);
+  });
+
+  stored(name, "the records of the witness", (home) => {
+    for (const group of ["running", "stopped", "abandoned", "frozen"]) {
+      const record = recordIn(home, group);
+      assert.equal(recordText(record), textOf(home, "witness", group).replace("servesMs", "detectionMs"));
+      assert.deepEqual([record.holder, record.detectionMs], ["server1", 15_000]);
+    }
+    return Promise.resolve();
+  });
+
+  stored(name, "the file, its generation, and nothing that keeps an agent from starting", async (home, dir) => {
+    const config = await openConfig(join(home, "cluster.yaml"));
+    const applied = await new ConfigStore(config.path, dir).recall();
+    assert.deepEqual(applied, jsonOf(dir, "applied.json"));
+    assert.deepEqual([applied.generation, applied.digest], [1, config.digest]);
+    assert.deepEqual(await stateFindings(config, "server1", name), []);
+  });
+
+  stored(name, "the keys", async (home) => {
+    const keys = (await readKeys(join(home, "baton.key"))).map((key) => new TextDecoder().decode(key));
+    assert.deepEqual(keys, textOf(home, "baton.key").match(/[0-9a-f]{64}/g));
+    assert.equal(keys.length, release === PREVIEW ? 1 : 2);
+  });
+
+  stored(name, "a reboot by a final action, the journal, and the note of a drop-in", async (_, dir) => {
+    const [{ time }] = jsonOf(dir, "power.json");
+    assert.equal((await PowerLog.open(dir, () => Date.parse(time) + 1_000)).count(), 1);
+    const lines = textOf(dir, "journal.jsonl").trim().split("\n").map((line) => JSON.parse(line));
+    assert.ok(lines.length > 50);
+    assert.deepEqual(await journalTail(dir), lines);
+    assert.deepEqual(await fileState(join(dir, "plugins/monitors/noting"), "machine").get(), { note: "kept" });
+  });
+
+  if (release === PREVIEW) {
+    stored(name, "every vote and every move that was dealt with", async (_, dir) => {
+      const { registers, handover, served } = writtenIn(dir);
+      const state = await memoryIn(dir);
+      assert.deepEqual([state.voteRecords, state.voteTransfer, state.served], [registers, handover, served]);
+    });
+    // It had nothing of what follows.
+    continue;
+  }
+
+  stored(name, "all of the state, with a drain, a suspended monitor and a freeze", async (home, dir) => {
+    const written = writtenIn(dir);
+    const state = await memoryIn(dir);
+    assert.partialDeepStrictEqual(state, written);
+    assert.deepEqual([state.standing?.drain?.server2?.on, state.standing?.suspend?.machine?.on], [true, true]);
+    assert.equal(state.intents.frozen?.frozen?.reason, "an upgrade");
+    assert.deepEqual(Object.keys(state.pins.frozen!), ["server1"]);
+    assert.deepEqual(recordIn(home, "frozen").pins, state.pins.frozen);
+  });
+
+  stored(name, "as what a frozen group was started", async (home) => {
+    const path = join(home, "cluster.yaml");
+    await Deno.writeTextFile(path, textOf(path).replace(/(frozen-app: .*?stop: )\["true"\]/, '$1["false"]'));
+    const [finding] = await stateFindings(await openConfig(path), "server1", name);
+    assert.match(finding?.message ?? "", /^frozen is frozen and runs here, but /);
+  });
+
+  stored(name, "the hash of a token", async (_, dir) => {
+    const { view } = await readHashes(dir);
+    assert.ok(view !== undefined && textOf(dir, "api-tokens.json").includes(view));
+  });
+
+  stored(name, "every record of the history, also those that a crash leaves in its log", (home, dir) => {
+    for (const file of ["history.db", "history.db-wal"]) Deno.copyFileSync(join(dir, file), join(home, file));
+    const copy = new DatabaseSync(join(home, "history.db"));
+    const { rows } = copy.prepare("SELECT count(*) AS rows FROM record").get()!;
+    copy.close();
+    // The records grow older than an agent keeps them.
+    const store = Store.open(dir, { ...STORE_LIMITS, maxAgeMs: Date.now() });
+    const records = store.select({ limit: MOST_RECORDS });
+    store.close();
+    assert.equal(records.length, rows);
+    assert.deepEqual(recordsIn(records), records);
+    assert.equal(new Set(records.map(({ incarnation }) => incarnation)).size, 2, "before and after the reboot");
+    assert.match(JSON.stringify(records), /"kind":"operator-drains"/);
+    return Promise.resolve();
+  });
+
+  stored(`${name}-mirror`, "the data record of a mirror, in the state and in the witness", async (home, dir) => {
+    const written = writtenIn(dir);
+    const state = await memoryIn(dir);
+    assert.partialDeepStrictEqual(state, written);
+    const current = { server1: "volume-of-server1", server2: "volume-of-server2" };
+    assert.deepEqual([state.data.mirrored?.current, recordIn(home, "mirrored").data?.current], [current, current]);
+    assert.equal(recordText(recordIn(home, "mirrored")), textOf(home, "witness", "mirrored"));
+  });
+}
