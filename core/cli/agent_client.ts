@@ -18,6 +18,7 @@ import { FAULT_CODES } from "../base/fault.ts";
 import { isLoopback } from "../base/loopback.ts";
 import { plainValue } from "../base/plain_text.ts";
 import { ConfigError } from "../config/problem.ts";
+import { isThisMachine, reachableHost } from "../compat/open_status.ts";
 import { type AgentAnswer, type AgentQuestion, askAgent, BROKEN_OFF } from "./agent_request.ts";
 import { type AgentPlace, placeIn } from "./broken_file.ts";
 import { printToStderr, UsageError, WorkError } from "./command.ts";
@@ -107,7 +108,8 @@ export class AgentClient {
   static async #place(path: string, waiting: Waiting, at?: string): Promise<AgentPlace> {
     try {
       const { status, stateDir } = await openConfig(path);
-      const host = status.host.includes(":") ? `[${status.host}]` : status.host;
+      const reached = reachableHost(status.host);
+      const host = reached.includes(":") ? `[${reached}]` : reached;
       return { url: `http://${host}:${status.port}`, stateDir };
     } catch (broken) {
       if (!(broken instanceof ConfigError)) throw broken;
@@ -232,7 +234,10 @@ export class AgentClient {
 
   async #authorization(): Promise<Record<string, string>> {
     const { protocol, hostname } = new URL(this.url);
-    if (protocol === "http:" && !isLoopback(hostname.replace(/^\[|\]$/g, ""))) {
+    const host = hostname.replace(/^\[|\]$/g, "");
+    // An address of this machine may be one that moves, so only the token that works nowhere else goes there.
+    const here = isLoopback(host) || (!Deno.env.has(TOKEN_VARIABLE) && isThisMachine(host));
+    if (protocol === "http:" && !here) {
       throw new UsageError(`a token would go to ${hostname} without encryption; write --url https://...`);
     }
     return { Authorization: `Bearer ${Deno.env.get(TOKEN_VARIABLE) ?? await this.#token()}` };

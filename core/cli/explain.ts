@@ -10,6 +10,7 @@ import { reasonOf, REASONS } from "../explain/reasons.ts";
 import { explainName, knownNames } from "../explain/subject.ts";
 import { nearest } from "../base/nearest.ts";
 import { FAULT_CODES } from "../base/fault.ts";
+import { presentWord, withPreviewFacts, withPreviewWords } from "../compat/journal.ts";
 import { AgentClient, type Status } from "./agent_client.ts";
 import { type Command, print, UsageError, WorkError } from "./command.ts";
 import { openConfig } from "./config_file.ts";
@@ -51,7 +52,11 @@ Exit status: 0 success; 1 nothing has that name, or no agent answered at --url;
     const json = options.boolean("json");
     const what = options.args[0];
     if (what === undefined) {
-      printResult(options, { codes: CODES.map(plain), reasons: REASONS }, () => folded(renderCodes(style)));
+      printResult(
+        options,
+        { codes: CODES.map(plain), reasons: withPreviewWords(REASONS) },
+        () => folded(renderCodes(style)),
+      );
       return 0;
     }
     // A name may also be a number or a word; then that is meant, unless a cluster is named.
@@ -67,7 +72,11 @@ Exit status: 0 success; 1 nothing has that name, or no agent answered at --url;
       print(known);
       return 0;
     }
-    const data = found.map((each) => ({ ...each, codes: each.failures.map(codeOf) }));
+    const data = found.map((each) => ({
+      ...each,
+      reasons: each.reasons.map(withPreviewFacts),
+      codes: each.failures.map(codeOf),
+    }));
     printResult(options, data, () => folded(found.map((each) => renderExplanation(each, style)).join("\n\n")));
     return 0;
   },
@@ -83,8 +92,12 @@ function ofCatalogue(what: string, json: boolean, style: Style): string | undefi
       ? JSON.stringify({ ...plain(entry), code, warning }, null, 2)
       : folded(renderCode(meaning, code!, style));
   }
-  const word = reasonOf(what);
-  if (word) return json ? JSON.stringify({ word: what, ...word }, null, 2) : folded(renderReason(what, word, style));
+  const word = reasonOf(presentWord(what));
+  if (word) {
+    return json
+      ? JSON.stringify({ word: what, ...word }, null, 2)
+      : folded(renderReason(presentWord(what), word, style));
+  }
   return undefined;
 }
 

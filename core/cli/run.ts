@@ -25,6 +25,7 @@ import { createOs } from "../os/mod.ts";
 import { goAhead } from "../os/priority.ts";
 import type { PluginLog } from "../plugin/contract.ts";
 import type { Endpoint } from "../plugin/options.ts";
+import { openStatusWarning } from "../compat/open_status.ts";
 import { type Command, printMessage, printToStderr, UsageError, WorkError } from "./command.ts";
 import { configPath, openConfig, SILENT } from "./config_file.ts";
 import { layoutOf } from "./layout.ts";
@@ -258,11 +259,8 @@ function statusOption(options: Options): Endpoint | undefined {
   const port = Number(match?.[3]);
   if (!match || port > 65_535) throw new UsageError(`--status ${asked}: write it like 127.0.0.1:7711`);
   const at = { host: match[1] ?? match[2]!, port };
-  if (isLoopback(at.host)) return at;
-  throw new UsageError(
-    `--status ${asked}: other machines can reach it, and it is not encrypted; use 127.0.0.1, and \`https\` in cluster.yaml ` +
-      "for other machines",
-  );
+  if (!isLoopback(at.host)) printMessage(`warning: --${openStatusWarning(asked)}`);
+  return at;
 }
 
 /** Opens the status endpoint of a running agent, which does not continue without one. */

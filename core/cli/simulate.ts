@@ -12,6 +12,7 @@ import { type Present, presentOf } from "../whatif/present.ts";
 import type { Question } from "../whatif/question.ts";
 import { type Report, report } from "../whatif/report.ts";
 import { askedServers, MAX_ASKED, standardFaults } from "../whatif/standard.ts";
+import { presentOptions, previewQuestion } from "../compat/commands.ts";
 import { AgentClient } from "./agent_client.ts";
 import { type Command, print, printMessage, UsageError } from "./command.ts";
 import { openConfig } from "./config_file.ts";
@@ -94,10 +95,11 @@ Exit status: 0 never two carriers, and every group is up at the end; 1 not so;
 
 /** Returns the output of the command, its remarks, and its exit status. */
 export async function simulated(
-  argv: readonly string[],
+  written: readonly string[],
   options: Options,
   style: Style,
 ): Promise<{ text: string; note?: string; status: number }> {
+  const argv = presentOptions("simulate", written);
   const config = await openConfig(options.string("config"));
   const present = options.boolean("running")
     ? presentOf((await (await AgentClient.find(options)).status()).view)
@@ -114,7 +116,8 @@ export async function simulated(
   const status = reports.some(({ failed }) => failed) ? 1 : 0;
   const trace = options.boolean("trace");
   if (options.boolean("json")) {
-    const told = reports.map((each) => reportData(each, file, trace));
+    const old = argv.some((arg, index) => arg !== written[index]);
+    const told = reports.map((each) => previewQuestion(reportData(each, file, trace), old));
     return { text: JSON.stringify({ file: file.label, seed: questions[0]?.seed, questions: told }, null, 2), status };
   }
   if (asksFaults(argv)) {
@@ -138,7 +141,7 @@ async function reportsOf(questions: readonly Question[], made: Set<string> | und
 
 /** Parses the options of the command. */
 export function simulateOptions(argv: readonly string[]): Options {
-  return readOptions("simulate", argv, simulate.options);
+  return readOptions("simulate", presentOptions("simulate", argv), simulate.options);
 }
 
 function ask(argv: readonly string[], options: Options, config: ClusterConfig, present?: Present): Question[] {

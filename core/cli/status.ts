@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { previewStatus } from "../compat/status.ts";
 import { AgentClient } from "./agent_client.ts";
 import { type Command, print, UsageError } from "./command.ts";
 import { orLastWords } from "./last_words.ts";
@@ -45,7 +46,10 @@ Exit status: 0 the agent answered, 1 it did not. For monitoring: baton health.`,
       const report = reportOf(seen, nowMs);
       // Programs that follow the status get one line for each text.
       const indent = watches && !Deno.stdout.isTerminal() ? 0 : 2;
-      if (json) return { report, text: JSON.stringify(report, null, indent) };
+      // The preview could not watch, so its fields don't lengthen those lines.
+      if (json) {
+        return { report, text: JSON.stringify(watches ? report : { ...report, ...previewStatus(seen) }, null, indent) };
+      }
       const details = output === "wide" ? renderDetails(seen, style, nowMs) : null;
       return { report, text: renderReport(report, style, details).join("\n") };
     };

@@ -7,6 +7,7 @@ import { declaredIn, given } from "../base/given.ts";
 import { CLUSTER_KEYS } from "../cluster/keys.ts";
 import { resolve } from "node:path";
 import { FAULT_CODES } from "../base/fault.ts";
+import { oldKeyWarnings } from "../compat/keys.ts";
 import { AGENT_KEYS } from "./agent_keys.ts";
 import { checkClaims } from "./claims.ts";
 import { readCompanion } from "./companions.ts";
@@ -228,6 +229,7 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
       ...(fence === undefined ? voteWarnings(names.length, quorum) : fencedVoteWarnings(names.length, quorum)),
       ...context.warnings,
       ...types.warnings(),
+      ...oldKeyWarnings((path) => path.reduce<Cursor | undefined>((at, key) => at?.get(key), top)?.keyPlace.keyPath),
     ],
   };
   config.warnings.push(...stopLoadWarnings(config));

@@ -5,6 +5,7 @@
  */
 import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from "yaml";
 import { FAULT_CODES } from "../base/fault.ts";
+import { presentKey } from "../compat/keys.ts";
 import type { Place, Problems } from "./problem.ts";
 
 /** Most bytes of a file: far more than 32 servers with hundreds of resources need. */
@@ -109,8 +110,8 @@ export class Cursor {
     for (const pair of this.#node.items) {
       const keyNode = pair.key as Node | null;
       const keyOffset = keyNode?.range?.[0] ?? this.offset;
-      const key = isScalar(keyNode) ? keyNode.source ?? String(keyNode.value) : undefined;
-      if (key === undefined || key === "") {
+      const written = isScalar(keyNode) ? keyNode.source ?? String(keyNode.value) : undefined;
+      if (written === undefined || written === "") {
         this.source.problems.add(
           placeAt(this.source, keyOffset, this.path),
           "has a key that is not a word; write `name: value`",
@@ -118,7 +119,9 @@ export class Cursor {
         );
         continue;
       }
-      const path = [...this.path, key];
+      const key = presentKey(this.path, written);
+      // Problems name the key as it is written.
+      const path = [...this.path, written];
       const place = placeAt(this.source, keyOffset, path);
       const first = entries.get(key);
       if (first !== undefined) {

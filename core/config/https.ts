@@ -1,11 +1,10 @@
 /**
- * `status` and `https`: where the agent answers requests. Without encryption it does so on loopback only, because
- * requests carry tokens.
+ * `status` and `https`: where the agent answers requests. `status` is not encrypted, so it is meant for loopback.
  *
  * @module
  */
-import { FAULT_CODES } from "../base/fault.ts";
 import { isLoopback } from "../base/loopback.ts";
+import { openStatusWarning } from "../compat/open_status.ts";
 import type { Endpoint } from "../plugin/options.ts";
 import type { HttpsConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
@@ -42,25 +41,20 @@ export function readHttps(at: Cursor | undefined, context: FileContext): HttpsCo
   return listen && certificate !== undefined && key !== undefined ? { at: listen, certificate, key } : undefined;
 }
 
-/** Reports a `status` that other machines could reach, and two listeners at one port. */
+/** Warns of a `status` that other machines can reach, and reports two listeners at one port. */
 export function checkListeners(
   status: Endpoint,
   https: HttpsConfig | undefined,
   interconnect: readonly Endpoint[],
   written: ReadonlyMap<string, Cursor>,
-  { problems }: FileContext,
+  { problems, warnings }: FileContext,
 ): void {
   const statusPlace = written.get("status")?.place;
   const taken = (one: Endpoint, other: Endpoint) => one.port === other.port && covers(one.host, other.host);
   if (statusPlace && interconnect.some((one) => taken(status, one))) {
     problems.add(statusPlace, `the interconnect already uses port ${status.port} there, also for TCP; choose another`);
   } else if (statusPlace && !isLoopback(status.host)) {
-    problems.add(
-      statusPlace,
-      `other machines can reach ${endpointText(status)}, where requests and tokens would not be encrypted: use ` +
-        "127.0.0.1:7711 here, and https with a certificate for other machines",
-      FAULT_CODES.fileSense,
-    );
+    warnings.push(openStatusWarning(endpointText(status)));
   }
   const httpsPlace = written.get("https")?.get("listen")?.place;
   if (!https || !httpsPlace) return;

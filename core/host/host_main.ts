@@ -212,7 +212,7 @@ export class HostMain {
       }
       const env = { ...this.#allowed(), ...options?.env, ...this.#environments.get(call) };
       const stdin = typeof options?.stdin === "string" ? { stdin: options.stdin } : {};
-      const value = await createOs().exec(command, { env, ...stdin, signal: abort.signal });
+      const value = await createOs().exec(command, { env, commonOnly: true, ...stdin, signal: abort.signal });
       this.#send({ t: "ran", call, program: command[0], status: value.status, lines: value.lastLines ?? [] });
       this.#sendToThread({ t: "reply", id, value });
     } catch (error) {

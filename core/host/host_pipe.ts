@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { childEnvironment } from "../os/environment.ts";
+import { commonEnvironment } from "../os/environment.ts";
 import { killMarked, MARK_VARIABLE } from "../os/marked_processes.ts";
 import { programBegun } from "../os/programs.ts";
 import { later } from "../base/callbacks.ts";
@@ -223,7 +223,7 @@ function hostEnvironment(allowed: HostPermissions["env"], more: Record<string, s
   const wanted = Object.entries(own).filter(([name]) =>
     RUNTIME.test(name) || PROXY.test(name) || (allowed || []).includes(name)
   );
-  return childEnvironment({ ...Object.fromEntries(wanted), ...more }, own);
+  return commonEnvironment({ ...Object.fromEntries(wanted), ...more }, own);
 }
 
 /** Yields the chunks of a stream until it ends or breaks. */

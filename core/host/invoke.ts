@@ -14,6 +14,7 @@ import { activateContext, createContext, deactivateContext, fenceContext } from 
 import type { ActivationReason, DeactivationReason, Plugin, PluginContext } from "../plugin/contract.ts";
 import type { PluginMemory } from "../plugin/helpers.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
+import { withPreviewNames } from "../compat/plugin_context.ts";
 import { brokenRules } from "./rules.ts";
 import type { AskFor } from "./asking.ts";
 import { EC2_CALLS, INSPECTIONS } from "./ec2_calls.ts";
@@ -36,7 +37,7 @@ export async function invoke(
   const own = (plugin as unknown as Record<string, PluginFunction>)[method];
   if (typeof own !== "function") throw new Error(`it has no function ${method}`);
   if (facts === undefined) return await own.call(plugin, ...args);
-  return await own.call(plugin, contextOf(facts, method, start, signal, ask, log), ...args);
+  return await own.call(plugin, withPreviewNames(contextOf(facts, method, start, signal, ask, log)), ...args);
 }
 
 /** The memory of this thread. Its drop-ins use objects of their own as keys, so they can't collide. */

@@ -3,13 +3,15 @@
  *
  * On this machine (`local`), reading usually needs no token, and the commands of `baton` use the token of the running
  * agent. Wrong tokens are not counted there: all accounts share the address, so any of them could keep the operator
- * out. From other machines (`remote`), everything but health checks needs a token of `tokens.ts`.
+ * out. From other machines (`remote`), everything but health checks needs a token of `tokens.ts`. If they come without
+ * TLS (`unencrypted`), no token is looked at: anybody on the way could have read it.
  *
  * @module
  */
 import { duration } from "../base/durations.ts";
 import type { Credentials } from "../cluster/reasons/happening.ts";
 import type { Reason } from "../cluster/reasons.ts";
+import { isReadable, isThisMachine } from "../compat/open_status.ts";
 import type { Caller, Right } from "./caller.ts";
 import { authorized } from "./operator_token.ts";
 import { type RefusalStatus, Refused } from "./refusal.ts";
@@ -58,6 +60,12 @@ export class Access {
     return caller(from, "none", "wrong", 401, WRONG);
   };
 
+  /** Returns the caller of a path without TLS; undefined if it is on this machine. */
+  unencrypted(from: string, path: string): Caller | undefined {
+    if (isThisMachine(from)) return undefined;
+    return caller(from, this.parts.open && isReadable(path) ? "view" : "none", "none", 403, UNENCRYPTED);
+  }
+
   #withToken(authorization: string, from: string): Caller | undefined {
     const [, token] = /^Bearer +(\S+)$/i.exec(authorization) ?? [];
     const right = token === undefined ? undefined : rightOf(token, this.hashes);
@@ -68,6 +76,7 @@ export class Access {
 
 const MISSING = "a token is missing; on the server itself, `baton token` creates one";
 const WRONG = "the token is wrong; on the server itself, `baton token` creates another one";
+const UNENCRYPTED = "other machines need TLS for this: set `https` in cluster.yaml, and ask there with a token";
 const BLOCKED = `too many wrong tokens have come from this address; it is heard again after ${duration(BLOCK_MS)}`;
 
 function caller(from: string, right: Right, token: Credentials, status: RefusalStatus, why: string): Caller {

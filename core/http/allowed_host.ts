@@ -2,7 +2,7 @@
  * Checks that a request was meant for this endpoint. A web page can let its own name point to this machine (DNS
  * rebinding), and so make a browser here read the status, even from behind a firewall. The browser then sends the
  * page's name in `Host`. So the endpoint answers only to names that nobody else can own: addresses, `localhost`, and
- * the names in the file.
+ * the names in the file. Only health checks are answered by any name (`exchange.ts`).
  *
  * @module
  */

@@ -13,6 +13,7 @@ import { consoleRoutes } from "./console/routes.ts";
 import { Sessions } from "./console/sessions.ts";
 import { Denials } from "./denials.ts";
 import type { EventFeed } from "./event_feed.ts";
+import { addPreviewRoutes } from "./preview_routes.ts";
 import { readBody, readTexts } from "./read_fields.ts";
 import { refusal, Refused } from "./refusal.ts";
 import { type Answers, bodyOf, type Fields, type Reply, type Route, type ValuesOf } from "./route.ts";
@@ -38,6 +39,7 @@ export function createApp(
   const app = new Hono<{ Bindings: Caller }>();
   const own = { agent, version, events, looks: new Allowance(LOOKS.perSecond, LOOKS.atOnce) };
   app.route("/", consoleRoutes({ ...own, sessions }));
+  addPreviewRoutes(app, agent, version);
   const denials = new Denials(agent.journal);
   const allowed = new Map<string, string[]>();
   for (const route of ROUTES) {

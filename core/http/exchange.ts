@@ -12,14 +12,17 @@ import { refusal, Refused } from "./refusal.ts";
 /** The endpoint. */
 export interface Exchanger {
   answer(request: Request, caller: Caller): Response | Promise<Response>;
-  /** Returns the caller of a request with these headers from this address. */
-  callerOf(headers: Headers, from: string): Caller;
+  /** Returns the caller of a request with these headers from this address, for this path. */
+  callerOf(headers: Headers, from: string, path: string): Caller;
   /** The accepted host names, besides addresses. */
   names: ReadonlySet<string>;
 }
 
 /** Most bytes of a body: enough for the longest `cluster.yaml` (256 KiB) as a JSON text. */
 export const MAX_BODY_BYTES = 520 * 1024;
+
+/** The health checks. Load balancers ask them by any name, and a web page learns no more from them than one word. */
+const HEALTH_CHECK = /^\/(?:healthz|readyz|groups\/\w[\w.-]*\/active)(?:\?|$)/;
 
 /** Methods that a `Request` can't have. */
 const IMPOSSIBLE: readonly string[] = ["CONNECT", "TRACE", "TRACK"];
@@ -47,28 +50,32 @@ async function respond(
   const { method, target, headers, old } = request;
   const host = headers.get("Host");
   if (host === null && !old) throw new Refused(400, "a request of HTTP/1.1 must have a Host header");
-  if (!allowedHost(host ?? undefined, names)) {
-    throw new Refused(
-      421,
-      "the request names another host: use an address, localhost, or a name that cluster.yaml lists under " +
-        "`statusNames`",
-    );
-  }
+  const named = allowedHost(host ?? undefined, names);
+  if (!named && !(HEALTH_CHECK.test(target) && (method === "GET" || method === "HEAD"))) throw misdirected();
   if (IMPOSSIBLE.includes(method)) {
     throw new Refused(405, `no request takes ${method}`, { headers: { Allow: "GET, HEAD, POST" } });
   }
   const url = target.startsWith("/") ? URL.parse(`http://localhost${target}`) : null;
   if (url === null) throw new Refused(400, "the target of the request is not a path");
-  let caller = callerOf(headers, from);
+  let caller: Caller = named
+    ? callerOf(headers, from, url.pathname)
+    : { from, right: "none", token: "none", denial: misdirected };
   let body: Uint8Array<ArrayBuffer> | ReadableStream | null = null;
   if (request.hasBody && may(caller, "operate")) {
     body = await request.body(MAX_BODY_BYTES) ?? tooLarge();
     // The token may have been removed meanwhile.
-    caller = callerOf(headers, from);
+    caller = callerOf(headers, from, url.pathname);
   }
   work();
   const bodied = method !== "GET" && method !== "HEAD" ? { body } : {};
   return await answer(new Request(url, { method, headers, ...bodied }), caller);
+}
+
+function misdirected(): Refused {
+  return new Refused(
+    421,
+    "the request names another host: use an address, localhost, or a name that cluster.yaml lists under `statusNames`",
+  );
 }
 
 /** Returns a body that refuses to be read, so that its operation is noted as any other. */

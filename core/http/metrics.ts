@@ -5,6 +5,7 @@
  */
 import type { AgentView } from "../agent/agent.ts";
 import type { HistogramView } from "../agent/histogram.ts";
+import { previewMeasurement, previewMetrics } from "../compat/metrics.ts";
 import { SEVERITIES } from "../problems/problem.ts";
 import { problemsOf } from "../problems/problems.ts";
 import { family, histogram, type Sample, seconds } from "./prometheus_text.ts";
@@ -162,7 +163,9 @@ export function metrics(agent: AgentView, version: string): string {
       "Measurements of the latest check. Times are in seconds.",
       latest.flatMap(
         ({ monitor, check }) =>
-          Object.entries(check.verdict.measurements ?? {}).map(([name, value]) => measured(monitor, name, value)),
+          Object.entries(check.verdict.measurements ?? {}).flatMap((
+            [name, value],
+          ) => [measured(monitor, name, value), ...previewMeasurement(monitor, name, value)]),
       ),
     ),
     family(
@@ -187,6 +190,7 @@ export function metrics(agent: AgentView, version: string): string {
       ),
       "counter",
     ),
+    ...previewMetrics(agent).map((old) => family(...old)),
   ].join("");
 }
 

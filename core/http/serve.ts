@@ -6,6 +6,7 @@
  */
 import { BindError, type Certificate, type HttpLimits, HttpServer } from "../base/http_server.ts";
 import { exposed } from "../base/ownership.ts";
+import { isLoopback } from "../base/loopback.ts";
 import type { Endpoint } from "../plugin/options.ts";
 import { Access, type CallerOf } from "./access.ts";
 import { hostNames } from "./allowed_host.ts";
@@ -104,9 +105,11 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
     const sessions = new Sessions();
     const app = createApp(parts.agent, parts.version, events, sessions);
     const open = async (key: "status" | "https", at: Endpoint, callerOf: CallerOf, own?: Certificate) => {
+      const unprotected = !own && !isLoopback(at.host);
       const server = await listen(parts, key, at, own, {
         answer: (request, caller) => app.fetch(request, caller),
-        callerOf: (headers, from) => sessions.callerOf(headers, from, callerOf),
+        callerOf: (headers, from, path) =>
+          (unprotected ? access.unencrypted(from, path) : undefined) ?? sessions.callerOf(headers, from, callerOf),
         names: hostNames([at.host, ...parts.names]),
       });
       servers.push(server);

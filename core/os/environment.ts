@@ -1,10 +1,19 @@
 /**
- * The environment of the programs that the agent starts. The agent's own environment may hold secrets
- * (AWS_SECRET_ACCESS_KEY, a proxy's password) and variables meant only for it (NOTIFY_SOCKET). A program gets the
- * common variables and those that are set for it.
+ * The environment of the programs that the agent starts. Programs of users get the agent's own, which is that of its
+ * unit, without what belongs to Baton alone. Drop-ins and Baton's helpers get only the common variables.
  *
  * @module
  */
+
+/** The secrets of Baton: its token, its keys for AWS, and those for its runtime and its telemetry. */
+const SECRET = new RegExp(
+  "^(?:BATON_TOKEN|AWS_(?:ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN|CONTAINER_AUTHORIZATION_TOKEN)|" +
+    "DENO_AUTH_TOKENS|OTEL_EXPORTER_OTLP_(?:[A-Z]+_)?HEADERS)$",
+  "i",
+);
+/** Variables that are true of the agent's process only. With them a program would speak to systemd in its name. */
+const OF_THE_PROCESS =
+  /^(?:NOTIFY_SOCKET|WATCHDOG_(?:PID|USEC)|LISTEN_(?:PID|FDS|FDNAMES)|JOURNAL_STREAM|BATON_(?:MARK|BUILT_WITH_TELEMETRY))$/;
 
 /** Variables that programs expect everywhere. */
 const COMMON = /^(?:PATH|HOME|USER|LOGNAME|SHELL|LANG|LANGUAGE|LC_[A-Z]+|TZ|TMPDIR|TMP|TEMP)$/;
@@ -16,8 +25,20 @@ const WINDOWS = new RegExp(
   "i",
 );
 
-/** Returns the environment of a program: the common variables of `own`, and `more`. */
+/** Returns the environment of a program: `own` without the variables of Baton alone, and `more`. */
 export function childEnvironment(
+  more: Readonly<Record<string, string>> = {},
+  own: Readonly<Record<string, string>> = Deno.env.toObject(),
+  platform: typeof Deno.build.os = Deno.build.os,
+): Record<string, string> {
+  const spelled = (name: string) => platform === "windows" ? name.toUpperCase() : name;
+  const replaced = new Set(Object.keys(more).map(spelled));
+  const wanted = (name: string) => !SECRET.test(name) && !OF_THE_PROCESS.test(name) && !replaced.has(spelled(name));
+  return { ...Object.fromEntries(Object.entries(own).filter(([name]) => wanted(name))), ...more };
+}
+
+/** Returns the common variables of `own`, and `more`. */
+export function commonEnvironment(
   more: Readonly<Record<string, string>> = {},
   own: Readonly<Record<string, string>> = Deno.env.toObject(),
   platform: typeof Deno.build.os = Deno.build.os,

@@ -8,7 +8,7 @@ import { later, onAbort } from "../base/callbacks.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { interpreterProblem } from "../base/interpreter.ts";
 import { BoundedOutput } from "./bounded_output.ts";
-import { childEnvironment } from "./environment.ts";
+import { childEnvironment, commonEnvironment } from "./environment.ts";
 import { ProgramPipes } from "./kept_output.ts";
 import { programBegun } from "./programs.ts";
 import { startError, startInSession } from "./session.ts";
@@ -31,6 +31,8 @@ interface Started {
 
 /** Options of {@linkcode exec}. */
 export interface ExecOptions {
+  /** True: of the variables of this process it gets only the common ones. */
+  commonOnly?: boolean;
   /** Variables besides those that every program gets (`environment.ts`). */
   env?: Record<string, string>;
   cwd?: string;
@@ -114,10 +116,10 @@ async function closeAll(outputs: readonly BoundedOutput[]): Promise<void> {
   await Promise.all(outputs.map((output) => output.close()));
 }
 
-function spawn(command: CommandLine, { env, cwd, stdin }: ExecOptions): Started {
+function spawn(command: CommandLine, { env, cwd, stdin, commonOnly }: ExecOptions): Started {
   try {
     const pipes = { stdin: stdin === undefined ? "null" : "piped", stdout: "piped", stderr: "piped" } as const;
-    return startInSession(command, { env: childEnvironment(env), cwd, ...pipes });
+    return startInSession(command, { env: (commonOnly ? commonEnvironment : childEnvironment)(env), cwd, ...pipes });
   } catch (error) {
     throw spawnFault(command[0], error, env?.["PATH"]);
   }
@@ -128,7 +130,7 @@ async function startOnWindows(command: CommandLine, { signal, cwd, stdin, ...opt
   const at = command[0] === "env" ? command.findIndex((word, index) => index > 0 && !/^\w+=/.test(word)) : 0;
   const [program = "", ...args] = command.slice(at);
   const set = Object.fromEntries(command.slice(1, at).map((word) => word.split(/=(.*)/s)));
-  const env = childEnvironment({ ...options.env, ...set });
+  const env = (options.commonOnly ? commonEnvironment : childEnvironment)({ ...options.env, ...set });
   const starting = spawnOnWindows([program, ...args], { env, cwd, signal, mark: env[MARK_VARIABLE] });
   try {
     const child = await until(starting, signal);

@@ -9,7 +9,7 @@
  * @module
  */
 import { later } from "../base/callbacks.ts";
-import { childEnvironment } from "./environment.ts";
+import { commonEnvironment } from "./environment.ts";
 import { startInSession } from "./session.ts";
 
 /** The folder with the open files of this process. */
@@ -70,7 +70,7 @@ export class ProgramPipes {
 async function startReader(files: readonly string[]): Promise<boolean> {
   const { child, kill } = startInSession(["/bin/sh", "-c", READER, "baton-output", ...files], {
     // Tells an operator who finds this `cat` in the process list where it comes from.
-    env: childEnvironment({ BATON_OUTPUT_OF: String(Deno.pid) }),
+    env: commonEnvironment({ BATON_OUTPUT_OF: String(Deno.pid) }),
     cwd: "/",
     stdout: "piped",
   });

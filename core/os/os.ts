@@ -83,7 +83,7 @@ export interface Os {
   /** Runs a program without a shell. Kills it with all its children when the signal aborts. */
   exec(
     command: readonly [string, ...string[]],
-    options: { env?: Record<string, string>; cwd?: string; stdin?: string; signal: AbortSignal },
+    options: { env?: Record<string, string>; cwd?: string; commonOnly?: boolean; stdin?: string; signal: AbortSignal },
   ): Promise<ExecResult>;
   /** File systems and block devices. Absent in a drop-in, which runs `mount` by itself. */
   readonly volumes?: Volumes;

@@ -19,7 +19,12 @@ const check = (body: string, before = "") =>
 const DAEMON = '(while sleep 0.05; do echo line; echo error >&2; echo . >>"$0"; done) & echo $! >"$0.pid"';
 
 Deno.test("the process of a drop-in and its programs have the variables that are named, and no secret of the agent", async () => {
-  const restore = setEnv({ AWS_SECRET_ACCESS_KEY: "not for drop-ins", PGHOST: "db1" });
+  const restore = setEnv({
+    AWS_SECRET_ACCESS_KEY: "not for drop-ins",
+    PGHOST: "db1",
+    HTTPS_PROXY: "http://u:word@127.0.0.1:9",
+    PGDATA: "/d",
+  });
   try {
     const shows = check(`const { stdout } = await context.exec(${shellText("env", "set")}, { env: { MINE: "1" } });
     return { status: "normal", message: stdout.split(/\\r?\\n/).join(";") };`);
@@ -30,11 +35,11 @@ Deno.test("the process of a drop-in and its programs have the variables that are
       assert.match(message, /\bPGHOST=db1\b/);
       assert.match(message, /\bMINE=1\b/);
       assert.match(message, /\bPATH=/);
-      assert.doesNotMatch(message, /AWS_|not for drop-ins/);
+      assert.doesNotMatch(message, /AWS_|not for drop-ins|HTTPS_PROXY|PGDATA/);
       const [state] = agent.dropIns.states();
       if (Deno.build.os !== "linux") return;
       const environment = await Deno.readTextFile(`/proc/${state!.pid}/environ`);
-      assert.ok(environment.includes("PGHOST=db1") && !environment.includes("not for drop-ins"));
+      assert.ok(environment.includes("PGHOST=db1") && !/not for drop-ins|PGDATA/.test(environment));
     });
   } finally {
     restore();

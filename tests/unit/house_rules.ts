@@ -53,7 +53,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/win32": {},
   "core/base": { "core/win32": "all" },
   // Only the edges use it, so that no word of an earlier release gets into the engine.
-  "core/compat": { "core/base": "all", "core/cluster": "all" },
+  "core/compat": { "core/base": "all", "core/cluster": "all", "core/agent": "types" },
   "core/os": { "core/base": "all", "core/compat": "all", "core/win32": "all" },
   "core/aws": { "core/base": "all" },
   "core/plugin": {

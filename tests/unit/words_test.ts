@@ -36,6 +36,9 @@ const RETIRED: Readonly<Record<string, string>> = {
 /** The guide's own word is named once where its words are explained; this test names them all. */
 const SPARED = new Map([["docs/guide.md", ["acknowledgement device"]]]);
 
+/** The files that translate, test or list the names of earlier releases. */
+const OF_EARLIER_RELEASES = /\/compat\/|^tests\/releases\/|^docs\/upgrading\.md$/;
+
 const capital = (word: string) => word[0]!.toUpperCase() + word.slice(1);
 
 /**
@@ -70,7 +73,7 @@ Deno.test("words: what the glossary has another word for is called by that every
   const paths = await tracked();
   assert.ok(paths.length > 500, `${paths.length} files`);
   for (const path of paths) {
-    if (path === "tests/unit/words_test.ts") continue;
+    if (path === "tests/unit/words_test.ts" || OF_EARLIER_RELEASES.test(path)) continue;
     const lines = `${path}\n${await Deno.readTextFile(join(ROOT, path))}`.split("\n");
     for (const { word, instead, found } of words) {
       if (SPARED.get(path)?.includes(word)) continue;

@@ -5,7 +5,7 @@
  */
 import { basename } from "node:path";
 import { help, type HelperParts } from "../../../plugins/lib/drbd/windows/helper.ts";
-import { childEnvironment } from "../../os/environment.ts";
+import { commonEnvironment } from "../../os/environment.ts";
 import { exec } from "../../os/exec.ts";
 import { programOf } from "../../os/windows/processes.ts";
 import { spawn } from "../../os/windows/spawn.ts";
@@ -26,7 +26,7 @@ export async function main([folder = "", event = "", argument]: readonly string[
     memory: new Map(),
     exec: (command) => exec(command, { signal }),
     isRunning: (pid) => programOf(pid) !== undefined,
-    startApart: async (command) => void await spawn(command, { env: childEnvironment(), apart: true }),
+    startApart: async (command) => void await spawn(command, { env: commonEnvironment(), apart: true }),
   };
   try {
     return await help(parts, event, argument);

@@ -8,7 +8,7 @@ import { Buffer } from "node:buffer";
 import { until } from "../../base/deadline.ts";
 import { INTERPRETERS } from "../../win32/command_line.ts";
 import { systemFile } from "../../win32/library.ts";
-import { childEnvironment } from "../environment.ts";
+import { commonEnvironment } from "../environment.ts";
 import { killProgram } from "./jobs.ts";
 import { linesOf } from "./lines.ts";
 import { type Child, spawn } from "./spawn.ts";
@@ -81,7 +81,7 @@ function end({ input, lines, kill }: Session): void {
 }
 
 async function startOnWindows(args: string[]): ReturnType<StartShell> {
-  const child = await spawn([systemFile(INTERPRETERS.powershell), ...args], { env: childEnvironment() });
+  const child = await spawn([systemFile(INTERPRETERS.powershell), ...args], { env: commonEnvironment() });
   await child.stderr.cancel();
   let runs = true;
   void child.status.finally(() => runs = false);

@@ -33,12 +33,12 @@ type Kind = keyof typeof KINDS;
 /** The statuses of the answers, for the kinds in their order. */
 const EXPECTED: Readonly<Record<"http" | "https", Readonly<Record<Right, readonly number[]>>>> = {
   http: {
-    none: [200, 200, 200, 200, 200, 200, 200, 200, 200, 421],
+    none: [200, 200, 200, 200, 200, 200, 200, 200, 200, 200],
     view: [200, 200, 200, 200, 401, 401, 401, 200, 200, 421],
     operate: [401, 200, 403, 200, 401, 401, 401, 413, 400, 421],
   },
   https: {
-    none: [200, 200, 200, 200, 200, 200, 200, 200, 200, 421],
+    none: [200, 200, 200, 200, 200, 200, 200, 200, 200, 200],
     view: [401, 401, 200, 200, 401, 401, 401, 200, 200, 421],
     operate: [401, 401, 403, 200, 401, 401, 401, 413, 400, 421],
   },

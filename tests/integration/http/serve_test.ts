@@ -32,10 +32,20 @@ Deno.test("it serves, says where, and refuses an address that is taken", () =>
     );
   }));
 
-Deno.test("a name that a web page has made point here is not answered, whatever is asked", () =>
+Deno.test("a name that a web page has made point here gets no more than a health check", () =>
   onServer(async ({ ask, requests }) => {
     for (const host of ["evil.example", "evil.example:7711"]) {
-      for (const what of ["GET /api/v1/status", "GET /healthz", "POST /api/v1/operations/stop"]) {
+      for (
+        const what of [
+          "GET /api/v1/status",
+          "GET /status",
+          "GET /metrics",
+          "GET /healthz/../status",
+          "GET /groups/../active",
+          "POST /healthz",
+          "POST /api/v1/operations/stop",
+        ]
+      ) {
         const { status, text } = await ask(`${what} HTTP/1.1\r\nHost: ${host}\r\n${bearer}`);
         assert.equal(status, 421, text);
         assert.match(text, /statusNames.*\(explain 311\)/);
@@ -43,6 +53,10 @@ Deno.test("a name that a web page has made point here is not answered, whatever 
       }
     }
     assert.deepEqual(requests, []);
+    const health = await ask(`GET /healthz HTTP/1.1\r\nHost: evil.example\r\nAccept: application/json\r\n${bearer}`);
+    assert.equal(health.status, 200);
+    assert.match(health.text, /\{"healthy":true\}/);
+    assert.doesNotMatch(health.text, /server1/);
     for (const host of ["127.0.0.1:7711", "[::1]:7711", "localhost", "server1:7711"]) {
       assert.equal((await ask(`GET /healthz HTTP/1.1\r\nHost: ${host}`)).status, 200, host);
     }

@@ -3,11 +3,6 @@ import assert from "node:assert/strict";
 import { problemsOf, read, yaml } from "./fakes.ts";
 
 const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]>> = {
-  "a status endpoint that others could reach, without encryption": [
-    yaml({ top: "status: 10.0.110.10:7711" }),
-    "2:9: status: other machines can reach 10.0.110.10:7711, where requests and tokens would not be encrypted: use 127.0.0.1:7711 " +
-    "here, and https with a certificate for other machines",
-  ],
   "https without a certificate": [
     yaml({ top: "https: { listen: 0.0.0.0:7712, key: tls.key }" }),
     "2:1: https.certificate: is missing: PEM file with the certificate of this server, and those between it and its CA; read " +

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { childEnvironment } from "../../../core/os/environment.ts";
+import { childEnvironment, commonEnvironment } from "../../../core/os/environment.ts";
 
 const OWN = {
   PATH: "/bin",
@@ -15,16 +15,24 @@ const OWN = {
   "ProgramFiles(x86)": "C:\\P",
 };
 
-Deno.test("a program gets what programs need and what is meant for it, and nothing else of the agent's", () => {
+Deno.test("a drop-in gets what programs need and what is meant for it, and nothing else of the agent's", () => {
   const common = { PATH: "/bin", HOME: "/root", LC_ALL: "C", TZ: "UTC" };
-  assert.deepEqual(childEnvironment({ PATH: "/opt", BATON_X: "1" }, OWN, "linux"), {
+  assert.deepEqual(commonEnvironment({ PATH: "/opt", BATON_X: "1" }, OWN, "linux"), {
     ...common,
     PATH: "/opt",
     BATON_X: "1",
   });
-  assert.deepEqual(childEnvironment({}, OWN, "windows"), {
+  assert.deepEqual(commonEnvironment({}, OWN, "windows"), {
     ...common,
     SystemRoot: "C:\\Windows",
     "ProgramFiles(x86)": "C:\\P",
   });
+});
+
+Deno.test("a script gets the variables of the unit, without Baton's secrets and its line to systemd", () => {
+  const { AWS_SECRET_ACCESS_KEY: _key, NOTIFY_SOCKET: _socket, ...unit } = OWN;
+  const own = { ...OWN, BATON_TOKEN: "t", AWS_SESSION_TOKEN: "t", OTEL_EXPORTER_OTLP_HEADERS: "t", BATON_MARK: "m" };
+  assert.deepEqual(childEnvironment({ PATH: "/opt" }, own, "linux"), { ...unit, PATH: "/opt" });
+  assert.deepEqual(childEnvironment({ BATON_TOKEN: "its own" }, own, "linux"), { ...unit, BATON_TOKEN: "its own" });
+  assert.deepEqual(childEnvironment({ PATH: "b" }, { Path: "a", baton_token: "t" }, "windows"), { PATH: "b" });
 });

@@ -1,0 +1,60 @@
+/**
+ * The operations of the preview's endpoint, each as the request of today that does the same.
+ *
+ * @module
+ */
+import type { ApplyOutcome } from "../agent/apply/coordinator.ts";
+
+/** A request of the preview. */
+export interface PreviewRequest {
+  /** The group, monitor or server in the path. */
+  name: string | undefined;
+  query: Readonly<Record<string, string | undefined>>;
+  /** The server that was asked. */
+  server: string;
+  /** Reads the body. */
+  text(): Promise<string>;
+}
+
+/** An operation of the preview. */
+export interface PreviewOperation {
+  /** The last part of `/api/v1/operations/NAME`. */
+  operation: string;
+  /** Returns the fields of its body, besides `by`. */
+  fields(request: PreviewRequest): object | Promise<object>;
+  /** Translates the answer after a success. Left out: it has only gained fields. */
+  answer?(today: never): object;
+}
+
+/** The answer of `POST /file`. */
+export interface PreviewApplied {
+  accepted: true;
+  outcome: Omit<ApplyOutcome, "reach"> & { reach: "nothing" | "monitors" | "groups" | "agent" };
+}
+
+const ofGroup = ({ name }: PreviewRequest) => ({ group: name });
+/** The preview did it on the server that was asked, also if the monitor ran on others. */
+const ofMonitor = ({ name, server }: PreviewRequest) => ({ monitor: name, on: server });
+
+/** The operations by their path. All are `POST`. */
+export const OPERATIONS: Readonly<Record<string, PreviewOperation>> = {
+  "/groups/:name/start": { operation: "start", fields: ofGroup },
+  "/groups/:name/stop": { operation: "stop", fields: ofGroup },
+  "/groups/:name/move": { operation: "move", fields: ({ name, query }) => ({ group: name, to: query["to"] }) },
+  "/monitors/:name/fail": { operation: "fail", fields: ofMonitor },
+  "/monitors/:name/clear": { operation: "clear", fields: ofMonitor },
+  "/servers/:name/confirm-stopped": { operation: "confirm-stopped", fields: ({ name }) => ({ server: name }) },
+  "/preflight": { operation: "preflight", fields: ({ query }) => ({ all: query["all"] === "true" }) },
+  "/file": {
+    operation: "apply",
+    fields: async ({ text, query }) => ({
+      file: await text(),
+      without: (query["without"] ?? "").split(",").filter((name) => name !== ""),
+      mayMove: query["restart"] === "allow",
+    }),
+    answer: ({ outcome }: { outcome: ApplyOutcome }): PreviewApplied => ({
+      accepted: true,
+      outcome: { ...outcome, reach: outcome.reach === "live" ? "monitors" : outcome.reach },
+    }),
+  },
+};

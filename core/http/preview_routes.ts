@@ -1,0 +1,56 @@
+/**
+ * Serves the routes of the preview, by the tables of `core/compat`. An operation becomes a request to the route of
+ * today, with the same caller, so that rights, checks and the journal have one place.
+ *
+ * @module
+ */
+import type { Hono } from "hono";
+import { plainValue } from "../base/plain_text.ts";
+import { OPERATIONS } from "../compat/routes.ts";
+import { previewHealth, previewStatus } from "../compat/status.ts";
+import { type Caller, may } from "./caller.ts";
+import { Refused } from "./refusal.ts";
+import type { StatusSource } from "./source.ts";
+
+/** Adds the routes. They must come before those of today, because one of them changes an answer of those. */
+export function addPreviewRoutes(app: Hono<{ Bindings: Caller }>, agent: StatusSource, version: string): void {
+  app.get("/status", ({ env: caller }) => {
+    if (!may(caller, "view")) throw caller.denial();
+    return json(previewStatus({ version, ...agent.view() }));
+  });
+  app.get("/healthz", async (context, next) => {
+    await next();
+    const { req, res: { status }, env: caller } = context;
+    if (!/\bapplication\/json\b/i.test(req.header("Accept") ?? "") || (status !== 200 && status !== 503)) return;
+    const healthy = status === 200;
+    // Otherwise hono keeps the headers of the answer that is replaced.
+    context.res = undefined;
+    context.res = json(may(caller, "view") ? previewHealth(agent.view(), healthy) : { healthy }, status);
+  });
+  for (const [path, { operation, fields, answer }] of Object.entries(OPERATIONS)) {
+    app.post(path, async ({ req, env: caller }) => {
+      const query = req.query();
+      const text = async () => textOf(await req.arrayBuffer());
+      // The route of today refuses a caller without the right, and notes it.
+      const body = may(caller, "operate")
+        ? { ...await fields({ name: req.param("name"), query, server: agent.view().server, text }), by: query["by"] }
+        : {};
+      const url = new URL(`/api/v1/operations/${operation}`, req.url);
+      const today = await app.fetch(new Request(url, { method: "POST", body: JSON.stringify(body) }), caller);
+      return today.ok && answer ? json(answer(await today.json() as never)) : today;
+    });
+  }
+}
+
+function textOf(bytes: ArrayBuffer): string {
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+  } catch {
+    // The status is that of the preview.
+    throw new Refused(413, "the file is not UTF-8 text");
+  }
+}
+
+function json(body: unknown, status = 200): Response {
+  return Response.json(plainValue(body), { status, headers: { "Cache-Control": "no-store" } });
+}

@@ -1,0 +1,32 @@
+/** The options and the JSON of the preview's commands. */
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import { simulated, simulateOptions } from "../../../core/cli/simulate.ts";
+import { styleFor } from "../../../core/cli/style.ts";
+import { presentWord, withPreviewWords } from "../../../core/compat/journal.ts";
+import { REASONS } from "../../../core/explain/reasons.ts";
+
+const FILE = fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url));
+
+async function question(words: string) {
+  const argv = ["-c", FILE, "--json", ...words.split(" ")];
+  return JSON.parse((await simulated(argv, simulateOptions(argv), styleFor(false))).text).questions[0];
+}
+
+Deno.test("preview: simulate takes the old options, and answers them in the old words", async () => {
+  const old = await question("--freeze=server2=1s --device all --isolate server1 --story");
+  const today = await question("--hang=server2=1s --third-vote all --isolate server1 --trace");
+  assert.deepEqual(old.groups, today.groups);
+  assert.deepEqual(old.faults.map(({ fault }) => fault.kind), ["freeze", "device", "isolate"]);
+  assert.deepEqual(today.faults.map(({ fault }) => fault.kind), ["hang", "tie-breaker", "isolate"]);
+  assert.ok(old.story.some(({ code }) => code === "permit-lost"));
+  assert.deepEqual(old.story.map(({ code }) => presentWord(code)), today.trace.map(({ code }) => code));
+  assert.equal(today.story, undefined);
+  const [wait] = today.groups[0].waits;
+  assert.equal(wait.text, wait.why.text);
+});
+
+Deno.test("preview: its words of the journal are still explained", () => {
+  assert.equal(withPreviewWords(REASONS)["both-active"], REASONS["dual-active"]);
+  assert.deepEqual(["fenced", "claim", "constructor"].map(presentWord), ["emergency-stopped", "claim", "constructor"]);
+});
