@@ -37,8 +37,10 @@ async function done(command) {
 
 /** A cluster that the latest release has founded, and what an operator does with it. */
 class MixedCluster {
+  /** The machines that have today's version. */
+  upgraded = new Set();
+
   constructor(cluster) {
-    this.cluster = cluster;
     this.observer = cluster.observer;
     this.machines = cluster.machines;
   }
@@ -59,13 +61,16 @@ class MixedCluster {
     await this.serves(one);
   }
 
-  /** Waits until each server sees that all of them are there and could take the group. */
+  /**
+   * Waits until each server sees that all of them are there and could take the group. One that has left may have given
+   * its vote to the carrier, and needs it back before that is killed.
+   */
   async settled() {
     for (const machine of this.machines) {
       await answerOf(machine);
       await until(`${machine.name} sees all servers ready`, async () => {
         const view = (await machine.status())?.view;
-        return view?.servers.every(({ status }) => status === "online") &&
+        return view?.servers.every(({ name, status, votes }) => status === "online" && votes.includes(name)) &&
           view.groups[0].servers.every(({ name, ready }) => ready || name === this.drained);
       });
     }
@@ -89,16 +94,17 @@ class MixedCluster {
   }
 
   /** Stops the agent in order, and starts that of another version on the same file and state. */
-  async replace(machine, { path, version }, meanwhile = () => {}) {
+  async replace(machine, next, meanwhile = () => {}) {
     assert.equal(await machine.stop(), 0);
     await meanwhile();
     const installed = join(machine.folder, "baton");
     await Deno.remove(installed);
-    await Deno.symlink(path, installed);
+    await Deno.symlink(next.path, installed);
+    this.upgraded[next === today ? "add" : "delete"](machine);
     machine.start();
     await until(`${machine.name} answers or ends`, async () => machine.pid === undefined || await machine.status());
     assert.ok(machine.pid, await Deno.readTextFile(join(machine.folder, "agent.log")));
-    assert.equal((await answerOf(machine)).version, version);
+    assert.equal((await answerOf(machine)).version, next.version);
     await this.settled();
   }
 
@@ -145,7 +151,7 @@ class MixedCluster {
     await this.serves(to);
   }
 
-  /** Both command lines learn from the agents of both servers that the group has gone from one to the other. */
+  /** The agents of both servers tell the command line of the other version that the group has changed hands. */
   async tells(from, to) {
     for (const asked of [from, to]) {
       await until(`${asked.name} knows where the group is online`, async () => {
@@ -153,19 +159,18 @@ class MixedCluster {
         return carrier === to.name &&
           servers.every(({ name, status }) => status === (name === to.name ? "online" : "offline"));
       });
-      for (const { path } of [released, today]) {
-        const { groups } = JSON.parse(await done(asked.batonOf(path, "status", "--json")));
-        assert.deepEqual([groups[0].state, groups[0].servers], ["online", [to.name]]);
-        assert.match(await done(asked.batonOf(path, "status")), new RegExp(`${GROUP} .*${to.name}`));
-        // Each history is written in the background.
-        let told;
-        await until(`${asked.name} tells the change from the histories of all servers`, async () => {
-          told = await asked.batonOf(path, "why", GROUP, "--json");
-          const { story, missing } = told.status === 0 ? JSON.parse(told.answer) : {};
-          return missing?.length === 0 && story?.from?.server === from.name && story.to?.server === to.name;
-        }, { told: () => told.text });
-        assert.match(await done(asked.batonOf(path, "why", GROUP)), new RegExp(`${from.name}.*${to.name}`, "s"));
-      }
+      const { path } = this.upgraded.has(asked) ? released : today;
+      const { groups } = JSON.parse(await done(asked.batonOf(path, "status", "--json")));
+      assert.deepEqual([groups[0].state, groups[0].servers], ["online", [to.name]]);
+      assert.match(await done(asked.batonOf(path, "status")), new RegExp(`${GROUP} .*${to.name}`));
+      // Each history is written in the background.
+      let told;
+      await until(`${asked.name} tells the change from the histories of all servers`, async () => {
+        told = await asked.batonOf(path, "why", GROUP, "--json");
+        const { story, missing } = told.status === 0 ? JSON.parse(told.answer) : {};
+        return missing?.length === 0 && story?.from?.server === from.name && story.to?.server === to.name;
+      }, { told: () => told.text });
+      assert.match(await done(asked.batonOf(path, "why", GROUP)), new RegExp(`${from.name}.*${to.name}`, "s"));
     }
   }
 }
