@@ -125,12 +125,6 @@ arrive() {
   done
 }
 
-# `deno` for lanes that only compute: they take what the others leave. Linux may share the processors between sessions
-# first, so the lane gets a session of its own, with the same low priority.
-behind() {
-  setsid --wait sh -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 npx -y deno@2.9.6 "$@"' behind "$@"
-}
-
 # Builds the executable, for all targets or with the options given. Later lanes test this one.
 build() {
   lane "build ${*:-for all targets}" deno task build --runtime registry --out "$scratch/dist" "$@"

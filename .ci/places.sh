@@ -12,17 +12,17 @@ place_of() {
 
     # These assert a real duration, or depend on one.
     integration/agent/@(check_leftovers|emergency_stop|interconnect|power_log|switch_pid_files|understanding) | \
-      integration/aws/@(assume_role|deadline|last_look|store_client) | integration/http/events | \
+      integration/aws/@(assume_role|deadline|last_look|route53_client|store_client|writing) | integration/http/events | \
       integration/os/@(dead_mans_switch|marked_processes|power|slow_start|switch_plan) | \
-      integration/plugins/@(aws_eip|aws_secondary_ip|aws_stop|aws_vip|http|script)) echo integration ;;
+      integration/plugins/@(aws_secondary_ip|aws_stop|aws_times|http|persist|script) | \
+      integration/preflight/*) echo integration ;;
     # These take long for what they show, or need a large tool.
     integration/cli/@(endless|output_width|progress) | integration/cluster/adopt_chain | integration/config/every_key | \
       integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|windows_volumes) | \
-      integration/plugins/mirror_way_out | integration/preflight/@(broken_*|iam_policy|other_account|route_server) | \
-      integration/task_help) echo integration ;;
+      integration/plugins/mirror_way_out | integration/task_help) echo integration ;;
     integration/*) echo gate-integration ;;
 
-    e2e/@(emergency_stop|exit_status|failover|fence|freeze|maintenance|restart|witness_partition)) echo gate-agents ;;
+    e2e/@(cli|emergency_stop|exit_status|failover|fence|freeze|maintenance|restart|witness_partition)) echo gate-agents ;;
     e2e/*) echo agents ;;
     build/@(bundle|failover)) echo gate-executable ;;
     build/*) echo build ;;

@@ -5,7 +5,6 @@ import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import monitor from "../../../plugins/monitors/aws-eip.ts";
 import awsEip from "../../../plugins/resources/aws-eip.ts";
 import { createBench, EIP, ENI, PEER_ENI, type TestBench } from "../../conformance/bench.ts";
-import { Stopwatch } from "../../unit/stopwatch.ts";
 
 const OPTIONS = { allocation: EIP, eni: ENI };
 const signal = new AbortController().signal;
@@ -48,26 +47,6 @@ Deno.test("aws-eip removes the association it remembers when EC2 can't be read",
   bench.ec2.failing.set("elasticIp", new Fault(FAULT_CODES.requestFailed, "throttled", { uncertain: true }));
   await deactivate(bench, "stop");
   assert.equal(bench.ec2.eips.get(EIP)?.eniId, undefined);
-});
-
-Deno.test("aws-eip without network: an operator's stop fails, a fence ends within its short time with a warning", async () => {
-  await using bench = await createBench();
-  await activate(bench);
-  bench.ec2.hanging.add("elasticIp");
-  const watch = new Stopwatch();
-  await deactivate(bench, "emergency-stop");
-  assert.ok(watch.ownMs < 1_450, "the shortest time to stop a group is 1,490 ms");
-  assert.match(bench.warnings.join(), /the next carrier will take it/);
-  bench.ec2.hanging.clear();
-  bench.ec2.cutOff();
-  await assert.rejects(deactivate(bench, "stop", { signal: AbortSignal.timeout(600) }), (error) => {
-    assert.ok(error instanceof Fault && error.uncertain);
-    assert.match(
-      error.message,
-      /the EC2 endpoint did not answer \(eipalloc-1 off eni-a: retried until the deadline\)/,
-    );
-    return true;
-  });
 });
 
 Deno.test("aws-eip confirms by a read, and lets a throttled read pass", async () => {

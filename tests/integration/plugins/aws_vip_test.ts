@@ -6,7 +6,6 @@ import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import awsVip from "../../../plugins/resources/aws-vip.ts";
 import { switchOffCheck } from "../../../plugins/resources/source_dest_check.ts";
 import { createBench, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
-import { Stopwatch } from "../../unit/stopwatch.ts";
 
 const OPTIONS = { ip: VIP, vpc: VPC, eni: ENI };
 
@@ -25,26 +24,6 @@ Deno.test("aws-vip points every table that has the route to the own ENI, and no 
   assert.deepEqual(targets(bench), [ENI, ENI]);
   assert.equal(bench.ec2.tables[0]?.routes[1]?.eniId, PEER_ENI);
   assert.deepEqual(bench.ec2.tables[2]?.routes, [{ destination: "0.0.0.0/0", state: "active" }]);
-});
-
-Deno.test("aws-vip takes over in three round trips to EC2 when it was prepared", async () => {
-  await using bench = await createBench();
-  await awsVip.prepare?.(bench.context(OPTIONS));
-  bench.ec2.calls.length = 0;
-  bench.ec2.latencyMs = 150;
-  const watch = new Stopwatch();
-  await activate(bench);
-  const elapsedMs = watch.ownMs;
-  assert.deepEqual(bench.ec2.calls, ["routeTables", "replaceRoute", "replaceRoute", "routeTables"]);
-  assert.ok(elapsedMs < 4 * 150, `it took ${Math.round(elapsedMs)} ms`);
-});
-
-Deno.test("aws-vip takes over in three round trips even when it was not prepared", async () => {
-  await using bench = await createBench();
-  bench.ec2.latencyMs = 150;
-  const watch = new Stopwatch();
-  await activate(bench);
-  assert.ok(watch.ownMs < 4 * 150);
 });
 
 Deno.test("aws-vip writes each remembered table once and needs one read where all routes lead here already", async () => {

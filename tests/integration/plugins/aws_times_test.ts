@@ -1,0 +1,57 @@
+/** How long the addresses of AWS take to come and go, on the real clock. */
+import assert from "node:assert/strict";
+import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
+import type { DeactivationReason } from "../../../core/plugin/contract.ts";
+import { Fault } from "../../../core/base/fault.ts";
+import awsEip from "../../../plugins/resources/aws-eip.ts";
+import awsVip from "../../../plugins/resources/aws-vip.ts";
+import { createBench, EIP, ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
+import { Stopwatch } from "../../unit/stopwatch.ts";
+
+const VIP_OPTIONS = { ip: VIP, vpc: VPC, eni: ENI };
+const EIP_OPTIONS = { allocation: EIP, eni: ENI };
+
+const takeVip = (bench: TestBench) => awsVip.activate(activateContext(bench.context(VIP_OPTIONS), "failover", 7));
+const takeEip = (bench: TestBench) => awsEip.activate(activateContext(bench.context(EIP_OPTIONS), "start", 1));
+const dropEip = (bench: TestBench, reason: DeactivationReason, parts: { signal?: AbortSignal } = {}) =>
+  awsEip.deactivate(deactivateContext(bench.context(EIP_OPTIONS, parts), reason));
+
+Deno.test("aws-vip takes over in three round trips to EC2 when it was prepared", async () => {
+  await using bench = await createBench();
+  await awsVip.prepare?.(bench.context(VIP_OPTIONS));
+  bench.ec2.calls.length = 0;
+  bench.ec2.latencyMs = 150;
+  const watch = new Stopwatch();
+  await takeVip(bench);
+  const elapsedMs = watch.ownMs;
+  assert.deepEqual(bench.ec2.calls, ["routeTables", "replaceRoute", "replaceRoute", "routeTables"]);
+  assert.ok(elapsedMs < 4 * 150, `it took ${Math.round(elapsedMs)} ms`);
+});
+
+Deno.test("aws-vip takes over in three round trips even when it was not prepared", async () => {
+  await using bench = await createBench();
+  bench.ec2.latencyMs = 150;
+  const watch = new Stopwatch();
+  await takeVip(bench);
+  assert.ok(watch.ownMs < 4 * 150);
+});
+
+Deno.test("aws-eip without network: an operator's stop fails, a fence ends within its short time with a warning", async () => {
+  await using bench = await createBench();
+  await takeEip(bench);
+  bench.ec2.hanging.add("elasticIp");
+  const watch = new Stopwatch();
+  await dropEip(bench, "emergency-stop");
+  assert.ok(watch.ownMs < 1_450, "the shortest time to stop a group is 1,490 ms");
+  assert.match(bench.warnings.join(), /the next carrier will take it/);
+  bench.ec2.hanging.clear();
+  bench.ec2.cutOff();
+  await assert.rejects(dropEip(bench, "stop", { signal: AbortSignal.timeout(600) }), (error) => {
+    assert.ok(error instanceof Fault && error.uncertain);
+    assert.match(
+      error.message,
+      /the EC2 endpoint did not answer \(eipalloc-1 off eni-a: retried until the deadline\)/,
+    );
+    return true;
+  });
+});
