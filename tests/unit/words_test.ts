@@ -37,7 +37,7 @@ const RETIRED: Readonly<Record<string, string>> = {
 const SPARED = new Map([["docs/guide.md", ["acknowledgement device"]]]);
 
 /** The files that translate, test or list the names of earlier releases. */
-const OF_EARLIER_RELEASES = /\/compat\/|^tests\/releases\/|^docs\/upgrading\.md$/;
+const OF_EARLIER_RELEASES = /\/compat\/|\/preview_\w+_test\.ts$|^tests\/releases\/|^docs\/upgrading\.md$/;
 
 const capital = (word: string) => word[0]!.toUpperCase() + word.slice(1);
 
