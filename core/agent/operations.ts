@@ -45,6 +45,7 @@ const asked: z.ZodMiniType<PassedRequest> = z.discriminatedUnion("op", [
   z.object({ op: z.literal("fail-monitor"), monitor: name, clear: z.boolean(), by }),
   z.object({ op: z.literal("suspend"), monitor: name, forMs: z.exactOptional(clockMs), reason, by }),
   z.object({ op: z.literal("resume"), monitor: name, by }),
+  z.object({ op: z.literal("raise-version"), by }),
 ]);
 
 /** "An operator asks this of you." */

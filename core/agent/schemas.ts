@@ -7,7 +7,7 @@
 import * as z from "zod/mini";
 import type { DataRecord } from "../cluster/copies/data_record.ts";
 import type { GroupPins } from "../cluster/freeze/pin.ts";
-import type { DurableState } from "../cluster/votes/durable.ts";
+import { type DurableState, FIRST_VERSION } from "../cluster/votes/durable.ts";
 import type { GroupNews, Heartbeat, Pulse } from "../cluster/protocol/message.ts";
 import type { MachineFacts } from "../os/os.ts";
 import { type Standing, STANDING_KINDS } from "../cluster/protocol/standing.ts";
@@ -74,6 +74,7 @@ const standingRequest = z.object({
 });
 const standingRequests = z.exactOptional(z.record(name, standingRequest));
 const standing = z.object({ drain: standingRequests, suspend: standingRequests, reset: standingRequests });
+const version = z.int().check(z.minimum(FIRST_VERSION), z.maximum(MAX_COUNT));
 const votes = byServer(count);
 const condition = reasonSchema<Condition>();
 
@@ -133,6 +134,7 @@ export const serverNewsSchema: z.ZodMiniType<Omit<Heartbeat, keyof Pulse | "grou
   }),
   noPower: z.exactOptional(z.literal(true)),
   standing: z.exactOptional(standing),
+  version: z.exactOptional(z.object({ speaks: version, uses: z.exactOptional(version) })),
   keys: z.exactOptional(z.array(text(64)).check(z.maxLength(8))),
   file: z.exactOptional(z.object({ generation: count, digest: text(64), running: text(64) })),
   instance: z.exactOptional(z.string().check(z.regex(INSTANCE_ID))),
@@ -140,6 +142,7 @@ export const serverNewsSchema: z.ZodMiniType<Omit<Heartbeat, keyof Pulse | "grou
 
 /** The durable memory. */
 export const durableSchema: z.ZodMiniType<DurableState> = z.object({
+  version: z.exactOptional(version),
   voteRecords: z.record(name, voteRecord),
   // A version without freezes has written none.
   pins: z._default(z.record(name, pins), {}),

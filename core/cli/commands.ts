@@ -132,6 +132,11 @@ export const TASKS: readonly Task[] = [
         load: async () => (await import("./run.ts")).run,
       },
       {
+        name: "raise-version",
+        summary: "end an upgrade: use what is new in this release",
+        load: async () => (await import("./raise_version.ts")).raiseVersion,
+      },
+      {
         name: "install",
         summary: "make the agent a service of this machine",
         load: async () => (await import("./install.ts")).install,

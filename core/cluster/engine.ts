@@ -82,6 +82,8 @@ export class Engine {
       this.#parts;
     const { copies, discards, leases, written } = this.#parts;
     this.#parts.terminations.watch();
+    this.#parts.version.watch();
+    this.#yield();
     standing.watch();
     reminders.watch();
     disk.watch();
@@ -181,6 +183,9 @@ export class Engine {
       case "freeze":
       case "thaw":
         return freezeRequests.ask(request);
+      case "raise-version":
+        local.refused = this.#parts.version.raise(request.by);
+        return;
       case "fail-monitor":
         local.refused = monitors.force(request.monitor, request.clear, request.by);
         return;
@@ -289,6 +294,18 @@ export class Engine {
       const switchAgoMs = switchActedMs(local.nowMs - untilMs, local.spec.timing.pauseMs);
       local.say(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, switchAgoMs }));
       run.emergencyStop(why);
+    }
+  }
+
+  /** Stops all groups, frozen ones too, before a server starts them that can't know of this one (`presence.ts`). */
+  #yield(): void {
+    const { local, presence, groups } = this.#parts;
+    const is = presence.yields();
+    if (is === undefined) return;
+    for (const run of groups) {
+      if (run.phase === "emergency-stop" || run.lost || !(run.active || run.phase === "claiming")) continue;
+      local.say(error({ kind: "group-yielded", group: run.name, epoch: run.epoch, me: local.me, is }));
+      run.emergencyStop({ kind: "server", server: local.me, is });
     }
   }
 

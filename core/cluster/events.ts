@@ -75,9 +75,9 @@ export type Event =
   /**
    * A packet came from the address of `server`, or in its name, and was not understood; `message` says why. If the
    * server itself made it with a key of this cluster, it has a `moment` of that server and an `echo` of what the server
-   * has heard of this one.
+   * has heard of this one. `blind`: it has a key of this cluster, and its sender takes this server for silent.
    */
-  | { type: "unclear"; server: string; cause: Obscurity; message: string; moment?: Moment; echo?: Moment }
+  | { type: "unclear"; server: string; cause: Obscurity; message: string; moment?: Moment; echo?: Moment; blind?: true }
   /** The tie-breaker was asked at `startedMs` (this server's clock) and answered, or did not. */
   | { type: "tie-breaker"; startedMs: number; reached: boolean; message: string }
   /** The remains of a group from an earlier process are removed, or could not be removed. */
@@ -144,6 +144,8 @@ export type OperatorRequest =
   | { op: "reset"; group: string; by: string }
   /** Gives up the writes that only the copy of `server` has, so that another server can carry the group. */
   | { op: "discard"; group: string; server: string; by: string }
+  /** The cluster uses the newest cluster version of this server from now on. */
+  | { op: "raise-version"; by: string }
   /** The server stops its groups in order, says goodbye, and exits. */
   | { op: "leave"; by: string };
 

@@ -30,6 +30,7 @@ import { Restraints } from "./groups/restraints.ts";
 import { Starts } from "./groups/starts.ts";
 import { Succession } from "./groups/succession.ts";
 import { Local } from "./local.ts";
+import { ClusterVersion } from "./protocol/cluster_version.ts";
 import { Lateness } from "./protocol/lateness.ts";
 import { DetectionPromise } from "./protocol/detection_promise.ts";
 import { Peers } from "./protocol/peers.ts";
@@ -69,6 +70,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const detectionPromise = new DetectionPromise(state.detectionPromise, local);
   const peers = new Peers(state.peers, local, voterSet, detectionPromise);
   const presence = new Presence(state.presence, local, peers);
+  const version = new ClusterVersion(state.version, local, disk, peers);
   const tieBreaker = new TieBreaker(state.tieBreaker, local, peers, voterSet, presence);
   const voter = new Voter(state.voter, local, peers);
   const switchReleases = new SwitchReleases(state.peers, local, peers, voter);
@@ -96,7 +98,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const discards = new Discards(state.copies, local, peers, presence, fencing, votes);
   const lateness = new Lateness(state.lateness, local, peers, voteTransfer, furtherVote, leases);
   const restraints = new Restraints(local, peers, voter, standing, groups);
-  const fitness = new Fitness(local, disk, lateness, votes, restraints, copyFitness, state.monitors);
+  const fitness = new Fitness(local, disk, presence, lateness, votes, restraints, copyFitness, state.monitors);
   const others = new Others(local, peers, absence);
   const precedence = new Precedence(local, peers, voter, intents, restraints);
   const candidates = new Candidates(local, voter, intents, fitness, others, precedence);
@@ -122,6 +124,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     detectionPromise,
     peers,
     presence,
+    version,
     tieBreaker,
     voter,
     switchReleases,

@@ -70,6 +70,8 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | "not-prepar
   "operator-resets": "operator",
   "operator-drains": "operator",
   "operator-undrains": "operator",
+  "version-raised": "operator",
+  "group-yielded": "peer-unclear",
   "drain-moves": "operator",
   "drain-waits": "operator",
   "left-at-once": "left",

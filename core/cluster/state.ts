@@ -24,6 +24,7 @@ import { type IntentsState, newIntents } from "./groups/intents.ts";
 import { type LeaveState, newLeave } from "./groups/leave.ts";
 import { newStarts, type StartsState } from "./groups/starts.ts";
 import { Local, type LocalState, newLocal } from "./local.ts";
+import { type ClusterVersionState, newClusterVersion } from "./protocol/cluster_version.ts";
 import { type LatenessState, newLateness } from "./protocol/lateness.ts";
 import { DetectionPromise, type DetectionPromiseState, newDetectionPromise } from "./protocol/detection_promise.ts";
 import { newPeers, type Peer } from "./protocol/peer.ts";
@@ -35,7 +36,7 @@ import { type MonitorState, newMonitor } from "./recovery/monitor_run.ts";
 import type { ClusterSpec } from "./spec.ts";
 import { forgetUnknown, newStanding, type StandingState } from "./standing_requests.ts";
 import { type DiskState, newDisk } from "./votes/disk.ts";
-import type { DurableState } from "./votes/durable.ts";
+import { type DurableState, NEWEST_VERSION } from "./votes/durable.ts";
 import { newTieBreaker, type TieBreakerState } from "./votes/tie_breaker.ts";
 import { newVoterSet, type VoterSetState } from "./votes/voter_set.ts";
 import { newVoter, type VoterState } from "./votes/voter.ts";
@@ -63,6 +64,8 @@ export interface EngineStart {
   noPower?: boolean;
   /** Different at every boot of the machine. Left out: the system can't tell, so no group can be frozen. */
   boot?: string;
+  /** The newest cluster version of this agent, for simulations of earlier releases. Left out: that of this code. */
+  speaks?: number;
 }
 
 /** The tree. The file that uses a branch describes it. */
@@ -75,6 +78,7 @@ export interface EngineState {
   detectionPromise: DetectionPromiseState;
   peers: Map<string, Peer>;
   presence: PresenceState;
+  version: ClusterVersionState;
   resume: ResumeState;
   lateness: LatenessState;
   tieBreaker: TieBreakerState;
@@ -130,6 +134,7 @@ export function newState(start: EngineStart): EngineState {
     detectionPromise,
     peers: newPeers(local, new DetectionPromise(detectionPromise, local)),
     presence: newPresence(),
+    version: newClusterVersion(local, start.speaks ?? NEWEST_VERSION),
     resume: newResume(),
     lateness: newLateness(),
     tieBreaker: newTieBreaker(),

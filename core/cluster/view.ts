@@ -6,6 +6,7 @@
 import type { Failure } from "./events.ts";
 import type { GroupRun } from "./groups/group.ts";
 import type { Parts } from "./parts.ts";
+import type { VersionView } from "./protocol/cluster_version.ts";
 import type { Intent } from "./protocol/message.ts";
 import type { StandingKind } from "./protocol/standing.ts";
 import type { Condition, Obscurity, Why } from "./reasons/why.ts";
@@ -17,6 +18,8 @@ import { type GroupStatus, mayBeActive } from "./groups/status.ts";
 export interface View {
   me: string;
   leaving: boolean;
+  /** The cluster version. Left out: the viewing agent speaks only the first. */
+  version?: VersionView;
   votes: { held: string[]; total: number; majority: number; visible: string[]; quorum: boolean };
   /** Null if no tie-breaker is configured. */
   tieBreaker: { reached: boolean | null; message: string; weak: true } | null;
@@ -49,6 +52,8 @@ export interface ServerView {
   votes: string[];
   /** True if the server says that it ends no machine (`--no-power`), neither its own nor another. */
   noPower: boolean;
+  /** The newest cluster version of its agent, as it was last heard. Left out: it never was. */
+  speaks?: number;
   /** The drain of the server. Left out: it is not drained. */
   drained?: DrainView;
 }
@@ -179,6 +184,7 @@ export function view(parts: Parts): View {
   return {
     me: local.me,
     leaving: parts.leave.leaving,
+    version: parts.version.view(),
     votes: {
       held: voteTransfer.votes,
       total: local.totalVotes,
@@ -216,6 +222,8 @@ function serverView(parts: Parts, name: string): ServerView {
   const { local, peers, presence, voteTransfer } = parts;
   const { noPower } = local;
   const drained = drainOf(parts, name);
+  const speaks = parts.version.speaks(name);
+  const version = speaks === undefined ? {} : { speaks };
   if (name === local.me) {
     return {
       name,
@@ -225,6 +233,7 @@ function serverView(parts: Parts, name: string): ServerView {
       unclear: null,
       votes: voteTransfer.votes,
       noPower,
+      ...version,
       ...drained,
     };
   }
@@ -243,6 +252,7 @@ function serverView(parts: Parts, name: string): ServerView {
     unclear: presence.view(name),
     votes: peers.heartbeat(name)?.votes ?? [],
     noPower: peers.heartbeat(name)?.noPower ?? false,
+    ...version,
     ...lateOf(parts, name),
     ...drained,
   };

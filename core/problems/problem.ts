@@ -165,6 +165,8 @@ export interface Problems {
   "clocks-differ": { message: string };
   /** `other`: the server has another file. `before`: it has the file, and still runs the one before. */
   "file-differs": { is: "other" | "before"; generation: number; waits: FileWait | null };
+  /** The server has gone back to a release that does not speak the cluster version. */
+  "server-too-old": { speaks: number; uses: number };
   "monitor-unsure": { status: "warning" | "unknown"; failure: Said };
   "monitor-forced": { by: string };
   "recovery-loop": { times: number };
@@ -181,6 +183,7 @@ export interface Problems {
   "leaving": unknown;
   "server-left": unknown;
   "versions-differ": { version: string; here: string; me: string };
+  "version-can-rise": { uses: number; couldUse: number };
   "key-change": { accepted: number; waiting: string[] };
   "no-power": unknown;
 }
@@ -232,6 +235,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "path-down": "warning",
   "clocks-differ": "warning",
   "file-differs": "warning",
+  "server-too-old": "warning",
   "monitor-unsure": "warning",
   "monitor-forced": "warning",
   "recovery-loop": "warning",
@@ -244,6 +248,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "leaving": "notice",
   "server-left": "notice",
   "versions-differ": "notice",
+  "version-can-rise": "notice",
   "key-change": "notice",
   "no-power": "notice",
 };

@@ -148,6 +148,9 @@ const SENTENCES: Wording<Happenings> = {
   "operator-resets": ({ group, by }) =>
     `${by} resets ${group}: its recorded errors, cool-downs and recovery steps are forgotten.`,
   "operator-drains": ({ drained, by, reason }) => `${by} drains ${drained}${because(reason)}.`,
+  "version-raised": ({ version, by }) =>
+    `${by} raises the cluster to version ${version}: no server can go back to an earlier release.`,
+  "group-yielded": ({ group, me, is }) => `${group} stops at once, because ${me} ${predicate(is)}.`,
   "operator-undrains": ({ drained, by }) => `${by} ends the drain of ${drained}: it may take groups again.`,
   "drain-moves": ({ group, drained, to }) =>
     to === null

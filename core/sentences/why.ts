@@ -194,6 +194,14 @@ const CLAUSES: Wording<Whys> = {
     `${monitor} does not run on ${server} now; ask the server on which its target is active.`,
   "monitor-not-forced": ({ monitor, server }) => `${monitor} was not made to fail on ${server}.`,
   "monitor-suspended": ({ monitor, by }) => `${monitor} is suspended by ${by}. First: baton resume ${monitor}`,
+  "version-held-back": ({ version, old, unheard }) =>
+    [
+      `Not every server is known to speak cluster version ${version}.`,
+      ...(old.length === 0 ? [] : [`Upgrade Baton on ${list(old)}.`]),
+      ...(unheard.length === 0
+        ? []
+        : [`Start the agent of ${list(unheard)}: it was not heard since this one started.`]),
+    ].join(" "),
   "unknown-server": ({ server, servers }) => `There is no server ${server}; the servers are ${servers.join(", ")}.`,
   "requests-ended": ({ of, version }) => ended(of, version),
   "is-frozen": ({ group, server }) =>
@@ -245,6 +253,7 @@ const CONDITIONS: Wording<Conditions> = {
   "unwell": ({ monitor }) => `has the monitor ${monitor} in error`,
   "drained": ({ by, reason }) => `is drained by ${by}${reason === null ? "" : ` (${reason})`}`,
   "has-errors": ({ count }) => `has ${count} recorded error${count === 1 ? "" : "s"}`,
+  "yields": ({ to }) => `gives way to ${to}, whose release can't hear it; upgrade ${to}, or stop its agent`,
   "not-ready": () => "is not ready",
   "copy-unseen": () => "has not looked at its copy of the data yet",
   "copy": ({ state }) => COPIES[state],

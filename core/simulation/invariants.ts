@@ -7,6 +7,7 @@ import type { Cause, Output } from "../cluster/events.ts";
 import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
 import type { Glance } from "../cluster/glance.ts";
 import type { Reason } from "../cluster/reasons.ts";
+import { FIRST_VERSION, versionOf } from "../cluster/votes/durable.ts";
 import { Violation } from "./trace.ts";
 import type { Scene, Server } from "./scene.ts";
 
@@ -44,6 +45,12 @@ export class Invariants {
   /** Groups whose freeze only the witness still knows. It has the pin, but not the wish of the operator. */
   readonly #forgotten = new Set<string>();
   #broken = false;
+  /** Server -> the newest cluster version that any of its agents has spoken. */
+  readonly #spoken = new Map<string, number>();
+  /** The servers that have a history in a cluster of the first version, until that has risen. */
+  readonly #old = new Set<string>();
+  #risen = false;
+  #asked = false;
 
   constructor(private readonly world: Scene) {}
 
@@ -112,6 +119,7 @@ export class Invariants {
     if (machine.engine?.glance.drained(machine.as)) this.#listen(machine, machine.engine.glance);
     for (const reason of reasons) {
       if (reason.kind === "won") this.#won.set(reason.group, machine.name);
+      else if (reason.kind === "version-raised") this.#asked = true;
       else if (reason.kind === "online") this.#online.set(reason.group, machine.name);
       else if (reason.kind === "recovery" && machine.engine?.glance.suspended(reason.monitor)) {
         this.#break(`${reason.monitor} is suspended, and recovers on ${machine.name}`);
@@ -121,6 +129,25 @@ export class Invariants {
         if (!this.#heard.get(machine.name)?.has(reason.group)) continue;
         this.#break(`${machine.name} is drained, and claims ${reason.group}, which ${last.join(" and ")} had last`);
       }
+    }
+  }
+
+  /** Checks that the way back stays open until an operator closes it, and all servers have had the later release. */
+  versions(machine: Server, { persist }: Pick<Output, "persist">): void {
+    const { name, speaks, spec: { servers } } = machine;
+    if (this.#risen) return;
+    if (speaks > (this.#spoken.get(name) ?? 0)) this.#spoken.set(name, speaks);
+    if (persist === undefined) return;
+    const version = versionOf(persist.state);
+    if (version === FIRST_VERSION) {
+      if (speaks === FIRST_VERSION && persist.state.voteTransfer.closed[name] !== undefined) this.#old.add(name);
+      return;
+    }
+    this.#risen = true;
+    const behind = servers.find((server) => (this.#spoken.get(server) ?? version) < version);
+    if (behind !== undefined) this.#break(`${name} uses version ${version}, which ${behind} has never spoken`);
+    if (!this.#asked && !this.#forgetful && servers.some((server) => this.#old.has(server))) {
+      this.#break(`${name} closes the way back by itself`);
     }
   }
 

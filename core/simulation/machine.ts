@@ -6,7 +6,13 @@
  * @module
  */
 import { Engine } from "../cluster/engine.ts";
-import { type DurableState, emptyDurableState, type Write } from "../cluster/votes/durable.ts";
+import {
+  type DurableState,
+  emptyDurableState,
+  NEWEST_VERSION,
+  versionOf,
+  type Write,
+} from "../cluster/votes/durable.ts";
 import type { Command, Event, Output } from "../cluster/events.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
 import { PowerActions } from "./power_actions.ts";
@@ -46,6 +52,9 @@ export class Machine implements Server {
   as: string;
   /** True if its agent is started with `--no-power`. */
   noPower = false;
+  /** The newest cluster version of the release that is installed, and of the one that runs. */
+  installed = NEWEST_VERSION;
+  speaks = NEWEST_VERSION;
   /** True if it is gone for good. */
   retired = false;
   /** The monitors that the engine has started. */
@@ -154,6 +163,8 @@ export class Machine implements Server {
     this.powered = true;
     this.spec = this.file;
     this.key = this.keyFile;
+    // A release refuses the state of a later version. Then its operator installs the later release again.
+    this.speaks = Math.max(this.installed, versionOf(this.disk ?? emptyDurableState()));
     this.#life += 1;
     this.#waiting = [];
     this.pausedUntilMs = -1;
@@ -167,6 +178,7 @@ export class Machine implements Server {
       seed: this.world.seedFor(`${this.name} ${this.#life}`),
       powerActions: this.#powerActions.count(),
       noPower: this.noPower,
+      speaks: this.speaks,
       boot: `${this.name}-boot-${this.#boots}`,
     });
     this.#wakeMs = Infinity;

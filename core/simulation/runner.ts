@@ -94,6 +94,8 @@ function requestOf({ world, params, servers, group }: Scene): OperatorRequest | 
       const server = about(op === "undrain" ? "drained" : "stopped");
       return server === undefined ? undefined : { op, server, by };
     }
+    case "raise-version":
+      return { op, by };
     case "suspend":
       return { op, monitor: params.text("monitor"), forMs: params.number("for"), by };
     case "resume":
@@ -153,6 +155,10 @@ const ACTS: Readonly<Record<string, Act>> = {
       if (!world.invariants.loseDisk(machine.name)) continue;
       machine.crash(false);
     }
+  },
+  /** Installs the release that speaks this cluster version. The next agent is of that release. */
+  install: ({ params, servers }) => {
+    for (const machine of servers()) machine.installed = params.number("speaks");
   },
   /** The agent ends in order and another version of it starts. A frozen group does not notice. */
   upgrade: ({ world, params, servers }) => {

@@ -22,6 +22,8 @@ export interface Server {
   readonly life: number;
   /** The key that its agent runs with. */
   readonly key: number;
+  /** The newest cluster version of its agent. */
+  readonly speaks: number;
   readonly engine: Engine | null;
   readonly running: boolean;
   readonly paused: boolean;

@@ -8,6 +8,7 @@
 import type { Event } from "../cluster/events.ts";
 import type { Heartbeat, Moment } from "../cluster/protocol/message.ts";
 import type { Obscurity } from "../cluster/reasons/why.ts";
+import { FIRST_VERSION } from "../cluster/votes/durable.ts";
 import type { Server } from "./scene.ts";
 
 const MESSAGES: Readonly<Record<Obscurity, string>> = {
@@ -50,7 +51,7 @@ export class Understanding {
       if (from.poses) return this.#pose(from, to, moment);
       if (key !== to.key) return void to.deliver(unclear(from.name, "key"));
       if (to.running && !to.paused) this.#hear(to, from, moment);
-      if (!narrow) return void to.deliver({ type: "heartbeat", heartbeat });
+      if (!narrow) return void to.deliver({ type: "heartbeat", heartbeat: readBy(to, heartbeat) });
       to.deliver({ ...unclear(from.name, "size"), moment, ...(echo ? { echo } : {}) });
     };
   }
@@ -76,6 +77,13 @@ export class Understanding {
     to.deliver(unclear(from.as, "name"));
     from.deliver({ ...unclear(to.name, "name"), echo });
   }
+}
+
+/** Returns what a release reads of a heartbeat. It drops the fields that it does not know. */
+function readBy({ speaks }: Server, heartbeat: Heartbeat): Heartbeat {
+  if (speaks > FIRST_VERSION) return heartbeat;
+  const { version: _, ...known } = heartbeat;
+  return known;
 }
 
 function unclear(server: string, cause: Obscurity): Extract<Event, { type: "unclear" }> {

@@ -220,6 +220,7 @@ export class World implements Surroundings {
 
   observe(machine: Server, output: Output): void {
     this.invariants.said(machine, output.reasons);
+    this.invariants.versions(machine, output);
     this.invariants.heard(machine, output);
     if (!this.keepTrace) return;
     for (const reason of output.reasons) this.trace.push({ ms: this.nowMs, server: machine.name, reason });
@@ -252,7 +253,8 @@ export class World implements Surroundings {
 
   /** Gives servers that have never run the memory of an earlier life, in which they heard each other. */
   acquaint(): void {
-    for (const machine of this.machines) machine.disk ??= acquainted(machine.as);
+    const version = Math.min(...this.machines.map(({ installed }) => installed));
+    for (const machine of this.machines) machine.disk ??= acquainted(machine.as, version);
   }
 
   /** Returns the servers on which the group is online, according to their engines. */

@@ -10,7 +10,7 @@ import { ROOT } from "../unit/docs_pages.ts";
 import { type ApplyCluster, until, withCluster } from "./apply_cluster.ts";
 import { BATON } from "../baton.ts";
 
-const PAGES = ["operating", "clients", "from-pacemaker", "from-expresscluster"];
+const PAGES = ["operating", "upgrading", "clients", "from-pacemaker", "from-expresscluster"];
 
 /** The placeholders and names of the pages, with their values here. */
 const MEANT: readonly [RegExp, string][] = [
@@ -89,6 +89,7 @@ const CHANGING: readonly (readonly [string, ...(keyof typeof NEEDS)[]])[] = [
   ["baton stop --all"],
   ["baton start --all"],
   ["baton reset failover1"],
+  ["baton raise-version"],
   ["baton confirm-stopped server2 --yes", "server2 is lost with a frozen group"],
   ["baton apply new.yaml --without server2", "a new file"],
   ["baton run --no-power", "no agent"],

@@ -81,15 +81,15 @@ Deno.test("freeze: an agent of a version that can't read the state does not star
     // For this version, what a later one has written is what its own state is for an earlier one.
     const paths = ["state.json", "state.before.json"].map((name) => join(one.folder, "state", name));
     const before = await Promise.all(paths.map((path) => Deno.readTextFile(path)));
-    const later = before.map((text) => text.replace('"format":1', '"format":2'));
+    const later = before.map((text) => text.replace(/"format":\d+/, '"format":99'));
     const write = (texts: string[]) => Promise.all(paths.map((path, index) => Deno.writeTextFile(path, texts[index]!)));
     await write(later);
     const checked = await one.baton("check", "--here", "--server", "server1");
     assert.equal(checked.status, 2, checked.text);
-    assert.match(checked.text.replaceAll(/\s+/g, " "), /its format is 2, and this version reads only format 1/);
+    assert.match(checked.text.replaceAll(/\s+/g, " "), /its format is 99, and this version reads formats up to/);
     const run = await one.baton("run", "--server", "server1");
     assert.equal(run.status, 1, run.text);
-    assert.match(run.text.replaceAll(/\s+/g, " "), /its format is 2, .* Nothing was changed.*explain 308/);
+    assert.match(run.text.replaceAll(/\s+/g, " "), /its format is 99, .* Nothing was changed.*explain 308/);
     assert.deepEqual(await Promise.all(paths.map((path) => Deno.readTextFile(path))), later);
     assert.equal(cluster.observer.answering(), "server1");
 

@@ -144,6 +144,28 @@ class MixedCluster {
     });
   }
 
+  /** Upgrades both servers, and raises the cluster version. */
+  async raise(carrier, standby) {
+    await this.replace(standby, today);
+    await this.replaceFrozen(carrier, today, standby);
+    assert.match(await done(carrier.baton("status")), /baton\s+raise-version/);
+    await done(carrier.batonOf(released.path, "status"));
+    const format = async ({ folder }) => {
+      const texts = ["state.json", "state.before.json"].map((name) => Deno.readTextFile(join(folder, "state", name)));
+      return Math.max(...(await Promise.all(texts)).map((text) => Number(/"format":(\d+)/.exec(text)?.[1])));
+    };
+    assert.match(await done(standby.baton("raise-version", "--dry-run")), /could use cluster version 2/);
+    assert.equal(await format(standby), 1);
+    await this.unnoticed(carrier, async () => {
+      assert.match(await done(standby.baton("raise-version")), /uses cluster version 2/);
+      await until("both have written it", async () => await format(carrier) === 2 && await format(standby) === 2);
+    });
+    assert.equal(await standby.stop(), 0);
+    const { status, text } = await standby.batonOf(released.path, "run", "--server", standby.name);
+    assert.equal(status, 1, text);
+    assert.match(text, /its\s+format\s+is\s+2/);
+  }
+
   /** Moves the group with the command line of a version, typed on the server that is to get it. */
   async move({ path }, to) {
     await this.settled();
@@ -190,6 +212,11 @@ for (const [kind, title] of [["witness", "two servers and a witness"], ["three",
         if (three) await mixed.drain(three);
       });
       await step("a standby is upgraded", () => mixed.unnoticed(one, () => mixed.replace(two, today)));
+      await step("the version does not rise beside the release", async () => {
+        const { status, text } = await two.baton("raise-version");
+        assert.equal(status, 1, text);
+        assert.match(text, /Upgrade\s+Baton\s+on\s+server1/);
+      });
       await step("a failover to today's version", async () => {
         await mixed.failOver(one, two);
         await mixed.tells(one, two);
@@ -212,6 +239,7 @@ for (const [kind, title] of [["witness", "two servers and a witness"], ["three",
         if (three) await mixed.unnoticed(two, () => mixed.replace(three, released));
       });
       await step("the release fails over as before", () => mixed.failOver(two, one));
+      if (!three) await step("an operator raises the version, and closes the way back", () => mixed.raise(one, two));
     } finally {
       await cluster.close();
       await removeFolder(folder);

@@ -47,6 +47,7 @@ const ASKED = new Set([
   "suspend-monitor",
   "resume-monitor",
   "reset",
+  "raise-version",
 ]);
 
 const MARKS = { info: " ", warning: "!", error: "!!" } as const;
@@ -164,6 +165,20 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     return ask(world, words, { op: "freeze", group, note, by: "alice" });
   },
   thaw: (world, words) => ask(world, words, { op: "thaw", group: words.plain[0] ?? "", by: "alice" }),
+  /** `install server1 1`: its next agent speaks this cluster version. */
+  install: (world, { plain }) => {
+    for (const machine of machines(world, plain[0])) machine.installed = Number(plain[1]);
+  },
+  "raise-version": (world, words) => ask(world, words, { op: "raise-version", by: "alice" }),
+  /** `blind server1 server2`: the first gets a packet of an agent of the second that can't hear it. */
+  blind: (world, { plain: [at = "", server = ""] }) =>
+    void world.machine(at).deliver({
+      type: "unclear",
+      server,
+      cause: "content",
+      message: "it is too old",
+      blind: true,
+    }),
   leave: (world, { plain }) => {
     for (const machine of machines(world, plain[0])) {
       machine.deliver({ type: "operator", request: { op: "leave", by: "alice" } });

@@ -16,6 +16,7 @@ import { drawFreezes } from "./freezes.ts";
 import { drawMirrorFaults, isMirrored } from "./mirror_faults.ts";
 import { drawNewGroup } from "./new_groups.ts";
 import { Overload } from "./overload.ts";
+import { drawReleases } from "./releases.ts";
 import { ServiceFaults } from "./service_faults.ts";
 import { SlowFaults } from "./slow_faults.ts";
 
@@ -65,6 +66,7 @@ export function planOf(seed: number, { kind: only, mirrored }: Wish = {}): Plan 
   // An agent that stands still can't take a file as it runs, and is restarted.
   if (!faults.steady) drawNewGroup(seed, spec.servers, groups, draft);
   drawFreezes(seed, spec, faults.steady, draft);
+  drawReleases(seed, spec.servers, faults.steady, draft);
   // A server without memory says nothing before it has heard the others, whatever else happens to it.
   if (new Random(seed ^ 0x7f4a7c15).chance(ACQUAINTED)) draft.act("acquaint", {}, -draft.nowMs);
   overload.draw(spec.servers, spec.timing, new NetworkFaults(spec, new Random(seed), draft), draft);

@@ -12,6 +12,7 @@ import { MUTANTS_OF_HISTORIES } from "./mutants_of_histories.ts";
 import { MUTANTS_OF_LOAD } from "./mutants_of_load.ts";
 import { MUTANTS_OF_OPERATORS } from "./mutants_of_operators.ts";
 import { MUTANTS_OF_RELEASES } from "./mutants_of_releases.ts";
+import { MUTANTS_OF_VERSIONS } from "./mutants_of_versions.ts";
 
 /** The most important rule of all: a voter gives a group away only after the holder's silence. */
 export const CLAIM_RULE: Mutant = {
@@ -32,6 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MUTANTS_OF_FREEZES,
   ...MUTANTS_OF_COPIES,
   ...MUTANTS_OF_RELEASES,
+  ...MUTANTS_OF_VERSIONS,
   ...UNDERSTANDING,
   {
     name: "a lease counts from the receipt of the answer",

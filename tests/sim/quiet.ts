@@ -1,5 +1,6 @@
 /** The end of every history: faults stop, and then everything that can run has to run, and clients have to find it. */
 import { COOL_DOWN_MS } from "../../core/cluster/groups/group.ts";
+import { FIRST_VERSION } from "../../core/cluster/votes/durable.ts";
 import type { View } from "../../core/cluster/view.ts";
 import type { Discard } from "../../core/problems/problem.ts";
 import { problemsAbout, problemsOf } from "../../core/problems/problems.ts";
@@ -102,6 +103,8 @@ function unwell(world: World): string | undefined {
     const suspended = world.spec.monitors.find((monitor) => engine?.glance.suspended(monitor.name));
     if (suspended) return `${suspended.name} is suspended, as ${name} knows`;
   }
+  const newer = world.machines.filter(({ engine, speaks }) => engine && speaks > FIRST_VERSION);
+  if (new Set(newer.map(({ disk }) => disk?.version)).size > 1) return "the servers use two cluster versions";
   for (const { name, resources } of world.spec.groups) {
     // An order given where nobody heard it may still be on its way.
     const frozen = world.machines.find(({ engine }) => engine?.glance.frozen(name));

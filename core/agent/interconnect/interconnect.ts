@@ -294,7 +294,7 @@ export class Interconnect {
     const guest = this.#door.look(packet, path, performance.now());
     if (typeof guest === "string") {
       if (guest === "key") this.#signs.unread("key", "", origin);
-      else if (isOfOtherVersion(packet)) this.#signs.unread("content", "it is of another version of Baton", origin);
+      else if (isOfOtherVersion(packet)) this.#signs.otherVersion(packet, origin);
       const why = REFUSALS[guest];
       return why === null ? undefined : this.#refuse({ kind: why }, address);
     }

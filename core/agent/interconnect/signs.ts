@@ -8,6 +8,7 @@
 import type { Event } from "../../cluster/events.ts";
 import type { Heartbeat, Moment } from "../../cluster/protocol/message.ts";
 import type { Obscurity } from "../../cluster/reasons/why.ts";
+import { previewSender, RUNS_THE_PREVIEW } from "../../compat/preview_packet.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
 import { momentOf, packSign, type SignPacket, unpackSign } from "./sign_packet.ts";
@@ -25,7 +26,7 @@ export interface Origin extends Endpoint {
 export interface SignsSettings {
   cluster: string;
   me: string;
-  keys: Pick<KeyRing, "for">;
+  keys: Pick<KeyRing, "for" | "accepted">;
   peers: ReadonlyMap<string, readonly Endpoint[]>;
   /** Sends a packet to a server over every path. */
   post(server: string, packet: Uint8Array): void;
@@ -142,6 +143,17 @@ export class Signs {
     }
   }
 
+  /** Notes a packet with the mark of another version of Baton. */
+  otherVersion(packet: Uint8Array, origin: Endpoint): void {
+    const { cluster, me, keys, peers } = this.settings;
+    // Once every server was understood, such a packet is not worth a hash.
+    const from = this.#arrived.size < peers.size ? previewSender(packet, keys.accepted, cluster, me) : undefined;
+    if (from === undefined || !peers.has(from)) {
+      return this.unread("content", "it is of another version of Baton", origin);
+    }
+    this.#reportUnclear(from, "content", RUNS_THE_PREVIEW, { blind: true });
+  }
+
   /**
    * Returns true if an authentic message in the name of `from` comes from another place than that server: a second
    * server has its name. That one is told so, because nobody else sends anything to it.
@@ -182,9 +194,10 @@ export class Signs {
     server: string,
     cause: Obscurity,
     message: string,
-    more: Pick<Unclear, "moment" | "echo"> = {},
+    more: Pick<Unclear, "moment" | "echo" | "blind"> = {},
   ): boolean {
-    const key = `${cause} ${server}`;
+    // Packets without the key must not take the turn of those that make this server yield.
+    const key = `${more.blind ? "blind" : cause} ${server}`;
     const nowMs = performance.now();
     if (nowMs - (this.#toldMs.get(key) ?? -Infinity) < PAUSE_MS) return false;
     this.#toldMs.set(key, nowMs);

@@ -5,8 +5,8 @@
  *
  * The state has what this server has promised: votes, and the groups that are frozen. A version of Baton that does not
  * know a part of it would forget that part with its first write, and could give a frozen group away. So it must not
- * begin. `format` changes when the meaning of something changes. A new field needs no new format: a version that does
- * not know a field refuses the file as soon as there is something in it, and the way back is open until then.
+ * begin. `format` is the cluster version of the state (`core/cluster/protocol/cluster_version.ts`), so the layout stays
+ * that of an earlier release until the cluster rises. A field that this version does not know is refused in any format.
  *
  * A file of the preview is read in translation (`core/compat/preview_layouts.ts`), and never written.
  *
@@ -15,14 +15,11 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import type { DurableState } from "../../cluster/votes/durable.ts";
+import { type DurableState, FIRST_VERSION, NEWEST_VERSION, versionOf } from "../../cluster/votes/durable.ts";
 import { previewState } from "../../compat/preview_layouts.ts";
 import type { MachineFacts } from "../../os/os.ts";
 import { count, durableSchema, factsSchema, firstProblem, isOfNumbers, withoutBadWishes } from "../schemas.ts";
 import { StateError } from "./state_error.ts";
-
-/** The format that this version writes, and the only one that it reads. */
-const FORMAT = 1;
 
 /** The server whose memory it is. Another server's memory is not used. */
 export interface Owner {
@@ -31,7 +28,7 @@ export interface Owner {
 }
 
 interface Envelope extends Owner {
-  format: typeof FORMAT;
+  format: number;
   /** The version of Baton that has written the file, for people. Left out: it is unknown. */
   baton?: string;
   /** The machine on which the state was written. */
@@ -70,7 +67,7 @@ export function textOf(
 ): string {
   return JSON.stringify(
     {
-      format: FORMAT,
+      format: versionOf(state),
       ...(version === undefined ? {} : { baton: version }),
       ...owner,
       machine,
@@ -93,11 +90,16 @@ export function stateIn(text: string, path: string, owner: Owner): Found | Unusa
     return { problem: `${path} is torn (${text.length} characters that are not whole JSON)`, interrupted: true };
   }
   const format: unknown = envelope?.format;
-  if (typeof format === "number" && format !== FORMAT) {
-    throw otherVersion(path, envelope, `its format is ${format}, and this version reads only format ${FORMAT}`);
+  const isKnown = Number.isInteger(format) && Number(format) >= FIRST_VERSION && Number(format) <= NEWEST_VERSION;
+  if (typeof format === "number" && !isKnown) {
+    throw otherVersion(
+      path,
+      envelope,
+      `its format is ${format}, and this version reads formats up to ${NEWEST_VERSION}`,
+    );
   }
   const preview = previewState(envelope);
-  if (!envelope || format !== FORMAT || !envelope.state || !(preview || count.safeParse(envelope.number).success)) {
+  if (!envelope || !isKnown || !envelope.state || !(preview || count.safeParse(envelope.number).success)) {
     return { problem: `${path} is no state file`, interrupted: false };
   }
   const { number = 0, cluster, server } = envelope;

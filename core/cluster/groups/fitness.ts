@@ -8,6 +8,7 @@ import type { GroupRun } from "./group.ts";
 import type { Local } from "../local.ts";
 import type { Candidate } from "./placement.ts";
 import type { Lateness } from "../protocol/lateness.ts";
+import type { Presence } from "../protocol/presence.ts";
 import type { Restraints } from "./restraints.ts";
 import type { Condition } from "../reasons/why.ts";
 import type { MonitorState } from "../recovery/monitor_run.ts";
@@ -33,6 +34,7 @@ export class Fitness {
   constructor(
     private readonly local: Local,
     private readonly disk: Disk,
+    private readonly presence: Presence,
     private readonly lateness: Lateness,
     private readonly votes: Votes,
     private readonly restraints: Restraints,
@@ -55,6 +57,8 @@ export class Fitness {
     if (run.phase === "sweeping") return { kind: "sweeping", group: run.name };
     if (run.phase === "adopting") return { kind: "not-ready" };
     if (run.phase === "stuck") return { kind: "stuck", why: run.why };
+    const yields = this.presence.yields();
+    if (yields !== undefined) return yields;
     if (this.local.nowMs < run.coolUntilMs) {
       return { kind: "cools-down", forMs: Math.ceil(run.coolUntilMs - this.local.nowMs) };
     }

@@ -20,6 +20,7 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
   const groups: Heartbeat["groups"] = {};
   for (const run of parts.groups) groups[run.name] = newsOf(parts, run);
   const asked = standing.news();
+  const version = parts.version.news();
   return {
     from: local.me,
     incarnation: local.incarnation,
@@ -37,6 +38,7 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
     signs: presence.news(),
     ...(local.noPower ? { noPower: true } : {}),
     ...(asked === undefined ? {} : { standing: asked }),
+    ...(version === undefined ? {} : { version }),
   };
 }
 

@@ -58,12 +58,22 @@ export interface Heartbeat {
    * them. Left out: nobody has asked for any, or the sender is of an earlier version.
    */
   standing?: Standing;
+  /** Left out: the sender speaks only the first cluster version. */
+  version?: VersionNews;
   /** The names of the keys that the sender accepts. Its agent adds them, and the engine does not look at them. */
   keys?: string[];
   /** The version of the sender's `cluster.yaml`. Its agent adds it, and the engine does not look at it. */
   file?: FileNews;
   /** The id of the sender's EC2 instance. Its agent adds it, if the file says `aws.watchInstances`. */
   instance?: string;
+}
+
+/** The sender's cluster versions (`cluster_version.ts`). */
+export interface VersionNews {
+  /** The newest version of its agent. */
+  speaks: number;
+  /** The version in use, as it is on its disk. Left out: the sender does not know it yet, or is writing it. */
+  uses?: number;
 }
 
 /** The part of a heartbeat that is new each time. The rest changes only when something happens. */

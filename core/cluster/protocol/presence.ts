@@ -42,6 +42,16 @@
  * the other. It does not claim for the detection time after that. So the tie-breaker may confirm a carrier up to there,
  * just as it may up to the latest heartbeat that a peer has confirmed itself (`tie_breaker.ts`).
  *
+ * ## A server that sees no signs
+ *
+ * All of this needs both servers to notice each other. An agent from before the first cluster version does not: it is
+ * *blind*, takes this server for silent, and claims with the tie-breaker after the detection time. So this server
+ * yields. From the first packet of such an agent until the detection time after its last one, it carries nothing. The
+ * blind agent sends from its start on, and an emergency stop takes less than the detection time.
+ *
+ * Its packets have the key, but repeat nothing of ours, so a recording looks the same. Therefore they count only for a
+ * server that this agent has never understood, and only with a tie-breaker. Sound votes need no such rule.
+ *
  * @module
  */
 import type { Event } from "../events.ts";
@@ -50,7 +60,7 @@ import { WARNING_OFFSET } from "../numbered.ts";
 import type { AdmittedHeartbeat, Moment } from "./message.ts";
 import type { Peers } from "./peers.ts";
 import { info, warning } from "../reasons.ts";
-import type { Obscurity, Unclear } from "../reasons/why.ts";
+import type { Condition, Obscurity, Unclear } from "../reasons/why.ts";
 import { CLOCK_DRIFT } from "../timing.ts";
 
 /** The number for `baton explain`. */
@@ -74,6 +84,8 @@ interface Sign {
 /** The signs of servers that are not understood. */
 export interface PresenceState {
   signs: Map<string, Sign>;
+  /** When the latest packet of each blind server came. */
+  blindMs: Map<string, number>;
   /** When the journal was told of a server and a cause. */
   toldMs: Map<string, number>;
   /** Servers that are off by the word of an operator, whatever comes from there. */
@@ -82,7 +94,7 @@ export interface PresenceState {
 
 /** Returns the state before the first sign. */
 export function newPresence(): PresenceState {
-  return { signs: new Map(), toldMs: new Map(), excused: new Set() };
+  return { signs: new Map(), blindMs: new Map(), toldMs: new Map(), excused: new Set() };
 }
 
 /** The presence of servers that are not understood. */
@@ -90,9 +102,10 @@ export class Presence {
   constructor(private readonly state: PresenceState, private readonly local: Local, private readonly peers: Peers) {}
 
   /** Notes a packet that was not understood. */
-  recordSign({ server, cause, message, moment, echo }: Extract<Event, { type: "unclear" }>): void {
+  recordSign({ server, cause, message, moment, echo, blind }: Extract<Event, { type: "unclear" }>): void {
     if (!this.local.others.includes(server)) return;
     const { nowMs } = this.local;
+    if (blind) this.state.blindMs.set(server, nowMs);
     const known = this.state.signs.get(server);
     // A server that is otherwise understood has only lost a packet or two, unless another server has its name.
     const tell = cause === "name" || !this.peers.fresh(server);
@@ -146,6 +159,17 @@ export class Presence {
     const lately = this.peers.understoodMs(server) < (2 * timing.detectionMs - timing.leaseMs) * (1 - 2 * CLOCK_DRIFT);
     const sinceMs = lately ? sign.provenMs : sign.latestMs;
     return nowMs - sinceMs < timing.detectionMs ? { cause: sign.cause, message: sign.message } : undefined;
+  }
+
+  /** Returns why this server may carry nothing; undefined if no blind server is there. */
+  yields(): Condition | undefined {
+    const { nowMs, spec: { tieBreaker, timing } } = this.local;
+    if (!tieBreaker) return undefined;
+    for (const [to, ms] of this.state.blindMs) {
+      if (nowMs - ms >= timing.detectionMs || this.peers.everHeard(to) || this.state.excused.has(to)) continue;
+      return { kind: "yields", to };
+    }
+    return undefined;
   }
 
   /** Returns for the status what came within the detection time, even if it holds nobody back; null if nothing did. */

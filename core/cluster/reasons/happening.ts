@@ -105,6 +105,7 @@ interface GroupHappenings {
   "deactivation-failed": OfResource & Failed & { again: boolean };
   "released": OfGroup;
   /** `switchAgoMs`: the agent stood still, and the dead man's switch acted so long ago; null if it did not. */
+  "group-yielded": { group: string; epoch: number; me: string; is: Condition };
   "lease-lost": OfGroup & { why: Why; switchAgoMs: number | null };
   "emergency-stopped": OfGroup;
   /** `again`: why the emergency stop is tried again. Left out: the machine ends. */
@@ -124,6 +125,7 @@ interface GroupHappenings {
   "operator-resets": { group: string; by: string };
   "operator-drains": { drained: string; by: string; reason: string | null };
   "operator-undrains": { drained: string; by: string };
+  "version-raised": { version: number; by: string };
   /** `to`: null if no server can take the group, and it stops all the same. */
   "drain-moves": { group: string; drained: string; to: string | null };
   /** The group stays on the drained server for now. */

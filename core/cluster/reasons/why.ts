@@ -49,6 +49,8 @@ export interface Conditions {
   "drained": { by: string; reason: string | null };
   "has-errors": { count: number };
   "not-ready": unknown;
+  /** The server `to` runs a release that can't hear this one, and would carry beside it. */
+  "yields": { to: string };
 
   // With mirrored data. The copies are those of the group on its servers.
   "copy-unseen": unknown;
@@ -323,6 +325,8 @@ interface RefusalWhys {
   "not-off-for-certain": { server: string };
   /** `server` is heard, and has everything. */
   "has-all-data": { group: string; server: string };
+  /** The servers in `old` do not speak the cluster version; nothing is known of those in `unheard`. */
+  "version-held-back": { version: number; old: readonly string[]; unheard: readonly string[] };
   "agent-stopping": unknown;
 }
 

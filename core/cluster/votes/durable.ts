@@ -10,6 +10,11 @@ import type { Intent } from "../protocol/message.ts";
 import type { Standing } from "../protocol/standing.ts";
 import type { VoteRecord } from "./vote_record.ts";
 
+/** The cluster version of agents that say nothing about versions (`protocol/cluster_version.ts`). */
+export const FIRST_VERSION = 1;
+/** The newest cluster version that this code speaks. */
+export const NEWEST_VERSION = 2;
+
 /** A write for the driver, which answers with `written` and the same number. */
 export interface Write {
   number: number;
@@ -18,6 +23,8 @@ export interface Write {
 
 /** The durable memory of one server. */
 export interface DurableState {
+  /** The cluster version in use. Left out: the first. */
+  version?: number;
   voteRecords: Record<string, VoteRecord>;
   /** Group -> its pins (`freeze/pins.ts`). */
   pins: Record<string, GroupPins>;
@@ -69,9 +76,15 @@ export interface DurableVoteTransfer {
   unsure: string[];
 }
 
+/** Returns the cluster version of a memory. */
+export function versionOf({ version = FIRST_VERSION }: DurableState): number {
+  return version;
+}
+
 /** Returns the memory of a server that has heard all the others, and has never voted. */
-export function acquainted(me: string): DurableState {
+export function acquainted(me: string, version = NEWEST_VERSION): DurableState {
   const state = emptyDurableState();
+  if (version > FIRST_VERSION) state.version = version;
   state.voteTransfer.closed[me] = 0;
   return state;
 }

@@ -197,4 +197,11 @@ export const OPERATIONS: readonly Route[] = [
     description: "Make sure first: if the server still runs, its groups are then active on two servers at once.",
     fields: { server: name("the server that is off for certain") },
   }, ({ server }, by) => ({ op: "confirm-stopped", server, by })),
+  operation({
+    name: "raise-version",
+    id: "raiseVersion",
+    summary: "end an upgrade: use the newest cluster version",
+    description: "Every server must speak it. Afterwards no server can go back to an earlier release.",
+    fields: { dryRun },
+  }, (_, by) => ({ op: "raise-version", by })),
 ];

@@ -84,6 +84,7 @@ const SERVER = z.object({
   name: text("the name in cluster.yaml"),
   status: z.enum(["online", "offline", "unknown"]),
   left: z.boolean().check(z.describe("true when it has left in order")),
+  speaks: z.optional(z.number().check(z.describe("the newest cluster version of its agent, as it was last heard"))),
   drained: z.optional(DRAIN),
   silentMs: z.nullable(ms("how long it has been silent; null: this server itself, or never heard")),
   unclear: z.nullable(z.object({ cause: text("a word for the cause"), message: text("what was received") })),
@@ -129,6 +130,10 @@ const ANSWERING = {
 export const VIEW = z.object({
   me: text("the server that answers"),
   leaving: z.boolean().check(z.describe("true when its agent is stopping")),
+  version: z.optional(z.object({
+    uses: z.number().check(z.describe("the cluster version in use")),
+    couldUse: z.nullable(z.number().check(z.describe("the version to which the cluster could rise now"))),
+  })),
   votes: z.object({
     held: z.array(text("a vote that this server has")),
     total: z.number().check(z.describe("all votes that exist")),

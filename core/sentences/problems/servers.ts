@@ -20,6 +20,8 @@ type Kinds =
   | "clocks-differ"
   | "server-left"
   | "versions-differ"
+  | "version-can-rise"
+  | "server-too-old"
   | "no-power";
 
 const PREFERRED = "Groups prefer other servers until it is well again.";
@@ -106,6 +108,16 @@ export const SERVER_WORDS: Words<Kinds> = {
     what: `${name} runs Baton ${version}, and ${me} runs ${here}`,
     why: "This is as it should be only during an update.",
     todo: ["finish the update on all servers"],
+  }),
+  "version-can-rise": ({ uses, couldUse }) => ({
+    what: `the cluster uses version ${uses}, and all servers speak version ${couldUse}`,
+    why: "Until it rises, each server can go back to its earlier release, and what needs the new version is off.",
+    todo: ["when you want to stay with this release: baton raise-version"],
+  }),
+  "server-too-old": ({ speaks, uses }, { name }) => ({
+    what: `${name} speaks cluster version ${speaks}, and the cluster uses ${uses}`,
+    why: "It votes and carries by the rules of its release, and promises nothing that is newer.",
+    todo: [`upgrade Baton on ${name}`],
   }),
   "no-power": (_, { name }) => ({
     what: `${name} runs with --no-power`,

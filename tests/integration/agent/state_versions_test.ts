@@ -41,10 +41,10 @@ Deno.test("the state of another version is refused with both versions, and nothi
     for (const path of [first, second]) {
       await anew();
       const text = await Deno.readTextFile(path);
-      await Deno.writeTextFile(path, text.replace('"format":1', '"format":2,"baton":"9.1.0"'));
+      await Deno.writeTextFile(path, text.replace('"format":1', '"format":99,"baton":"9.1.0"'));
       // The other one is torn, which would otherwise set it aside.
       await Deno.writeTextFile(path === first ? second : first, "{");
-      await refused(/written by Baton 9\.1\.0: its format is 2, and this version reads only format 1/);
+      await refused(/written by Baton 9\.1\.0: its format is 99, and this version reads formats up to/);
     }
     await anew();
     await rewrite(second, (state) => state.pins = { g: { server1: { number: 1, boot: "b", until: 7 } } });

@@ -51,6 +51,7 @@ function callsOf(file: string, dir: string): Readonly<Record<string, readonly (r
     reset: [["failover1", ...at]],
     drain: [["server2", "--wait", "0", ...at]],
     undrain: [["server2", ...at]],
+    "raise-version": [[...at], ["--dry-run", ...at]],
     suspend: [["tcp1", ...at]],
     resume: [["tcp1", ...at]],
     freeze: [["failover1", "--wait", "0", ...at]],

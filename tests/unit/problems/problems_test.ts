@@ -138,6 +138,12 @@ const CASES: Record<ProblemKind, Case> = {
   "versions-differ": ["notice", /server2 runs Baton 2, and server1 runs 1/, (seen) => {
     seen.preflight.peers["server2"]!.version = "2";
   }],
+  "version-can-rise": ["notice", /uses version 1, and all servers speak version 2/, (seen) => {
+    seen.view.version = { uses: 1, couldUse: 2 };
+  }],
+  "server-too-old": ["warning", /server2 speaks cluster version 1, and the cluster uses 2/, (seen) => {
+    seen.view.servers[1]!.speaks = 1;
+  }],
   "key-change": ["notice", /the key is being changed\nserver2 does not have the new one/, (seen) => {
     seen.keys = { accepted: 2, waiting: ["server2"] };
   }],
