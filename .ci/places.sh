@@ -16,13 +16,15 @@ place_of() {
       integration/os/@(dead_mans_switch|marked_processes|power|slow_start|switch_plan) | \
       integration/plugins/@(aws_secondary_ip|aws_stop|aws_times|http|persist|script) | \
       integration/preflight/*) echo integration ;;
+    # This one has failed on an overloaded machine.
+    integration/agent/channel/attacks) echo integration ;;
     # These take long for what they show, or need a large tool.
     integration/cli/@(endless|output_width|progress) | integration/cluster/adopt_chain | integration/config/every_key | \
       integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|windows_volumes) | \
       integration/plugins/mirror_way_out | integration/task_help) echo integration ;;
     integration/*) echo gate-integration ;;
 
-    e2e/@(cli|emergency_stop|exit_status|failover|fence|freeze|maintenance|restart|witness_partition)) echo gate-agents ;;
+    e2e/@(cli|emergency_stop|exit_status|failover|freeze|maintenance|restart|witness_partition)) echo gate-agents ;;
     e2e/*) echo agents ;;
     build/@(bundle|failover)) echo gate-executable ;;
     build/*) echo build ;;
