@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { addedVariables } from "../os/added_variables.ts";
 import { join } from "node:path";
 import { RecoveryScripts, type ScriptOrder } from "../../../core/agent/monitors/recovery_scripts.ts";
 import type { Event } from "../../../core/cluster/events.ts";
@@ -35,7 +36,7 @@ Deno.test("recovery scripts: a script knows what it is for, by Baton's names and
     const { answers, order } = bench({ script: dump, reactivation: dump, failover: dump, finalAction: dump });
     const seen = async (step: ScriptOrder["step"]) => {
       await order(step)();
-      return new Set((await Deno.readTextFile(out)).trim().split("\n"));
+      return new Set(addedVariables(await Deno.readTextFile(out)));
     };
     const common = [
       "BATON_COUNT=2",

@@ -1,5 +1,6 @@
 /** Both fence types through the suite that every fence passes. */
 import assert from "node:assert/strict";
+import { addedVariables } from "../os/added_variables.ts";
 import { join } from "node:path";
 import { Fault } from "../../../core/base/fault.ts";
 import awsStop from "../../../plugins/fence/aws-stop.ts";
@@ -73,7 +74,7 @@ Deno.test("fence script: the program is told whom to stop, by the options of the
   });
   assert.equal(await script.stop(context), "sh ended with status 0: done");
   assert.deepEqual(
-    (await Deno.readTextFile(out)).trim().split("\n"),
+    addedVariables(await Deno.readTextFile(out)),
     ["BATON_ACTION=stop", "BATON_SERVER=server1", "BATON_TARGET=server2", "BATON_TARGET_MACHINE=outlet 2"],
   );
 });

@@ -117,7 +117,7 @@ Deno.test("a part of the engine takes in a heartbeat that was admitted, and no o
   const states = [me, peer].map((name) => newState({ ...start, me: name!, incarnation: name! }));
   const [mine, theirs] = states.map((state) => partsOf(start.spec, state));
   const received = heartbeatOf(theirs!, 1);
-  // @ts-expect-error It was only received: `deno task check` fails where this is no error any more.
+  // @ts-expect-error It was only received: `.ci/labs types` fails where this is no error any more.
   const unchecked: Parameters<Voter["learn"]>[0] = received;
   assert.equal(unchecked, received);
   assert.equal(mine!.peers.admit(received), undefined, "it acknowledges nothing that was sent");
