@@ -129,6 +129,8 @@ export class Agent {
       watchdog,
       background: this.#background,
       handle,
+      timing: (group) => engine.timing(group),
+      holds: (group) => engine.glance.holds(group),
       adopts: (group) => engine.glance.adopts(group),
       thawed: (group) => engine.glance.intent(group)?.frozen === undefined,
       record,

@@ -24,6 +24,7 @@ import { error } from "./reasons.ts";
 import type { ClusterSpec } from "./spec.ts";
 import { switchActedMs } from "./stopping/stop_budget.ts";
 import { type EngineStart, type EngineState, extend, forkOf, newState } from "./state.ts";
+import type { GroupTiming } from "./timing.ts";
 import { isReleasedBySwitch } from "./votes/switch_release.ts";
 import { type View, view } from "./view.ts";
 
@@ -103,6 +104,11 @@ export class Engine {
   leaseUntilMs(group: string): number {
     const { groupByName, leases } = this.#parts;
     return leases.untilMs(groupByName.get(group)?.lease ?? null);
+  }
+
+  /** Returns the times of a group under its present lease. */
+  timing(_group: string): GroupTiming {
+    return { ...this.#parts.local.spec.timing, stopTimeMs: 0, killsFirst: false };
   }
 
   /** Returns what the dead man's switch of a group may send; null if the others would ignore it. */

@@ -80,8 +80,11 @@ export type Event =
   | { type: "unclear"; server: string; cause: Obscurity; message: string; moment?: Moment; echo?: Moment; blind?: true }
   /** The tie-breaker was asked at `startedMs` (this server's clock) and answered, or did not. */
   | { type: "tie-breaker"; startedMs: number; reached: boolean; message: string }
-  /** The remains of a group from an earlier process are removed, or could not be removed. */
-  | { type: "swept"; group: string; failure?: Failure }
+  /**
+   * The remains of a group from an earlier process are removed, or could not be removed. `seen`: something of it is
+   * seen running.
+   */
+  | { type: "swept"; group: string; failure?: Failure; seen?: true }
   /**
    * The agent has looked whether a frozen group still runs that an earlier agent left. `failure`: a resource is not
    * there; then `swept` follows.
@@ -163,7 +166,16 @@ export type Command =
     /** The servers whose writes an operator has given up, so that the group can be activated here. */
     discards?: readonly string[];
   }
-  | { do: "deactivate"; group: string; resource: string; epoch: number; cause: Cause; attempt: number }
+  /** `confirmed`: it takes the place of an emergency stop, because a majority has confirmed this server since. */
+  | {
+    do: "deactivate";
+    group: string;
+    resource: string;
+    epoch: number;
+    cause: Cause;
+    attempt: number;
+    confirmed?: true;
+  }
   /**
    * Cancels what is in flight and takes everything of the group down within `budgetMs`, addresses first. `again`: the
    * emergency stop before has failed, and a majority has confirmed since it began, so the lease is what the engine says

@@ -5,6 +5,7 @@
  */
 import type { Candidates } from "./groups/candidates.ts";
 import type { GroupRun } from "./groups/group.ts";
+import type { Voter } from "./votes/voter.ts";
 import type { VoteTransfer } from "./votes/vote_transfer.ts";
 import type { Intents } from "./groups/intents.ts";
 import type { Intent } from "./protocol/message.ts";
@@ -25,6 +26,7 @@ export interface LastHeard {
 export class Glance {
   constructor(
     private readonly peers: Peers,
+    private readonly voter: Voter,
     private readonly voteTransfer: VoteTransfer,
     private readonly intents: Intents,
     private readonly standing: StandingRequests,
@@ -40,6 +42,11 @@ export class Glance {
   /** Returns whether a group may still run here that an earlier agent has left, because it is frozen. */
   adopts(group: string): boolean {
     return this.groups.some(({ name, phase }) => name === group && phase === "adopting");
+  }
+
+  /** Returns whether the vote record says that this server may be active. */
+  holds(group: string): boolean {
+    return this.voter.holds(group);
   }
 
   /** Returns whether a group is up here without a lease, and goes on without this agent. */

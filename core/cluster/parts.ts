@@ -160,6 +160,6 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     finalActions,
     monitors,
     ending,
-    glance: new Glance(peers, voteTransfer, intents, standing, candidates, groups),
+    glance: new Glance(peers, voter, voteTransfer, intents, standing, candidates, groups),
   };
 }

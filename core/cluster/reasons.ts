@@ -6,6 +6,8 @@
  */
 import type { ReasonCode } from "./reasons/code.ts";
 import type { Happening } from "./reasons/happening.ts";
+import { NOTIFY_CODES } from "./reasons/notify.ts";
+import { SWITCH_CODES } from "./reasons/switch.ts";
 
 /** One decision or observation. */
 export type Reason = Happening & {
@@ -103,8 +105,7 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | "not-prepar
   "state-folder-lost": "state-folder",
   "state-folder-back": "state-folder",
   "state-lost": "left",
-  "receiver-fails": "notify",
-  "receiver-works": "notify",
+  ...NOTIFY_CODES,
   "history-waits": "history",
   "history-back": "history",
   "history-damaged": "history",
@@ -119,9 +120,7 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | "not-prepar
   "watchdog-starves": "safeguard",
   "watchdog-not-fed": "safeguard",
   "watchdog-withheld": "safeguard",
-  "switch-tied": "safeguard",
-  "switch-lost": "safeguard",
-  "switch-fired": "safeguard",
+  ...SWITCH_CODES,
   "traffic-refused": "interconnect",
   "heartbeat-too-large": "interconnect",
   "packets-dropped": "interconnect",

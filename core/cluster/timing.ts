@@ -42,6 +42,14 @@ export interface Timing {
   detectionMs: number;
 }
 
+/** The times of one group. They keep the safety inequality too. */
+export interface GroupTiming extends Timing {
+  /** The part of `stopMs` that the group's stop commands have together, beyond their usual share; 0 without `stopTime`. */
+  stopTimeMs: number;
+  /** True if the usual shares are too short to ask anything to stop: without a `stopTime`, the kill comes first. */
+  killsFirst: boolean;
+}
+
 /** The presets. `relaxed` has the guide's numbers: a heartbeat each 3 s, a time-out of 30 s. */
 export const TIMING_PRESETS: Readonly<Record<"fast" | "standard" | "relaxed", Timing>> = {
   fast: { intervalMs: 200, leaseMs: 1_200, pauseMs: 300, stopMs: 1_490, detectionMs: 3_000 },

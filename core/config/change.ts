@@ -156,10 +156,11 @@ function tieBreakers({ quorum, tieBreaker }: ClusterConfig): unknown {
 
 /** Returns the settings with which the resources of a group are started and stopped. */
 function started({ resources }: GroupConfig): unknown {
-  return resources.map(({ options, activateTimeoutMs, deactivateTimeoutMs }) => ({
+  return resources.map(({ options, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers }) => ({
     options,
     activateTimeoutMs,
     deactivateTimeoutMs,
+    keepsLeftovers,
   }));
 }
 

@@ -161,6 +161,8 @@ export interface ResourceConfig extends ResourceSpec {
   written: WrittenOptions;
   activateTimeoutMs: number;
   deactivateTimeoutMs: number;
+  /** True if processes that outlive the stop command are meant to stay. */
+  keepsLeftovers?: true;
 }
 
 /** A monitor. */

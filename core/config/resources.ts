@@ -99,6 +99,13 @@ const KEYS = {
     single: true,
     description: "resources of the group that must be activated first; default: none, the order of the file counts",
   },
+  leftovers: {
+    type: "string",
+    oneOf: ["end", "keep"],
+    default: "end",
+    description: "what to do with processes of the resource that outlive its stop command. end: wait for them, then " +
+      "end them; keep: they are meant to stay",
+  },
   activation: ACTIVATION,
   deactivation: DEACTIVATION,
   monitor: COMPANION,
@@ -174,6 +181,7 @@ export async function readResource(
     activateTimeoutMs: activation?.timeout ?? plugin.defaults?.activateTimeoutMs ?? RESOURCE_DEFAULTS.activateTimeoutMs,
     deactivateTimeoutMs: deactivation?.timeout ?? plugin.defaults?.deactivateTimeoutMs ??
       RESOURCE_DEFAULTS.deactivateTimeoutMs,
+    ...(values.leftovers === "keep" ? { keepsLeftovers: true } : {}),
     activateRetries: activation?.retries ?? plugin.defaults?.activateRetries ?? RESOURCE_DEFAULTS.activateRetries,
     ...given({ activateFailovers: activation?.failovers, activateFinalAction: activation?.finalAction }),
     ...(activation === undefined || activation.onTimeout === "fail"

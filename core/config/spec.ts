@@ -32,6 +32,7 @@ const OF_RESOURCE = [
   "written",
   "activateTimeoutMs",
   "deactivateTimeoutMs",
+  "keepsLeftovers",
 ] as const;
 /** The keys of a monitor that only the agent needs. */
 const OF_MONITOR = [

@@ -8,21 +8,22 @@ import { posixGuard } from "./guard_script.ts";
 import { unitOf } from "./leave_cgroup.ts";
 import * as commands from "./linux_commands.ts";
 import { announce, awaitDetection, notifyNeighbours, readNics, whoHas } from "./linux_neighbours.ts";
-import { parsePing, parseServiceState } from "./linux_output.ts";
+import { parsePing } from "./linux_output.ts";
 import { KERNEL_DOOR, linuxPower, linuxPowerLines } from "./linux_power.ts";
 import { machineFacts } from "./machine_facts.ts";
 import { killMarked, marked } from "./marked_processes.ts";
-import type { Nic, NicAddress, ServiceState } from "./machine_state.ts";
+import type { Nic, NicAddress } from "./machine_state.ts";
 import type { DeadMansSwitch, MachineFacts, Os, SwitchPlan } from "./os.ts";
 import { LinuxVolumes } from "./linux_volumes.ts";
 import { endMachine } from "./power.ts";
+import { Systemd } from "./systemd.ts";
 import { WatchdogDevice } from "./watchdog.ts";
 
 /** Messages are parsed in some places, so they must not be translated. */
 const ENGLISH = { LC_ALL: "C" };
 
 /** Linux with iproute2 and systemd. */
-export class LinuxOs implements Os {
+export class LinuxOs extends Systemd implements Os {
   readonly name = "linux";
   readonly volumes = new LinuxVolumes();
 
@@ -114,26 +115,6 @@ export class LinuxOs implements Os {
     throw new Fault(FAULT_CODES.internal, message, { symptom, uncertain: true });
   }
 
-  async serviceState(service: string, signal: AbortSignal): Promise<ServiceState> {
-    return parseServiceState(await checked(commands.showService(service), { env: ENGLISH, signal }));
-  }
-
-  async startService(service: string, signal: AbortSignal): Promise<void> {
-    await checked(commands.changeService("start", service), { env: ENGLISH, signal });
-  }
-
-  async stopService(service: string, signal: AbortSignal): Promise<void> {
-    const command = commands.changeService("stop", service);
-    const result = await exec(command, { env: ENGLISH, signal });
-    if (result.status === 0) return;
-    const state = await this.serviceState(service, signal);
-    if (!["stopped", "failed", "missing"].includes(state)) throw commandFault(command, result);
-  }
-
-  stopServiceCommand(service: string): CommandLine {
-    return commands.changeService("stop", service);
-  }
-
   exec(command: CommandLine, options: ExecOptions): Promise<ExecResult> {
     return exec(command, options);
   }
@@ -144,10 +125,6 @@ export class LinuxOs implements Os {
 
   async power(action: "shutdown" | "reboot", reason: string, withinMs: number): Promise<void> {
     await endMachine(action, linuxPower(action, linuxPowerLines(action, reason), KERNEL_DOOR), withinMs);
-  }
-
-  killServiceCommand(service: string): CommandLine {
-    return commands.killService(service);
   }
 
   killMarked(mark: string, signal: AbortSignal): Promise<string[]> {

@@ -8,7 +8,8 @@
  * @module
  */
 import type { ExecResult } from "./exec_result.ts";
-import type { Nic, ServiceState } from "./machine_state.ts";
+import type { Nic } from "./machine_state.ts";
+import type { ServiceControl } from "./service_control.ts";
 import type { Volumes } from "./volumes.ts";
 import type { WatchdogDevice } from "./watchdog.ts";
 
@@ -28,7 +29,7 @@ export interface MachineFacts {
 }
 
 /** The operating system. */
-export interface Os {
+export interface Os extends ServiceControl {
   readonly name: OsName;
   hostname(): string;
   /** Returns the facts of this machine and of the volume that holds `dir`. Absent: nothing is known. */
@@ -63,16 +64,6 @@ export interface Os {
   announceAddress(nic: string, ip: string, signal: AbortSignal): Promise<boolean>;
   /** Returns the round trip in milliseconds, or null when no answer came within `timeoutMs`. */
   ping(ip: string, timeoutMs: number, signal: AbortSignal): Promise<number | null>;
-  serviceState(service: string, signal: AbortSignal): Promise<ServiceState>;
-  /** Returns when Windows starts a service that nobody has asked for. Absent on other systems. */
-  selfStarts?(service: string, signal: AbortSignal): Promise<{ atBoot: boolean; afterFailure: boolean }>;
-  /** Resolves once the service runs. */
-  startService(service: string, signal: AbortSignal): Promise<void>;
-  /** Resolves once the service is stopped. Succeeds when it is stopped already. */
-  stopService(service: string, signal: AbortSignal): Promise<void>;
-  stopServiceCommand(service: string): readonly [string, ...string[]];
-  /** Returns the command line that kills the processes of a service that does not stop. */
-  killServiceCommand(service: string): readonly [string, ...string[]];
   /**
    * Kills every process that belongs to `mark` (`marked_processes.ts`), whatever its group, session and parents.
    * Resolves when they are gone, or soon after `signal` aborts, with those that are left.

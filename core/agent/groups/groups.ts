@@ -7,6 +7,7 @@ import { given } from "../../base/given.ts";
 import type { Event, Failure } from "../../cluster/events.ts";
 import { type Reason, warning } from "../../cluster/reasons.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
+import type { GroupTiming } from "../../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
 import type { Background } from "../background.ts";
 import type { Contexts } from "../contexts.ts";
@@ -33,6 +34,10 @@ export interface GroupsParts extends ReleaseParts {
   watchdog: Watchdog | undefined;
   background: Pick<Background, "spawn">;
   handle(event: Event): void;
+  /** Returns the times of a group under its present lease. */
+  timing(group: string): GroupTiming;
+  /** Returns whether the vote record of this server names it as the holder that has not released the group. */
+  holds(group: string): boolean;
   /** Returns whether a group may still run here that is frozen. */
   adopts(group: string): boolean;
   /** Returns whether a group is not to be frozen any more. */

@@ -4,3 +4,6 @@ export interface NotifyHappenings {
   "receiver-fails": { receiver: string; message: string };
   "receiver-works": { receiver: string };
 }
+
+/** Their words for `baton explain`. */
+export const NOTIFY_CODES = { "receiver-fails": "notify", "receiver-works": "notify" } as const;

@@ -8,3 +8,10 @@ export interface SwitchHappenings {
   "switch-tied": { group: string; message: string };
   "switch-lost": { group: string; message: string };
 }
+
+/** Their words for `baton explain`. */
+export const SWITCH_CODES = {
+  "switch-tied": "safeguard",
+  "switch-lost": "safeguard",
+  "switch-fired": "safeguard",
+} as const;
