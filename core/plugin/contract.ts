@@ -177,6 +177,16 @@ export interface CompanionMonitor {
   everywhere?: true;
   /** Reactivations before a failover, unless the file says how many. Absent: 3. */
   reactivations?: number;
+  /**
+   * False: it has no grace after a start. Its first failure counts, and the group does not wait for it to be called
+   * online. For a monitor that only sees whether something runs. Absent: it has a grace, as every other monitor.
+   */
+  grace?: false;
+  /**
+   * Makes it give way to the file. Unless the resource has a section `monitor`, it is left out where the file has a
+   * monitor of its type with the same values of these options. If its name is in use, it takes another one.
+   */
+  yieldsBy?: readonly string[];
 }
 
 /**
