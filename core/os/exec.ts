@@ -72,7 +72,7 @@ export async function exec(command: CommandLine, options: ExecOptions): Promise<
   const pipes = new ProgramPipes();
   const started = Deno.build.os === "windows" ? await startOnWindows(command, options) : spawn(command, options);
   const { child } = started;
-  pipes.started();
+  pipes.started(child.pid);
   const hasEnded = options.spared ? () => {} : programBegun(child.pid);
   // The readers start before anything is awaited, so that the program never blocks on a full pipe.
   const outputs = [new BoundedOutput(child.stdout), new BoundedOutput(child.stderr)] as const;

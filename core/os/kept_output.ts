@@ -32,24 +32,21 @@ if [ -n "$2" ]; then cat <&4 3<&- & fi
 cat <&3 4<&- &
 `;
 
-/** A pipe whose reading end this process has. */
-interface Pipe {
-  fd: string;
-  /** The kernel's name of the pipe. */
-  name: string;
-}
-
 /** Finds the pipes of one program among all open ones. Created right before the program starts. */
 export class ProgramPipes {
   readonly #before: ReadonlySet<string> = new Set(openFiles());
-  #pipes: Pipe[] = [];
+  /** The kernel's names of the pipes. */
+  #names: readonly string[] = [];
 
-  /** Has to be called in the step in which the program was started. */
-  started(): void {
-    this.#pipes = openFiles().filter((fd) => !this.#before.has(fd)).flatMap((fd) => {
-      const name = linkOf(fd);
-      return name?.startsWith("pipe:") && mayRead(fd) ? [{ fd, name }] : [];
-    });
+  /**
+   * Has to be called in the step in which the program was started. Other threads open and close files too, so the files
+   * that are new here only count if the program has ended, or changed its output, already.
+   */
+  started(pid: number): void {
+    const own = [1, 2].map((fd) => pipeAt(`/proc/${pid}/fd/${fd}`));
+    const fresh = () => openFiles().filter((fd) => !this.#before.has(fd)).map((fd) => pipeAt(`${FILES}/${fd}`));
+    const isAsStarted = !own.includes(undefined) && own[0] !== own[1];
+    this.#names = (isAsStarted ? own : fresh()).filter((name) => name !== undefined);
   }
 
   /**
@@ -57,10 +54,10 @@ export class ProgramPipes {
    * has to continue to read.
    */
   async handOver(): Promise<boolean> {
-    const open = this.#pipes.filter(({ fd, name }) => linkOf(fd) === name);
+    const open = openFiles().filter((fd) => this.#names.includes(pipeAt(`${FILES}/${fd}`) ?? "") && mayRead(fd));
     if (open.length === 0) return false;
     try {
-      return await startReader(open.map(({ fd }) => `/proc/${Deno.pid}/fd/${fd}`));
+      return await startReader(open.map((fd) => `/proc/${Deno.pid}/fd/${fd}`));
     } catch {
       return false;
     }
@@ -95,9 +92,11 @@ function openFiles(): string[] {
   }
 }
 
-function linkOf(fd: string): string | undefined {
+function pipeAt(path: string): string | undefined {
+  if (Deno.build.os !== "linux") return undefined;
   try {
-    return Deno.readLinkSync(`${FILES}/${fd}`);
+    const name = Deno.readLinkSync(path);
+    return name.startsWith("pipe:") ? name : undefined;
   } catch {
     return undefined;
   }
