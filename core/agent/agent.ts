@@ -7,6 +7,7 @@
 import type { ApplyRequest } from "./apply/apply_request.ts";
 import type { Engine } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
+import type { Heartbeat } from "../cluster/protocol/message.ts";
 import { error, type Reason } from "../cluster/reasons.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { toldView } from "../sentences/view.ts";
@@ -28,7 +29,7 @@ import { Contexts } from "./contexts.ts";
 import { Drills } from "./drill/drills.ts";
 import { Isolation } from "./drill/isolation.ts";
 import { Driver } from "./driver.ts";
-import { CLOSE_MS, closeMs, endedBy, POWER_MS } from "./ending.ts";
+import { CLOSE_MS, closeMs, endedBy, farewellMs, POWER_MS } from "./ending.ts";
 import { EXIT_STATUS } from "./exit_status.ts";
 import { goOn } from "./go_on.ts";
 import { CloudCalls } from "./groups/cloud_calls.ts";
@@ -79,6 +80,9 @@ export class Agent {
   readonly engineState = (): unknown => stateNow(this.engine.state());
   /** Asks another server. */
   readonly ask: Ask = (...question) => this.#interconnect!.ask(...question);
+  /** Returns whether another server leaves, or has left, because somebody has stopped its agent. */
+  readonly askedToLeave = (server: string): boolean =>
+    this.engine.state().peers.get(server)?.heartbeat?.askedToLeave === true;
   /** Passes requests of operators on to other servers. */
   readonly operations: Operations;
   /** Rehearses failovers. */
@@ -87,6 +91,8 @@ export class Agent {
   #files: FileChanges | null = null;
   #again = false;
   #woundUp: Promise<void> | undefined;
+  /** The wait for the last notifications; undefined before the engine has asked for the end. */
+  #farewell: Promise<unknown> | undefined;
   #finish: (ended: Ended) => void = () => {};
   /** Resolves once the agent has ended and holds nothing any more. */
   readonly ended: Promise<Ended>;
@@ -103,7 +109,7 @@ export class Agent {
     this.#driver = new Driver(engine, {
       clock,
       save: (durable) => state.save(durable),
-      send: (heartbeat) => this.#interconnect?.send(heartbeat),
+      send: (heartbeat) => this.#interconnect?.send(this.#completed(heartbeat)),
       accept: (command) => this.#commands.accept(command),
       record,
       recorder: history.recorder,
@@ -150,6 +156,7 @@ export class Agent {
     const isolation = this.#isolation = new Isolation(clock);
     const lastHeard = (other: string) => engine.glance.lastHeard(other);
     this.#outside = new Outside(parts, { contexts: this.#contexts, clock, isolation, lastHeard, handle, record });
+    const machineEnd = new MachineEnd(parts, powerLog, config.timing.stopMs, () => this.#groups.upForMs(this.#down()));
     this.#commands = new Commands({
       orders: this.#groups.orders,
       mirrors: this.#groups.mirrors,
@@ -157,7 +164,12 @@ export class Agent {
       scripts: this.#scripts,
       witness: this.#outside.witness,
       fencing: this.#outside.fencing,
-      machineEnd: new MachineEnd(parts, powerLog, config.timing.stopMs, () => this.#groups.upForMs(this.#down())),
+      machineEnd: {
+        carryOut: async (command) => {
+          await this.#sayFarewell();
+          await machineEnd.carryOut(command);
+        },
+      },
       background: this.#background,
       exit: (command) => this.#exit(command),
     });
@@ -345,7 +357,23 @@ export class Agent {
     });
   }
 
+  /** Adds to a heartbeat what only the agent knows. */
+  #completed(heartbeat: Heartbeat): Heartbeat {
+    const { reason, forced } = this.engine.state().leave;
+    const asked = reason?.kind === "asked-to-leave" && !forced && this.#breakdown.reason === undefined;
+    return asked ? { ...heartbeat, askedToLeave: true } : heartbeat;
+  }
+
+  /** Resolves when the last notifications have left, or can't be waited for any longer. */
+  #sayFarewell(): Promise<unknown> {
+    if (this.#farewell !== undefined) return this.#farewell;
+    const ms = farewellMs(this.engine.state().groups.values(), this.#contexts.leaseLeftMs);
+    const { farewell } = this.parts;
+    return this.#farewell = ms > 0 && farewell ? atMost(ms, Promise.resolve().then(farewell)) : Promise.resolve();
+  }
+
   #exit({ reason: why, final }: ExitCommand): () => void {
+    this.#farewell = this.#sayFarewell();
     const reason = clause(why);
     const ended = endedBy(reason, final === true, this.#again, this.#breakdown.reason);
     if (unguardedGroups(this.engine).length === this.#groups.orders.size) return () => this.#finish(ended);
@@ -368,6 +396,7 @@ export class Agent {
     await Promise.all([
       atMost(closeMs(ended, this.parts.config.timing.stopMs), this.#woundUp = this.#windUp()),
       atMost(POWER_MS, this.#commands.power),
+      this.#farewell,
     ]);
     this.core.watchdog?.close();
     this.history.end();

@@ -34,6 +34,8 @@ export interface AgentParts {
   load?: LoadConfig;
   /** Answer further questions of other servers. */
   handlers?: readonly Handler[];
+  /** Tells others of a final action before it ends the agent. It is abandoned when its time is over (`ending.ts`). */
+  farewell?: () => Promise<void>;
   /** Set if no agent could start with the file on disk; `config` is then the one before it. */
   rejected?: Rejected | undefined;
 }

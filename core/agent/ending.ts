@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { GroupState } from "../cluster/groups/group_state.ts";
 import { endMs } from "../cluster/stopping/stop_budget.ts";
 import { type Ended, inOrder } from "./agent_parts.ts";
 import { EXIT_STATUS } from "./exit_status.ts";
@@ -12,8 +13,30 @@ import { MAX_POWER_MS } from "./power/machine_end.ts";
 export const CLOSE_MS = 5_000;
 /** If something may still be up, only the end of the process lets the dead man's switch act. In milliseconds. */
 const FORCED_CLOSE_MS = 300;
+/** The longest time for which a final action waits for its notifications, in milliseconds. */
+const FAREWELL_MS = 5_000;
 /** The end of the process must not cut the power actions short. In milliseconds. */
-export const POWER_MS: number = MAX_POWER_MS + 6_000;
+export const POWER_MS: number = FAREWELL_MS + MAX_POWER_MS + 6_000;
+
+/**
+ * Returns how long a final action may wait for its notifications, in milliseconds.
+ *
+ * Nobody counts on the end of a server on which every group is down or frozen. While a group is up under a lease, the
+ * wait takes a quarter of what is left of it, so the end still begins before an emergency stop would. In every other
+ * case another server may count on the end, and nothing waits.
+ */
+export function farewellMs(
+  groups: Iterable<Pick<GroupState, "name" | "phase" | "lost" | "frozen">>,
+  leaseLeftMs: (group: string) => number,
+): number {
+  const allowed = [...groups].map(({ name, phase, lost, frozen }) => {
+    if (phase === "offline" || frozen) return Infinity;
+    return !lost && LEASED.includes(phase) ? Math.max(0, leaseLeftMs(name) / 4) : 0;
+  });
+  return Math.min(FAREWELL_MS, ...allowed);
+}
+
+const LEASED: readonly GroupState["phase"][] = ["activating", "online", "deactivating", "stuck"];
 
 /** Returns the time that an agent has to close everything, in milliseconds. */
 export function closeMs(ended: Ended, stopMs: number): number {

@@ -138,6 +138,7 @@ export const serverNewsSchema: z.ZodMiniType<Omit<Heartbeat, keyof Pulse | "grou
   keys: z.exactOptional(z.array(text(64)).check(z.maxLength(8))),
   file: z.exactOptional(z.object({ generation: count, digest: text(64), running: text(64) })),
   instance: z.exactOptional(z.string().check(z.regex(INSTANCE_ID))),
+  askedToLeave: z.exactOptional(z.literal(true)),
 });
 
 /** The durable memory. */

@@ -214,6 +214,7 @@ async function runAgent(
     load,
     rejected,
     handlers: [notifications.handler],
+    farewell: notifications.farewell,
     noPower: options.boolean("no-power"),
     onJournal: logJournal,
     log: pluginLog,
@@ -232,7 +233,7 @@ async function runAgent(
   const settled = trial?.settle(agent.ended);
   const ended = await agent.ended;
   lasting.close();
-  notifications.close();
+  await notifications.close(inOrder(ended));
   await settled;
   stop.agent = null;
   // If something may still be active, only the end of this process lets the dead man's switch stop it.

@@ -39,6 +39,9 @@ export interface Notification {
   alerts: Alert[];
 }
 
+/** An event that could not be delivered for so long is dropped, in milliseconds. */
+export const EVENT_MS = 3_600_000;
+
 /** A higher number is more urgent. */
 export const URGENCY: Readonly<Record<Severity, number>> = { notice: 0, warning: 1, critical: 2 };
 

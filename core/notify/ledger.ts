@@ -3,9 +3,19 @@
  * queue: after an outage of the receiver, it gets the present state. The servers merge their ledgers before one of them
  * sends, as Alertmanager does with its notification log.
  *
+ * An agent that has just started has not looked at everything yet. So a problem that its predecessor has left open is
+ * not over just because this one does not see it.
+ *
  * @module
  */
 import { type Alert, URGENCY } from "./alert.ts";
+
+/** The problems that a receiver has got without their ends. */
+export interface OpenProblems {
+  open: Alert[];
+  /** The keys of those that this server sees itself. */
+  seen: string[];
+}
 
 /** The latest alert that was delivered under a key. */
 export interface Entry {
@@ -28,10 +38,33 @@ const KEEP_MS = 3_600_000;
 export class Ledger {
   readonly #entries = new Map<string, Entry & { atMs: number }>();
   readonly #seen = new Map<string, { alert: Alert; firstMs: number; lastMs: number }>();
+  /**
+   * The open problems of the agent before. They do not count as delivered, because other servers may have told their
+   * end meanwhile. `seen`: that agent saw it itself. `unsure`: this one can't know yet whether it is over.
+   */
+  readonly #inherited: Map<string, { alert: Alert; seen: boolean; unsure: boolean }>;
   #nowMs = 0;
 
   /** @param afterMs The time for which a problem has to last, or to be over. */
-  constructor(public afterMs: number) {}
+  constructor(public afterMs: number, { open, seen }: OpenProblems = { open: [], seen: [] }) {
+    this.#inherited = new Map(
+      open.map((alert) => [alert.key, { alert, seen: seen.includes(alert.key), unsure: true }]),
+    );
+  }
+
+  /** The problems whose end is still to be told. */
+  get open(): OpenProblems {
+    const open = this.#open();
+    return { open, seen: open.map(({ key }) => key).filter((key) => this.sees(key)) };
+  }
+
+  /** Notes which inherited problems this agent still can't judge. */
+  settle(isUnsure: (alert: Alert) => boolean): void {
+    for (const [key, one] of this.#inherited) {
+      one.unsure &&= !this.#seen.has(key) && isUnsure(one.alert);
+      if (!one.unsure && this.#entries.has(key)) this.#inherited.delete(key);
+    }
+  }
 
   /** Notes the problems that there are now. One that is back within `afterMs` has never ended. */
   look(alerts: readonly Alert[], nowMs: number): void {
@@ -47,18 +80,21 @@ export class Ledger {
   }
 
   sees(key: string): boolean {
-    return this.#seen.has(key);
+    const inherited = this.#inherited.get(key);
+    return this.#seen.has(key) || (inherited !== undefined && inherited.seen && inherited.unsure);
   }
 
   share(): SharedLedger {
     const entries = [...this.#entries.values()].map(({ alert, version }) => ({ alert, version }));
-    return { entries, seen: [...this.#seen.keys()] };
+    const keys = new Set([...this.#seen.keys(), ...this.#inherited.keys()]);
+    return { entries, seen: [...keys].filter((key) => this.sees(key)) };
   }
 
   /** Takes what the other servers have delivered. */
   merge(others: readonly SharedLedger[]): void {
     for (const [key, entry] of latestOf(others)) {
       const own = this.#entries.get(key);
+      if (own === undefined && entry.alert.status === "resolved") this.#inherited.delete(key);
       // An end without its beginning is left out, or the servers would hand a forgotten one to each other for ever.
       if (own === undefined ? entry.alert.status === "firing" : isLater(entry, own)) {
         this.#entries.set(key, { ...entry, atMs: this.#nowMs });
@@ -68,16 +104,20 @@ export class Ledger {
 
   /** Returns the problems that are new or worse, and those that neither this server nor one of `others` sees any more. */
   due(others: readonly Pick<SharedLedger, "seen">[] = []): Alert[] {
-    const firing = [...this.#seen.values()].filter(({ alert, firstMs, lastMs }) => {
+    const elsewhere = new Set(others.flatMap(({ seen }) => seen));
+    const over = this.#open().filter(({ key }) =>
+      !this.#seen.has(key) && !elsewhere.has(key) && !this.#inherited.get(key)?.unsure
+    );
+    return [...this.news(this.afterMs), ...over.map((alert): Alert => ({ ...alert, status: "resolved" }))];
+  }
+
+  /** Returns the problems that are new or worse, and have lasted for `afterMs`. */
+  news(afterMs: number): Alert[] {
+    return [...this.#seen.values()].filter(({ alert, firstMs, lastMs }) => {
       const told = this.#entries.get(alert.key)?.alert;
       const isNews = told?.status !== "firing" || URGENCY[alert.severity] > URGENCY[told.severity];
-      return isNews && lastMs === this.#nowMs && lastMs - firstMs >= this.afterMs;
-    });
-    const elsewhere = new Set(others.flatMap(({ seen }) => seen));
-    const over = [...this.#entries.values()].filter(({ alert: { key, status } }) =>
-      status === "firing" && !this.#seen.has(key) && !elsewhere.has(key)
-    );
-    return [...firing.map(({ alert }) => alert), ...over.map(({ alert }): Alert => ({ ...alert, status: "resolved" }))];
+      return isNews && lastMs === this.#nowMs && lastMs - firstMs >= afterMs;
+    }).map(({ alert }) => alert);
   }
 
   /** Notes that the receiver has these alerts. `others`: the ledgers that were merged. */
@@ -85,7 +125,15 @@ export class Ledger {
     const latest = latestOf([this.share(), ...others]);
     for (const alert of alerts.filter(({ status }) => status !== "event")) {
       this.#entries.set(alert.key, { alert, version: (latest.get(alert.key)?.version ?? 0) + 1, atMs: this.#nowMs });
+      this.#inherited.delete(alert.key);
     }
+  }
+
+  #open(): Alert[] {
+    const inherited = [...this.#inherited.values()].filter(({ alert }) => !this.#entries.has(alert.key));
+    return [...this.#entries.values(), ...inherited].map(({ alert }) => alert).filter(({ status }) =>
+      status === "firing"
+    );
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * Tells the receivers of `cluster.yaml` about problems and failovers. It only reads what the agent sees, and no
- * decision waits for it.
+ * decision waits for it. Only an end by a final action does, for as long as `core/agent/ending.ts` allows.
  *
  * @module
  */
@@ -13,8 +13,9 @@ import type { ClusterConfig } from "../config/config.ts";
 import type { ReceiverConfig } from "../config/receiver.ts";
 import { problemsOf } from "../problems/problems.ts";
 import type { Seen } from "../problems/seen.ts";
-import { alertOf } from "./alert.ts";
-import { Events } from "./events.ts";
+import { type Alert, alertOf } from "./alert.ts";
+import { Events, type EventsParts } from "./events.ts";
+import type { Memory } from "./memory.ts";
 import { type ReceiverAsked, receiverQuestion, type ReceiverState } from "./question.ts";
 import { Receiver } from "./receiver.ts";
 import type { Sender } from "./senders/sender.ts";
@@ -22,14 +23,24 @@ import type { Sender } from "./senders/sender.ts";
 /** The time between two looks at the problems, and the time in which another server has to answer. In milliseconds. */
 const LOOK_MS = 1_000;
 const ANSWER_MS = 2_000;
+/**
+ * By this time after its start an agent has seen again what its predecessor saw. A monitor that has no result yet gets
+ * the longer one. In milliseconds.
+ */
+const SETTLED_MS = 30_000;
+const CHECKED_MS = 900_000;
 
 /** The agent, as the notifier needs it. */
-export interface NotifierParts {
+export interface NotifierParts extends Pick<EventsParts, "askedToLeave"> {
   server: string;
   /** Returns the file that the agent runs now. */
   config(): Pick<ClusterConfig, "cluster" | "notify">;
   view(): Seen;
   ask: Ask;
+  /** The memory of the agent before. */
+  memory: Memory;
+  /** Keeps the memory for the next agent. Never rejects. */
+  keep(memory: Memory): Promise<void>;
   openSender(receiver: ReceiverConfig): Sender;
   /** Gets the error when a receiver begins to fail, and null when it works again. */
   onTrouble(receiver: string, thrown: unknown): void;
@@ -38,10 +49,24 @@ export interface NotifierParts {
 /** The notifications of one agent. */
 export class Notifier {
   readonly #receivers = new Map<string, { receiver: Receiver; removed: AbortController }>();
-  readonly #events = new Events();
+  readonly #events: Events;
   readonly #failing = new Set<string>();
+  readonly #startedMs = performance.now();
+  /** The memory of the receivers that have not been opened yet. */
+  readonly #remembered: Map<string, Memory["receivers"][number]>;
+  /** True after a final action that ends this agent. */
+  #ends = false;
 
-  constructor(private readonly parts: NotifierParts) {}
+  /** It works until `signal` aborts. `spawn` gets work that ends with it too. */
+  constructor(
+    private readonly parts: NotifierParts,
+    private readonly signal: AbortSignal,
+    private readonly spawn: (work: Promise<unknown>) => void,
+  ) {
+    const { memory, view, askedToLeave } = parts;
+    this.#events = new Events({ view: () => view().view, askedToLeave }, memory.arrivals);
+    this.#remembered = new Map(memory.receivers.map((one) => [one.name, one]));
+  }
 
   /** Answers another server. */
   answer({ name, ledger }: ReceiverAsked, server: string): ReceiverState | null {
@@ -54,27 +79,66 @@ export class Notifier {
   readLine(line: JournalLine): void {
     const event = this.#events.read(line);
     if (event !== undefined) this.#receivers.forEach(({ receiver }) => receiver.add(event));
+    if (event !== undefined || line.kind === "won") this.spawn(this.keep());
+    if (event?.kind !== "final-action") return;
+    this.#ends = true;
+    this.spawn(this.#rush(false));
   }
 
-  /** Runs until `signal` aborts. `spawn` gets work that ends with it too. */
-  async run(signal: AbortSignal, spawn: (work: Promise<unknown>) => void): Promise<void> {
+  /** Resolves when what has to be told before the end of this agent is told, or could not be. */
+  async farewell(): Promise<void> {
+    if (!this.#ends) return;
+    const { me, servers } = this.parts.view().view;
+    this.#look();
+    await this.#rush(servers.every(({ name, status }) => name === me || status !== "online"));
+  }
+
+  /** Keeps the memory for the next agent. */
+  keep(): Promise<void> {
+    const receivers = [...this.#receivers].map(([name, { receiver }]) => ({ name, ...receiver.remembered }));
+    return this.parts.keep({ arrivals: this.#events.arrivals, receivers });
+  }
+
+  /** Opens the receivers at once, and then follows the problems. */
+  async run(): Promise<void> {
     do {
       try {
-        this.#followFile(signal, spawn);
+        this.#followFile();
         if (this.#receivers.size > 0) this.#look();
+        this.spawn(this.keep());
       } catch (thrown) {
         for (const { name } of this.parts.config().notify) if (!this.#failing.has(name)) this.#report(name, thrown);
       }
-    } while (await elapsed(LOOK_MS, signal));
+    } while (await elapsed(LOOK_MS, this.signal));
+  }
+
+  async #rush(last: boolean): Promise<void> {
+    await Promise.all([...this.#receivers.values()].map(({ receiver }) => receiver.rush(last, this.signal)));
+    await this.keep();
   }
 
   #look(): void {
     const nowMs = Date.now();
-    const alerts = problemsOf(this.parts.view()).map((one) => plainValue(alertOf(one, nowMs - (one.forMs ?? 0))));
-    this.#receivers.forEach(({ receiver }) => receiver.look(alerts));
+    const seen = this.parts.view();
+    this.#events.look(seen.view);
+    const alerts = problemsOf(seen).map((one) => plainValue(alertOf(one, nowMs - (one.forMs ?? 0))));
+    this.#receivers.forEach(({ receiver }) => receiver.look(alerts, (alert) => this.#isUnsure(alert, seen)));
   }
 
-  #followFile(signal: AbortSignal, spawn: (work: Promise<unknown>) => void): void {
+  /** Returns whether a problem from before this agent may still be there, although it is not seen. */
+  #isUnsure({ subject }: Alert, { view: { monitors, groups } }: Seen): boolean {
+    const ageMs = performance.now() - this.#startedMs;
+    if (ageMs < SETTLED_MS) return true;
+    if (ageMs >= CHECKED_MS) return false;
+    return monitors.some(({ name, group, status, failures, suspended }) => {
+      if (subject.kind === "monitor" ? subject.name !== name : subject.name !== group) return false;
+      const runsHere = group === null || groups.some((one) => one.name === group && one.status === "online");
+      return !suspended && runsHere && (status === "offline" || status === "unknown" || failures > 0);
+    });
+  }
+
+  #followFile(): void {
+    const { signal, spawn } = this;
     const { cluster, notify } = this.parts.config();
     for (const [name, { removed }] of this.#receivers) {
       if (notify.some((config) => config.name === name)) continue;
@@ -94,7 +158,9 @@ export class Notifier {
         server: this.parts.server,
         askOthers: (ledger, within) => this.#askOthers({ name, ledger }, within),
         onTrouble: (thrown) => this.#report(name, thrown),
+        remembered: this.#remembered.get(name),
       });
+      this.#remembered.delete(name);
       const removed = new AbortController();
       this.#receivers.set(name, { receiver, removed });
       spawn(receiver.run(AbortSignal.any([signal, removed.signal])));

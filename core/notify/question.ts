@@ -12,7 +12,8 @@ export interface ReceiverState extends SharedLedger {
   turn: "none" | "asks" | "sends";
 }
 
-const alert = z.object({
+/** The shape of an alert about a problem. */
+export const alertSchema = z.object({
   key: z.string(),
   status: z.enum(["firing", "resolved"]),
   kind: z.string(),
@@ -28,7 +29,7 @@ const alert = z.object({
   since: z.string(),
 });
 
-const ledger = { entries: z.array(z.object({ alert, version: z.int() })), seen: z.array(z.string()) };
+const ledger = { entries: z.array(z.object({ alert: alertSchema, version: z.int() })), seen: z.array(z.string()) };
 
 /** The name of a receiver, with the ledger of the asking server if it has just sent something. */
 export interface ReceiverAsked {

@@ -4,15 +4,16 @@
  * Servers that hear each other take turns by the one-bit algorithm (Burns and Lynch 1980, Lamport 1986): a server says
  * that it asks, and then asks the others. It steps back for one that sends, or asks and has an earlier name. It waits
  * for one with a later name. A server that does not answer counts for nothing, and nobody waits for ever: an alert may
- * come twice, but no server can hold it back.
+ * come twice, but no server can hold it back. An agent that is about to end waits for no turn.
  *
  * @module
  */
 import { bounded } from "../base/deadline.ts";
 import { elapsed, pause } from "../base/pause.ts";
 import type { ReceiverConfig } from "../config/receiver.ts";
-import { type Alert, isFor, type Notification, notificationOf } from "./alert.ts";
+import { type Alert, EVENT_MS, isFor, type Notification, notificationOf } from "./alert.ts";
 import { Ledger, type SharedLedger } from "./ledger.ts";
+import type { Remembered } from "./memory.ts";
 import type { ReceiverState } from "./question.ts";
 import type { Sender } from "./senders/sender.ts";
 
@@ -31,8 +32,8 @@ export const RECEIVER_TIMES = {
 /** The largest numbers of alerts in a notification, and of events that wait. */
 const MAX_ALERTS = 50;
 const MAX_EVENTS = 200;
-/** An event that could not be delivered for so long is dropped, in milliseconds. */
-const EVENT_MS = 3_600_000;
+/** The attempts of an agent that is about to end, one look apart. */
+const RUSHES = 3;
 
 /** The surroundings of a receiver. */
 export interface ReceiverParts {
@@ -42,13 +43,17 @@ export interface ReceiverParts {
   askOthers(own: SharedLedger | null, signal: AbortSignal): Promise<Map<string, ReceiverState>>;
   /** Gets the first error of several in a row, and null when a notification has arrived. */
   onTrouble(thrown: unknown): void;
+  /** The memory of the agent before. Absent: it has none. */
+  remembered?: Remembered | undefined;
   times?: typeof RECEIVER_TIMES;
 }
 
 /** One receiver, as one server sees it. */
 export class Receiver {
   readonly #ledger: Ledger;
-  #events: Alert[] = [];
+  #events: Alert[];
+  /** The latest call of `rush`; null if it has ended. */
+  #rushing: Promise<void> | null = null;
   #turn: ReceiverState["turn"] = "none";
   /** The notification that has failed last. A receiver can tell by its id that it has it already. */
   #unsent: Notification | undefined;
@@ -62,12 +67,18 @@ export class Receiver {
   readonly #times: typeof RECEIVER_TIMES;
 
   constructor(public config: ReceiverConfig, private sender: Sender, private readonly parts: ReceiverParts) {
-    this.#ledger = new Ledger(config.afterMs);
+    this.#ledger = new Ledger(config.afterMs, parts.remembered);
+    this.#events = parts.remembered?.events ?? [];
     this.#times = parts.times ?? RECEIVER_TIMES;
   }
 
   get state(): ReceiverState {
     return { turn: this.#turn, ...this.#ledger.share() };
+  }
+
+  /** The memory for the next agent. */
+  get remembered(): Remembered {
+    return { events: this.#events, ...this.#ledger.open };
   }
 
   /** Goes on with other settings. It remembers what it has sent. */
@@ -76,9 +87,10 @@ export class Receiver {
     this.#failures = this.#nextMs = 0;
   }
 
-  /** Notes all problems that there are now. */
-  look(alerts: readonly Alert[]): void {
+  /** Notes all problems that there are now. `isUnsure`: whether one from before this agent may be there unseen. */
+  look(alerts: readonly Alert[], isUnsure: (alert: Alert) => boolean = () => false): void {
     this.#ledger.look(alerts.filter((alert) => isFor(this.config, alert)), performance.now());
+    this.#ledger.settle(isUnsure);
   }
 
   /** Notes an event. Only this server knows of it. */
@@ -116,6 +128,30 @@ export class Receiver {
     }
   }
 
+  /**
+   * Sends the events at once, because this agent is about to end. `last`: no other server stays, so the critical
+   * problems go too, however new they are. Never rejects.
+   */
+  rush(last: boolean, signal: AbortSignal): Promise<void> {
+    const rushing: Promise<void> = (this.#rushing ?? Promise.resolve()).then(() => this.#rush(last, signal))
+      .finally(() => this.#rushing === rushing && (this.#rushing = null));
+    return this.#rushing = rushing;
+  }
+
+  async #rush(last: boolean, signal: AbortSignal): Promise<void> {
+    for (let left = RUSHES; left > 0; left--) {
+      try {
+        const problems = last ? this.#ledger.news(0).filter(({ severity }) => severity === "critical") : [];
+        // A receiver may take only a few alerts at a time.
+        if (!await this.#deliver(problems, [], signal)) return;
+      } catch (thrown) {
+        if (signal.aborted) return;
+        if (this.#failures++ === 0) this.parts.onTrouble(thrown);
+        await elapsed(this.#times.lookMs, signal);
+      }
+    }
+  }
+
   #hasNews(): boolean {
     const isNews = ({ key, status }: Alert) => status === "firing" || !this.#elsewhere.has(key);
     return this.#events.length > 0 || this.#ledger.due().some(isNews);
@@ -144,8 +180,16 @@ export class Receiver {
     const lately = [...this.#heard.values()].filter(({ atMs }) => performance.now() - atMs < 2.5 * this.#times.askMs);
     const due = this.#ledger.due(lately);
     this.#elsewhere = new Set(lately.flatMap(({ seen }) => seen).filter((key) => !this.#ledger.sees(key)));
+    if (this.#rushing !== null || !await this.#deliver(due, [...others.values()], signal)) return false;
+    // If this server ends now, another one has to report the end of these problems.
+    await this.parts.askOthers(this.#ledger.share(), signal);
+    return true;
+  }
+
+  /** Makes one attempt with the events and `problems`. Returns false if there are none. */
+  async #deliver(problems: readonly Alert[], others: readonly SharedLedger[], signal: AbortSignal): Promise<boolean> {
     this.#events = this.#events.filter(({ since }) => Date.now() - Date.parse(since) < EVENT_MS);
-    const fresh = notificationOf(this.config, this.parts, [...this.#events, ...due]);
+    const fresh = notificationOf(this.config, this.parts, [...this.#events, ...problems]);
     fresh.alerts.splice(this.sender.maxAlerts ?? MAX_ALERTS);
     const before = this.#unsent;
     this.#unsent = undefined;
@@ -153,11 +197,9 @@ export class Receiver {
     const sent = this.#unsent = before && contentOf(before.alerts) === contentOf(fresh.alerts) ? before : fresh;
     await bounded(signal, this.config.timeoutMs, (within) => this.sender.send(sent, within));
     this.#unsent = undefined;
-    this.#ledger.delivered(sent.alerts, [...others.values()]);
+    this.#ledger.delivered(sent.alerts, others);
     this.#events = this.#events.filter((event) => !sent.alerts.includes(event));
     this.parts.onTrouble(null);
-    // If this server ends now, another one has to report the end of these problems.
-    await this.parts.askOthers(this.#ledger.share(), signal);
     return true;
   }
 }

@@ -30,7 +30,10 @@ export function outageOf(seen: Seen, group: GroupView): Outage {
     return { kind: "on-its-way", server: busy.name, status, waiting: null, away: [] };
   }
   if (group.frozen?.server) return { kind: "frozen", server: group.frozen.server };
-  if (view.leaving) return { kind: "asked-server-leaves", server: view.me };
+  if (view.leaving) {
+    const alone = servers.every(({ name, status }) => name === view.me || status === "unknown");
+    return { kind: "asked-server-leaves", server: view.me, ...(alone ? { alone } : {}) };
+  }
   const mine = servers.find((server) => server.name === view.me);
   if (!mine) return { kind: "asked-elsewhere", server: view.me, servers: servers.map(({ name }) => name) };
   const unheard = unheardOf(view, group);

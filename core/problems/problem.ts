@@ -115,7 +115,8 @@ export type Outage =
   | { kind: "dual-active"; carriers: readonly Carrier[]; servers: string[] }
   /** The cluster itself has stopped the group for good. */
   | { kind: "given-up"; by: Exclude<Asker, string> }
-  | { kind: "asked-server-leaves"; server: string }
+  /** `alone`: no other server of the group is heard. */
+  | { kind: "asked-server-leaves"; server: string; alone?: true }
   | { kind: "asked-elsewhere"; server: string; servers: string[] }
   | { kind: "fence"; servers: Unfenced[] }
   /** The group does not run any more on the server on which it is frozen. */

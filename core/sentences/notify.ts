@@ -6,4 +6,6 @@ export const NOTIFY_SENTENCES: Wording<NotifyHappenings> = {
   "receiver-fails": ({ receiver, message }) =>
     `A notification has not reached ${receiver}, and Baton goes on trying. ${message}`,
   "receiver-works": ({ receiver }) => `Notifications reach ${receiver} again.`,
+  "notifications-forgotten": ({ path, message }) =>
+    `${path} can't be used, so notifications that the agent before had not sent yet are lost. ${message}`,
 };

@@ -66,6 +66,11 @@ export interface Heartbeat {
   file?: FileNews;
   /** The id of the sender's EC2 instance. Its agent adds it, if the file says `aws.watchInstances`. */
   instance?: string;
+  /**
+   * True if the sender leaves because somebody has stopped its agent, so that nobody is told of a failover. Its agent
+   * adds it. Left out: it stays, something has failed, or it is of an earlier release.
+   */
+  askedToLeave?: true;
 }
 
 /** The sender's cluster versions (`cluster_version.ts`). */

@@ -3,7 +3,13 @@ export interface NotifyHappenings {
   /** The first failure of several in a row; `message` has words from outside. */
   "receiver-fails": { receiver: string; message: string };
   "receiver-works": { receiver: string };
+  /** The memory of the agent before can't be read. */
+  "notifications-forgotten": { path: string; message: string };
 }
 
 /** Their words for `baton explain`. */
-export const NOTIFY_CODES = { "receiver-fails": "notify", "receiver-works": "notify" } as const;
+export const NOTIFY_CODES = {
+  "receiver-fails": "notify",
+  "receiver-works": "notify",
+  "notifications-forgotten": "notify",
+} as const;

@@ -31,6 +31,13 @@ export function outageWords(cause: Outage, group: string): Told {
         todo: [`repair what failed (baton explain ${group}), then: ${start}`],
       };
     case "asked-server-leaves":
+      if (cause.alone) {
+        return {
+          what,
+          why: `${cause.server} leaves the cluster, and hears no other server that could take ${group}.`,
+          todo: [`when ${group} should run again: start the agents of its servers`],
+        };
+      }
       return {
         what: `${group} is not online on ${cause.server}`,
         why: `${cause.server} leaves the cluster, and another server may take ${group}.`,
@@ -131,6 +138,13 @@ function discardTodo(choices: readonly Discard[], group: string): string[] {
 
 function onItsWay({ server, status, waiting, away }: Extract<Outage, { kind: "on-its-way" }>, group: string): Told {
   const later = `if it is not online within a minute: baton explain ${group}`;
+  if (server !== null && status === "offline-failure") {
+    return {
+      what: `${group} is down`,
+      why: `${server} could not stop all of it, so it does not start by itself.`,
+      todo: [`see what is left of it: baton explain ${group} on ${server}`],
+    };
+  }
   if (server !== null) {
     const stops = status === "offline-pending";
     return {

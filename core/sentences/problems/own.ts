@@ -23,7 +23,7 @@ export const OWN_WORDS: Words<Kinds> = {
   }),
   "leaving": (_, { name }) => ({
     what: `${name} leaves the cluster`,
-    why: "It stops its groups, and other servers take them.",
+    why: "It stops its groups unless they are frozen, and other servers take them if they can.",
     todo: ["wait until it has ended; another server shows the rest: baton status there"],
   }),
   "power-withheld": ({ count, latest }, { name }) => ({

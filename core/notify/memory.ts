@@ -1,0 +1,92 @@
+/**
+ * The memory of the notifier over a restart of its agent: the events that are not delivered, and the problems whose end
+ * is still to be told. It has a file of its own, which earlier releases ignore. No decision depends on it.
+ *
+ * @module
+ */
+import * as z from "zod/mini";
+import type { Alert } from "./alert.ts";
+import type { Arrival } from "./events.ts";
+import type { OpenProblems } from "./ledger.ts";
+import { alertSchema } from "./question.ts";
+
+/** The number of the layout. */
+const FORMAT = 1;
+
+/** The memory about one receiver. */
+export interface Remembered extends OpenProblems {
+  /** The events that it has not got yet. */
+  events: Alert[];
+}
+
+/** The whole memory. */
+export interface Memory {
+  arrivals: Arrival[];
+  receivers: (Remembered & { name: string })[];
+}
+
+/** The file. */
+export interface MemoryFile {
+  /** Resolves with null if there is none. */
+  read(): Promise<string | null>;
+  replace(text: string): Promise<void>;
+}
+
+const schema: z.ZodMiniType<Memory> = z.object({
+  arrivals: z.array(
+    z.object({
+      group: z.string(),
+      kind: z.enum(["failover", "move"]),
+      epoch: z.int(),
+      text: z.string(),
+      time: z.string(),
+    }),
+  ),
+  receivers: z.array(z.object({
+    name: z.string(),
+    events: z.array(z.extend(alertSchema, { status: z.literal("event") })),
+    open: z.array(alertSchema),
+    seen: z.array(z.string()),
+  })),
+});
+
+/** The memory of an agent that has none. */
+export const NO_MEMORY: Memory = { arrivals: [], receivers: [] };
+
+/** Keeps the file as the memory is. */
+export class KeptMemory {
+  #written = "";
+  #wanted = "";
+  #writing: Promise<void> | null = null;
+
+  constructor(private readonly file: MemoryFile) {}
+
+  /** Throws if the file can't be used. */
+  async recall(): Promise<Memory> {
+    const text = await this.file.read();
+    if (text === null) return NO_MEMORY;
+    const read = JSON.parse(text);
+    if (read?.format !== FORMAT) throw new Error(`its format is ${read?.format}, and this version reads ${FORMAT}`);
+    const parsed = schema.safeParse(read);
+    if (!parsed.success) throw new Error(`${parsed.error.issues[0]?.path.join(".")} has another shape`);
+    this.#written = text;
+    return parsed.data;
+  }
+
+  /** Writes the memory if it has changed. Never rejects: after a failure, the next call tries again. */
+  keep(memory: Memory): Promise<void> {
+    this.#wanted = JSON.stringify({ format: FORMAT, ...memory });
+    if (this.#wanted !== this.#written) this.#writing ??= this.#write();
+    return this.#writing ?? Promise.resolve();
+  }
+
+  async #write(): Promise<void> {
+    while (this.#wanted !== this.#written) {
+      const text = this.#wanted;
+      if (!await this.file.replace(text).then(() => true, () => false)) break;
+      this.#written = text;
+    }
+    // In the same step as the last comparison, so that a later change starts the next write.
+    this.#writing = null;
+  }
+}

@@ -1,0 +1,165 @@
+/** A notifier that ends with its agent, and the next one with its memory. */
+import assert from "node:assert/strict";
+import { farewellMs } from "../../../core/agent/ending.ts";
+import type { JournalLine } from "../../../core/agent/journal.ts";
+import type { Notification } from "../../../core/notify/alert.ts";
+import { KeptMemory } from "../../../core/notify/memory.ts";
+import { Notifier } from "../../../core/notify/notifier.ts";
+import { sleep } from "../agent/helpers.ts";
+import { timerTest } from "../fake_clock.ts";
+import { healthy } from "../problems/healthy.ts";
+import { receiverConfig } from "./alerts.ts";
+
+/** One server with its disk and its receiver. No other server answers. */
+class Server implements AsyncDisposable {
+  readonly seen = healthy();
+  readonly told: string[] = [];
+  works = true;
+  disk: string | null = null;
+  notifier!: Notifier;
+  #stop = new AbortController();
+  readonly #work: Promise<unknown>[] = [];
+
+  async start(): Promise<void> {
+    await this[Symbol.asyncDispose]();
+    this.#stop = new AbortController();
+    const kept = new KeptMemory({
+      read: () => Promise.resolve(this.disk),
+      replace: (text) => Promise.resolve(void (this.disk = text)),
+    });
+    const send = ({ alerts }: Notification) => {
+      if (!this.works) return Promise.reject(new Error("refused"));
+      return Promise.resolve(void this.told.push(...alerts.map(({ status, kind }) => `${status} ${kind}`)));
+    };
+    this.notifier = new Notifier(
+      {
+        server: "server1",
+        config: () => ({ cluster: "shop", notify: [receiverConfig({ afterMs: 5_000 })] }),
+        view: () => this.seen,
+        ask: () => Promise.reject(new Error("no answer")),
+        askedToLeave: () => false,
+        memory: await kept.recall(),
+        keep: (memory) => kept.keep(memory),
+        openSender: () => ({ prepare: () => Promise.resolve(), send }),
+        onTrouble() {},
+      },
+      this.#stop.signal,
+      (work) => this.#work.push(work),
+    );
+    this.#work.push(this.notifier.run());
+  }
+
+  line(facts: object): void {
+    const line = {
+      server: "server1",
+      group: "failover1",
+      epoch: 2,
+      text: "",
+      time: new Date().toISOString(),
+      ...facts,
+    };
+    this.notifier.readLine(line as JournalLine);
+  }
+
+  monitor(facts: object): void {
+    Object.assign(this.seen.view.monitors[0]!, facts);
+  }
+
+  /** Ends as if it were killed. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort();
+    await Promise.all(this.#work);
+  }
+}
+
+const WON = { kind: "won", cause: "failover", why: { kind: "chosen", before: null } };
+
+timerTest("notifier: the next agent delivers an event, and no later one does again", async () => {
+  await using server = new Server();
+  await server.start();
+  server.works = false;
+  server.line(WON);
+  server.line({ kind: "online" });
+  await sleep(5_000);
+  server.works = true;
+  for (let life = 0; life < 2; life++) {
+    await server.start();
+    await sleep(5_000);
+    assert.deepEqual(server.told, ["event failover"]);
+  }
+});
+
+timerTest("notifier: a failover is told although the next agent completes it", async () => {
+  await using server = new Server();
+  await server.start();
+  server.line(WON);
+  await server.start();
+  server.line({ ...WON, cause: "start" });
+  server.line({ kind: "online" });
+  await sleep(5_000);
+  assert.deepEqual(server.told, ["event failover"]);
+});
+
+timerTest("notifier: a problem is not over before the next agent has looked, and its end is told", async () => {
+  await using server = new Server();
+  server.monitor({ status: "error", failures: 1 });
+  await server.start();
+  await sleep(10_000);
+  server.monitor({ status: "offline", failures: 0 });
+  await server.start();
+  await sleep(120_000);
+  assert.deepEqual(server.told, ["firing monitor-error"]);
+  const { seen } = server.notifier.answer({ name: "ops", ledger: null }, "server2")!;
+  assert.deepEqual(seen, ["monitor-error/monitor/tcp1/failover1"], "so no other server tells its end");
+  server.monitor({ status: "normal" });
+  await sleep(5_000);
+  assert.deepEqual(server.told, ["firing monitor-error", "resolved monitor-error"]);
+});
+
+timerTest("notifier: a final action is told at once, and by the last server with its new problems", async () => {
+  for (const last of [false, true]) {
+    await using server = new Server();
+    await server.start();
+    server.monitor({ status: "error", failures: 1 });
+    server.line({ kind: "final-action", action: "stop-group" });
+    server.line({ kind: "final-action", action: "shutdown" });
+    await sleep(1);
+    assert.deepEqual(server.told, ["event final-action"]);
+    if (last) Object.assign(server.seen.view.servers[1]!, { status: "offline", left: true });
+    await server.notifier.farewell();
+    assert.deepEqual(server.told.slice(1), last ? ["firing monitor-error"] : []);
+  }
+});
+
+timerTest("notifier: a final action that could not be told is told after the reboot", async () => {
+  await using server = new Server();
+  await server.start();
+  server.works = false;
+  server.line({ kind: "final-action", action: "reboot" });
+  await server.notifier.farewell();
+  server.works = true;
+  await server.start();
+  await sleep(2_000);
+  assert.deepEqual(server.told, ["event final-action"]);
+});
+
+Deno.test("notifier: a memory of another format or shape is refused with the reason", async () => {
+  const recall = (text: string) =>
+    new KeptMemory({ read: () => Promise.resolve(text), replace: () => Promise.resolve() }).recall();
+  await assert.rejects(recall('{"format":2}'), /its format is 2, and this version reads 1/);
+  await assert.rejects(recall('{"format":1,"arrivals":[],"receivers":7}'), /receivers has another shape/);
+});
+
+Deno.test("farewell: it never delays an end on which another server may count", () => {
+  const waitMs = (leftMs: number, ...groups: object[]) =>
+    farewellMs(
+      groups.map((one) => ({ name: "g", phase: "offline", lost: false, frozen: false, ...one })),
+      () => leftMs,
+    );
+  assert.equal(waitMs(-Infinity, {}, { phase: "online", frozen: true }), 5_000);
+  assert.equal(waitMs(4_000, {}, { phase: "stuck" }), 1_000);
+  assert.equal(waitMs(-1, {}, { phase: "stuck" }), 0);
+  for (const group of [{ phase: "stuck", lost: true }, { phase: "emergency-stop" }, { phase: "sweeping" }]) {
+    assert.equal(waitMs(4_000, {}, group), 0);
+  }
+});
