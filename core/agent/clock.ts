@@ -9,6 +9,8 @@ export interface Clock {
    * clock of the system went back; 0 if there were none.
    */
   suspendedMs(): number;
+  /** True if the clock went back in what the latest call has returned. Then more time may have passed. */
+  readonly wentBack?: boolean;
 }
 
 /** The uptime of the system, in milliseconds, with its resolution. */
@@ -27,6 +29,7 @@ const MAX_READINGS = 3;
  * system goes on. A step of the wall clock moves neither of them.
  */
 export class SystemClock implements Clock {
+  wentBack = false;
   #latestMs: number;
   /**
    * The sum of all steps back of the monotonic clock. It is added to each reading, so that this clock goes on where it
@@ -61,6 +64,7 @@ export class SystemClock implements Clock {
     this.nowMs();
     const lostMs = this.#lostMs;
     this.#lostMs = 0;
+    this.wentBack = lostMs > 0;
     return Math.max(this.#behindMs(), lostMs);
   }
 

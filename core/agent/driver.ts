@@ -95,7 +95,10 @@ export class Driver {
     try {
       this.#recordStep((recorder) => recorder.stepping(event));
       const forMs = clock.suspendedMs();
-      if (forMs > 0) this.#put(this.engine.step({ type: "suspended", forMs }, clock.nowMs()));
+      if (forMs > 0) {
+        const suspended = { type: "suspended", forMs, ...(clock.wentBack ? { atLeast: true as const } : {}) } as const;
+        this.#put(this.engine.step(suspended, clock.nowMs()));
+      }
       const output = this.engine.step(event, clock.nowMs());
       wakeMs = output.wakeMs;
       this.#put(output);

@@ -100,6 +100,8 @@ export const groupLineSchema: z.ZodMiniType<[string, GroupNews]> = z.tuple([
     copy: z.exactOptional(
       z.object({ volume: name, failures: z.exactOptional(count), discards: z.exactOptional(moment) }),
     ),
+    needsMs: z.exactOptional(promiseMs),
+    waitsMs: z.exactOptional(promiseMs),
     idle: z.boolean(),
     open: z.boolean(),
     claim: z.exactOptional(count),
@@ -165,6 +167,7 @@ export const durableSchema: z.ZodMiniType<DurableState> = z.object({
     unsure: z.array(name).check(z.maxLength(64)),
   }),
   detectionMs: promiseMs,
+  waitsMs: z.exactOptional(z.record(name, promiseMs)),
   theirDetectionMs: byServer(promiseMs),
   vouched: z.exactOptional(z.array(name).check(z.maxLength(64))),
 });

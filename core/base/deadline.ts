@@ -98,6 +98,7 @@ export function isTimeout(thrown: unknown): thrown is DOMException {
   return thrown instanceof DOMException && thrown.name === "TimeoutError";
 }
 
-function timeoutError(ms: number): DOMException {
+/** Returns the error of work that has had `ms` milliseconds. */
+export function timeoutError(ms: number): DOMException {
   return new DOMException(`no answer within ${duration(Math.max(0, Math.ceil(ms)))}`, "TimeoutError");
 }

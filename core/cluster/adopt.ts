@@ -29,10 +29,17 @@ function promised(
 
 /**
  * Returns the promises about a group: which servers may carry it, whether it runs by itself, whether its data is
- * mirrored, and what it is made of.
+ * mirrored, how long it takes to stop, and what it is made of.
  */
-function carried({ name, servers, startup, mirrored, resources }: GroupSpec): unknown {
-  return { name, servers, startup, mirrored, resources: resources.map(({ name, address }) => ({ name, address })) };
+function carried({ name, servers, startup, mirrored, stopTimeMs, resources }: GroupSpec): unknown {
+  return {
+    name,
+    servers,
+    startup,
+    mirrored,
+    stopTimeMs,
+    resources: resources.map(({ name, address }) => ({ name, address })),
+  };
 }
 
 function text(value: unknown): string {

@@ -24,7 +24,7 @@ import { error } from "./reasons.ts";
 import type { ClusterSpec } from "./spec.ts";
 import { switchActedMs } from "./stopping/stop_budget.ts";
 import { type EngineStart, type EngineState, extend, forkOf, newState } from "./state.ts";
-import type { GroupTiming } from "./timing.ts";
+import { type GroupTiming, groupTiming, HURRY, ROUND_TRIP_MS } from "./timing.ts";
 import { isReleasedBySwitch } from "./votes/switch_release.ts";
 import { type View, view } from "./view.ts";
 
@@ -72,7 +72,7 @@ export class Engine {
     local.nowMs = Math.max(local.nowMs, nowMs);
     const { resumeCheck, starts } = this.#parts;
     const mayRest = event.type === "heartbeat" && event.unchanged && this.#parts.peers.mutual(event.heartbeat.from);
-    const sleptMs = resumeCheck.step(event.type === "suspended");
+    const sleptMs = resumeCheck.step(event);
     starts.stepped();
     this.#watchLeases();
     if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);
@@ -84,6 +84,7 @@ export class Engine {
     const { copies, discards, leases, written } = this.#parts;
     this.#parts.terminations.watch();
     this.#parts.version.watch();
+    this.#parts.waits.watch();
     this.#yield();
     standing.watch();
     reminders.watch();
@@ -107,8 +108,9 @@ export class Engine {
   }
 
   /** Returns the times of a group under its present lease. */
-  timing(_group: string): GroupTiming {
-    return { ...this.#parts.local.spec.timing, stopTimeMs: 0, killsFirst: false };
+  timing(group: string): GroupTiming {
+    const { groupByName, local } = this.#parts;
+    return groupByName.get(group)?.timing ?? groupTiming(local.spec, {});
   }
 
   /** Returns what the dead man's switch of a group may send; null if the others would ignore it. */
@@ -147,7 +149,7 @@ export class Engine {
         if (event.tieBreakers) tieBreaker.anew();
         return this.#adopt(event.spec);
       case "suspended":
-        return resumeCheck.suspended(event.forMs);
+        return resumeCheck.suspended(event);
       case "copy":
         return this.#parts.copies.observe(event);
       case "verdict":
@@ -233,7 +235,7 @@ export class Engine {
         this.#parts.local.say(error({ kind: "switch-fired", group: run.name, epoch: run.epoch }));
         return run.emergencyStop({ kind: "switch-fired" });
       case "swept":
-        return run.swept(event.failure);
+        return run.swept(event.failure, event.seen === true);
       case "activated":
         return run.activated(event.resource, event.epoch, event.failure, finalActions);
       case "deactivated":
@@ -262,6 +264,7 @@ export class Engine {
     const heartbeat = peers.admit(received);
     if (!heartbeat) return;
     presence.heard(heartbeat);
+    this.#parts.waits.receive(heartbeat);
     fencing.heard(heartbeat.from);
     // A vote that moves brings the pins of its giver.
     local.data.doubtFrozen(heartbeat, local.pins);
@@ -296,7 +299,7 @@ export class Engine {
       const untilMs = run.lease ? leases.count(run.lease) : -Infinity;
       if (local.nowMs < untilMs) continue;
       const why = { kind: "lease-ended", group: run.name, why: leaseReport.explain(run.lease) } as const;
-      if (run.lease) lateness.lost(run.lease, untilMs - local.spec.timing.leaseMs);
+      if (run.lease) lateness.lost(run.lease, untilMs - run.timing.leaseMs);
       const switchAgoMs = switchActedMs(local.nowMs - untilMs, local.spec.timing.pauseMs);
       local.say(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, switchAgoMs }));
       run.emergencyStop(why);
@@ -326,6 +329,8 @@ export class Engine {
     // After a lost disk, other servers may remember an earlier life of this server as the holder. That life is over.
     for (const run of groups) if (run.phase === "offline" && voter.holds(run.name)) run.release(run.why);
     for (const run of groups) {
+      if (run.phase === "sweeping") run.holdWhileSweeping();
+      this.#parts.finalActions.watch(run);
       draining.watch(run);
       decisions.decide(run, leave.leaving);
       if (!leave.leaving) draining.proceed(run);
@@ -346,7 +351,7 @@ export class Engine {
     if ((local.urgent || local.nowMs >= heartbeats.nextMs) && !resumeCheck.pending && !disk.brief) {
       // Before the first write there is no promise to wait, so a heartbeat could not count for anything.
       if (disk.written.detectionMs >= timing.detectionMs) output.heartbeat = this.#heartbeat();
-      heartbeats.nextMs = local.nowMs + timing.intervalMs;
+      heartbeats.nextMs = local.nowMs + timing.intervalMs / (this.#isLeaseAtRisk() ? HURRY : 1);
     }
     local.urgent &&= disk.brief;
     if (local.refused !== undefined) output.refused = local.refused;
@@ -358,14 +363,31 @@ export class Engine {
     return output;
   }
 
+  /**
+   * Returns whether a long lease, here or at a server that this one votes for, has missed a confirmation and may still
+   * be saved. Then the first moment in which packets pass again must not be missed.
+   */
+  #isLeaseAtRisk(): boolean {
+    const { local: { nowMs, me, spec }, groups, leases, peers, voter } = this.#parts;
+    const dueMs = 2 * spec.timing.intervalMs + ROUND_TRIP_MS;
+    return groups.some((run) => {
+      const { holder, released } = voter.voteRecord(run.name);
+      if (holder === null || released || run.frozen || !(run.spec.endsAtOnce || run.spec.stopTimeMs)) return false;
+      const { leaseMs, killsFirst } = run.timing;
+      const agoMs = nowMs - (holder === me ? leases.untilMs(run.lease) - leaseMs : peers.confirmedMs(holder));
+      return killsFirst && agoMs > dueMs && agoMs < leaseMs + dueMs;
+    });
+  }
+
   #wakeMs(): number {
     const { local: { nowMs, startedMs, spec }, disk, tieBreaker, witness, fencing, voter, leases, resumeCheck } =
       this.#parts;
     const heartbeatMs = disk.brief ? disk.wakeMs : this.#state.heartbeats.nextMs;
-    const times = [startedMs + spec.timing.detectionMs, tieBreaker.supportsAtMs, witness.wakeMs()];
+    const times = [startedMs + spec.timing.detectionMs, witness.wakeMs()];
     times.push(fencing.wakeMs(), disk.wakeMs);
     for (const run of this.#parts.groups) {
       times.push(voter.opensAtMs(run.name), run.nextClaimMs, run.emergencyStopDeadlineMs);
+      if (spec.tieBreaker) times.push(tieBreaker.supportsAtMs(this.#parts.waits.waitMs(run.name)));
       if (run.lease) times.push(leases.count(run.lease));
     }
     const first = resumeCheck.pending ? resumeCheck.untilMs : heartbeatMs;

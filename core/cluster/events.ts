@@ -116,8 +116,8 @@ export type Event =
   | { type: "operator"; request: OperatorRequest }
   /** There is another file (`adopt.ts`). `tieBreakers`: from now on other tie-breakers are asked. */
   | { type: "file"; spec: ClusterSpec; tieBreakers?: true }
-  /** The machine was suspended: real time went on while this server's clock stood still. */
-  | { type: "suspended"; forMs: number };
+  /** The machine was suspended: real time went on while this server's clock stood still. `atLeast`: nobody knows how much. */
+  | { type: "suspended"; forMs: number; atLeast?: true };
 
 /** An operator's request to this server. `by` is the operator's name, for the journal. */
 export type OperatorRequest =

@@ -31,6 +31,7 @@ import { Starts } from "./groups/starts.ts";
 import { Succession } from "./groups/succession.ts";
 import { Local } from "./local.ts";
 import { ClusterVersion } from "./protocol/cluster_version.ts";
+import { GroupWaits } from "./protocol/group_waits.ts";
 import { Lateness } from "./protocol/lateness.ts";
 import { DetectionPromise } from "./protocol/detection_promise.ts";
 import { Peers } from "./protocol/peers.ts";
@@ -71,14 +72,15 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const peers = new Peers(state.peers, local, voterSet, detectionPromise);
   const presence = new Presence(state.presence, local, peers);
   const version = new ClusterVersion(state.version, local, disk, peers);
+  const waits = new GroupWaits(state.waits, local, disk, peers, version);
   const tieBreaker = new TieBreaker(state.tieBreaker, local, peers, voterSet, presence);
-  const voter = new Voter(state.voter, local, peers);
+  const voter = new Voter(state.voter, local, peers, waits, state.fencing);
   const switchReleases = new SwitchReleases(state.peers, local, peers, voter);
-  const voteTransfer = new VoteTransfer(state.voteTransfer, local, peers, voter, detectionPromise, disk);
+  const voteTransfer = new VoteTransfer(state.voteTransfer, local, peers, voter, detectionPromise, waits, disk);
   const groups = state.groups.map((group) => {
     const file = spec.groups.find(({ name }) => name === group.name);
     if (!file) throw new Error(`the file has no group ${group.name}`);
-    return new GroupRun(file, group, local, voter);
+    return new GroupRun(file, group, local, voter, waits);
   });
   const resumeCheck = new ResumeCheck(state.resume, local, peers, groups);
   const intents = new Intents(state.intents, local);
@@ -86,12 +88,12 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const standing = new StandingRequests(state.standing, local);
   const dualActive = new DualActive(local, voter, intents, groups);
   const fencing = new Fencing(state.fencing, local, peers, voterSet, presence, voter, groups);
-  const leases = new Leases(local, peers, voter, voteTransfer, tieBreaker, fencing);
-  const witness = new Witness(state.witness, local, disk, peers, voter, leases);
+  const leases = new Leases(local, peers, waits, resumeCheck, voter, voteTransfer, tieBreaker, fencing);
+  const witness = new Witness(state.witness, local, disk, peers, waits, voter, leases);
   const written = new WrittenVotes(local, disk, peers, voteTransfer, witness);
   const copies = new Copies(state.copies, local, peers, tieBreaker, fencing);
   const copyFitness = new CopyFitness(state.copies, local, peers, tieBreaker, fencing, witness, voteTransfer);
-  const furtherVote = new FurtherVote(local, tieBreaker, witness);
+  const furtherVote = new FurtherVote(local, waits, tieBreaker, witness);
   const absence = new Absence(peers, fencing);
   const leaseReport = new LeaseReport(local, peers, furtherVote, leases, absence);
   const votes = new Votes(local, peers, furtherVote, fencing, voter, voteTransfer);
@@ -109,7 +111,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const succession = new Succession(local, votes, fencing, absence);
   const claims = new Claims(state.claims, local, ballot, succession, intents, starts, copyFitness, discards);
   const decisions = new Decisions(state.decisions, local, candidates, intents, dependencies, claims, copyFitness);
-  const leave = new Leave(state.leave, local, peers, voteTransfer, dependencies, groups);
+  const leave = new Leave(state.leave, local, peers, waits, voteTransfer, dependencies, groups);
   const alternatives = new Alternatives(local, peers, candidates, groups, leases);
   const finalActions = new FinalActions(state.finalActions, local, intents, leave, groups, alternatives);
   const monitors = new Monitors(state.monitors, local, groups, decisions, leave, finalActions);
@@ -125,6 +127,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     peers,
     presence,
     version,
+    waits,
     tieBreaker,
     voter,
     switchReleases,

@@ -39,6 +39,8 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | "not-prepar
   "left-out": "final-action",
   "online-without": "online",
   "emergency-stop-withheld": "power-withheld",
+  "emergency-stop-relaxed": "lease-lost",
+  "emergency-stop-resumed": "lease-lost",
   "stop-wait-over": "stop-wait",
   "operator-starts": "operator",
   "operator-stops": "operator",

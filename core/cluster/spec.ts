@@ -32,6 +32,8 @@ export interface ClusterSpec
   /** The fence, which stops silent servers for certain. Left out: there is none. */
   fence?: FenceSpec;
   timing: Timing;
+  /** The stop time that is enough to kill everything of a group. Left out: all groups have the lease of `timing`. */
+  killStopMs?: number;
   groups: readonly GroupSpec[];
   /** Groups that should, or must, run on different servers. */
   exclusions?: readonly ExclusionSpec[];
@@ -72,6 +74,10 @@ export interface GroupSpec extends Omit<GroupValues, "policy">, Partial<Pick<Gro
   mirrored?: true;
   /** A resource of which nobody can see whether it is up, so the group can't be frozen. Left out: there is none. */
   unseen?: string;
+  /** The time that its stop commands get in an emergency, in milliseconds. Left out: their share of `timing.stop`. */
+  stopTimeMs?: number;
+  /** True if it has only addresses, and processes that Baton sees and can kill. */
+  endsAtOnce?: true;
 }
 
 /** A group that must be online before another starts. */

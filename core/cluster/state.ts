@@ -25,6 +25,7 @@ import { type LeaveState, newLeave } from "./groups/leave.ts";
 import { newStarts, type StartsState } from "./groups/starts.ts";
 import { Local, type LocalState, newLocal } from "./local.ts";
 import { type ClusterVersionState, newClusterVersion } from "./protocol/cluster_version.ts";
+import { type GroupWaitsState, newGroupWaits } from "./protocol/group_waits.ts";
 import { type LatenessState, newLateness } from "./protocol/lateness.ts";
 import { DetectionPromise, type DetectionPromiseState, newDetectionPromise } from "./protocol/detection_promise.ts";
 import { newPeers, type Peer } from "./protocol/peer.ts";
@@ -79,6 +80,7 @@ export interface EngineState {
   peers: Map<string, Peer>;
   presence: PresenceState;
   version: ClusterVersionState;
+  waits: GroupWaitsState;
   resume: ResumeState;
   lateness: LatenessState;
   tieBreaker: TieBreakerState;
@@ -135,6 +137,7 @@ export function newState(start: EngineStart): EngineState {
     peers: newPeers(local, new DetectionPromise(detectionPromise, local)),
     presence: newPresence(),
     version: newClusterVersion(local, start.speaks ?? NEWEST_VERSION),
+    waits: newGroupWaits(),
     resume: newResume(),
     lateness: newLateness(),
     tieBreaker: newTieBreaker(),

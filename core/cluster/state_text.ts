@@ -17,6 +17,14 @@ import type { EngineState } from "./state.ts";
 /** Names of numbers that are durations, not times. */
 const LENGTHS: ReadonlySet<string> = new Set([
   "detectionMs",
+  "intervalMs",
+  "leaseMs",
+  "needsMs",
+  "pauseMs",
+  "stopMs",
+  "stopTimeMs",
+  "wantedWaitMs",
+  "waitsMs",
   "budgetMs",
   "forMs",
   "lastedMs",

@@ -66,6 +66,9 @@ export const CLOCK_DRIFT = 0.001;
 /** The number of heartbeats in a row that may be lost without a healthy holder losing its lease. */
 export const LOST_HEARTBEATS = 2;
 
+/** Heartbeats are sent this many times as often while a long lease is at risk. */
+export const HURRY = 8;
+
 /** The network round trip that is also forgiven, in milliseconds. It is far above anything inside one region. */
 export const ROUND_TRIP_MS = 50;
 
@@ -107,6 +110,31 @@ export type TimingProblem =
 export function safeDetectionMs(timing: Omit<Timing, "detectionMs">): number {
   const holderMs = timing.leaseMs + timing.pauseMs + timing.stopMs;
   return Math.ceil((holderMs * (1 + CLOCK_DRIFT)) / (1 - CLOCK_DRIFT));
+}
+
+/** The parts of a file from which the times of its groups follow. */
+interface ClusterTimes {
+  timing: Timing;
+  /** The stop time that is enough to kill everything of a group. Left out: all groups have the lease of `timing`. */
+  killStopMs?: number;
+}
+
+/**
+ * Returns the times of a group. One that needs little of the stop time gets the rest as its lease, and so rides out
+ * longer blips: a group that Baton can end at once, and one whose `stopTime` the voters wait for in addition.
+ * `promised`: they do.
+ */
+export function groupTiming(
+  { timing, killStopMs }: ClusterTimes,
+  group: { stopTimeMs?: number; endsAtOnce?: true },
+  promised = true,
+): GroupTiming {
+  const stopTimeMs = promised ? group.stopTimeMs ?? 0 : 0;
+  const isShort = killStopMs !== undefined && (stopTimeMs > 0 || (group.endsAtOnce && group.stopTimeMs === undefined));
+  const sparedMs = isShort ? Math.max(0, timing.stopMs - killStopMs) : 0;
+  const own = { ...timing, leaseMs: timing.leaseMs + sparedMs, stopMs: timing.stopMs - sparedMs + stopTimeMs };
+  const detectionMs = Math.max(timing.detectionMs, safeDetectionMs(own));
+  return { ...own, detectionMs, stopTimeMs, killsFirst: sparedMs > 0 };
 }
 
 /**

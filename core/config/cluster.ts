@@ -32,6 +32,7 @@ import { readSection } from "./shape/read.ts";
 import { NAME, type SectionShape, type ShapeKeys } from "./shape/shape.ts";
 import { unknownName } from "./unknown_name.ts";
 import { stopLoadWarnings } from "./stop_load.ts";
+import { checkStopTimes, killStopMs } from "./group_times.ts";
 import { checkMirrorTiming, readTiming, TIMING_SHAPE } from "./timing.ts";
 import { readWatchdog, WATCHDOG_SHAPE } from "./watchdog.ts";
 
@@ -177,6 +178,7 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
   const groups = await readGroups(written.get("groups"), context);
   checkClaims(groups, servers, context);
   checkMirrorTiming(written.get("timing"), timing, groups.map(({ config }) => config), context);
+  checkStopTimes(written.get("groups"), timing, groups.map(({ config }) => config), context);
   const targets = groups.map(({ config, resourceNames }) => ({
     name: config.name,
     servers: config.servers,
@@ -212,6 +214,7 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
     ...declaredIn(AGENT_KEYS, values),
     ...given({ https }),
     timing,
+    ...given({ killStopMs: killStopMs(written.get("timing"), timing, groups.map(({ config }) => config)) }),
     ...quorum,
     tieBreaker: values.tieBreaker ?? "any",
     ...given({ fence }),

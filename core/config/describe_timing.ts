@@ -19,6 +19,7 @@ import {
   pausesMs,
   survivesLoss,
 } from "./longest_outage.ts";
+import { describeGroupTimes } from "./group_times.ts";
 import { describeRouteLoad } from "./route_load.ts";
 import { describeStopLoad } from "./stop_load.ts";
 import { describeWatchdog } from "./watchdog.ts";
@@ -87,6 +88,7 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
   const others = group.servers.length > 1;
   const fence = fenceMs === 0 ? "" : ` + fence ${noLess(fenceMs)}`;
   return [
+    describeGroupTimes(config, group),
     `group ${group.name}: activation at most ${sumOfAttempts(activationOf(group))}`,
     `group ${group.name}: deactivation at most ${sumOfAttempts(deactivationOf(group))}`,
     ...(others

@@ -17,6 +17,7 @@ import {
   STOP_AFTER_SHAPE,
 } from "./dependencies.ts";
 import type { Cursor, Entry } from "./document.ts";
+import { endsAtOnce, STOP_TIME_SHAPE } from "./group_times.ts";
 import { activationOrder } from "./resource_order.ts";
 import { type ReadResource, readResource, RESOURCES_SHAPE } from "./resources.ts";
 import { readServerNames } from "./servers.ts";
@@ -50,6 +51,7 @@ const KEYS = {
   healthy: HEALTHY,
   startAfter: START_AFTER_SHAPE,
   stopAfter: STOP_AFTER_SHAPE,
+  stopTime: STOP_TIME_SHAPE,
   resources: RESOURCES_SHAPE,
 } as const satisfies ShapeKeys;
 
@@ -112,7 +114,8 @@ async function readGroup({ key: name, place, value }: Entry, context: FileContex
       ...declaredIn(GROUP_KEYS, values),
       ...given({ healthy }),
       ...(startAfter.length === 0 ? {} : { startAfter }),
-      ...given({ stopAfter }),
+      ...given({ stopAfter, stopTimeMs: values.stopTime }),
+      ...(endsAtOnce(resources.map(({ config }) => config)) ? { endsAtOnce: true as const } : {}),
       resources: resources.map((resource) => resource.config),
       ...(mirrored ? { mirrored: true as const } : {}),
     },

@@ -7,7 +7,7 @@
  */
 import { tryPauseMs } from "../cluster/groups/try_pause.ts";
 import { HEAD_START_MS } from "../cluster/stopping/fencing.ts";
-import { CLOCK_DRIFT, ROUND_TRIP_MS } from "../cluster/timing.ts";
+import { CLOCK_DRIFT, groupTiming, ROUND_TRIP_MS } from "../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig } from "./config.ts";
 
 /** The time limit of one attempt to start or stop a resource, in milliseconds, and how often it is repeated. */
@@ -61,7 +61,8 @@ export function pausesMs(retries: number): number {
 
 /** Returns the longest outages of a group. */
 export function longestOutage(config: Cluster, group: GroupConfig): LongestOutage {
-  const { timing: { intervalMs, leaseMs, detectionMs }, witness } = config;
+  const { timing: { intervalMs, leaseMs }, witness } = config;
+  const { detectionMs } = groupTiming(config, group);
   const deactivationMs = attemptsMs(deactivationOf(group));
   const activationMs = attemptsMs(activationOf(group));
   // Those who come before get an interval to settle, and the next heartbeat says so. Then the claim goes out, and the

@@ -36,7 +36,7 @@ const KEYS = {
     max: 60_000,
     description:
       "time limit for an answer; default: for a tie-breaker the heartbeat interval, for a witness a quarter of " +
-      "the lease, or that of the type if it is shorter",
+      "the lease, or that of the type if it is shorter. A later answer of a witness still counts",
   },
   individually: INDIVIDUALLY_SHAPE,
 } as const satisfies ShapeKeys;

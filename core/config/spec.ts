@@ -9,7 +9,7 @@ import { unseenIn } from "./lookers.ts";
  * so that a key of the engine is declared only once.
  */
 export function toSpec(config: ClusterConfig): ClusterSpec {
-  const { timing, exclusions, lastServer, fence } = config;
+  const { timing, exclusions, lastServer, fence, killStopMs } = config;
   return {
     servers: config.servers.map(({ name }) => name),
     tieBreaker: config.quorum.length > 0,
@@ -17,7 +17,7 @@ export function toSpec(config: ClusterConfig): ClusterSpec {
     timing,
     exclusions,
     ...declaredIn(CLUSTER_KEYS, config),
-    ...given({ lastServer, fence: fence && { wait: fence.wait } }),
+    ...given({ killStopMs, lastServer, fence: fence && { wait: fence.wait } }),
     groups: config.groups.map((group) => groupSpec(group, config)),
     monitors: config.monitors.map((monitor) => without(monitor, OF_MONITOR)),
   };

@@ -150,6 +150,10 @@ const SENTENCES: Wording<Happenings> = {
   "operator-drains": ({ drained, by, reason }) => `${by} drains ${drained}${because(reason)}.`,
   "version-raised": ({ version, by }) =>
     `${by} raises the cluster to version ${version}: no server can go back to an earlier release.`,
+  "emergency-stop-relaxed": ({ group }) =>
+    `A majority confirms that no other server has ${group}, so it gets the time of an ordinary stop.`,
+  "emergency-stop-resumed": ({ group, why }) =>
+    `Emergency stop of ${group}, because another server waits for it: ${clause(why)}.`,
   "group-yielded": ({ group, me, is }) => `${group} stops at once, because ${me} ${predicate(is)}.`,
   "operator-undrains": ({ drained, by }) => `${by} ends the drain of ${drained}: it may take groups again.`,
   "drain-moves": ({ group, drained, to }) =>

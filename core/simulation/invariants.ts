@@ -146,7 +146,8 @@ export class Invariants {
     this.#risen = true;
     const behind = servers.find((server) => (this.#spoken.get(server) ?? version) < version);
     if (behind !== undefined) this.#break(`${name} uses version ${version}, which ${behind} has never spoken`);
-    if (!this.#asked && !this.#forgetful && servers.some((server) => this.#old.has(server))) {
+    const isNeeded = machine.spec.groups.some(({ stopTimeMs }) => stopTimeMs !== undefined);
+    if (!this.#asked && !isNeeded && !this.#forgetful && servers.some((server) => this.#old.has(server))) {
       this.#break(`${name} closes the way back by itself`);
     }
   }

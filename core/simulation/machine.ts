@@ -198,9 +198,10 @@ export class Machine implements Server {
   /** Kills the agent at once (kill -9). The dead man's switch takes the groups down within the stop time. */
   kill(): void {
     if (!this.engine) return;
+    const deadlines = this.#work.deadlines();
     this.#die();
     this.#loseWrite();
-    this.#work.deadMansSwitch();
+    this.#work.deadMansSwitch(deadlines);
   }
 
   /** Turns the power of the machine off, so that nothing on it goes on. */

@@ -6,6 +6,13 @@ export interface Manners {
   deactivateFails: number;
   /** The largest share of its budget that an emergency stop takes; above 1 it never ends in time. */
   emergencyStopShare: [number, number];
+  /**
+   * The time that the service needs from the first request to stop, however often it is asked. Baton can't see or
+   * kill it, so only the end of the machine is faster. Left out: it stops as the other manners say.
+   */
+  stopsMs?: number;
+  /** The only group that is so slow. Left out: all are. */
+  slowGroup?: string | undefined;
 }
 
 /** Nothing fails, and everything is fast. */

@@ -43,6 +43,8 @@ export interface Plan {
   mirrored?: boolean;
   /** True if switches may fire beside their agents, and EC2 may report terminations. Left out: no. */
   surprises?: boolean;
+  /** True if the first group has a stop time, and the second can be ended at once. Left out: all have the same times. */
+  timed?: boolean;
   /** When all faults stop. */
   quietMs: number;
   /** The actions in the order of time. */
@@ -56,7 +58,7 @@ export function tenths(ms: number): number {
 
 /** Writes a plan. */
 export function formatPlan(plan: Plan): string {
-  const { seed, kind, groups, cloud, grey, maintained, mirrored, surprises, quietMs, actions } = plan;
+  const { seed, kind, groups, cloud, grey, maintained, mirrored, surprises, timed, quietMs, actions } = plan;
   return [
     `seed ${seed}`,
     `kind ${kind}`,
@@ -66,6 +68,7 @@ export function formatPlan(plan: Plan): string {
     ...(maintained ? ["maintained"] : []),
     ...(mirrored ? ["mirrored"] : []),
     ...(surprises ? ["surprises"] : []),
+    ...(timed ? ["timed"] : []),
     `quiet ${seconds(quietMs)}`,
     ...actions.map(formatAction),
   ].join("\n") + "\n";
@@ -83,7 +86,7 @@ export function formatAction({ atMs, what, params }: Action): string {
 /** Reads a plan. It ignores empty lines and lines that begin with `#`. */
 export function parsePlan(text: string): Plan {
   const plan = { seed: 0, kind: "", groups: 1, cloud: false, quietMs: NaN, actions: [] as Action[] };
-  const ends: Pick<Plan, "grey" | "maintained" | "mirrored" | "surprises"> = {};
+  const ends: Pick<Plan, "grey" | "maintained" | "mirrored" | "surprises" | "timed"> = {};
   text.split("\n").forEach((line, index) => {
     const words = line.trim().split(/\s+/);
     const [first = "", second = ""] = words;
@@ -93,13 +96,15 @@ export function parsePlan(text: string): Plan {
     else if (first === "kind") plan.kind = second;
     else if (first === "groups") plan.groups = numberOf(second, index + 1);
     else if (first === "cloud") plan.cloud = true;
-    else if (first === "grey" || first === "maintained" || first === "mirrored" || first === "surprises") {
+    else if (
+      first === "grey" || first === "maintained" || first === "mirrored" || first === "surprises" || first === "timed"
+    ) {
       ends[first] = true;
     } else if (first === "quiet") plan.quietMs = milliseconds(second, index + 1);
     else {throw new Error(
         `line ${
           index + 1
-        }: a plan has seed, kind, groups, cloud, grey, maintained, mirrored, surprises, quiet and actions; not ${first}`,
+        }: a plan has seed, kind, groups, cloud, grey, maintained, mirrored, surprises, timed, quiet and actions; not ${first}`,
       );}
   });
   if (plan.kind === "" || Number.isNaN(plan.quietMs)) throw new Error("a plan needs a line `kind` and a line `quiet`");

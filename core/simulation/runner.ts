@@ -282,6 +282,7 @@ const ACTS: Readonly<Record<string, Act>> = {
   manners: ({ params, servers }) => {
     for (const machine of servers()) {
       machine.manners = {
+        ...machine.manners,
         activateMs: params.range("activate", CALM.activateMs),
         activateFails: params.number("activate-fails", CALM.activateFails),
         deactivateMs: params.range("deactivate", CALM.deactivateMs),
@@ -289,6 +290,10 @@ const ACTS: Readonly<Record<string, Act>> = {
         emergencyStopShare: params.range("emergency-stop", CALM.emergencyStopShare),
       };
     }
+  },
+  /** Sets how long the services of a server need to stop. They belong to another manager, so nothing kills them. */
+  "slow-stop": ({ params, servers }) => {
+    for (const machine of servers()) machine.manners = { ...machine.manners, stopsMs: params.number("for") };
   },
   /** Sends the request of an operator. */
   ask: (scene) => {

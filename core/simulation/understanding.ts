@@ -82,8 +82,9 @@ export class Understanding {
 /** Returns what a release reads of a heartbeat. It drops the fields that it does not know. */
 function readBy({ speaks }: Server, heartbeat: Heartbeat): Heartbeat {
   if (speaks > FIRST_VERSION) return heartbeat;
-  const { version: _, ...known } = heartbeat;
-  return known;
+  const { version: _, groups, ...known } = heartbeat;
+  const older = Object.entries(groups).map(([name, { needsMs: _needs, waitsMs: _waits, ...news }]) => [name, news]);
+  return { ...known, groups: Object.fromEntries(older) };
 }
 
 function unclear(server: string, cause: Obscurity): Extract<Event, { type: "unclear" }> {

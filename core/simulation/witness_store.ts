@@ -11,6 +11,8 @@ import type { Scene, Server } from "./scene.ts";
 
 /** The fate of requests to the store. The shares exclude each other, in this order. */
 export interface WitnessManners {
+  /** The time limit of a request. Left out: the time of a lease. */
+  limitMs?: number;
   latencyMs: [number, number];
   /** Share of requests that never arrive. */
   lost: number;
@@ -77,7 +79,7 @@ export class WitnessStore extends Reach {
     this.#keep(group, null);
   }
 
-  /** Carries out a request of `machine` and answers it within the lease time, while its process lives. */
+  /** Carries out a request of `machine` and answers it within the lease time, while its process lives. A slow one is answered again. */
   ask(machine: Server, question: Question): void {
     const { world, manners } = this;
     const random = this.#random(machine.name);
@@ -88,7 +90,7 @@ export class WitnessStore extends Reach {
       random.between(...manners.latencyMs),
       random.between(...manners.slowMs),
     ];
-    const deadlineMs = machine.spec.timing.leaseMs;
+    const deadlineMs = manners.limitMs ?? machine.spec.timing.leaseMs;
     const { life } = machine;
     const answer = (inMs: number, outcome: () => WitnessOutcome) => {
       world.after(inMs, () => {
@@ -102,7 +104,10 @@ export class WitnessStore extends Reach {
     if (this.outage || !this.reachedBy(machine.name) || kind < lost) return unreached(deadlineMs, "it timed out");
     if (kind < lost + throttled) return unreached(latencyMs, "it asks for fewer requests");
     if (kind < lost + throttled + slow) {
-      world.after(Math.max(deadlineMs, slowMs), execute);
+      world.after(Math.max(deadlineMs, slowMs), () => {
+        const outcome = execute();
+        answer(latencyMs / 2, () => outcome);
+      });
       return unreached(deadlineMs, "it timed out");
     }
     if (kind < lost + throttled + slow + replyLost) {

@@ -6,6 +6,7 @@
  * @module
  */
 import type { Command, Event, Failure } from "../cluster/events.ts";
+import { type GroupTiming, groupTiming } from "../cluster/timing.ts";
 import type { Cloud } from "./cloud.ts";
 import type { Invariants } from "./invariants.ts";
 import type { Mirror } from "./mirror.ts";
@@ -71,6 +72,10 @@ export class Work {
   readonly #orders = new Map<string, number>();
   /** Group -> when the emergency stop that is in flight began, in true time. */
   readonly #stopSinceMs = new Map<string, number>();
+  /** Group -> when its slow service will be down, since somebody has asked it to stop; in true time. */
+  readonly #downMs = new Map<string, number>();
+  /** Group -> the times of its dead man's switch. */
+  readonly #timing = new Map<string, GroupTiming>();
   readonly #releases: SwitchReleases;
   #orderCount = 0;
 
@@ -91,6 +96,7 @@ export class Work {
     this.#releases.clear();
     this.#unguarded.clear();
     this.#stopSinceMs.clear();
+    this.#downMs.clear();
     drawTermination(this.machine, this.world);
   }
 
@@ -143,14 +149,19 @@ export class Work {
         : undefined;
       if (failure) this.#unguarded.add(group);
       else this.#unguarded.delete(group);
+      this.#arm(group);
       if (!failure && !this.#missing(group)) this.#releases.settle(group);
       this.machine.deliver({ type: "guarded", group, ...(failure ? { failure } : {}) });
     });
   }
 
+  #arm(group: string): void {
+    if (this.machine.engine) this.#timing.set(group, this.machine.engine.timing(group));
+  }
+
   /** Removes what an earlier process may have left of the group. */
   sweep(group: string): void {
-    this.#sweep(group, this.random.between(1, 120));
+    this.#sweep(group, this.random.between(1, 120) + this.#stoppingMs(group));
   }
 
   #sweep(group: string, inMs: number): void {
@@ -177,6 +188,41 @@ export class Work {
     this.#unguarded.delete(group);
     this.#guarding.delete(group);
     this.#stopSinceMs.delete(group);
+    this.#downMs.delete(group);
+  }
+
+  /** Asks a slow service to stop, in `inMs`. Returns how long it needs from then; 0 if the service is not slow. */
+  #stoppingMs(group: string, inMs = 0): number {
+    const { stopsMs, slowGroup = group } = this.machine.manners;
+    if (stopsMs === undefined || slowGroup !== group || !this.machine.active(group)) return 0;
+    const askedMs = this.world.nowMs + inMs;
+    const downMs = Math.min(this.#downMs.get(group) ?? Infinity, askedMs + stopsMs);
+    this.#downMs.set(group, downMs);
+    return Math.max(0, downMs - askedMs);
+  }
+
+  /** Returns the times with which the switch of a group was armed. */
+  #timingOf(group: string): GroupTiming {
+    return this.#timing.get(group) ?? groupTiming(this.machine.spec, {});
+  }
+
+  /** Returns the time until another server may begin with a group, less a margin, by the lease of the agent. */
+  #leftMs(group: string): number {
+    const { engine, clockMs, rate } = this.machine;
+    const { pauseMs, stopMs } = this.#timingOf(group);
+    return ((engine?.leaseUntilMs(group) ?? -Infinity) - clockMs + pauseMs + HURRIED_SHARE * stopMs) / rate;
+  }
+
+  /** The last resort of a switch: the machine ends after `inMs` if the group is up, and no agent has moved that. */
+  #endMachine(group: string, resources: ReadonlySet<string>, inMs: number): void {
+    this.machine.after(Math.max(0, inMs), () => {
+      if (resources.size === 0 || this.on.get(group) !== resources) return;
+      const moreMs = this.machine.paused ? 0 : this.#leftMs(group);
+      if (moreMs > LOOK_AGAIN_MS) return this.#endMachine(group, resources, Math.min(moreMs, SWEEP_AGAIN_MS));
+      this.world.note(this.machine, `The dead man's switch of ${group} ends the machine.`);
+      this.machine.crash();
+      this.world.restartLater(this.machine);
+    });
   }
 
   /** Returns whether the dead man's switch of the group is armed while it is up. */
@@ -191,27 +237,34 @@ export class Work {
       const untilMs = engine?.leaseUntilMs(name) ?? Infinity;
       if (!this.machine.active(name) || untilMs === Infinity) continue;
       const inMs = Math.max(0, untilMs - clockMs + timing.pauseMs) / rate;
-      if (inMs < ms) this.switchOff(name, inMs);
+      if (inMs < ms) this.switchOff(name, inMs, undefined, this.#leftMs(name));
     }
   }
 
+  /** Returns the deadlines that the switches have from the agent: group -> the time that is left. */
+  deadlines(): Map<string, number> {
+    return new Map([...this.on.keys()].map((group) => [group, this.#leftMs(group)]));
+  }
+
   /** Fires the dead man's switch of each group, which takes the group down within the stop time. */
-  deadMansSwitch(): void {
-    for (const group of this.on.keys()) this.switchOff(group, 0, this.#releases.died(group));
+  deadMansSwitch(deadlines: ReadonlyMap<string, number>): void {
+    for (const group of this.on.keys()) this.switchOff(group, 0, this.#releases.died(group), deadlines.get(group));
   }
 
   /**
    * Fires the dead man's switch of `group` after `inMs`. It takes down the resources that were up when it was last
-   * told. `down` follows if the switch itself has done that.
+   * told. `down` follows if the switch itself has done that. A service that needs more than `deadlineMs` ends with the machine.
    */
-  switchOff(group: string, inMs: number, down = () => {}): void {
+  switchOff(group: string, inMs: number, down = () => {}, deadlineMs = this.#leftMs(group)): void {
     const resources = this.on.get(group);
     if (!resources || resources.size === 0 || this.#unguarded.has(group)) return;
-    const { stopMs } = this.machine.spec.timing;
+    const { stopMs } = this.#timingOf(group);
     // A switch that fires during the agent's emergency stop knows that the stop time already runs, and hurries.
     const leftMs = (this.#stopSinceMs.get(group) ?? Infinity) + HURRIED_SHARE * stopMs - this.world.nowMs - inMs;
     const workMs = Math.min(this.random.between(...SWITCH_SHARE) * stopMs, Math.max(0, leftMs));
-    this.machine.after(inMs + workMs, () => {
+    const slowMs = this.#stoppingMs(group, inMs);
+    if (slowMs > 0) this.#endMachine(group, resources, deadlineMs);
+    this.machine.after(inMs + Math.max(workMs, slowMs), () => {
       if (resources.size === 0) return;
       this.world.note(this.machine, `The dead man's switch takes down ${group}.`);
       resources.clear();
@@ -225,6 +278,8 @@ export class Work {
     const resources = this.on.get(group) ?? new Set();
     this.on.set(group, resources);
     if (resources.size === 0) this.#unguarded.delete(group);
+    this.#downMs.delete(group);
+    this.#arm(group);
     if (resources.size === 0 && command.attempt === 1) {
       this.world.invariants.begins(this.machine, group, command.cause);
     }
@@ -275,7 +330,10 @@ export class Work {
     const { group, resource, epoch } = command;
     this.world.invariants.stops(this.machine, group);
     const failure = this.#failure(this.trouble.deactivate, resource, this.machine.manners.deactivateFails);
-    this.#later(group, this.machine.manners.deactivateMs, () => {
+    if (command.confirmed) this.#stopSinceMs.delete(group);
+    const [from, to] = this.machine.manners.deactivateMs;
+    const slowMs = this.#stoppingMs(group);
+    this.#later(group, [from + slowMs, to + slowMs], () => {
       if (!failure) this.on.get(group)?.delete(resource);
       this.#answer({ type: "deactivated", group, resource, epoch }, failure);
     });
@@ -286,7 +344,8 @@ export class Work {
     this.world.invariants.stops(this.machine, group);
     const [from, to] = this.machine.manners.emergencyStopShare;
     this.#stopSinceMs.set(group, this.world.nowMs);
-    this.#later(group, [from * budgetMs, to * budgetMs], () => {
+    const slowMs = this.#stoppingMs(group);
+    this.#later(group, [Math.max(from * budgetMs, slowMs), Math.max(to * budgetMs, slowMs)], () => {
       this.#clear(group);
       this.#answer({ type: "emergency-stopped", group, epoch });
     });

@@ -37,6 +37,7 @@ export function clusterOf(words: Words): ClusterSpec {
     tieBreaker: plain.includes("tie-breaker"),
     witness: plain.includes("witness"),
     timing: TIMING_PRESETS[oneOf(options, "timing", ["fast", "standard", "relaxed"], "fast")],
+    ...(plain.includes("long-leases") ? { killStopMs: 680 } : {}),
     emergencyStop: oneOf(options, "emergency-stop", ["stop-service", "shutdown", "reboot"], "shutdown"),
     ...(options.has("fence") ? { fence: { wait: oneOf(options, "fence", ["auto", "always"], "auto") } } : {}),
     ...(options.has("survivor") ? { survivor: needed(options.get("survivor"), "survivor=SERVER") } : {}),
@@ -72,6 +73,7 @@ export function groupOf(words: Words, cluster: ClusterSpec): GroupSpec {
     "stop-after",
     "stop-at",
     "stop-timeout",
+    "stop-time",
   ]);
   const { options, plain } = words;
   return {
@@ -89,6 +91,8 @@ export function groupOf(words: Words, cluster: ClusterSpec): GroupSpec {
         },
       }
       : {}),
+    ...(options.has("stop-time") ? { stopTimeMs: durationOf(options.get("stop-time")) } : {}),
+    ...(plain.includes("ends-at-once") ? { endsAtOnce: true } : {}),
     ...startAfterOf(words),
     ...stopAfterOf(words),
     resources: namesOf(options, "resources", ["vip1", "app1"]).map((name) => ({

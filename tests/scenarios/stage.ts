@@ -256,8 +256,12 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     if (plain[1] !== "on" && plain[1] !== "off") throw new Error("usage: tie-breaker SERVER|all on|off");
     for (const machine of machines(world, plain[0])) world.tieBreakerReach(machine.name, plain[1] === "on");
   },
-  /** `witness server1 off`: it does not reach the witness; `witness all off`: an outage. */
+  /** `witness server1 off`: it does not reach the witness; `witness all off`: an outage; `witness takes 2s 1s`: its time and the limit. */
   witness: (world, { plain }) => {
+    if (plain[0] === "takes") {
+      const ms = durationOf(plain[1]);
+      return void Object.assign(world.witness.manners, { slow: 1, slowMs: [ms, ms], limitMs: durationOf(plain[2]) });
+    }
     if (plain[1] !== "on" && plain[1] !== "off") throw new Error("usage: witness SERVER|all on|off");
     for (const machine of machines(world, plain[0])) world.witness.reach(machine.name, plain[1] === "on");
   },
@@ -292,6 +296,25 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   /** Stopping what is left without a lease takes longer than it may; `hang server1 off`: as long as ever again. */
   hang: (world, { plain }) => {
     world.machine(plain[0] ?? "").manners.emergencyStopShare = plain[1] === "off" ? STEADY.emergencyStopShare : [2, 2];
+  },
+  /** `stops server1 10s [GROUP]`: its services need so long from the first request to stop, and nothing can kill them. */
+  stops: (world, { plain }) => {
+    for (const machine of machines(world, plain[0])) {
+      Object.assign(machine.manners, { stopsMs: durationOf(plain[1]), slowGroup: plain[2] });
+    }
+  },
+  /** The file of a server has no stop times, from its next start on. */
+  "without-stop-times": (world, { plain }) => {
+    const machine = world.machine(plain[0] ?? "");
+    machine.file = { ...world.spec, groups: world.spec.groups.map(({ stopTimeMs: _, ...group }) => group) };
+  },
+  /** `blip server1 6s`: it reaches no server and no further vote for this time. */
+  blip: (world, { plain: [server = "", time] }) => {
+    for (const [from, to] of ways(world, [server, "all"])) world.cut(from, to);
+    world.tieBreakerReach(server, false);
+    world.witness.reach(server, false);
+    world.run(durationOf(time));
+    world.heal();
   },
   /** How long a write to a disk takes from here on: `disk server1 1500ms`, `disk server1 well`. */
   disk: (world, { plain }) => {

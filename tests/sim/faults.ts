@@ -17,6 +17,7 @@ import { drawMirrorFaults, isMirrored } from "./mirror_faults.ts";
 import { drawNewGroup } from "./new_groups.ts";
 import { Overload } from "./overload.ts";
 import { drawReleases } from "./releases.ts";
+import { drawSlowStops } from "./slow_stops.ts";
 import { ServiceFaults } from "./service_faults.ts";
 import { SlowFaults } from "./slow_faults.ts";
 
@@ -73,7 +74,8 @@ export function planOf(seed: number, { kind: only, mirrored }: Wish = {}): Plan 
   const maintained = drawMaintenance(seed, spec, draft) ? { maintained: true } : {};
   const slow = new Random(seed ^ 0x51f15e5d);
   new SlowFaults(spec, slow, draft.drawnFrom(slow)).overlay(faults.steady);
-  const head = { seed, kind, groups, cloud, ...faults.steady ? {} : { surprises: true } };
+  const timed = drawSlowStops(seed, spec.servers, draft) ? { timed: true } : {};
+  const head = { seed, kind, groups, cloud, ...timed, ...faults.steady ? {} : { surprises: true } };
   const plan = draft.plan({ ...head, ...(slow.chance(GREY) ? { grey: true } : {}), ...maintained });
   if (!isMirrored(mirrored ? null : seed, plan.actions)) return plan;
   drawMirrorFaults(seed, draft);

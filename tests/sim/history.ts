@@ -39,9 +39,9 @@ export function history(seed: number, options: PlayOptions & Wish = {}): History
 
 /** Runs a plan. */
 export function play(plan: Plan, { keepTrace = false, tolerant = false, look }: PlayOptions = {}): HistoryResult {
-  const { kind, groups, cloud, mirrored = false } = plan;
+  const { kind, groups, cloud, mirrored = false, timed = false } = plan;
   if (!isKind(kind)) throw new Error(`${kind} is no kind of cluster`);
-  const world = new World(clusterOf(kind, groups, { cloud, mirrored }), plan.seed);
+  const world = new World(clusterOf(kind, groups, { cloud, mirrored, timed }), plan.seed);
   world.keepTrace = keepTrace;
   world.releases = { fails: 0.25, late: 0.2, recorded: 0.3, fires: plan.surprises ? 0.1 : 0 };
   if (plan.surprises) world.terminated = 0.3;

@@ -27,6 +27,9 @@ export const KINDS: readonly Kind[] = [
   "five",
 ];
 
+/** The stop time of the first group of a cluster that is `timed`, in milliseconds. */
+const STOP_TIME_MS = 4_000;
+
 const SERVERS: Readonly<Record<string, number>> = { two: 2, three: 3, four: 4, five: 5 };
 
 /** True for what `--kind` may say. */
@@ -46,20 +49,25 @@ export function serversOf(kind: Kind): string[] {
 export function clusterOf(
   kind: Kind,
   groups: number,
-  { timing = TIMING_PRESETS.fast, cloud = false, mirrored = false }: {
+  { timing = TIMING_PRESETS.fast, cloud = false, mirrored = false, timed = false }: {
     timing?: Timing;
     cloud?: boolean;
     mirrored?: boolean;
+    timed?: boolean;
   } = {},
 ): ClusterSpec {
   const servers = serversOf(kind);
-  const specs = Array.from({ length: groups }, (_, i) => groupOf(i, servers, mirrored));
+  const specs = Array.from({ length: groups }, (_, i): GroupSpec => ({
+    ...groupOf(i, servers, mirrored),
+    ...(!timed ? {} : i === 0 ? { stopTimeMs: STOP_TIME_MS } : i === 1 ? { endsAtOnce: true } : {}),
+  }));
   return {
     servers,
     tieBreaker: kind.includes("tie-breaker"),
     witness: kind.includes("witness"),
     ...(kind.includes("fence") ? { fence: { wait: "auto" } } : {}),
     timing,
+    ...(timed ? { killStopMs: 400 } : {}),
     emergencyStop: "shutdown",
     monitors: [
       ...specs.map(({ name }, i) => serviceMonitorOf(i, name)),

@@ -12,6 +12,7 @@ import { MUTANTS_OF_HISTORIES } from "./mutants_of_histories.ts";
 import { MUTANTS_OF_LOAD } from "./mutants_of_load.ts";
 import { MUTANTS_OF_OPERATORS } from "./mutants_of_operators.ts";
 import { MUTANTS_OF_RELEASES } from "./mutants_of_releases.ts";
+import { MUTANTS_OF_STOP_TIMES } from "./mutants_of_stop_times.ts";
 import { MUTANTS_OF_VERSIONS } from "./mutants_of_versions.ts";
 
 /** The most important rule of all: a voter gives a group away only after the holder's silence. */
@@ -19,7 +20,7 @@ export const CLAIM_RULE: Mutant = {
   name: "a voter does not wait for the holder's silence",
   within: 100,
   file: "votes/voter.ts",
-  from: "this.peers.silentMs(holder) >= this.local.spec.timing.detectionMs;",
+  from: "this.peers.silentMs(holder) >= this.#waitMs(group, holder);",
   to: "this.peers.silentMs(holder) >= 0;",
 };
 
@@ -33,6 +34,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MUTANTS_OF_FREEZES,
   ...MUTANTS_OF_COPIES,
   ...MUTANTS_OF_RELEASES,
+  ...MUTANTS_OF_STOP_TIMES,
   ...MUTANTS_OF_VERSIONS,
   ...UNDERSTANDING,
   {
@@ -46,8 +48,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: "a lease lasts twice as long as it may",
     within: 200,
     file: "votes/lease.ts",
-    from: "return (times[this.local.majority - 1] ?? -Infinity) + this.local.spec.timing.leaseMs;",
-    to: "return (times[this.local.majority - 1] ?? -Infinity) + 2 * this.local.spec.timing.leaseMs;",
+    from: "return confirmedMs + lease.timing.leaseMs",
+    to: "return confirmedMs + 2 * lease.timing.leaseMs",
   },
   {
     name: "the end of a lease is not looked at",
@@ -224,8 +226,8 @@ export const MUTANTS: readonly Mutant[] = [
     within: 20_000,
     kind: "two-and-tie-breaker",
     file: "votes/tie_breaker.ts",
-    from: "return Math.min(untilMs, this.#knockedAtMs());",
-    to: "return Math.min(untilMs, this.#knockedAtMs() + Infinity);",
+    from: "return Math.min(untilMs, this.#knockedAtMs(leaseMs));",
+    to: "return Math.min(untilMs, this.#knockedAtMs(leaseMs) + Infinity);",
   },
   {
     name: "the end of an emergency stop is not waited for",

@@ -170,7 +170,7 @@ export const MUTANTS_OF_COPIES: readonly Mutant[] = [
     mirrored: true,
     kind: "two-and-witness",
     file: "votes/witness.ts",
-    from: "this.local.data.learn(event.group, outcome.record.data);",
+    from: "this.local.data.learn(group, record.data);",
     to: "",
   },
   {

@@ -80,7 +80,7 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
     within: 3_000,
     kind: "two-and-witness",
     file: "votes/witness.ts",
-    from: "this.local.pins.learn(event.group, outcome.record.pins);",
+    from: "this.local.pins.learn(group, record.pins);",
     to: "",
   },
 ];

@@ -36,7 +36,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "later_epoch_that_was_over_before_the_promise.txt",
     file: "votes/voter.ts",
-    from: "return (over || tieBreaker) && silentMs < timing.detectionMs;",
+    from: "return (over || tieBreaker) && silentMs < this.#waitMs(group, holder);",
     to: "return false;",
   },
   {

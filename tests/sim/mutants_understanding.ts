@@ -40,7 +40,7 @@ export const UNDERSTANDING: readonly Mutant[] = [
     within: 3_000,
     kind: "two-and-tie-breaker",
     file: "protocol/presence.ts",
-    from: "return nowMs - sinceMs < timing.detectionMs ? {",
+    from: "return nowMs - sinceMs < waitMs ? {",
     to: "return nowMs - sinceMs < timing.intervalMs / 2 ? {",
   },
   {
@@ -49,7 +49,7 @@ export const UNDERSTANDING: readonly Mutant[] = [
     history: "key_changed_on_one_that_took_over_behind_a_cut.txt",
     file: "protocol/presence.ts",
     from:
-      "const lately = this.peers.understoodMs(server) < (2 * timing.detectionMs - timing.leaseMs) * (1 - 2 * CLOCK_DRIFT);",
+      "const lately = this.peers.understoodMs(server) < (2 * timing.detectionMs - leaseMs) * (1 - 2 * CLOCK_DRIFT);",
     to: "const lately = this.peers.everHeard(server);",
   },
 ];

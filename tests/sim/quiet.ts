@@ -1,6 +1,7 @@
 /** The end of every history: faults stop, and then everything that can run has to run, and clients have to find it. */
 import { COOL_DOWN_MS } from "../../core/cluster/groups/group.ts";
 import { FIRST_VERSION } from "../../core/cluster/votes/durable.ts";
+import { groupTiming } from "../../core/cluster/timing.ts";
 import type { View } from "../../core/cluster/view.ts";
 import type { Discard } from "../../core/problems/problem.ts";
 import { problemsAbout, problemsOf } from "../../core/problems/problems.ts";
@@ -59,7 +60,8 @@ export function quiet(world: World): void {
  * activations, and a few claims; doubled, as both may follow each other. In milliseconds.
  */
 export function settleMs(world: World): number {
-  return 2 * (COOL_DOWN_MS + 4 * world.spec.timing.detectionMs);
+  const waitMs = Math.max(...world.spec.groups.map((group) => groupTiming(world.spec, group).detectionMs));
+  return 2 * (COOL_DOWN_MS + 4 * waitMs);
 }
 
 /** Lets time pass until all is well, and asserts that it stays so. */

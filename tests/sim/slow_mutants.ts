@@ -54,8 +54,8 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
     within: 500,
     kind: "two-and-tie-breaker",
     file: "votes/lease.ts",
-    from: "this.tieBreaker.speaksUntilMs(lease.promisingMs)",
-    to: "this.tieBreaker.speaksUntilMs(lease.agreeingMs)",
+    from: "this.tieBreaker.speaksUntilMs(lease.promisingMs, lease.timing.leaseMs)",
+    to: "this.tieBreaker.speaksUntilMs(lease.agreeingMs, lease.timing.leaseMs)",
   },
   {
     name: "a server that is answered late is named again at once",

@@ -1,7 +1,8 @@
 /**
- * Reads and writes the records of the witness for the engine. Each question has its deadline and gets exactly one
- * answer. Any unclear outcome is `unreached`: the engine then asks again, and never concludes from a lost answer that a
- * write was not done.
+ * Reads and writes the records of the witness for the engine. Each question gets an answer within its time limit. Any
+ * unclear outcome is `unreached`: the engine then asks again, and never concludes from a lost answer that a write was
+ * not done. A request that is overdue goes on beside the next one, and if the store answers it after all, the engine
+ * gets that too: a slow witness is not a dead one.
  *
  * @module
  */
@@ -13,7 +14,7 @@ import type { WitnessConfig } from "../../config/config.ts";
 import { soon } from "../../base/callbacks.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { foreignFailure } from "../../preflight/witness_holder.ts";
-import { bounded } from "../../base/deadline.ts";
+import { atMost, bounded, timeoutError } from "../../base/deadline.ts";
 import type { Contexts } from "../contexts.ts";
 import { saidOf } from "../fault_text.ts";
 import { readRecord, recordText } from "./witness_record.ts";
@@ -38,6 +39,8 @@ export interface WitnessState {
 const PREPARE_MS = 15_000;
 /** The number of questions about one group that may wait for the one that is in flight. */
 const MAX_WAITING = 4;
+/** An overdue request is given up after this many time limits. By default that is the time of a lease. */
+const PATIENCE = 4;
 
 interface Queue {
   waiting: number;
@@ -49,6 +52,8 @@ export class WitnessRunner {
   readonly state: WitnessState;
   readonly #stop = new AbortController();
   readonly #queues = new Map<string, Queue>();
+  /** The requests that are overdue, and go on. */
+  readonly #overdue = new Set<Promise<void>>();
 
   constructor(
     private config: WitnessConfig,
@@ -101,7 +106,7 @@ export class WitnessRunner {
     queue.waiting += 1;
     queue.ended = queue.ended.then(async () => {
       const startedMs = performance.now();
-      const outcome = await this.#carryOut(command);
+      const outcome = await this.#inTime(command);
       queue.waiting -= 1;
       if (this.#stop.signal.aborted) return;
       this.state.reached = outcome.kind !== "unreached";
@@ -116,6 +121,20 @@ export class WitnessRunner {
   async close(): Promise<void> {
     this.#stop.abort(new DOMException("the agent stops", "AbortError"));
     await Promise.all([...this.#queues.values()].map(({ ended }) => ended));
+    await Promise.all(this.#overdue);
+  }
+
+  /** Returns the outcome within the time limit. A later one is reported when it comes. */
+  async #inTime(command: WitnessCommand): Promise<WitnessOutcome> {
+    const { timeoutMs } = this.config;
+    const request = this.#carryOut(command, PATIENCE * timeoutMs);
+    if (await atMost(timeoutMs, request)) return await request;
+    const late: Promise<void> = request.then((outcome) => {
+      this.#overdue.delete(late);
+      if (outcome.kind !== "unreached") this.#answer(command, outcome);
+    });
+    this.#overdue.add(late);
+    return unreached(saidOf(timeoutError(timeoutMs)));
   }
 
   #answer({ group, request }: WitnessCommand, outcome: WitnessOutcome): void {
@@ -123,7 +142,7 @@ export class WitnessRunner {
     this.report({ type: "witness", group, request, outcome });
   }
 
-  async #carryOut(command: WitnessCommand): Promise<WitnessOutcome> {
+  async #carryOut(command: WitnessCommand, timeoutMs: number): Promise<WitnessOutcome> {
     const { signal } = this.#stop;
     const key = `${this.cluster}/${command.group}`;
     // This also holds for a command that still waits when the agent stops: nobody would own a write after that.
@@ -132,7 +151,7 @@ export class WitnessRunner {
     try {
       return await bounded(
         signal,
-        this.config.timeoutMs,
+        timeoutMs,
         (within) =>
           command.do === "witness-read" ? this.#read(key, command, within) : this.#write(key, command, within),
       );

@@ -220,7 +220,7 @@ export class Freeze {
 
   /** Returns whether this server has won the group, and could serve it for a while by its lease. */
   #isLeased({ lease }: GroupRun): boolean {
-    const { nowMs, spec: { timing } } = this.local;
-    return lease !== null && isWon(lease) && this.leases.untilMs(lease) - nowMs > timing.leaseMs / 2;
+    if (lease === null || !isWon(lease)) return false;
+    return this.leases.untilMs(lease) - this.local.nowMs > lease.timing.leaseMs / 2;
   }
 }

@@ -54,6 +54,7 @@ export class Fitness {
 
   /** Returns why this server could not carry the group; undefined if it could. */
   unready(run: GroupRun): Condition | undefined {
+    if (run.leftover !== null) return { kind: "stuck", why: run.why };
     if (run.phase === "sweeping") return { kind: "sweeping", group: run.name };
     if (run.phase === "adopting") return { kind: "not-ready" };
     if (run.phase === "stuck") return { kind: "stuck", why: run.why };

@@ -12,12 +12,14 @@ import { newLease } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
 import type { Local } from "../local.ts";
 import { type GroupHooks, type Phase, STATUS } from "./phase.ts";
+import type { GroupWaits } from "../protocol/group_waits.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import { EmergencyStop } from "../stopping/emergency_stop.ts";
 import type { GroupSpec, ResourceSpec } from "../spec.ts";
 import { GroupFacts, type GroupState } from "./group_state.ts";
 import type { GroupStatus } from "./status.ts";
+import type { GroupTiming } from "../timing.ts";
 import type { Voter } from "../votes/voter.ts";
 
 export type { Phase } from "./phase.ts";
@@ -34,9 +36,20 @@ export const MAX_COOL_DOWN_MS = 300_000;
 export class GroupRun extends GroupFacts {
   readonly #emergency: EmergencyStop;
 
-  constructor(spec: GroupSpec, state: GroupState, private readonly local: Local, private readonly voter: Voter) {
+  constructor(
+    spec: GroupSpec,
+    state: GroupState,
+    private readonly local: Local,
+    private readonly voter: Voter,
+    private readonly waits: GroupWaits,
+  ) {
     super(spec, state);
-    this.#emergency = new EmergencyStop(state.emergency, local);
+    this.#emergency = new EmergencyStop(state.emergency, local, () => this.timing);
+  }
+
+  /** The times of its lease, or of one that would begin now. */
+  get timing(): GroupTiming {
+    return this.lease?.timing ?? this.waits.timing(this.spec);
   }
 
   get status(): GroupStatus {
@@ -52,7 +65,7 @@ export class GroupRun extends GroupFacts {
     this.state.phase = "claiming";
     this.state.sinceMs = this.local.nowMs;
     this.state.epoch = epoch;
-    this.state.lease = newLease(this.name, epoch);
+    this.state.lease = newLease(this.name, epoch, this.waits.timing(this.spec));
     this.state.why = why;
   }
 
@@ -221,6 +234,26 @@ export class GroupRun extends GroupFacts {
     this.#orderEmergencyStop();
   }
 
+  /** Lets the emergency stop go on as an ordinary one, because a majority has confirmed this server since it began. */
+  relax(): void {
+    const { emergency } = this.state;
+    emergency.relaxedMs = Math.min(emergency.relaxedMs, this.local.nowMs);
+    this.local.say(info({ kind: "emergency-stop-relaxed", group: this.name, epoch: this.epoch }));
+    this.#down(0, "emergency-stop", false, this.why);
+  }
+
+  /** Ends a stop that has kept the group from another server for `forMs`. */
+  insist(forMs: number): void {
+    const why: Why = { kind: "stop-timeout", group: this.name, withinMs: forMs };
+    this.local.say(error({ kind: "emergency-stop-resumed", group: this.name, epoch: this.epoch, why }));
+    this.emergencyStop(why);
+  }
+
+  /** From now on only what is sent later counts for a lease that has ended. */
+  doubtLease(): void {
+    if (this.lease !== null && this.lease.endedMs !== null) this.lease.endedMs = this.local.nowMs;
+  }
+
   #orderEmergencyStop(): void {
     this.local.order({ do: "emergency-stop", group: this.name, epoch: this.epoch, ...this.#emergency.order });
   }
@@ -252,6 +285,7 @@ export class GroupRun extends GroupFacts {
     this.state.ceiling = Infinity;
     this.state.lost = false;
     this.state.lease = null;
+    this.state.emergency.relaxedMs = Infinity;
     this.#enter("offline", why);
     const epoch = this.voter.release(this.name);
     if (epoch === undefined) return;
@@ -265,7 +299,7 @@ export class GroupRun extends GroupFacts {
     if (failure) return this.#enter("sweeping", { kind: "not-adopted", failure });
     this.state.raised = this.spec.resources.length;
     this.state.epoch = epoch;
-    this.state.lease = { ...newLease(this.name, epoch), wonMs: this.local.nowMs };
+    this.state.lease = { ...newLease(this.name, epoch, this.waits.timing(this.spec)), wonMs: this.local.nowMs };
     this.#enter("online", { kind: "adopted" });
     this.freeze(true);
   }
@@ -276,12 +310,28 @@ export class GroupRun extends GroupFacts {
     this.local.urgent = true;
   }
 
-  swept(failure?: Failure): void {
+  /** While this server sweeps as the holder by its vote record, it asks for confirmations (`last_resort.ts`). */
+  holdWhileSweeping(): void {
+    const { epoch, won, under } = this.voter.voteRecord(this.name);
+    const { nowMs } = this.local;
+    if (!this.voter.holds(this.name) || !won || under !== undefined) this.state.lease = null;
+    else this.state.lease ??= { ...newLease(this.name, epoch, this.timing), wonMs: nowMs, endedMs: nowMs };
+  }
+
+  /** Calls for the last resort, because the leftovers of an earlier agent stay. */
+  abandon(hooks: GroupHooks): void {
+    this.state.lost = true;
+    this.#enter("stuck", this.why);
+    hooks.emergencyStop(this.name, this.local.spec.emergencyStop, this.why);
+  }
+
+  swept(failure: Failure | undefined, seen: boolean): void {
     if (this.phase !== "sweeping") return;
     if (failure) {
       const why = { kind: "sweep-failed", group: this.name, failure } as const;
+      if (this.why.kind !== why.kind || this.why.failure.message !== failure.message) this.local.say(error(why));
       this.state.why = why;
-      this.local.say(error(why));
+      this.state.leftover = seen ? "seen" : "unseen";
       return;
     }
     this.local.say(info({ kind: "swept", group: this.name }));
@@ -291,6 +341,7 @@ export class GroupRun extends GroupFacts {
   #enter(phase: Phase, why: Why): void {
     this.state.phase = phase;
     if (phase !== "online") this.state.frozen = false;
+    this.state.leftover = null;
     this.state.why = why;
     this.state.sinceMs = this.local.nowMs;
     this.local.urgent = true;
@@ -360,6 +411,7 @@ export class GroupRun extends GroupFacts {
       epoch: this.epoch,
       cause: this.state.cause,
       attempt: this.state.attempt,
+      ...(this.relaxedMs === Infinity ? {} : { confirmed: true }),
     });
   }
 
@@ -370,7 +422,7 @@ export class GroupRun extends GroupFacts {
   }
 
   #emergencyStopFailed(why: Why, hooks: GroupHooks): void {
-    const again = hooks.emergencyStopAgain(this.name, this.state.emergency);
+    const again = hooks.emergencyStopAgain(this.name, this.state.emergency.tries);
     if (again !== undefined) {
       // A try that fails early is answered when its time is over. Otherwise it would be repeated without end.
       if (this.local.nowMs < this.state.emergency.deadlineMs) return void (this.state.emergency.failure = why);

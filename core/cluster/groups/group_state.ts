@@ -54,6 +54,8 @@ export interface GroupState {
   lostServer: string | undefined;
   /** The servers whose writes an operator has given up for this activation. */
   discards: readonly string[];
+  /** While a sweep fails: whether something of the group is seen running. Else null. */
+  leftover: "seen" | "unseen" | null;
   emergency: EmergencyStopState;
   failures: FailuresState;
 }
@@ -85,6 +87,7 @@ export function newGroup(name: string, nowMs: number, adopts = false): GroupStat
     sentAway: false,
     lostServer: undefined,
     discards: [],
+    leftover: null,
     emergency: newEmergencyStop(),
     failures: newFailures(),
   };
@@ -150,6 +153,16 @@ export class GroupFacts {
   /** The servers whose writes an operator has given up for the present activation. */
   get discards(): readonly string[] {
     return this.state.discards;
+  }
+
+  /** While a sweep fails: whether something of the group is seen running. Else null. */
+  get leftover(): GroupState["leftover"] {
+    return this.state.leftover;
+  }
+
+  /** When its emergency stop became an ordinary one; Infinity if it has not. */
+  get relaxedMs(): number {
+    return this.state.emergency.relaxedMs;
   }
 
   get sentAway(): boolean {

@@ -1,6 +1,7 @@
 /**
  * The leave of a server, and the final actions that end with it: it stops its groups, hands its vote over if the others
- * need it, says goodbye, and exits. Each part has a deadline. A server that can't finish in order leaves all the same,
+ * need it, says goodbye, and exits. If others leave too, it
+ * goes on confirming them until their groups are down. Each part has a deadline. A server that can't finish in order leaves all the same,
  * and the others treat it like one that crashed.
  *
  * @module
@@ -9,6 +10,7 @@ import type { Dependencies } from "./dependencies.ts";
 import type { GroupRun } from "./group.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Local } from "../local.ts";
+import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
@@ -55,6 +57,7 @@ export class Leave {
     private readonly state: LeaveState,
     private readonly local: Local,
     private readonly peers: Peers,
+    private readonly waits: GroupWaits,
     private readonly voteTransfer: VoteTransfer,
     private readonly dependencies: Dependencies,
     private readonly groups: readonly GroupRun[],
@@ -116,7 +119,20 @@ export class Leave {
     }
     // The server waits one more interval, so that the others hear the goodbye even if one packet is lost.
     if (this.local.nowMs - this.state.downMs < this.local.spec.timing.intervalMs) return;
+    if (!this.state.forced && this.#anotherStops()) return;
     this.#end();
+  }
+
+  /**
+   * Returns whether a server that leaves too is still stopping a group, and so needs the votes. That stop has its own
+   * deadlines.
+   */
+  #anotherStops(): boolean {
+    return this.local.others.some((server) => {
+      const heartbeat = this.peers.fresh(server) ? this.peers.heartbeat(server) : null;
+      if (!heartbeat?.leaving || heartbeat.left) return false;
+      return Object.values(heartbeat.groups).some(({ status }) => status === "online" || status === "offline-pending");
+    });
   }
 
   /** Returns the occasion of the stop. If no server stays, the whole cluster stops. */
@@ -134,7 +150,7 @@ export class Leave {
     const carrier = stay.find((server) =>
       this.groups.some(({ name }) => this.peers.news(server, name)?.status === "online")
     );
-    const taker = carrier ?? stay[0];
+    const taker = [carrier, ...stay].find((server) => server !== undefined && this.waits.isKeptBy(server));
     // The server that stays says itself whether the third vote counts for it. One that has just started may reach it,
     // but not have it yet.
     const third = taker !== undefined && this.peers.heartbeat(taker)?.third ? 1 : 0;

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { FailedEmergencyStop } from "../stopping/last_resort.ts";
 import type { Again } from "../stopping/emergency_stop.ts";
 import type { Asker, Why } from "../reasons/why.ts";
 import type { FinalCause, GroupFinalAction, PowerAction } from "../spec.ts";
@@ -47,7 +46,7 @@ export interface GroupHooks {
    * Returns why a group that did not stop after its lease ended gets another emergency stop. Undefined if the machine
    * has to end.
    */
-  emergencyStopAgain(group: string, tries: Pick<FailedEmergencyStop, "sinceMs" | "tries">): Again | undefined;
+  emergencyStopAgain(group: string, tries: number): Again | undefined;
   /** Carries out the final action of a group that did not stop after its lease ended. */
   emergencyStop(group: string, action: PowerAction, why: Why): void;
   /** Keeps the group down until an operator starts it. */

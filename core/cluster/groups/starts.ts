@@ -107,7 +107,8 @@ export class Starts {
       return { kind: "late", server: me, byMs: Math.round(this.state.lateByMs), leftMs };
     }
     const thin = this.groups.find((run) =>
-      run.active && run.lease && isWon(run.lease) && this.leases.untilMs(run.lease) - nowMs < leaseMs * THIN_SHARE
+      run.active && run.lease && isWon(run.lease) &&
+      this.leases.untilMs(run.lease) - nowMs < run.timing.leaseMs * THIN_SHARE
     );
     return thin && { kind: "lease-late", server: me, group: thin.name, leftMs };
   }

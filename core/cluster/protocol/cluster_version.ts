@@ -4,13 +4,13 @@
  * | version | release | what it brings                                         |
  * | ------- | ------- | ------------------------------------------------------ |
  * | 1       | 0.1.0   | its agents say nothing about versions                  |
- * | 2       | 0.2.0   | heartbeats and the state (format 2) have the version   |
+ * | 2       | 0.2.0   | the state has format 2; voters wait for a `stopTime`   |
  *
  * An agent *speaks* all versions up to its newest. A cluster *uses* one of them, and that one only rises.
  *
  * - **A new cluster** uses the newest version that all of its servers speak. It is new if no server has heard all others
  *   before.
- * - **Any other cluster** rises when an operator asks for it, and only if all servers speak the new version. A server
+ * - **Any other cluster** rises when an operator asks for it or the file needs it, and only if all servers speak the new version. A server
  *   that is away counts as it was last heard. One that this agent has never heard holds the cluster back.
  * - A server that hears of a later version that it speaks takes it over.
  *
@@ -34,7 +34,7 @@ import type { Why } from "../reasons/why.ts";
 import type { VersionNews } from "./message.ts";
 import type { Peers } from "./peers.ts";
 import type { Disk } from "../votes/disk.ts";
-import { FIRST_VERSION, versionOf } from "../votes/durable.ts";
+import { FIRST_VERSION, STOP_TIME_VERSION, versionOf } from "../votes/durable.ts";
 
 /** The facts about versions that belong to this life. The version in use is in the durable memory. */
 export interface ClusterVersionState {
@@ -96,6 +96,9 @@ export class ClusterVersion {
       if (heard.length < others.length && vouched === undefined) return;
       // A server that an operator has vouched for counts as one of the first version.
       if (used.length === 0) return this.#use(this.#common);
+    }
+    if (this.local.spec.groups.some(({ stopTimeMs }) => stopTimeMs !== undefined)) {
+      this.#use(Math.min(this.#common, STOP_TIME_VERSION));
     }
     this.#use(Math.max(...used.filter((version) => version <= this.state.speaks)));
   }

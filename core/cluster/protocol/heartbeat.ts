@@ -63,6 +63,7 @@ function newsOf(parts: Parts, run: GroupRun): GroupNews {
   if (disk.written.forgot[run.name] || parts.local.durable.forgot[run.name]) news.forgot = true;
   const copy = copies.news(run.name);
   if (copy !== undefined) news.copy = copy;
+  parts.waits.tell(run.name, news);
   if (ballot.isAsked(run)) news.claim = run.epoch;
   return news;
 }

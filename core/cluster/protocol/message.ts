@@ -138,6 +138,10 @@ export interface GroupNews {
   forgot?: true;
   /** The sender's copy of the group's data. Left out: the group is not mirrored, or the sender has not seen it yet. */
   copy?: OwnCopy;
+  /** How long voters must wait for the sender as a silent holder (`group_waits.ts`). Left out: the detection time. */
+  needsMs?: number;
+  /** How long the sender waits for a silent holder, as it is on its disk. Left out: its detection time. */
+  waitsMs?: number;
   /** True if the sender, as a voter, knows of nobody who can be active, and would say yes to a claim now. */
   open: boolean;
   /**

@@ -182,9 +182,9 @@ export class Peers {
     return peer ? Math.max(0, this.local.nowMs - peer.heardMs) : Infinity;
   }
 
-  /** Returns when the silence of `name` will have lasted for the detection time. */
-  silentAtMs(name: string): number {
-    return (this.peers.get(name)?.heardMs ?? -Infinity) + this.local.spec.timing.detectionMs;
+  /** Returns when the silence of `name` will have lasted for `waitMs`. */
+  silentAtMs(name: string, waitMs: number): number {
+    return (this.peers.get(name)?.heardMs ?? -Infinity) + waitMs;
   }
 
   /** Returns whether `name` was heard at all since this server's start. */

@@ -149,16 +149,19 @@ export class Presence {
 
   /**
    * Returns why `server` is not silent although nothing of it is understood. Undefined if it is silent, or understood.
+   * A sign counts for `waitMs`.
    */
-  there(server: string): Unclear | undefined {
+  there(server: string, waitMs = this.local.spec.timing.detectionMs): Unclear | undefined {
     if (this.state.excused.has(server) || this.peers.fresh(server)) return undefined;
-    const { nowMs, spec: { timing } } = this.local;
-    if (nowMs - this.peers.doubtedMs(server) < timing.detectionMs) return { cause: "impossible" };
+    const { nowMs, spec: { timing, killStopMs } } = this.local;
+    if (nowMs - this.peers.doubtedMs(server) < waitMs) return { cause: "impossible" };
     const sign = this.state.signs.get(server);
     if (!sign) return undefined;
-    const lately = this.peers.understoodMs(server) < (2 * timing.detectionMs - timing.leaseMs) * (1 - 2 * CLOCK_DRIFT);
+    // No group has a longer lease than this.
+    const leaseMs = timing.leaseMs + Math.max(0, timing.stopMs - (killStopMs ?? Infinity));
+    const lately = this.peers.understoodMs(server) < (2 * timing.detectionMs - leaseMs) * (1 - 2 * CLOCK_DRIFT);
     const sinceMs = lately ? sign.provenMs : sign.latestMs;
-    return nowMs - sinceMs < timing.detectionMs ? { cause: sign.cause, message: sign.message } : undefined;
+    return nowMs - sinceMs < waitMs ? { cause: sign.cause, message: sign.message } : undefined;
   }
 
   /** Returns why this server may carry nothing; undefined if no blind server is there. */

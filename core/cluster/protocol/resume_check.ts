@@ -2,9 +2,14 @@
  * Handles a time longer than a lease in which nothing has run on this server: a stopped process, a stolen CPU, a
  * suspended machine. Everything that it carried is over, and another server may rightly have it.
  *
- * Until everything is down here, the server neither sends nor reads heartbeats. Otherwise the others would hear of a
- * carrier that no longer is one, and with a weak vote both would stop. For them this server is only away a little
- * longer, like after a few lost packets, and for at most the time that stopping may take.
+ * With a tie-breaker, the server neither sends nor reads heartbeats until everything is down here. Otherwise the others
+ * would hear of a carrier that no longer is one, and both would stop. For them this server is only away a little
+ * longer, like after a few lost packets, and for at most the time that stopping may take. With sound votes it speaks at
+ * once, so that a majority can let it stay on (`stopping/last_resort.ts`).
+ *
+ * A suspension that is known to be no longer than the pause ends nothing. The clock has missed it, so it is taken off
+ * each lease that was confirmed before it. Then it is to a lease what a pause of the agent is, which the inequality in
+ * `timing.ts` covers.
  *
  * A frozen group needs no lease, so it stays up.
  *
@@ -15,12 +20,15 @@
  *
  * @module
  */
+import type { Event } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Local } from "../local.ts";
 import type { Peers } from "./peers.ts";
 import { error, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import { switchActedMs } from "../stopping/stop_budget.ts";
+
+type Suspension = Extract<Event, { type: "suspended" }>;
 
 /** The times of the latest steps. */
 export interface ResumeState {
@@ -31,11 +39,13 @@ export interface ResumeState {
    * otherwise.
    */
   untilMs: number;
+  /** The short suspensions that a lease may still span. */
+  suspensions: { atMs: number; forMs: number }[];
 }
 
 /** Returns the state before the first step. */
 export function newResume(): ResumeState {
-  return { steppedMs: Infinity, untilMs: -Infinity };
+  return { steppedMs: Infinity, untilMs: -Infinity, suspensions: [] };
 }
 
 /** Notices long gaps between steps. */
@@ -48,16 +58,33 @@ export class ResumeCheck {
   ) {}
 
   /** Runs at the beginning of each step. Returns how long nothing ran here if that was longer than a lease. */
-  step(suspended: boolean): number | undefined {
-    const { nowMs, spec: { timing } } = this.local;
+  step(event: Event): number | undefined {
+    const { nowMs, spec: { timing, tieBreaker } } = this.local;
     const awayMs = nowMs - this.state.steppedMs;
     const slept = awayMs > timing.leaseMs;
     // Between two steps a server rests for at most this time, unless it has just woken up.
     const rested = awayMs <= timing.intervalMs + timing.pauseMs || this.state.untilMs !== -Infinity;
     if (!slept && !rested) this.peers.unheard(awayMs);
-    if (suspended || slept) this.state.untilMs = nowMs + timing.stopMs;
+    const suspended = event.type === "suspended" && !this.#isShort(event);
+    if (tieBreaker && (suspended || slept)) this.state.untilMs = nowMs + timing.stopMs;
+    if (event.type === "suspended" && !suspended) {
+      const recent = this.state.suspensions.filter(({ atMs }) => nowMs - atMs < timing.detectionMs);
+      this.state.suspensions = [...recent, { atMs: nowMs, forMs: event.forMs }];
+    }
     this.state.steppedMs = nowMs;
     return slept ? awayMs : undefined;
+  }
+
+  /** Returns how much time the clock has missed since `ms`, in short suspensions. */
+  suspendedSince(ms: number): number {
+    let sumMs = 0;
+    // A heartbeat of the very step that noticed one is later than it, and loses a little for nothing.
+    for (const { atMs, forMs } of this.state.suspensions) if (atMs >= ms) sumMs += forMs;
+    return sumMs;
+  }
+
+  #isShort({ forMs, atLeast }: Suspension): boolean {
+    return !atLeast && forMs <= this.local.spec.timing.pauseMs;
   }
 
   /** True if the server has just woken up and something may still be up. */
@@ -76,13 +103,17 @@ export class ResumeCheck {
   }
 
   /**
-   * Handles a time that passed without this server's clock. Every lease is over, and everybody may have been heard just
-   * now.
+   * Handles a time that passed without this server's clock. Everybody may have been heard just now, and after a long
+   * one every lease is over.
    */
-  suspended(forMs: number): void {
+  suspended(suspension: Suspension): void {
+    const { forMs } = suspension;
     this.local.say(warning({ kind: "suspended", forMs: Math.round(forMs) }));
     this.peers.startAnew();
+    if (this.#isShort(suspension)) return;
     for (const run of this.groups) {
+      // What was sent before confirms nothing now, also for a group that stops already.
+      run.doubtLease();
       if (!run.leased && run.phase !== "claiming") continue;
       run.emergencyStop({ kind: "suspended", forMs: Math.round(forMs) });
     }

@@ -106,6 +106,8 @@ interface GroupHappenings {
   "released": OfGroup;
   /** `switchAgoMs`: the agent stood still, and the dead man's switch acted so long ago; null if it did not. */
   "group-yielded": { group: string; epoch: number; me: string; is: Condition };
+  "emergency-stop-relaxed": { group: string; epoch: number };
+  "emergency-stop-resumed": { group: string; epoch: number; why: Why };
   "lease-lost": OfGroup & { why: Why; switchAgoMs: number | null };
   "emergency-stopped": OfGroup;
   /** `again`: why the emergency stop is tried again. Left out: the machine ends. */

@@ -1,5 +1,5 @@
 /**
- * The alternatives to a final action: another server that could carry the groups, or one more emergency stop.
+ * The alternatives to a final action: another server that could carry the groups, or votes that let this one stay on.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { GroupRun } from "../groups/group.ts";
 import type { Local } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Why } from "../reasons/why.ts";
-import { emergencyStopAgain, type FailedEmergencyStop } from "../stopping/last_resort.ts";
+import type { Backing } from "../stopping/last_resort.ts";
 import type { Leases } from "../votes/lease.ts";
 
 /** The alternatives as one server knows them. */
@@ -38,12 +38,18 @@ export class Alternatives {
     return stranded.length === 0 ? undefined : { kind: "no-other-could", groups: stranded.map(({ name }) => name) };
   }
 
-  /** Returns why the group gets another emergency stop; undefined if the machine has to end (`last_resort.ts`). */
-  emergencyStopAgain(group: string, failed: Pick<FailedEmergencyStop, "sinceMs" | "tries">): Why | undefined {
-    return emergencyStopAgain(this.local, {
-      ...failed,
-      leaseUntilMs: this.leases.untilMs(this.groups.find(({ name }) => name === group)?.lease ?? null),
-      othersReady: this.lastServer(group) === undefined,
-    });
+  /** Returns the votes for a group whose lease has ended (`last_resort.ts`). */
+  backing(run: GroupRun): Backing {
+    return {
+      confirmedUntilMs: this.leases.renewedUntilMs(run.lease),
+      othersReady: this.lastServer(run.name) === undefined,
+    };
+  }
+
+  /** Returns whether another server has the group, or may take it as far as is known here. */
+  mayRunElsewhere(run: GroupRun): boolean {
+    const unheard = (server: string) => !this.peers.fresh(server) && !this.peers.left(server);
+    return this.lastServer(run.name) === undefined ||
+      run.spec.servers.some((server) => server !== this.local.me && unheard(server));
   }
 }

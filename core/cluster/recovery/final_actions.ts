@@ -19,7 +19,7 @@
 import type { Alternatives } from "./alternatives.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import type { FailedEmergencyStop } from "../stopping/last_resort.ts";
+import { emergencyStopAgain, isCurable, patienceMs } from "../stopping/last_resort.ts";
 import type { Leave } from "../groups/leave.ts";
 import type { Local } from "../local.ts";
 import type { GroupHooks } from "../groups/phase.ts";
@@ -107,8 +107,32 @@ export class FinalActions implements GroupHooks {
     this.intents.want(group, { run: false }, by);
   }
 
-  emergencyStopAgain(group: string, failed: Pick<FailedEmergencyStop, "sinceMs" | "tries">): Again | undefined {
-    const why = this.alternatives.emergencyStopAgain(group, failed);
+  /** Gives a group that is on its way down more time, or ends its time (`last_resort.ts`). */
+  watch(run: GroupRun): void {
+    const { nowMs } = this.local;
+    const { leftover, relaxedMs } = run;
+    if (leftover !== null) return this.#watchLeftovers(run, leftover === "seen");
+    if (run.phase === "emergency-stop" && isCurable(run.why) && !this.leave.power) {
+      if (nowMs < this.alternatives.backing(run).confirmedUntilMs) run.relax();
+    } else if (run.phase === "deactivating" && nowMs - relaxedMs >= patienceMs(run.timing)) {
+      if (this.alternatives.backing(run).othersReady) run.insist(Math.round(nowMs - relaxedMs));
+    }
+  }
+
+  #watchLeftovers(run: GroupRun, seen: boolean): void {
+    const { nowMs, spec: { emergencyStop } } = this.local;
+    const holds = run.lease !== null;
+    if (!(holds || seen) || nowMs - run.bornMs < run.timing.leaseMs) return;
+    const isConfirmed = nowMs < this.alternatives.backing(run).confirmedUntilMs;
+    if (isConfirmed && nowMs - run.bornMs < patienceMs(run.timing)) return;
+    if (!this.alternatives.mayRunElsewhere(run) && (isConfirmed || !holds)) return;
+    // The sweep goes on, and may yet succeed.
+    if (!this.#withholds(this.#asLast(emergencyStop))) run.abandon(this);
+  }
+
+  emergencyStopAgain(group: string, tries: number): Again | undefined {
+    const run = this.groups.find(({ name }) => name === group);
+    const why = run && emergencyStopAgain(this.local.nowMs, tries, this.alternatives.backing(run));
     if (why !== undefined) return { why, withheld: false };
     const taken = this.#asLast(this.local.spec.emergencyStop);
     if (!this.#withholds(taken) || this.leave.leaving) return undefined;

@@ -8,9 +8,15 @@ import type { Lease } from "../votes/lease_record.ts";
 import type { Local } from "../local.ts";
 import { error, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
+import type { GroupTiming } from "../timing.ts";
 
 /** Share of the stop time for the stop itself. The rest is for the final action if something did not stop. */
 export const EMERGENCY_STOP_SHARE = 0.75;
+
+/** Returns the time of one emergency stop of a group, in milliseconds. */
+export function emergencyBudgetMs({ stopMs, stopTimeMs }: Pick<GroupTiming, "stopMs" | "stopTimeMs">): number {
+  return Math.floor((stopMs - stopTimeMs) * EMERGENCY_STOP_SHARE) + stopTimeMs;
+}
 
 /** Why an emergency stop that has failed is begun once more. */
 export interface Again {
@@ -30,20 +36,33 @@ export interface EmergencyStopState {
   failure: Why | undefined;
   /** True if the machine should have ended by now, because nobody confirms the group that is still up. */
   withheld: boolean;
+  /** When the emergency stop first became an ordinary one (`last_resort.ts`); Infinity if it has not. */
+  relaxedMs: number;
 }
 
 /** Returns the state before the first emergency stop. */
 export function newEmergencyStop(): EmergencyStopState {
-  return { deadlineMs: Infinity, sinceMs: Infinity, tries: 0, failure: undefined, withheld: false };
+  return {
+    deadlineMs: Infinity,
+    sinceMs: Infinity,
+    tries: 0,
+    failure: undefined,
+    withheld: false,
+    relaxedMs: Infinity,
+  };
 }
 
 /** The emergency stop of one group, with all its tries. */
 export class EmergencyStop {
-  constructor(readonly state: EmergencyStopState, private readonly local: Pick<Local, "nowMs" | "spec" | "say">) {}
+  constructor(
+    readonly state: EmergencyStopState,
+    private readonly local: Pick<Local, "nowMs" | "say">,
+    private readonly timing: () => GroupTiming,
+  ) {}
 
   /** The time of each try, in milliseconds. */
   get budgetMs(): number {
-    return Math.floor(this.local.spec.timing.stopMs * EMERGENCY_STOP_SHARE);
+    return emergencyBudgetMs(this.timing());
   }
 
   /** The order for the current try. */

@@ -1,6 +1,6 @@
 /**
- * Decides what happens if a group did not stop in time after its lease ended: the machine ends, or the emergency stop
- * is tried again.
+ * Decides what happens to a group that is still up after its lease ended, or after its agent did: it gets more time, or
+ * the machine ends.
  *
  * ## Why the machine may stay on
  *
@@ -26,9 +26,24 @@
  * speaks nor listens, so only the votes that it holds itself confirm it. A tie-breaker does not count here
  * (`tie_breaker.ts`).
  *
- * This breaks no promise: the group is not served meanwhile. It only goes down later, while no other server has it. If
- * another server could have the group, the second failure ends the machine all the same, because the machine would only
- * keep the group from that server. If none could, this server goes on trying for as long as a majority confirms it.
+ * ## What such a server does
+ *
+ * It only takes the group down later, while no other server has it:
+ *
+ * - **Its emergency stop becomes an ordinary one**, with the time-out and the final action of the deactivation. The
+ *   confirmations are a lease again. If that ends, another emergency stop begins, as in 3. Afterwards the group starts
+ *   anew.
+ * - **It does not keep the group from a server that is ready** for longer than {@linkcode patienceMs}. Then an
+ *   emergency stop follows that stays one, and its second failure ends the machine. If no other server could have the
+ *   group, this one goes on trying for as long as a majority confirms it.
+ *
+ * ## Leftovers at a start
+ *
+ * An agent that starts as the holder by its own vote record asks for confirmations of that epoch while it sweeps. By 1
+ * and 2 they mean the same. If the leftovers can't be removed, the machine ends when nobody confirms it, and when it
+ * has kept the group from the others for too long. The same holds for leftovers that are seen running on any other
+ * server, which nobody can confirm. Until the first lease could have ended, the deadline of the predecessor's dead man's
+ * switch protects the others.
  *
  * ## Reboot instead of shutdown
  *
@@ -38,31 +53,39 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
 import type { Why } from "../reasons/why.ts";
+import type { GroupTiming } from "../timing.ts";
 
 /** Emergency stops that may fail while another server waits for the group, before the machine ends. */
 const TRIES_BEFORE_OTHERS = 2;
 
-/** An emergency stop that has failed. */
-export interface FailedEmergencyStop {
-  /** When the first emergency stop since the lease ended began, on this server's clock, in milliseconds. */
-  sinceMs: number;
-  /** The number of emergency stops since then, including this one. */
-  tries: number;
-  /** The time up to which the votes would let the group be served, in milliseconds. */
-  leaseUntilMs: number;
-  /** True if another server is ready to carry the group. */
+/** A stop gets at least this time while another server is ready, in milliseconds. */
+const LEAST_PATIENCE_MS = 30_000;
+
+/** The reasons for an emergency stop that leave no doubt about the carrier once it is confirmed. */
+const CURABLE: readonly Why["kind"][] = ["lease-ended", "stood-still", "suspended", "switch-fired"];
+
+/** The votes for a group that is on its way down. */
+export interface Backing {
+  /** The time up to which a majority confirms that no other server has it; -Infinity if none has since its lease ended. */
+  confirmedUntilMs: number;
+  /** True if another server is ready to carry it. */
   othersReady: boolean;
 }
 
-/** Returns why the group gets another emergency stop. Undefined if nobody confirms it, so the machine has to end. */
-export function emergencyStopAgain(
-  { nowMs, spec: { timing } }: Pick<Local, "nowMs" | "spec">,
-  failed: FailedEmergencyStop,
-): Why | undefined {
-  const confirmedMs = failed.leaseUntilMs - timing.leaseMs;
-  if (confirmedMs < failed.sinceMs || nowMs >= failed.leaseUntilMs) return undefined;
-  if (failed.othersReady && failed.tries >= TRIES_BEFORE_OTHERS) return undefined;
+/** Returns how long a confirmed server may keep a group that does not stop from another one, in milliseconds. */
+export function patienceMs({ stopTimeMs }: Pick<GroupTiming, "stopTimeMs">): number {
+  return Math.max(stopTimeMs, LEAST_PATIENCE_MS);
+}
+
+/** Returns whether an emergency stop for this reason becomes an ordinary one when the server is confirmed. */
+export function isCurable({ kind }: Why): boolean {
+  return CURABLE.includes(kind);
+}
+
+/** Returns why the group gets another emergency stop after `tries`. Undefined if the machine has to end. */
+export function emergencyStopAgain(nowMs: number, tries: number, backing: Backing): Why | undefined {
+  if (nowMs >= backing.confirmedUntilMs) return undefined;
+  if (backing.othersReady && tries >= TRIES_BEFORE_OTHERS) return undefined;
   return { kind: "still-confirmed" };
 }

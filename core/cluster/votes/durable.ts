@@ -14,6 +14,8 @@ import type { VoteRecord } from "./vote_record.ts";
 export const FIRST_VERSION = 1;
 /** The newest cluster version that this code speaks. */
 export const NEWEST_VERSION = 2;
+/** The cluster version from which voters wait for the `stopTime` of a group. */
+export const STOP_TIME_VERSION = 2;
 
 /** A write for the driver, which answers with `written` and the same number. */
 export interface Write {
@@ -49,6 +51,8 @@ export interface DurableState {
   voteTransfer: DurableVoteTransfer;
   /** The longest time for which this server has promised to wait for a silent holder, in milliseconds. */
   detectionMs: number;
+  /** Group -> the longer wait that this server has promised for it (`protocol/group_waits.ts`). Left out: none. */
+  waitsMs?: Record<string, number>;
   /**
    * How long other servers said that they wait, in milliseconds. After a restart, a server with other times may be out
    * of sight.

@@ -5,6 +5,7 @@
  */
 import type { Lease } from "./lease_record.ts";
 import type { Local } from "../local.ts";
+import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Why } from "../reasons/why.ts";
 import type { TieBreaker } from "./tie_breaker.ts";
 import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "./vote_names.ts";
@@ -14,6 +15,7 @@ import type { Witness } from "./witness.ts";
 export class FurtherVote {
   constructor(
     private readonly local: Local,
+    private readonly waits: GroupWaits,
     private readonly tieBreaker: TieBreaker,
     private readonly witness: Witness,
   ) {}
@@ -27,7 +29,7 @@ export class FurtherVote {
   /** True if it would support a claim of this server if all the others had left. */
   get supports(): boolean {
     const { groups, witness } = this.local.spec;
-    if (!witness) return this.tieBreaker.settled;
+    if (!witness) return groups.every(({ name }) => this.tieBreaker.isSettled(this.waits.waitMs(name)));
     return groups.every(({ name }) => this.witness.refusal(name) === undefined);
   }
 
@@ -38,7 +40,9 @@ export class FurtherVote {
   agreement(group: string, agreeing: ReadonlySet<string>): { vote: string } | { refusal: Why } | undefined {
     const { tieBreaker, witness } = this.local.spec;
     if (!tieBreaker && !witness) return undefined;
-    const refusal = tieBreaker ? this.tieBreaker.refusal(agreeing) : this.witness.refusal(group);
+    const refusal = tieBreaker
+      ? this.tieBreaker.refusal(agreeing, this.waits.waitMs(group))
+      : this.witness.refusal(group);
     return refusal === undefined ? { vote: tieBreaker ? TIE_BREAKER_VOTE : WITNESS_VOTE } : { refusal };
   }
 

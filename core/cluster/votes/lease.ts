@@ -22,6 +22,8 @@ import { TIE_BREAKER_VOTE } from "./vote_names.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import type { Local } from "../local.ts";
 import { type AdmittedHeartbeat, decided } from "../protocol/message.ts";
+import type { GroupWaits } from "../protocol/group_waits.ts";
+import type { ResumeCheck } from "../protocol/resume_check.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { isPromisedTo } from "./vote_record.ts";
 import type { VoteTransfer } from "./vote_transfer.ts";
@@ -57,6 +59,8 @@ export class Leases {
   constructor(
     private readonly local: Local,
     private readonly peers: Peers,
+    private readonly waits: GroupWaits,
+    private readonly resumeCheck: Pick<ResumeCheck, "suspendedSince">,
     private readonly voter: Voter,
     private readonly voteTransfer: VoteTransfer,
     private readonly tieBreaker: TieBreaker,
@@ -69,6 +73,7 @@ export class Leases {
     const ack = heartbeat.acks[me];
     const news = heartbeat.groups[lease.group];
     if (!ack?.taken || !news || ack.incarnation !== incarnation) return;
+    if (!this.waits.isEchoed(heartbeat.from, lease.group, lease.timing)) return;
     if (!isPromisedTo(decided(news), me, lease.epoch)) return;
     put(lease.promisingMs, heartbeat.from, ack.sentMs + this.peers.extraLeaseMs(heartbeat.from));
     if (!isPromisedTo(news.voteRecord, me, lease.epoch)) return;
@@ -100,6 +105,13 @@ export class Leases {
     return lease === null ? -Infinity : this.#untilMs(lease, this.#present(lease));
   }
 
+  /** Returns the same for a lease that has ended, by what was sent since; -Infinity if no majority has confirmed that. */
+  renewedUntilMs(lease: Lease | null): number {
+    return lease !== null && this.majority(lease).confirmedMs > (lease.endedMs ?? Infinity)
+      ? this.untilMs(lease)
+      : -Infinity;
+  }
+
   /** The votes in `present` confirm at this moment, whatever the lease remembers of them. */
   #untilMs(lease: Lease, present: readonly string[]): number {
     // This is `majority` without the names, because each step asks it several times.
@@ -108,7 +120,8 @@ export class Leases {
     for (const vote of present) if (!lease.confirmedMs.has(vote)) putInOrder(times, this.local.nowMs);
     const tieBreakerMs = this.#tieBreakerMs(lease);
     if (tieBreakerMs !== undefined) putInOrder(times, tieBreakerMs);
-    return (times[this.local.majority - 1] ?? -Infinity) + this.local.spec.timing.leaseMs;
+    const confirmedMs = times[this.local.majority - 1] ?? -Infinity;
+    return confirmedMs + lease.timing.leaseMs - this.resumeCheck.suspendedSince(confirmedMs);
   }
 
   /**
@@ -125,12 +138,18 @@ export class Leases {
   /** Returns the time that the tie-breaker confirms, or undefined if it has no vote. */
   #tieBreakerMs(lease: Lease): number | undefined {
     if (!this.local.spec.tieBreaker || !this.#tieBreakerCounts(lease)) return undefined;
-    return Math.min(this.tieBreaker.confirmedMs, this.tieBreaker.speaksUntilMs(lease.promisingMs));
+    return Math.min(
+      this.tieBreaker.confirmedMs,
+      this.tieBreaker.speaksUntilMs(lease.promisingMs, lease.timing.leaseMs),
+    );
   }
 
   #tieBreakerCounts(lease: Lease): boolean {
     if (lease.endedMs !== null) return false;
-    return isWon(lease) ? this.tieBreaker.fresh : this.tieBreaker.refusal(this.#settled(lease)) === undefined;
+    const { group, timing } = lease;
+    if (!this.local.others.every((server) => this.waits.isEchoed(server, group, timing))) return false;
+    if (isWon(lease)) return this.tieBreaker.isReachedWithin(timing.leaseMs);
+    return this.tieBreaker.refusal(this.#settled(lease), this.waits.waitMs(group)) === undefined;
   }
 
   /**

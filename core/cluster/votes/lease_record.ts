@@ -3,10 +3,13 @@
  *
  * @module
  */
+import type { GroupTiming } from "../timing.ts";
 
 /** The right to serve one group under one epoch, and its confirmations. */
 export interface Lease {
   readonly group: string;
+  /** Its times. They never change, because the dead man's switch has them too. */
+  readonly timing: GroupTiming;
   /**
    * Grows if the holder goes on under a later epoch. Earlier confirmations stay valid, because the right is the same.
    */
@@ -32,9 +35,10 @@ export interface Lease {
 }
 
 /** Returns the lease of a claim before anybody was asked. */
-export function newLease(group: string, epoch: number): Lease {
+export function newLease(group: string, epoch: number, timing: GroupTiming): Lease {
   return {
     group,
+    timing,
     epoch,
     confirmedMs: new Map(),
     agreeingMs: new Map(),

@@ -33,7 +33,7 @@ export class LeaseReport {
     const further = this.furtherVote.absence(lease, confirmedMs);
     if (further !== undefined) absent.push(further);
     const agoMs = Math.round(this.local.nowMs - confirmedMs);
-    return { kind: "last-confirmed", needed, total, agoMs, limitMs: this.local.spec.timing.leaseMs, absent };
+    return { kind: "last-confirmed", needed, total, agoMs, limitMs: lease.timing.leaseMs, absent };
   }
 
   /** Returns why `server` confirmed nothing later. */

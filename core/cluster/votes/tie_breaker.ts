@@ -162,7 +162,12 @@ export class TieBreaker {
 
   /** True if the tie-breaker confirms the groups that this server already carries. */
   get fresh(): boolean {
-    return this.local.spec.tieBreaker && this.local.nowMs - this.state.reachedMs < this.local.spec.timing.leaseMs &&
+    return this.isReachedWithin(this.local.spec.timing.leaseMs);
+  }
+
+  /** Returns whether the tie-breaker confirms a group whose lease lasts `leaseMs`. */
+  isReachedWithin(leaseMs: number): boolean {
+    return this.local.spec.tieBreaker && this.local.nowMs - this.state.reachedMs < leaseMs &&
       this.#impatient() === undefined;
   }
 
@@ -174,17 +179,19 @@ export class TieBreaker {
     return this.fresh && this.state.steadyMs <= ms;
   }
 
-  /** True if the tie-breaker has been reached for as long as a claim needs. */
-  get settled(): boolean {
-    return this.fresh && this.local.nowMs - this.state.sinceMs >= this.local.spec.timing.detectionMs;
+  /** Returns whether the tie-breaker has been reached for `waitMs`, as a claim needs it. */
+  isSettled(waitMs: number): boolean {
+    return this.fresh && this.local.nowMs - this.state.sinceMs >= waitMs;
   }
 
   /**
    * Returns why the tie-breaker does not support a claim of this server now, or undefined if it does. The servers in
-   * `agreeing` have said yes themselves.
+   * `agreeing` have said yes themselves. `detectionMs`: the wait of the group.
    */
-  refusal(agreeing: { has(server: string): boolean }): Why | undefined {
-    const { detectionMs } = this.local.spec.timing;
+  refusal(
+    agreeing: { has(server: string): boolean },
+    detectionMs = this.local.spec.timing.detectionMs,
+  ): Why | undefined {
     if (!this.local.spec.tieBreaker) return { kind: "no-tie-breaker" };
     const impatient = this.#impatient();
     if (impatient !== undefined) return { kind: "tie-breaker-other-times", server: impatient };
@@ -200,7 +207,7 @@ export class TieBreaker {
     if (knocking !== undefined) {
       return { kind: "tie-breaker-restarted", server: knocking, whom: this.local.me };
     }
-    const obscure = this.#obscure(agreeing);
+    const obscure = this.#obscure(agreeing, detectionMs);
     if (obscure !== undefined) return obscure;
     // It has not answered yet since it was last missed, or since another one was set.
     const reachedMs = Math.max(0, this.local.nowMs - this.state.sinceMs);
@@ -212,10 +219,10 @@ export class TieBreaker {
    * Finds a server that is there but not understood. If there is a fence, the fence waits for such a server
    * (`fencing.ts`).
    */
-  #obscure(agreeing: { has(server: string): boolean }): Why | undefined {
+  #obscure(agreeing: { has(server: string): boolean }, waitMs: number): Why | undefined {
     if (this.local.spec.fence) return undefined;
     for (const server of this.local.others) {
-      const unclear = agreeing.has(server) ? undefined : this.presence.there(server);
+      const unclear = agreeing.has(server) ? undefined : this.presence.there(server, waitMs);
       if (unclear !== undefined) return { kind: "tie-breaker-unclear", server, unclear };
     }
     return undefined;
@@ -226,7 +233,7 @@ export class TieBreaker {
    * when it was asked, so it confirms no more than that server did. A server that has just come back gets a lease's
    * time to confirm, counted from the first heartbeat that may have been lost.
    */
-  speaksUntilMs(confirmed: ReadonlyMap<string, number>): number {
+  speaksUntilMs(confirmed: ReadonlyMap<string, number>, leaseMs: number): number {
     const lostMs = LOST_HEARTBEATS * this.local.spec.timing.intervalMs;
     let untilMs = Infinity;
     for (const server of this.local.others) {
@@ -235,19 +242,19 @@ export class TieBreaker {
       if (this.peers.left(server) || this.peers.overdue(server, this.state.reachedMs)) continue;
       untilMs = Math.min(untilMs, Math.max(confirmedMs, this.peers.heardSinceMs(server) - lostMs));
     }
-    return Math.min(untilMs, this.#knockedAtMs());
+    return Math.min(untilMs, this.#knockedAtMs(leaseMs));
   }
 
   /**
    * Returns the same limit for servers that have restarted and are not believed yet, because they hear nothing of this
    * server. Such a server counts the silence from its start, and its first heartbeats may have been lost.
    */
-  #knockedAtMs(): number {
+  #knockedAtMs(withinMs: number): number {
     const { leaseMs, intervalMs } = this.local.spec.timing;
     const lostMs = LOST_HEARTBEATS * intervalMs;
     let untilMs = Infinity;
     for (const server of this.local.others) {
-      const knock = this.peers.knocking(server, leaseMs);
+      const knock = this.peers.knocking(server, withinMs);
       if (!knock || knock.latestMs - knock.sinceMs < leaseMs - 2 * lostMs) continue;
       untilMs = Math.min(untilMs, knock.sinceMs - lostMs);
     }
@@ -259,8 +266,8 @@ export class TieBreaker {
     return this.local.others.find((server) => this.voterSet.impatient(server) && !this.peers.left(server));
   }
 
-  /** When the tie-breaker will support a claim if nothing changes; Infinity if that is unknown. */
-  get supportsAtMs(): number {
-    return this.fresh ? this.state.sinceMs + this.local.spec.timing.detectionMs : Infinity;
+  /** Returns when the tie-breaker will have been reached for `waitMs` if nothing changes; Infinity if that is unknown. */
+  supportsAtMs(waitMs: number): number {
+    return this.fresh ? this.state.sinceMs + waitMs : Infinity;
   }
 }

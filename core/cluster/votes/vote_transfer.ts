@@ -26,6 +26,7 @@ import type { Local } from "../local.ts";
 import type { AdmittedHeartbeat, VoteTransferNews } from "../protocol/message.ts";
 import { hasNext } from "../numbers.ts";
 import type { DetectionPromise } from "../protocol/detection_promise.ts";
+import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
@@ -57,6 +58,7 @@ export class VoteTransfer {
     private readonly peers: Peers,
     private readonly voter: Voter,
     private readonly detectionPromise: DetectionPromise,
+    private readonly waits: GroupWaits,
     private readonly disk: Disk,
   ) {}
 
@@ -247,6 +249,7 @@ export class VoteTransfer {
     // that it does not have it.
     const elsewhere = !this.local.spec.servers.includes(ask.to) && state.held[heartbeat.from] === undefined;
     if (!holds && !neverCame && !elsewhere) return;
+    if (holds && !this.waits.isKeptBy(heartbeat.from)) return;
     delete state.held[heartbeat.from];
     state.closed[heartbeat.from] = ask.serial;
     this.local.remember();
@@ -311,6 +314,7 @@ export class VoteTransfer {
     }
     for (const [name, voteRecord] of inherited) this.voter.write(name, voteRecord);
     this.detectionPromise.inherit(heartbeat.voteTransfer.detectionMs);
+    this.waits.inherit(heartbeat);
     this.peers.startAnew();
     this.local.remember();
     return true;

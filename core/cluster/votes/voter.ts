@@ -26,6 +26,10 @@
  * does (`learn` here, `inherit` in `vote_record.ts`). Where fencing decides, no shared vote is needed; `fencing.ts`
  * explains why.
  *
+ * ## Groups with a stop time
+ *
+ * For these, `detectionMs` above is a longer wait of the group (`protocol/group_waits.ts`).
+ *
  * ## Frozen groups
  *
  * The silence of a server to which a group is pinned means nothing (`freeze/pins.ts`).
@@ -35,6 +39,8 @@
 import { isOn } from "../freeze/pin.ts";
 import type { Local } from "../local.ts";
 import { type AdmittedHeartbeat, decided, type GroupNews } from "../protocol/message.ts";
+import type { GroupWaits } from "../protocol/group_waits.ts";
+import type { FencingState } from "../stopping/fence_target.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info } from "../reasons.ts";
 import type { Condition, Why } from "../reasons/why.ts";
@@ -66,6 +72,8 @@ export class Voter {
     private readonly state: VoterState,
     private readonly local: Local,
     private readonly peers: Peers,
+    private readonly waits: GroupWaits,
+    private readonly fencing: Pick<FencingState, "targets">,
   ) {}
 
   voteRecord(group: string): VoteRecord {
@@ -152,11 +160,17 @@ export class Voter {
     from: string,
   ): boolean {
     if (holder === null || released || holder === from) return false;
-    const { spec: { tieBreaker, timing }, me } = this.local;
+    const { spec: { tieBreaker }, me } = this.local;
     const over = voteRecord.released || !mayBeActive(status);
     if (holder === me) return won && over;
     const silentMs = isOn(this.local.pins.of(group, holder)) ? 0 : this.peers.silentMs(holder);
-    return (over || tieBreaker) && silentMs < timing.detectionMs;
+    return (over || tieBreaker) && silentMs < this.#waitMs(group, holder);
+  }
+
+  /** Returns the silence that ends a promise. A holder that is certainly off needs no time to stop. */
+  #waitMs(group: string, holder: string): number {
+    const isOff = (this.fencing.targets.get(holder)?.stoppedMs ?? -Infinity) !== -Infinity;
+    return isOff ? this.local.spec.timing.detectionMs : this.waits.waitMs(group);
   }
 
   /** Learns from the record of the witness. What a holder wrote there counts as if the holder had said it. */
@@ -193,7 +207,7 @@ export class Voter {
     const { holder, epoch } = this.voteRecord(group);
     if (holder === null || holder === this.local.me) return { kind: "holds-itself", holder, epoch };
     const silentMs = Math.floor(this.peers.silentMs(holder));
-    return { kind: "may-be-active", holder, epoch, silentMs, ofMs: this.local.spec.timing.detectionMs };
+    return { kind: "may-be-active", holder, epoch, silentMs, ofMs: this.#waitMs(group, holder) };
   }
 
   /**
@@ -212,7 +226,7 @@ export class Voter {
     if (claimant !== this.local.me && this.state.unswept.has(group)) return false;
     const { holder, released } = this.voteRecord(group);
     if (holder === null || released || holder === claimant) return true;
-    return holder !== this.local.me && this.peers.silentMs(holder) >= this.local.spec.timing.detectionMs;
+    return holder !== this.local.me && this.peers.silentMs(holder) >= this.#waitMs(group, holder);
   }
 
   /** Returns whether this voter would give the group to anybody now. */
@@ -239,7 +253,7 @@ export class Voter {
       : this.local.startedMs + this.local.spec.timing.detectionMs;
     if (holder === null || released) return abstainsUntilMs;
     if (holder === this.local.me) return Infinity;
-    return Math.max(abstainsUntilMs, this.peers.silentAtMs(holder));
+    return Math.max(abstainsUntilMs, this.peers.silentAtMs(holder, this.#waitMs(group, holder)));
   }
 
   /** True if this server has heard everybody since its disk was new. `vote_transfer.ts` notes this. */

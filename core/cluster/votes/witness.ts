@@ -15,11 +15,14 @@
  * A request that arrives late or twice, or that is based on an old answer, names another version and changes nothing.
  * If the answer to a write is lost, the server recognizes its write later by the writer and the number.
  *
+ * A request that is overdue does not hold back the next, and its answer counts whenever it comes: 1 and 2 do not depend
+ * on how long an answer takes.
+ *
  * The servers write only when a group changes hands, and while they have no majority without the witness. Otherwise the
  * record rests, so its silence has already lasted long enough when the vote is needed. Each server reads the record
  * several times in each lease, so an unreachable witness causes a warning before it is needed.
  *
- * A record that was deleted has forgotten its promises. Only the carrier, or a server that sees all the others, may
+ * A record that was deleted has forgotten its promises. Only a carrier with a lease, or a server that sees all the others, may
  * create it again.
  *
  * @module
@@ -29,8 +32,9 @@ import { latest } from "../copies/data_record.ts";
 import type { Disk } from "./disk.ts";
 import type { Command, Event, WitnessOutcome, WitnessRecord } from "../events.ts";
 import { together } from "../freeze/pin.ts";
-import type { GroupRun, Phase } from "../groups/group.ts";
+import type { GroupRun } from "../groups/group.ts";
 import type { Local } from "../local.ts";
+import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Leases } from "./lease.ts";
 import { info, warning } from "../reasons.ts";
@@ -48,9 +52,6 @@ type Unreached = Extract<WitnessOutcome, { kind: "unreached" }>;
 /** Reads in each lease time: several, so that a lost one does no harm. */
 const READS_PER_LEASE = 3;
 
-/** Phases in which a group keeps its lease. */
-const SERVING: readonly Phase[] = ["claiming", "activating", "online", "deactivating"];
-
 /** The number of unanswered writes that a server remembers, so that it recognizes them when they turn up. */
 const MAX_LOST_WRITES = 16;
 
@@ -58,6 +59,9 @@ const MAX_LOST_WRITES = 16;
 export interface WitnessWrite {
   record: WitnessRecord;
   sentMs: number;
+  request: number;
+  /** The version that it replaces. */
+  expected: string | null;
 }
 
 /** The knowledge of the record of one group. */
@@ -80,6 +84,8 @@ export interface Page {
   writing: WitnessWrite | null;
   /** Writes without an answer. They may have been carried out, or may still be. */
   lost: WitnessWrite[];
+  /** The latest read without an answer in time; null if there is none. */
+  overdue: { request: number; sentMs: number } | null;
 }
 
 /** The results of the questions to the witness. */
@@ -113,6 +119,7 @@ export function newPage(): Page {
     askedMs: null,
     writing: null,
     lost: [],
+    overdue: null,
   };
 }
 
@@ -123,6 +130,7 @@ export class Witness {
     private readonly local: Local,
     private readonly disk: Disk,
     private readonly peers: Peers,
+    private readonly waits: GroupWaits,
     private readonly voter: Voter,
     private readonly leases: Leases,
   ) {}
@@ -154,12 +162,11 @@ export class Witness {
     if (!this.fresh(group) || page.version === undefined || page.stale) return this.#lost();
     const [server] = this.local.pins.servers(group, this.local.me);
     if (server !== undefined) return { kind: "frozen", group, server };
-    const { detectionMs } = this.local.spec.timing;
     const silentMs = Math.floor(this.local.nowMs - page.sinceMs);
     if (page.record === null) {
       const unseen = this.local.others.filter((server) => !this.peers.mutual(server));
       if (unseen.length > 0) return { kind: "witness-empty", group, unseen };
-      if (silentMs < detectionMs) return { kind: "witness-forgot", group, agoMs: silentMs };
+      if (silentMs < this.waits.waitMs(group)) return { kind: "witness-forgot", group, agoMs: silentMs };
       return undefined;
     }
     const { holder, released, epoch } = page.record;
@@ -209,7 +216,7 @@ export class Witness {
     }
     if (page.askedMs !== null) return;
     const next = page.version === undefined || page.stale ? undefined : this.#due(run, page);
-    if (next) return this.#write(run.name, page, next);
+    if (next) return this.#write(run, page, next);
     if (nowMs >= page.dueMs) this.#ask(page, { do: "witness-read", group: run.name, request: ++this.state.requests });
   }
 
@@ -229,7 +236,8 @@ export class Witness {
   /** Takes an answer. Returns the vote record that the holder wrote, if there is something to learn from it. */
   answered(event: Extract<Event, { type: "witness" }>, lease: Lease | null): VoteRecord | undefined {
     const page = this.state.pages.get(event.group);
-    if (!page || page.askedMs === null || event.request !== page.request) return undefined;
+    if (!page) return undefined;
+    if (page.askedMs === null || event.request !== page.request) return this.#answeredLate(event, page, lease);
     const { outcome } = event;
     if (outcome.kind === "unreached") {
       this.#unreached(page, outcome);
@@ -257,10 +265,31 @@ export class Witness {
         this.#know(page, null, null);
         return undefined;
       case "record":
-        this.local.pins.learn(event.group, outcome.record.pins);
-        this.local.data.learn(event.group, outcome.record.data);
-        return this.#read(page, outcome.version, outcome.record, lease);
+        return this.#read(event.group, page, outcome, lease);
     }
+  }
+
+  /** Takes the answer to a question that was given up. It replaces nothing that a later question has brought. */
+  #answeredLate(
+    { group, request, outcome }: Extract<Event, { type: "witness" }>,
+    page: Page,
+    lease: Lease | null,
+  ): VoteRecord | undefined {
+    const write = page.lost.find((lost) => lost.request === request);
+    if (write && outcome.kind === "written") {
+      this.#confirm(write, lease);
+      page.answeredMs = Math.max(page.answeredMs, write.sentMs);
+      if (page.version !== write.expected) return undefined;
+      page.lost = [];
+      this.#know(page, outcome.version, write.record);
+    }
+    const read = page.overdue;
+    if (read?.request !== request || read.sentMs <= page.answeredMs || page.writing) return undefined;
+    if (outcome.kind !== "record" && outcome.kind !== "none") return undefined;
+    page.answeredMs = read.sentMs;
+    if (outcome.kind === "record") return this.#read(group, page, outcome, lease);
+    this.#know(page, null, null);
+    return undefined;
   }
 
   /**
@@ -277,13 +306,15 @@ export class Witness {
     const { lease } = run;
     const { me } = this.local;
     const mine = record?.holder === me && !record.released;
-    const serves = lease && SERVING.includes(run.phase) &&
-      isPromisedTo(this.voter.voteRecord(run.name), me, lease.epoch);
+    // Also while it stops or sweeps: a server that is confirmed may stay on (`stopping/last_resort.ts`).
+    const serves = lease && isPromisedTo(this.voter.voteRecord(run.name), me, lease.epoch);
     // Nobody may hear of a claim before it is on this server's own disk.
     if (serves && !isPromisedTo(this.disk.voteRecord(run.name), me, lease.epoch)) return undefined;
     if (!serves) {
       return mine && run.phase === "offline" ? { ...record, released: true } : undefined;
     }
+    // A deleted record may have named the next holder.
+    if (lease.endedMs !== null && record === null) return undefined;
     const won = isWon(lease);
     const wanted = { epoch: lease.epoch, holder: me, won, released: false };
     if (mine && record.epoch === lease.epoch) {
@@ -307,9 +338,9 @@ export class Witness {
     return this.local.nowMs - servers.confirmedMs > 2 * intervalMs + ROUND_TRIP_MS;
   }
 
-  #write(group: string, page: Page, voteRecord: VoteRecord): void {
+  #write({ name: group, lease }: GroupRun, page: Page, voteRecord: VoteRecord): void {
     const { epoch, holder, won, released } = voteRecord;
-    const detectionMs = safeDetectionMs(this.local.spec.timing);
+    const detectionMs = safeDetectionMs(lease?.timing ?? this.local.spec.timing);
     const pins = together(page.record?.pins ?? {}, this.disk.pins(group));
     const data = latest(page.record?.data, this.disk.data(group));
     const record: WitnessRecord = {
@@ -323,14 +354,10 @@ export class Witness {
       ...(Object.keys(pins).length > 0 ? { pins } : {}),
       ...(data === undefined ? {} : { data }),
     };
-    page.writing = { record, sentMs: this.local.nowMs };
-    this.#ask(page, {
-      do: "witness-write",
-      group,
-      request: ++this.state.requests,
-      expected: page.version ?? null,
-      record,
-    });
+    const write = { record, request: ++this.state.requests, expected: page.version ?? null };
+    page.writing = { ...write, sentMs: this.local.nowMs };
+    page.overdue = null;
+    this.#ask(page, { do: "witness-write", group, ...write });
   }
 
   #ask(page: Page, command: Extract<Command, { do: "witness-read" | "witness-write" }>): void {
@@ -339,7 +366,14 @@ export class Witness {
     this.local.order(command);
   }
 
-  #read(page: Page, version: string, record: WitnessRecord, lease: Lease | null): VoteRecord | undefined {
+  #read(
+    group: string,
+    page: Page,
+    { version, record }: Extract<WitnessOutcome, { kind: "record" }>,
+    lease: Lease | null,
+  ): VoteRecord | undefined {
+    this.local.pins.learn(group, record.pins);
+    this.local.data.learn(group, record.data);
     const mine = page.lost.find(({ record: lost }) => lost.writer === record.writer && lost.write === record.write);
     if (mine) this.#confirm(mine, lease);
     // Lost writes that still arrive name versions that no longer exist.
@@ -365,10 +399,10 @@ export class Witness {
       page.lost.push(page.writing);
       if (page.lost.length > MAX_LOST_WRITES) page.lost.shift();
       page.stale = true;
-    }
+    } else if (page.askedMs !== null) page.overdue = { request: page.request, sentMs: page.askedMs };
+    page.dueMs = (page.askedMs ?? this.local.nowMs) + this.local.spec.timing.intervalMs;
     page.askedMs = null;
     page.writing = null;
-    page.dueMs = this.local.nowMs + this.local.spec.timing.intervalMs;
     this.#told(false, message, failure);
   }
 

@@ -256,6 +256,18 @@ timerTest("a call has its deadline, also when it does not honour its signal", as
   never.resolve(null);
 });
 
+timerTest("an overdue write does not hold back the next call, and its late answer is reported too", async () => {
+  const slow = Promise.withResolvers<{ version: string }>();
+  await on({ write: () => slow.promise }, async ({ write, read, next, answers }) => {
+    write("1");
+    read();
+    assert.deepEqual([(await next()).kind, (await next()).kind], ["unreached", "none"]);
+    slow.resolve({ version: "2" });
+    assert.deepEqual(await next(), { kind: "written", version: "2" });
+    assert.deepEqual(answers.map(({ request }) => request), [1, 2, 1]);
+  });
+});
+
 timerTest(
   "one call at a time for each group, in the order of the commands; groups don't wait for each other",
   async () => {

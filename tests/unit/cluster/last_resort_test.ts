@@ -1,35 +1,23 @@
 import assert from "node:assert/strict";
-import { emergencyStopAgain } from "../../../core/cluster/stopping/last_resort.ts";
-import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
+import { emergencyStopAgain, isCurable, patienceMs } from "../../../core/cluster/stopping/last_resort.ts";
 
-const timing = TIMING_PRESETS.fast;
-const spec = { timing } as Parameters<typeof emergencyStopAgain>[0]["spec"];
+const stays = (nowMs: number, confirmedUntilMs: number, { tries = 1, othersReady = false } = {}) =>
+  emergencyStopAgain(nowMs, tries, { confirmedUntilMs, othersReady }) !== undefined;
 
-/** Whether the machine stays on at `nowMs`, its fence having begun at 10,000 ms. */
-function stays(nowMs: number, confirmedMs: number, more: { tries?: number; othersReady?: boolean } = {}): boolean {
-  return emergencyStopAgain({ nowMs, spec }, {
-    sinceMs: 10_000,
-    tries: 1,
-    othersReady: false,
-    leaseUntilMs: confirmedMs + timing.leaseMs,
-    ...more,
-  }) !== undefined;
-}
-
-Deno.test("a machine that can't stop its group stays on only while a majority confirms what it sent since the emergency stop began", () => {
-  assert.equal(stays(11_000, 10_000), true);
-  assert.equal(stays(11_000, 10_400), true);
-  // Nobody has confirmed anything.
+Deno.test("a machine that can't stop its group stays on only while a majority confirms it", () => {
   assert.equal(stays(11_000, -Infinity), false);
-  // Confirmed before: that has ended, whatever a clock says that stood still.
-  assert.equal(stays(10_100, 9_999), false);
-  // Confirmed since, and over.
-  assert.equal(stays(10_400 + timing.leaseMs, 10_400), false);
-  assert.equal(stays(10_400 + timing.leaseMs - 1, 10_400), true);
+  assert.equal(stays(11_600, 11_600), false);
+  assert.equal(stays(11_599, 11_600), true);
 });
 
 Deno.test("while another server waits for the group the machine stays on for one more try, and otherwise for as long as it may", () => {
-  assert.equal(stays(11_000, 10_400, { othersReady: true }), true);
-  assert.equal(stays(11_000, 10_400, { othersReady: true, tries: 2 }), false);
-  assert.equal(stays(11_000, 10_400, { tries: 1_000 }), true);
+  assert.equal(stays(11_000, 11_600, { othersReady: true }), true);
+  assert.equal(stays(11_000, 11_600, { othersReady: true, tries: 2 }), false);
+  assert.equal(stays(11_000, 11_600, { tries: 1_000 }), true);
+});
+
+Deno.test("a confirmed stop gets its stop time, and at least 30 s; one beside another carrier gets nothing", () => {
+  assert.deepEqual([0, 20_000, 45_000].map((stopTimeMs) => patienceMs({ stopTimeMs })), [30_000, 30_000, 45_000]);
+  assert.equal(isCurable({ kind: "stood-still", forMs: 6_000 }), true);
+  assert.equal(isCurable({ kind: "dual-active", carriers: [] }), false);
 });

@@ -1,0 +1,54 @@
+import type { Mutant } from "./mutant.ts";
+
+/** Deliberate faults in the times of groups, and in the time that a confirmed server gets. */
+export const MUTANTS_OF_STOP_TIMES: readonly Mutant[] = [
+  {
+    name: "a voter does not wait for the stop time",
+    within: 1,
+    file: "votes/voter.ts",
+    from: "isOff ? this.local.spec.timing.detectionMs : this.waits.waitMs(group)",
+    to: "this.local.spec.timing.detectionMs",
+    history: "slow_stop_on_a_server_that_is_cut_off.txt",
+  },
+  {
+    name: "the record of the witness does not have the stop time",
+    within: 1,
+    file: "votes/witness.ts",
+    from: "safeDetectionMs(lease?.timing ?? this.local.spec.timing)",
+    to: "safeDetectionMs(this.local.spec.timing)",
+    history: "slow_stop_that_only_the_witness_waits_for.txt",
+  },
+  {
+    name: "the unbroken run of the tie-breaker does not last for the stop time",
+    within: 1,
+    file: "votes/tie_breaker.ts",
+    from: "if (reachedMs >= detectionMs) return undefined;",
+    to: "if (reachedMs >= this.local.spec.timing.detectionMs) return undefined;",
+    history: "slow_stop_when_the_tie_breaker_changes_sides.txt",
+  },
+  {
+    name: "a group gets a long lease, and keeps its long stop",
+    within: 1,
+    file: "timing.ts",
+    from:
+      "stopMs: timing.stopMs - sparedMs + stopTimeMs };\n  const detectionMs = Math.max(timing.detectionMs, safeDetectionMs(own));",
+    to: "stopMs: timing.stopMs + stopTimeMs };\n  const detectionMs = timing.detectionMs + stopTimeMs;",
+    history: "stop_that_outlasts_its_stop_time.txt",
+  },
+  {
+    name: "a stop that became an ordinary one needs no lease",
+    within: 1,
+    file: "engine.ts",
+    from: 'if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;',
+    to: 'if (!run.leased || run.phase === "emergency-stop" || run.lost || run.relaxedMs < Infinity) continue;',
+    history: "confirmed_stop_that_is_cut_off_again.txt",
+  },
+  {
+    name: "a server without a lease creates a deleted record of the witness again",
+    within: 1,
+    file: "votes/witness.ts",
+    from: "if (lease.endedMs !== null && record === null) return undefined;",
+    to: "",
+    history: "forgetful_vote_beside_an_empty_witness.txt",
+  },
+];
