@@ -63,7 +63,7 @@ export class Commands {
       case "outdate":
         return () => background.spawn(mirrors.carryOut(command));
       case "monitor":
-        return () => monitors.run(command.monitor, command.run);
+        return () => monitors.run(command.monitor, command.run, command.grace);
       case "script": {
         const run = scripts.order(command);
         return () => background.spawn(run());

@@ -190,7 +190,8 @@ export type Command =
   | { do: "resume-writes"; group: string; held: number }
   /** The copy on this server is older than others. The mirror marks it, so that nobody uses it. */
   | { do: "outdate"; group: string }
-  | { do: "monitor"; monitor: string; run: boolean }
+  /** `grace`: a start waits for the monitor, so its checks follow each other quickly until the next such command. */
+  | { do: "monitor"; monitor: string; run: boolean; grace?: true }
   /** Runs the monitor's script of this step, for the `count`th time. The answer is `script-done`. */
   | { do: "script"; monitor: string; request: number; step: RecoveryStep; count: number }
   /** Reads the record of the witness. The answer is `witness`, within the lease time. */

@@ -44,6 +44,11 @@ export class Glance {
     return this.groups.some(({ name, phase }) => name === group && phase === "adopting");
   }
 
+  /** Returns whether all resources of a group are up here, and it only waits for its monitors. */
+  inGrace(group: string): boolean {
+    return this.groups.some(({ name, awaited }) => name === group && awaited?.resource === null);
+  }
+
   /** Returns whether the vote record says that this server may be active. */
   holds(group: string): boolean {
     return this.voter.holds(group);

@@ -85,6 +85,8 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | "not-prepar
   "monitor-resumed": "operator",
   "monitor-slow": "monitor",
   "monitor-failed": "monitor",
+  "monitor-not-yet": "monitor",
+  "grace-over": "monitor",
   "monitor-error": "monitor",
   "monitor-warning": "monitor",
   "monitor-unknown": "monitor",

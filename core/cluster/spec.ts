@@ -145,9 +145,6 @@ export type FinalAction = GroupFinalAction | "stop-resource";
 /** The steps of a recovery, in their order. */
 export type RecoveryStep = "script" | "reactivation" | "failover" | "finalAction";
 
-/** The consequence of a check that could not find out. */
-export type UnknownPolicy = RecoveryValues["onUnknown"];
-
 /** A monitor and the consequences of its failure. */
 export interface MonitorSpec {
   name: string;
@@ -156,6 +153,14 @@ export interface MonitorSpec {
   servers?: readonly string[];
   /** Failures that are forgiven before the monitor is in error. */
   retries: number;
+  /** Passes in a row after which the monitor is normal. Left out: one. */
+  successes?: number;
+  /** The longest wait for its first pass after a start of its target (`recovery/grace.ts`). Left out: there is none. */
+  graceMs?: number;
+  /** The time from a start of its target to its next check. Left out: none. */
+  startDelayMs?: number;
+  /** The resource that counts as started when this monitor has passed. Left out: the monitor is no `check`. */
+  checks?: { group: string; resource: string };
   recovery: RecoverySpec;
 }
 

@@ -10,15 +10,18 @@ import { FAULT_CODES } from "../base/fault.ts";
 import { oldKeyWarnings } from "../compat/keys.ts";
 import { AGENT_KEYS } from "./agent_keys.ts";
 import { checkClaims } from "./claims.ts";
-import { readCompanion } from "./companions.ts";
+import { readCheck } from "./checks.ts";
+import { readCompanions } from "./companions.ts";
 import type { AwsConfig, ClusterConfig, MonitorConfig } from "./config.ts";
 import type { FileContext, PluginLoader } from "./context.ts";
 import { type Cursor, parseYaml } from "./document.ts";
 import { FENCE_SHAPE, fencedVoteWarnings, readFence } from "./fence.ts";
 import { EXCLUSIONS_SHAPE, readExclusions } from "./exclusions.ts";
+import { withGrace } from "./grace.ts";
 import { checkHealthy, GROUPS_SHAPE, readGroups } from "./groups.ts";
 import { checkListeners, HTTPS_SHAPE, readHttps } from "./https.ts";
 import { LAST_SERVER_SHAPE, readLastServer } from "./last_server.ts";
+import { monitorTraps } from "./monitor_traps.ts";
 import { MONITORS_SHAPE, readMonitors } from "./monitors.ts";
 import { Names } from "./names.ts";
 import { NOTIFY_SHAPE, readNotify } from "./notify.ts";
@@ -185,12 +188,14 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
     resources: resourceNames,
   }));
   const monitors: MonitorConfig[] = await readMonitors(written.get("monitors"), targets, context);
-  for (const resource of groups.flatMap((group) => group.resources)) {
-    const companion = await readCompanion(resource, targets, context);
-    if (companion !== undefined) monitors.push(companion);
+  const resources = groups.flatMap((group) => group.resources);
+  for (const { checkAt, config } of resources) {
+    const check = checkAt && await readCheck(checkAt, config, targets, context);
+    if (check !== undefined) monitors.push(check);
   }
-  checkHealthy(written.get("groups"), monitors, context);
   const exclusions = readExclusions(written.get("exclusions"), targets.map(({ name }) => name), context);
+  monitors.push(...await readCompanions(resources, monitors, targets, context));
+  checkHealthy(written.get("groups"), monitors, context);
   const survivorAt = written.get("survivor");
   if (survivorAt !== undefined && values.survivor !== undefined && !names.includes(values.survivor)) {
     problems.add(survivorAt.place, unknownName("server", values.survivor, names), FAULT_CODES.fileName);
@@ -219,7 +224,7 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
     tieBreaker: values.tieBreaker ?? "any",
     ...given({ fence }),
     groups: groups.map((group) => group.config),
-    monitors,
+    monitors: monitors.map((monitor) => withGrace(monitor, groups.map(({ config }) => config))),
     exclusions,
     notify,
     plugins: types.written,
@@ -235,7 +240,7 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
       ...oldKeyWarnings((path) => path.reduce<Cursor | undefined>((at, key) => at?.get(key), top)?.keyPlace.keyPath),
     ],
   };
-  config.warnings.push(...stopLoadWarnings(config));
+  config.warnings.push(...monitorTraps(written.get("monitors"), config), ...stopLoadWarnings(config));
   return config;
 }
 

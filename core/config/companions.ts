@@ -6,13 +6,14 @@
 import type { MonitorConfig, PerServer, ResourceConfig } from "./config.ts";
 import type { CompanionMonitor, MonitorPlugin } from "../plugin/contract.ts";
 import { FAULT_CODES } from "../base/fault.ts";
+import { given } from "../base/given.ts";
 import type { FileContext } from "./context.ts";
 import { monitorTimes } from "./monitors.ts";
 import { readPerServer, rulesOf } from "./per_server.ts";
 import { readRecovery, serversOfTarget, type TargetGroup } from "./recovery.ts";
-import { COMPANION, type ReadResource } from "./resources.ts";
-import { readSection } from "./shape/read.ts";
-import { loadReported } from "./typed.ts";
+import { COMPANION, COMPANION_SHAPE, type ReadResource } from "./resources.ts";
+import { readValue } from "./shape/read.ts";
+import { loadReported, readBeside } from "./typed.ts";
 
 /**
  * Returns the name of the companion: the resource's name with a `w` before the final digits (`awsvip1`: `awsvipw1`).
@@ -21,13 +22,51 @@ export function companionName(resource: string): string {
   return resource.replace(/\d*$/, (digits) => `w${digits}`);
 }
 
-/** Reads the companion of a resource. Returns undefined when its type has none. */
-export async function readCompanion(
-  resource: ReadResource,
+/** A companion, as the type of its resource asks for it. */
+type Asked = Omit<CompanionMonitor, "options"> & { options: PerServer };
+
+/**
+ * Reads the companions of all resources. `written`: the monitors of the file. All other names must be claimed by now,
+ * because some companions give way to them.
+ */
+export async function readCompanions(
+  resources: readonly ReadResource[],
+  written: readonly MonitorConfig[],
   groups: readonly TargetGroup[],
   context: FileContext,
-): Promise<MonitorConfig | undefined> {
-  const { config, monitorAt } = resource;
+): Promise<MonitorConfig[]> {
+  const wanted: { resource: ReadResource; asked: Asked | undefined; name: string }[] = [];
+  for (const resource of resources) {
+    if (!hasCompanion(resource, context)) continue;
+    const asked = resource.sound ? await askEach(resource.config, resource, context) : undefined;
+    if (asked && resource.monitorAt === undefined && written.some((monitor) => replaces(monitor, asked))) continue;
+    wanted.push({ resource, asked, name: companionName(resource.config.name) });
+  }
+  const yields = ({ asked }: { asked: Asked | undefined }) => asked === undefined || asked.yieldsBy !== undefined;
+  for (const one of [...wanted.filter((one) => !yields(one)), ...wanted.filter(yields)]) {
+    while (yields(one) && context.names.get(one.name)) one.name += "w";
+    const { place } = one.resource;
+    context.names.claim(one.name, "companion monitor", { ...place, keyPath: `${place.keyPath}.monitor` });
+  }
+  const companions: MonitorConfig[] = [];
+  for (const { name, resource, asked } of wanted) {
+    const companion = await readCompanion(name, resource, asked, groups, context);
+    if (companion !== undefined) companions.push(companion);
+  }
+  return companions;
+}
+
+/** Returns whether a monitor of the file looks at the same thing as a companion that gives way, on all its servers. */
+function replaces(monitor: MonitorConfig, { type, options, yieldsBy }: Asked): boolean {
+  return yieldsBy !== undefined && monitor.type === type && [...options].every(([server, values]) => {
+    const theirs = monitor.options.get(server);
+    return theirs && yieldsBy.every((option) => JSON.stringify(theirs[option]) === JSON.stringify(values[option]));
+  });
+}
+
+/** Returns whether the type of a resource has a companion, and the file does not turn it off. */
+function hasCompanion({ config, monitorAt }: ReadResource, context: FileContext): boolean {
+  if (monitorAt?.form === "scalar" && readValue(monitorAt, COMPANION_SHAPE.word, context) !== true) return false;
   if (config.plugin.companion === undefined && config.plugin.remote?.companion === undefined) {
     if (monitorAt !== undefined) {
       context.problems.add(
@@ -36,14 +75,23 @@ export async function readCompanion(
         FAULT_CODES.fileSense,
       );
     }
-    return undefined;
+    return false;
   }
-  const name = companionName(config.name);
-  context.names.claim(name, "companion monitor", { ...resource.place, keyPath: `${resource.place.keyPath}.monitor` });
-  const asked = resource.sound ? await askEach(config, resource, context) : undefined;
+  return true;
+}
+
+/** `asked` is undefined if the type could not be asked; then only the mistakes of the section are reported. */
+async function readCompanion(
+  name: string,
+  resource: ReadResource,
+  asked: Asked | undefined,
+  groups: readonly TargetGroup[],
+  context: FileContext,
+): Promise<MonitorConfig | undefined> {
+  const { config, monitorAt } = resource;
   const plugin = asked && await loadReported(asked.type, "monitor", resource.typeAt, context);
-  const at = monitorAt;
-  const section = at && readSection(at, COMPANION, context, plugin === undefined ? "any" : Object.keys(plugin.options));
+  const at = monitorAt?.form === "scalar" ? undefined : monitorAt;
+  const section = at && readBeside(at, COMPANION, plugin, context);
   const home = { kind: "resource", group: config.group, resource: config.name } as const;
   const recoveryAt = section?.written.get("recovery");
   const { recovery, ...scripts } = readRecovery(recoveryAt, home, groups, context, asked?.reactivations);
@@ -56,6 +104,8 @@ export async function readCompanion(
   }
   if (asked === undefined || plugin === undefined) return undefined;
   const { timing: _, ...times } = monitorTimes(section?.values ?? {}, plugin as MonitorPlugin);
+  // An address or a mirror is in place when its activation ends. If it is not, to wait only makes the outage longer.
+  const graceless = asked.grace === false || config.address || config.plugin.mirrored !== undefined;
   return {
     name,
     type: asked.type,
@@ -71,6 +121,7 @@ export async function readCompanion(
       validate: rulesOf(plugin),
     }, context),
     ...times,
+    ...given({ successes: section?.values.successes, graceless: graceless || undefined }),
     timing: asked.everywhere ? "always" : "active",
     servers: [...config.options.keys()],
     recovery,
@@ -83,7 +134,7 @@ async function askEach(
   config: ResourceConfig,
   resource: ReadResource,
   context: FileContext,
-): Promise<Omit<CompanionMonitor, "options"> & { options: PerServer } | undefined> {
+): Promise<Asked | undefined> {
   const options = new Map<string, Record<string, unknown>>();
   const types = new Set<string>();
   let rest: Omit<CompanionMonitor, "type" | "options"> = {};

@@ -172,6 +172,8 @@ export interface MonitorConfig extends MonitorSpec {
   options: PerServer;
   /** True when the monitor was added for its resource. */
   companion: boolean;
+  /** True for a companion that has no grace after a start. */
+  graceless?: true;
   intervalMs: number;
   timeoutMs: number;
   startDelayMs: number;

@@ -83,8 +83,12 @@ function describeEmergencyStop({ timing: { stopMs }, emergencyStop: action }: Cl
 }
 
 function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
-  const { activationMs, deactivationMs, votesMs, silenceMs, fenceMs, moveMs, lossMs } = longestOutage(config, group);
-  const start = `votes ${noLess(votesMs)} + activation ${noLess(activationMs)}`;
+  const { activationMs, graceMs, deactivationMs, votesMs, silenceMs, fenceMs, moveMs, lossMs } = longestOutage(
+    config,
+    group,
+  );
+  const grace = graceMs === 0 ? "" : ` + grace ${noLess(graceMs)}`;
+  const start = `votes ${noLess(votesMs)} + activation ${noLess(activationMs)}${grace}`;
   const others = group.servers.length > 1;
   const fence = fenceMs === 0 ? "" : ` + fence ${noLess(fenceMs)}`;
   return [

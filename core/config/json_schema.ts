@@ -78,6 +78,12 @@ function sectionSchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {
   for (const [key, child] of Object.entries(shape.keys)) properties[key] = shapeSchema(child, catalogue);
   const required = Object.entries(shape.keys).filter(([, child]) => child.required).map(([key]) => key);
   const base = { type: "object", description: shape.description, ...(required.length > 0 ? { required } : {}) };
+  // A drop-in may have an option of the same name, so these keys are only checked for built-in types.
+  const later: Record<string, JsonSchema> = {};
+  for (const key of shape.later ?? []) {
+    later[key] = properties[key]!;
+    properties[key] = { description: shape.keys[key]!.description };
+  }
   if (shape.plugin === undefined) return { ...base, properties, additionalProperties: shape.open ?? false };
   const types = catalogue[shape.plugin];
   const typeNames = types.map(([type, plugin]) => ({ const: type, description: plugin.description }));
@@ -86,19 +92,29 @@ function sectionSchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {
     ...base,
     properties,
     // A branch allows the keys of `properties` above only when it names them too.
-    allOf: types.map(([type, plugin]) => ({
-      if: { properties: { type: { const: type } }, required: ["type"] },
-      then: optionsSchema(plugin.options, Object.keys(shape.keys)),
-    })),
+    allOf: [
+      ...types.map(([type, plugin]) => ({
+        if: { properties: { type: { const: type } }, required: ["type"] },
+        then: optionsSchema(plugin.options, Object.keys(shape.keys), shape.filled),
+      })),
+      ...shape.later === undefined ? [] : [{
+        if: { properties: { type: { enum: types.map(([type]) => type) } }, required: ["type"] },
+        then: { properties: later },
+      }],
+    ],
   };
 }
 
 /** Returns the schema of a built-in type's options, which are written beside the common keys. */
-function optionsSchema(options: OptionSpecs, commonKeys: readonly string[]): JsonSchema {
+function optionsSchema(
+  options: OptionSpecs,
+  commonKeys: readonly string[],
+  filled: readonly string[] = [],
+): JsonSchema {
   const properties: Record<string, unknown> = Object.fromEntries(commonKeys.map((key) => [key, true]));
   const own: Record<string, JsonSchema> = {};
   for (const [name, spec] of Object.entries(options)) own[name] = valueSchema(spec);
-  const required = Object.keys(options).filter((name) => options[name]?.required);
+  const required = Object.keys(options).filter((name) => options[name]?.required && !filled.includes(name));
   return {
     properties: {
       ...properties,

@@ -20,6 +20,8 @@ export interface Attempts {
 export interface LongestOutage {
   deactivationMs: number;
   activationMs: number;
+  /** The waits of the start for checks and monitors. */
+  graceMs: number;
   /** Until another server has won the votes. */
   votesMs: number;
   /** The detection time on a slow clock. */
@@ -31,7 +33,7 @@ export interface LongestOutage {
 }
 
 /** The parts of a file on which these times depend, besides the group. */
-type Cluster = Pick<ClusterConfig, "timing" | "servers" | "quorum" | "witness" | "fence">;
+type Cluster = Pick<ClusterConfig, "timing" | "servers" | "quorum" | "witness" | "fence" | "monitors">;
 
 /** Returns the attempts to start the resources of a group. */
 export function activationOf({ resources }: GroupConfig): Attempts[] {
@@ -65,6 +67,7 @@ export function longestOutage(config: Cluster, group: GroupConfig): LongestOutag
   const { detectionMs } = groupTiming(config, group);
   const deactivationMs = attemptsMs(deactivationOf(group));
   const activationMs = attemptsMs(activationOf(group));
+  const graceMs = graceOf(config, group);
   // Those who come before get an interval to settle, and the next heartbeat says so. Then the claim goes out, and the
   // yes comes back. The witness is read three times in a lease, and then written.
   const witnessMs = witness === undefined ? 0 : Math.ceil(leaseMs / 3) + 2 * witness.timeoutMs;
@@ -74,12 +77,20 @@ export function longestOutage(config: Cluster, group: GroupConfig): LongestOutag
   return {
     deactivationMs,
     activationMs,
+    graceMs,
     votesMs,
     silenceMs,
     fenceMs,
-    moveMs: deactivationMs + votesMs + activationMs,
-    lossMs: silenceMs + fenceMs + votesMs + activationMs,
+    moveMs: deactivationMs + votesMs + activationMs + graceMs,
+    lossMs: silenceMs + fenceMs + votesMs + activationMs + graceMs,
   };
+}
+
+/** Checks wait one after the other, the other monitors side by side. */
+function graceOf({ monitors }: Cluster, { name }: GroupConfig): number {
+  const own = monitors.filter(({ recovery: { target } }) => "group" in target && target.group === name);
+  const checksMs = own.reduce((sum, { checks, graceMs = 0 }) => checks ? sum + graceMs : sum, 0);
+  return checksMs + Math.max(0, ...own.map(({ checks, graceMs = 0 }) => checks ? 0 : graceMs));
 }
 
 /**

@@ -6,13 +6,13 @@
  */
 import type { GroupConfig, MonitorConfig, ResourceConfig } from "./config.ts";
 
-/** Returns the monitors that have the resource itself as their target. */
+/** Returns the monitors that have the resource itself as their target, and its check. */
 export function lookersOf(
   { name, group }: Pick<ResourceConfig, "name" | "group">,
   monitors: readonly MonitorConfig[],
 ): MonitorConfig[] {
-  return monitors.filter(({ recovery: { target } }) =>
-    target.kind === "resource" && target.group === group && target.resource === name
+  return monitors.filter(({ checks, recovery: { target } }) =>
+    [checks, target].some((one) => one && "resource" in one && one.group === group && one.resource === name)
   );
 }
 

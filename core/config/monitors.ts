@@ -48,11 +48,17 @@ export const COMMON_MONITOR_KEYS = {
     max: 999,
     description: "failures in a row that are tolerated; default: that of the type, else 1",
   },
+  successes: {
+    type: "integer",
+    min: 1,
+    max: 999,
+    description: "passes in a row after which the monitor is normal, and its recovery starts from zero; default 1",
+  },
   startDelay: {
     type: "duration",
     min: 0,
     max: DAY_MS,
-    description: "time before the first check; default: that of the type, else 0s",
+    description: "time before the first check after each start; default: that of the type, else 0s",
   },
   recovery: RECOVERY_SHAPE,
 } as const satisfies ShapeKeys;
@@ -75,6 +81,7 @@ const MONITOR: SectionShape<typeof KEYS> = {
   form: "section",
   description: "a monitor; write the options of the type beside these keys",
   plugin: "monitor",
+  later: ["successes"],
   keys: KEYS,
 };
 
@@ -134,7 +141,7 @@ async function readMonitor(
     options,
     companion: false,
     ...times,
-    ...given({ servers }),
+    ...given({ servers, successes: values.successes }),
     recovery,
     ...scripts,
   };

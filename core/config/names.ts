@@ -7,6 +7,7 @@ export type NamedKind =
   | "resource"
   | "monitor"
   | "companion monitor"
+  | "check"
   | "tie-breaker"
   | "witness"
   | "exclusion rule";

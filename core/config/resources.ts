@@ -6,6 +6,7 @@
 import { duration } from "../base/durations.ts";
 import { given } from "../base/given.ts";
 import { FAULT_CODES } from "../base/fault.ts";
+import { CHECK_SHAPE } from "./checks.ts";
 import type { ResourceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
@@ -13,7 +14,7 @@ import { COMMON_MONITOR_KEYS } from "./monitors.ts";
 import { INDIVIDUALLY_SHAPE, optionPlace, readPerServer, rulesOf, writtenOptions } from "./per_server.ts";
 import type { Place } from "./problem.ts";
 import { readSection } from "./shape/read.ts";
-import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
+import type { SectionShape, ShapeKeys, TableShape, WordOrSectionShape } from "./shape/shape.ts";
 import { readTyped } from "./typed.ts";
 
 /** The default deadlines and retries of a resource when its plugin has none. In milliseconds. */
@@ -88,8 +89,17 @@ export const COMPANION: SectionShape<typeof COMMON_MONITOR_KEYS> = {
   form: "section",
   description: "settings of the monitor that comes with the resource, and options of its type",
   open: true,
+  later: ["successes"],
   keys: COMMON_MONITOR_KEYS,
 };
+
+/** `monitor` under a resource. */
+export const COMPANION_SHAPE = {
+  form: "word-or-section",
+  description: `${COMPANION.description}; false: no such monitor`,
+  word: { type: "boolean", description: "false: the resource does without the monitor that comes with it" },
+  section: COMPANION,
+} as const satisfies WordOrSectionShape;
 
 const KEYS = {
   type: { type: "string", required: true, description: "a built-in type, or the name of a drop-in" },
@@ -108,13 +118,15 @@ const KEYS = {
   },
   activation: ACTIVATION,
   deactivation: DEACTIVATION,
-  monitor: COMPANION,
+  monitor: COMPANION_SHAPE,
+  check: CHECK_SHAPE,
 } as const satisfies ShapeKeys;
 
 const RESOURCE: SectionShape<typeof KEYS> = {
   form: "section",
   description: "a resource; write the options of the type beside these keys",
   plugin: "resource",
+  later: ["leftovers", "check"],
   keys: KEYS,
 };
 
@@ -134,6 +146,7 @@ export interface ReadResource {
   /** The key `type`, which determines the companion. */
   typeAt: Cursor;
   monitorAt: Cursor | undefined;
+  checkAt: Cursor | undefined;
   dependsOn: readonly string[];
   dependsOnAt: Cursor | undefined;
   /** False when an option was wrong, so that the plugin can't be asked for its companion. */
@@ -200,6 +213,7 @@ export async function readResource(
     at,
     typeAt: written.get("type") ?? at,
     monitorAt: written.get("monitor"),
+    checkAt: Object.hasOwn(plugin.options, "check") ? undefined : written.get("check"),
     dependsOn: values.dependsOn ?? [],
     dependsOnAt: written.get("dependsOn"),
     sound: context.problems.count === problemsBefore,

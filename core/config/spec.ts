@@ -40,9 +40,9 @@ const OF_MONITOR = [
   "plugin",
   "options",
   "companion",
+  "graceless",
   "intervalMs",
   "timeoutMs",
-  "startDelayMs",
   "scripts",
 ] as const;
 

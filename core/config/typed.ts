@@ -30,7 +30,9 @@ export async function readTyped<const Keys extends ShapeKeys, Kind extends Plugi
   let plugin: PluginOf<Kind> | undefined;
   if (typeof type === "string" && type !== "" && typeAt !== undefined) {
     plugin = await loadReported(type, kind, typeAt, context);
-    const clash = Object.keys(plugin?.options ?? {}).find((name) => Object.hasOwn(shape.keys, name));
+    const clash = Object.keys(plugin?.options ?? {}).find((name) =>
+      Object.hasOwn(shape.keys, name) && !shape.later?.includes(name)
+    );
     if (clash !== undefined) {
       context.problems.add(
         typeAt.place,
@@ -39,8 +41,19 @@ export async function readTyped<const Keys extends ShapeKeys, Kind extends Plugi
       );
     }
   }
-  const section = readSection(at, shape, context, plugin === undefined ? "any" : Object.keys(plugin.options));
-  return { ...section, type: typeof type === "string" ? type : "", plugin };
+  return { ...readBeside(at, shape, plugin, context), type: typeof type === "string" ? type : "", plugin };
+}
+
+/** Reads a section in which the options of `plugin` stand beside the keys. Undefined: it could not be loaded. */
+export function readBeside<const Keys extends ShapeKeys>(
+  at: Cursor,
+  shape: SectionShape<Keys>,
+  plugin: Pick<PluginOf<PluginKind>, "options"> | undefined,
+  context: FileContext,
+): Section<Keys> {
+  const isOption = (key: string) => shape.later?.includes(key) && (!plugin || Object.hasOwn(plugin.options, key));
+  const keys = Object.fromEntries(Object.entries(shape.keys).filter(([key]) => !isOption(key))) as Keys;
+  return readSection(at, { ...shape, keys }, context, plugin === undefined ? "any" : Object.keys(plugin.options));
 }
 
 /** Loads a plugin. Reports a failure at the place of its name. */

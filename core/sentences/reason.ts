@@ -205,6 +205,11 @@ const SENTENCES: Wording<Happenings> = {
       failures === 1 ? "once" : `${failures} times in a row`
     }; after ${of} failures in a row ` +
     `it is in error. ${quoted(failure)}`,
+  "monitor-not-yet": ({ monitor, failure, leftMs }) =>
+    `Monitor ${monitor} does not pass yet; the start has ${measured(leftMs)} more. ${quoted(failure)}`,
+  "grace-over": ({ monitor, withinMs }) =>
+    `Monitor ${monitor} has not passed within ${measured(withinMs)} after the start. If the service needs longer, ` +
+    "raise activation.timeout of its resource.",
   "monitor-error": ({ monitor, failure }) => `Monitor ${monitor} detected an error. ${quoted(failure)}`,
   "monitor-warning": ({ monitor, failure }) => `Monitor ${monitor} is in the warning status. ${quoted(failure)}`,
   "monitor-unknown": ({ monitor, failure }) => `Monitor ${monitor} could not check its target. ${quoted(failure)}`,

@@ -93,7 +93,8 @@ export class Cloud extends Reach {
   /** Looks at the route for a monitor of `machine` again and again, as long as the monitor runs. */
   watch(machine: Server, monitor: MonitorSpec): void {
     const { target } = monitor.recovery;
-    if (target.kind !== "resource") return;
+    // A monitor with a grace asks the service (`services.ts`).
+    if (target.kind !== "resource" || monitor.graceMs !== undefined) return;
     const { resource } = target;
     const { life } = machine;
     const random = this.#random(machine.name);

@@ -99,13 +99,14 @@ export class Invariants {
     // A group that is recovered on its server brings no new load.
     if (cause === "recover") return void times.delete(group);
     times.set(group, machine.clockMs);
+    // A group that only waits for its monitors starts nothing more.
+    const statusOf = (name: string) =>
+      machine.engine?.glance.inGrace(name) ? "online" : machine.engine?.glance.status(name) ?? "offline";
     const rising = [...times].filter(([name, ms]) =>
-      machine.engine?.glance.status(name) === "online-pending" && machine.clockMs - ms < machine.spec.timing.detectionMs
+      statusOf(name) === "online-pending" && machine.clockMs - ms < machine.spec.timing.detectionMs
     );
     // Each group that has come up makes room for one more.
-    const up = machine.spec.groups.filter(({ name }) =>
-      !["offline", "online-pending"].includes(machine.engine?.glance.status(name) ?? "offline")
-    );
+    const up = machine.spec.groups.filter(({ name }) => !["offline", "online-pending"].includes(statusOf(name)));
     if (rising.length > MOST_AT_ONCE + up.length) {
       this.#break(`${rising.length} groups are on their way up on ${machine.name} at once`);
     }

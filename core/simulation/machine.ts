@@ -363,6 +363,7 @@ export class Machine implements Server {
   }
 
   #carryOut(command: Command): void {
+    this.world.services?.ordered(this, command);
     switch (command.do) {
       case "activate":
         return this.#work.activate(command);

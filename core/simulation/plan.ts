@@ -45,6 +45,8 @@ export interface Plan {
   surprises?: boolean;
   /** True if the first group has a stop time, and the second can be ended at once. Left out: all have the same times. */
   timed?: boolean;
+  /** True if services take time to answer, may crash, and have monitors with a grace. Left out: no. */
+  services?: boolean;
   /** When all faults stop. */
   quietMs: number;
   /** The actions in the order of time. */
@@ -58,7 +60,7 @@ export function tenths(ms: number): number {
 
 /** Writes a plan. */
 export function formatPlan(plan: Plan): string {
-  const { seed, kind, groups, cloud, grey, maintained, mirrored, surprises, timed, quietMs, actions } = plan;
+  const { seed, kind, groups, cloud, grey, maintained, mirrored, surprises, timed, services, quietMs, actions } = plan;
   return [
     `seed ${seed}`,
     `kind ${kind}`,
@@ -69,6 +71,7 @@ export function formatPlan(plan: Plan): string {
     ...(mirrored ? ["mirrored"] : []),
     ...(surprises ? ["surprises"] : []),
     ...(timed ? ["timed"] : []),
+    ...(services ? ["services"] : []),
     `quiet ${seconds(quietMs)}`,
     ...actions.map(formatAction),
   ].join("\n") + "\n";
@@ -86,7 +89,7 @@ export function formatAction({ atMs, what, params }: Action): string {
 /** Reads a plan. It ignores empty lines and lines that begin with `#`. */
 export function parsePlan(text: string): Plan {
   const plan = { seed: 0, kind: "", groups: 1, cloud: false, quietMs: NaN, actions: [] as Action[] };
-  const ends: Pick<Plan, "grey" | "maintained" | "mirrored" | "surprises" | "timed"> = {};
+  const ends: Pick<Plan, "grey" | "maintained" | "mirrored" | "surprises" | "timed" | "services"> = {};
   text.split("\n").forEach((line, index) => {
     const words = line.trim().split(/\s+/);
     const [first = "", second = ""] = words;
@@ -96,6 +99,7 @@ export function parsePlan(text: string): Plan {
     else if (first === "kind") plan.kind = second;
     else if (first === "groups") plan.groups = numberOf(second, index + 1);
     else if (first === "cloud") plan.cloud = true;
+    else if (first === "services") ends.services = true;
     else if (
       first === "grey" || first === "maintained" || first === "mirrored" || first === "surprises" || first === "timed"
     ) {
@@ -104,7 +108,7 @@ export function parsePlan(text: string): Plan {
     else {throw new Error(
         `line ${
           index + 1
-        }: a plan has seed, kind, groups, cloud, grey, maintained, mirrored, surprises, timed, quiet and actions; not ${first}`,
+        }: a plan has seed, kind, groups, cloud, grey, maintained, mirrored, surprises, timed, services, quiet and actions; not ${first}`,
       );}
   });
   if (plan.kind === "" || Number.isNaN(plan.quietMs)) throw new Error("a plan needs a line `kind` and a line `quiet`");

@@ -125,6 +125,13 @@ function requestOf({ world, params, servers, group }: Scene): OperatorRequest | 
 }
 
 const ACTS: Readonly<Record<string, Act>> = {
+  "service-starts": ({ world, params }) => {
+    if (world.services) world.services.startMs = params.range("in");
+  },
+  "service-crashes": ({ world, servers, group }) => {
+    const name = group();
+    if (name !== undefined) { for (const machine of servers()) world.services?.crash(machine, name); }
+  },
   clock: ({ params, servers }) => {
     for (const machine of servers()) {
       // A clock never jumps while somebody looks at it.

@@ -2,6 +2,7 @@ import type { Output } from "../cluster/events.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Fence } from "./fence.ts";
 import type { Server } from "./scene.ts";
+import type { Services } from "./services.ts";
 import type { WitnessStore } from "./witness_store.ts";
 import type { WorkScene } from "./work.ts";
 
@@ -9,6 +10,7 @@ import type { WorkScene } from "./work.ts";
 export interface Surroundings extends WorkScene {
   readonly witness: WitnessStore;
   readonly fence: Fence;
+  readonly services: Services | null;
   /** The probability that a machine loses its power during a write to disk. */
   readonly tearing: number;
   /** The time from a reboot until the agent runs again. Null: as after any other way down. */

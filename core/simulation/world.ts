@@ -17,6 +17,7 @@ import { Mirror } from "./mirror.ts";
 import { Network, type Weather } from "./network.ts";
 import { type Random, seedOf, type Streams, streamsOf } from "./random.ts";
 import { Schedule } from "./schedule.ts";
+import { Services } from "./services.ts";
 import type { Line } from "./trace.ts";
 import { TieBreaker } from "./tie_breaker.ts";
 import { type Broken, Invariants } from "./invariants.ts";
@@ -42,6 +43,8 @@ export class World implements Surroundings {
   /** Null if the routes of addresses are not simulated. */
   cloud: Cloud | null = null;
   readonly mirrors: ReadonlyMap<string, Mirror>;
+  /** Null if no service is simulated: then monitors only have the verdicts that somebody gives them. */
+  services: Services | null = null;
   readonly invariants: Invariants;
   /** Services that fail. A service without an entry is well again. */
   readonly serviceFaults = new Set<ServiceFault>();
@@ -115,6 +118,11 @@ export class World implements Surroundings {
    */
   openCloud(): Cloud {
     return this.cloud ??= new Cloud(this);
+  }
+
+  /** Simulates services from now on, and the monitors that starts and failbacks wait for. */
+  openServices(): Services {
+    return this.services ??= new Services(this);
   }
 
   machine(name: string): Machine {
@@ -222,6 +230,7 @@ export class World implements Surroundings {
     this.invariants.said(machine, output.reasons);
     this.invariants.versions(machine, output);
     this.invariants.heard(machine, output);
+    this.services?.said(machine, output.reasons);
     if (!this.keepTrace) return;
     for (const reason of output.reasons) this.trace.push({ ms: this.nowMs, server: machine.name, reason });
   }

@@ -105,7 +105,9 @@ function lastMs({ faults, healMs = 0, monitorIntervals, spec }: Question): numbe
     const monitor = spec.monitors.find(({ name }) => name === fault.monitor);
     const { maxReactivations = 0, maxFailovers = 0 } = monitor?.recovery ?? {};
     const checks = ((monitor?.retries ?? 0) + 1) * (maxReactivations + maxFailovers + 2);
-    return atMs + checks * (monitorIntervals.get(fault.monitor) ?? 0);
+    // A service that stays broken uses up the grace of each restart.
+    const gracesMs = fault.status === "normal" ? 0 : (monitor?.graceMs ?? 0) * (maxReactivations + maxFailovers);
+    return atMs + checks * (monitorIntervals.get(fault.monitor) ?? 0) + gracesMs;
   });
   return Math.max(healMs, 0, ...ends);
 }

@@ -28,9 +28,8 @@ export class Stage {
   readonly startedByHand = new Map<string, Why | null>();
   readonly #isolated = new Set<string>();
   readonly #hangsUntilMs = new Map<string, number>();
-  /** Monitor and server -> the number of the fault that determines the verdict. */
-  readonly #speaks = new Map<string, number>();
-  #faults = 0;
+  /** Monitor and server -> the fault that determines the verdict. */
+  readonly #speaks = new Map<string, Pick<Extract<Fault, { kind: "monitor" }>, "status">>();
 
   constructor(private readonly question: Question, watch?: (world: World) => void) {
     const { spec, seed, times } = question;
@@ -38,6 +37,8 @@ export class Stage {
     this.world.keepTrace = true;
     this.world.tolerated = [];
     this.world.rebootMs = times.rebootMs;
+    this.world.openServices().verdicts = ({ name }, monitor) =>
+      this.#speaks.get(`${monitor}\n${name}`)?.status ?? "normal";
     this.#mendFence();
     this.ledger = new Ledger(this.world, {
       cutOff: ({ name }) => this.#isolated.has(name),
@@ -189,11 +190,11 @@ export class Stage {
   /** Lets the monitor report this status at each of its checks, until another fault changes it. */
   #report({ monitor, server, status }: Extract<Fault, { kind: "monitor" }>): void {
     const key = `${monitor}\n${server}`;
-    const number = ++this.#faults;
-    this.#speaks.set(key, number);
+    const fault = { status };
+    this.#speaks.set(key, fault);
     const everyMs = this.question.monitorIntervals.get(monitor) ?? MONITOR_INTERVAL_MS;
     const speak = () => {
-      if (this.#speaks.get(key) !== number) return;
+      if (this.#speaks.get(key) !== fault) return;
       this.world.after(everyMs, speak);
       const machine = this.world.machine(server);
       if (!machine.monitors.has(monitor)) return;

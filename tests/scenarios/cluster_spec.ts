@@ -156,7 +156,8 @@ export function exclusionOf(words: Words): ExclusionSpec {
 
 /**
  * `monitor tcpw1 target=app1@failover1 timing=active retries=1 script=1 reactivations=1 failovers=1
- * failover-target=stable before=reactivation,failover,finalAction final=none unknown=ignore timeout=warn`.
+ * failover-target=stable before=reactivation,failover,finalAction final=none unknown=ignore timeout=warn successes=2
+ * grace=60s start-delay=5s`. With the word `check` it is the check of its target.
  */
 export function monitorOf(words: Words): MonitorSpec {
   onlyOptions(words, [
@@ -172,16 +173,24 @@ export function monitorOf(words: Words): MonitorSpec {
     "final",
     "unknown",
     "timeout",
+    "successes",
+    "grace",
+    "start-delay",
   ]);
   const { options, plain } = words;
   const servers = options.get("servers")?.split(",");
+  const target = targetOf(needed(options.get("target"), "monitor NAME target=..."));
   return {
     name: needed(plain[0], "monitor NAME"),
     timing: oneOf(options, "timing", ["always", "active"], "active"),
     ...(servers ? { servers } : {}),
     retries: numberOf(options, "retries", 0),
+    successes: numberOf(options, "successes", 1),
+    ...(options.has("grace") ? { graceMs: durationOf(options.get("grace")) } : {}),
+    ...(options.has("start-delay") ? { startDelayMs: durationOf(options.get("start-delay")) } : {}),
+    ...(plain.includes("check") && target.kind === "resource" ? { checks: target } : {}),
     recovery: {
-      target: targetOf(needed(options.get("target"), "monitor NAME target=...")),
+      target,
       maxScripts: numberOf(options, "script", 0),
       before: namesOf(options, "before", []).map(beforeOf),
       maxReactivations: numberOf(options, "reactivations", 0),

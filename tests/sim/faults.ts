@@ -20,6 +20,7 @@ import { drawReleases } from "./releases.ts";
 import { drawSlowStops } from "./slow_stops.ts";
 import { ServiceFaults } from "./service_faults.ts";
 import { SlowFaults } from "./slow_faults.ts";
+import { drawSlowServices } from "./slow_services.ts";
 
 /** Share of the histories that are campaigns. */
 const CAMPAIGNS: Readonly<Partial<Record<Kind, number>>> = { three: 0.5, five: 0.2 };
@@ -74,8 +75,9 @@ export function planOf(seed: number, { kind: only, mirrored }: Wish = {}): Plan 
   const maintained = drawMaintenance(seed, spec, draft) ? { maintained: true } : {};
   const slow = new Random(seed ^ 0x51f15e5d);
   new SlowFaults(spec, slow, draft.drawnFrom(slow)).overlay(faults.steady);
+  const services = drawSlowServices(seed, spec, draft) ? { services: true } : {};
   const timed = drawSlowStops(seed, spec.servers, draft) ? { timed: true } : {};
-  const head = { seed, kind, groups, cloud, ...timed, ...faults.steady ? {} : { surprises: true } };
+  const head = { seed, kind, groups, cloud, ...timed, ...services, ...faults.steady ? {} : { surprises: true } };
   const plan = draft.plan({ ...head, ...(slow.chance(GREY) ? { grey: true } : {}), ...maintained });
   if (!isMirrored(mirrored ? null : seed, plan.actions)) return plan;
   drawMirrorFaults(seed, draft);

@@ -10,6 +10,7 @@ import { clusterOf, isKind } from "./kinds.ts";
 import { grey } from "./grey.ts";
 import { maintain } from "./maintenance.ts";
 import { quiet, settle } from "./quiet.ts";
+import { withSlowServices } from "./slow_services.ts";
 
 /** The result of a history. */
 export interface HistoryResult {
@@ -41,7 +42,9 @@ export function history(seed: number, options: PlayOptions & Wish = {}): History
 export function play(plan: Plan, { keepTrace = false, tolerant = false, look }: PlayOptions = {}): HistoryResult {
   const { kind, groups, cloud, mirrored = false, timed = false } = plan;
   if (!isKind(kind)) throw new Error(`${kind} is no kind of cluster`);
-  const world = new World(clusterOf(kind, groups, { cloud, mirrored, timed }), plan.seed);
+  const spec = clusterOf(kind, groups, { cloud, mirrored, timed });
+  const world = new World(plan.services ? withSlowServices(spec, plan.seed) : spec, plan.seed);
+  if (plan.services) world.openServices();
   world.keepTrace = keepTrace;
   world.releases = { fails: 0.25, late: 0.2, recorded: 0.3, fires: plan.surprises ? 0.1 : 0 };
   if (plan.surprises) world.terminated = 0.3;

@@ -12,6 +12,7 @@ import { MUTANTS_OF_HISTORIES } from "./mutants_of_histories.ts";
 import { MUTANTS_OF_LOAD } from "./mutants_of_load.ts";
 import { MUTANTS_OF_OPERATORS } from "./mutants_of_operators.ts";
 import { MUTANTS_OF_RELEASES } from "./mutants_of_releases.ts";
+import { MUTANTS_OF_SERVICES } from "./mutants_of_services.ts";
 import { MUTANTS_OF_STOP_TIMES } from "./mutants_of_stop_times.ts";
 import { MUTANTS_OF_VERSIONS } from "./mutants_of_versions.ts";
 
@@ -29,6 +30,7 @@ export const MUTANTS: readonly Mutant[] = [
   CLAIM_RULE,
   ...SLOW_MUTANTS,
   ...MUTANTS_OF_LOAD,
+  ...MUTANTS_OF_SERVICES,
   ...MUTANTS_OF_OPERATORS,
   ...MUTANTS_OF_HISTORIES,
   ...MUTANTS_OF_FREEZES,

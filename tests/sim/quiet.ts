@@ -33,6 +33,7 @@ export function quiet(world: World): void {
   world.fence.manners = { ...SURE };
   if (world.cloud) world.cloud.manners = { ...PUNCTUAL };
   world.serviceFaults.clear();
+  if (world.services) world.services.startMs = [0, 0];
   world.tearing = 0;
   if (world.releases) world.releases.fires = 0;
   // Who sleeps wakes up.
@@ -119,6 +120,7 @@ function unwell(world: World): string | undefined {
     if (carrier === undefined || others.length > 0) {
       return `${name} is online on ${carrier === undefined ? 0 : others.length + 1} servers`;
     }
+    if (world.services?.crashed(world.machine(carrier), name)) return `the service of ${name} stays crashed`;
     if (world.mirrors.get(name)?.waits) return `${name} can't write`;
     if (!world.cloud) continue;
     for (const resource of resources) {

@@ -81,7 +81,10 @@ const SOON_MS = 250;
 /** The surroundings of the drills of one agent. */
 export interface DrillPorts {
   server: string;
-  config(): Pick<ClusterConfig, "timing" | "witness" | "servers" | "groups" | "quorum" | "fence" | "watchdog">;
+  config(): Pick<
+    ClusterConfig,
+    "timing" | "witness" | "servers" | "groups" | "quorum" | "fence" | "watchdog" | "monitors"
+  >;
   noPower: boolean;
   /** Returns the time on a clock that never goes back, in milliseconds. */
   nowMs(): number;

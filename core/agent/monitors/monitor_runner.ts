@@ -1,7 +1,8 @@
 /**
  * Runs one monitor: a check each interval, each with its deadline. A check that finds nothing out in time is `unknown`.
  * Every few seconds, the runner also looks at what the checks can see on this machine alone: if a network manager takes
- * an address away, that must not wait for the next question to a cloud, nor for one that is in flight.
+ * an address away, that must not wait for the next question to a cloud, nor for one that is in flight. While a
+ * start waits for the monitor, the checks follow each other quickly, so that the group is online soon after it serves.
  *
  * @module
  */
@@ -21,6 +22,9 @@ import type { Contexts, Subject } from "../contexts.ts";
 /** The number of checks whose time the status has. */
 const RECENT_CHECKS = 20;
 
+/** During a grace the pause between two checks is this share of the wait so far, within these bounds. */
+const GRACE_PAUSE = { share: 0.1, leastMs: 100, mostMs: 1_000 } as const;
+
 /** The latest check of a monitor, for the status. */
 export interface LatestCheck {
   /** The wall clock time in ISO 8601. */
@@ -38,6 +42,8 @@ export type CheckTiming = Required<Pick<EngineVerdict, "timedOut" | "took">>;
 export class MonitorRunner {
   latest: LatestCheck | null = null;
   #running: AbortController | null = null;
+  /** When the grace began; null if no start waits for the monitor. */
+  #graceSinceMs: number | null = null;
   readonly #subject: Subject;
   /** Makes the next check begin at once. */
   #soon = new AbortController();
@@ -55,8 +61,9 @@ export class MonitorRunner {
     this.#subject = { name, options, ...("group" in target ? { group: target.group } : {}) };
   }
 
-  /** Starts or stops checking. */
-  run(wanted: boolean): void {
+  /** Starts or stops checking. `grace`: a start waits for the monitor. */
+  run(wanted: boolean, grace = false): void {
+    this.#graceSinceMs = grace ? performance.now() : null;
     if (wanted === (this.#running !== null)) return;
     if (this.#running) {
       this.#running.abort(new DOMException("the monitor stops", "AbortError"));
@@ -81,12 +88,20 @@ export class MonitorRunner {
       await this.#check(signal);
       await this.leftovers?.look(signal);
       // The times are absolute: a slow check delays the next one, but checks never drift or pile up.
-      nextMs = Math.max(nextMs + intervalMs, performance.now());
+      nextMs = Math.min(Math.max(nextMs + intervalMs, performance.now()), this.#nextInGraceMs());
       if (!await elapsed(nextMs - performance.now(), AbortSignal.any([signal, this.#soon.signal]))) {
         this.#soon = new AbortController();
         nextMs = performance.now();
       }
     }
+  }
+
+  /** Returns when a start that waits for the monitor wants the next check; Infinity if none waits. */
+  #nextInGraceMs(): number {
+    if (this.#graceSinceMs === null) return Infinity;
+    const { share, leastMs, mostMs } = GRACE_PAUSE;
+    const nowMs = performance.now();
+    return nowMs + Math.min(mostMs, Math.max(leastMs, share * (nowMs - this.#graceSinceMs)));
   }
 
   /**

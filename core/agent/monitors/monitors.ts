@@ -12,8 +12,8 @@ import { type LatestCheck, MonitorRunner } from "./monitor_runner.ts";
 /** All monitors, by their names. */
 export class Monitors {
   readonly #runners = new Map<string, MonitorRunner>();
-  /** The monitors that the engine wants to run. */
-  readonly #wanted = new Set<string>();
+  /** The monitors that the engine wants to run, and whether a start waits for them. */
+  readonly #wanted = new Map<string, boolean>();
 
   constructor(
     configs: readonly MonitorConfig[],
@@ -25,11 +25,11 @@ export class Monitors {
     for (const config of configs) this.#runners.set(config.name, this.#runner(config));
   }
 
-  /** Starts or stops the checks of a monitor. */
-  run(name: string, wanted: boolean): void {
-    if (wanted) this.#wanted.add(name);
+  /** Starts or stops the checks of a monitor. `grace`: a start waits for it. */
+  run(name: string, wanted: boolean, grace = false): void {
+    if (wanted) this.#wanted.set(name, grace);
     else this.#wanted.delete(name);
-    this.#runners.get(name)?.run(wanted);
+    this.#runners.get(name)?.run(wanted, grace);
   }
 
   /** Adds a monitor, which runs when the engine wants it to. */
@@ -53,7 +53,9 @@ export class Monitors {
     runner.latest = before.latest;
     this.#runners.set(config.name, runner);
     await before.close();
-    if (this.#runners.get(config.name) === runner) runner.run(this.#wanted.has(config.name));
+    if (this.#runners.get(config.name) === runner) {
+      runner.run(this.#wanted.has(config.name), this.#wanted.get(config.name));
+    }
   }
 
   /** The latest check of each monitor. */

@@ -134,7 +134,8 @@ export class Freeze {
   }
 
   #begin(run: GroupRun): void {
-    if (run.phase !== "online") return;
+    // The next agent calls the group online without a grace, so it is frozen only once it has served.
+    if (run.status !== "online") return;
     const why = this.#obstacle(run);
     if (why === undefined) return this.local.pins.begin(run.name);
     this.intents.want(run.name, { run: true }, { kind: "freeze-refused", server: this.local.me, why });
@@ -166,7 +167,7 @@ export class Freeze {
     } else if (run.phase === "online") {
       if (pin.boot === undefined && !wanted) this.local.pins.end(run.name, this.local.me);
       else if (pin.boot === undefined) this.#confirm(run, pin);
-      else if (this.votes.isConfirmed(run.name)) this.#freeze(run);
+      else if (this.votes.isConfirmed(run.name) && !run.awaited) this.#freeze(run);
     }
   }
 

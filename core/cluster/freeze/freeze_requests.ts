@@ -65,7 +65,7 @@ export class FreezeRequests {
   }
 
   #isOnline(group: string): boolean {
-    if (this.groups.some(({ name, phase }) => name === group && phase === "online")) return true;
+    if (this.groups.some(({ name, status }) => name === group && status === "online")) return true;
     return this.local.others.some((server) =>
       this.peers.fresh(server) && this.peers.news(server, group)?.status === "online"
     );

@@ -57,6 +57,7 @@ export class Decisions {
       if (run.phase === "claiming") this.claims.lose(run, { kind: "leaves", server: this.local.me });
       return;
     }
+    if (run.awaited) this.state.waitsFor.set(run.name, { kind: "awaits-monitors", monitors: run.awaited.monitors });
     if (run.phase === "online") this.claims.raiseEpoch(run);
     if (run.phase === "online" && this.local.pins.holder(run.name) === undefined) this.#reconsider(run);
     const { run: wanted, by } = this.intents.of(run.name);
@@ -90,14 +91,19 @@ export class Decisions {
     if (run.spec.failover === "manual") {
       return { group, to: undefined, why: { kind: "manual-failover" } };
     }
-    const others = this.candidates.of(run).filter(({ server }) => server !== this.local.me);
-    const { server: to } = place(others, { policy });
+    const to = this.failoverTarget(run, policy);
     if (to === undefined) return { group, to, why: { kind: "no-other-target" } };
     run.blame();
     // The intent names the server, so that no other takes the group first and this one does not take it back.
     this.intents.want(group, { run: true, to, recovery: true }, by);
     run.stop("failover", why);
     return { group, to, why };
+  }
+
+  /** Returns the server to which a failover would move the group; undefined if there is none. */
+  failoverTarget(run: GroupRun, policy: "stable" | "priority"): string | undefined {
+    if (run.spec.failover === "manual") return undefined;
+    return place(this.candidates.of(run).filter(({ server }) => server !== this.local.me), { policy }).server;
   }
 
   /** Handles a new intent. It clears the errors that were recorded against the group here. */
@@ -152,8 +158,8 @@ export class Decisions {
     if (run.spec.failback !== "auto") return;
     const candidates = this.candidates.of(run);
     const mine = candidates.findIndex(({ server }) => server === this.local.me);
-    const better = candidates.slice(0, mine).find(({ alive, ready, crowded, unwell, slow, errors }) =>
-      alive && ready && !crowded && !unwell && !slow && errors <= run.errors
+    const better = candidates.slice(0, mine).find(({ alive, ready, crowded, unwell, unchecked, slow, errors }) =>
+      alive && ready && !crowded && !unwell && !unchecked && !slow && errors <= run.errors
     );
     if (!better) {
       this.state.failbackSinceMs.delete(run.name);

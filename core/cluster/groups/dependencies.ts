@@ -101,7 +101,7 @@ export class Dependencies {
       return this.#statuses(group).includes("online") ? undefined : { kind: "starts-after", group, on: null };
     }
     // A group that goes to another server, or nowhere, is not waited for.
-    const coming = run.phase === "claiming" || run.phase === "activating" ||
+    const coming = run.phase === "claiming" || run.phase === "activating" || run.awaited !== null ||
       (run.phase === "offline" && this.intents.of(group).run && this.candidates.place(run).server === this.local.me &&
         !this.#elsewhere(group));
     return coming ? { kind: "starts-after", group, on: this.local.me } : undefined;

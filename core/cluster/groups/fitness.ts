@@ -11,7 +11,7 @@ import type { Lateness } from "../protocol/lateness.ts";
 import type { Presence } from "../protocol/presence.ts";
 import type { Restraints } from "./restraints.ts";
 import type { Condition } from "../reasons/why.ts";
-import type { MonitorState } from "../recovery/monitor_run.ts";
+import { isUnproven, type MonitorState } from "../recovery/monitor_run.ts";
 import type { Disk } from "../votes/disk.ts";
 import type { Votes } from "../votes/votes.ts";
 
@@ -50,6 +50,18 @@ export class Fitness {
     const late = this.lateness.slow;
     const { slow, hangs } = late === undefined ? this.disk : { slow: late, hangs: true as const };
     return said({ ready: why === undefined, errors: run.errors, why, crowded, unwell, slow, hangs });
+  }
+
+  /**
+   * Describes this server to the others. A monitor that has not passed takes the place of one in error, so that a
+   * carrier of any release holds its failback back.
+   */
+  news(run: GroupRun): Self {
+    const self = this.self(run);
+    const { failback, healthy } = run.spec;
+    if (failback !== "auto" || !healthy || !self.ready || self.unwell) return self;
+    const open = this.monitors.find((monitor) => healthy.monitors.includes(monitor.name) && isUnproven(monitor));
+    return open ? { ...self, unwell: { kind: "unchecked", monitor: open.name } } : self;
   }
 
   /** Returns why this server could not carry the group; undefined if it could. */

@@ -13,6 +13,7 @@ import type { Cause, Failure } from "../events.ts";
 import type { Local } from "../local.ts";
 import { type GroupHooks, type Phase, STATUS } from "./phase.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
+import { checkOf, monitorsAfterStart } from "../recovery/grace.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import { EmergencyStop } from "../stopping/emergency_stop.ts";
@@ -53,6 +54,7 @@ export class GroupRun extends GroupFacts {
   }
 
   get status(): GroupStatus {
+    if (this.awaited) return "online-pending";
     const status = this.phase === "emergency-stop" && this.state.emergency.withheld
       ? "offline-failure"
       : STATUS[this.phase];
@@ -125,9 +127,29 @@ export class GroupRun extends GroupFacts {
   }
 
   activated(resource: string, epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
-    if (this.phase !== "activating" || epoch !== this.epoch) return;
+    if (this.phase !== "activating" || epoch !== this.epoch || this.awaited) return;
     const spec = this.spec.resources[this.raised - 1];
     if (spec?.name !== resource) return;
+    const check = failure ? undefined : checkOf(this.local.spec, this.name, resource);
+    if (!check) return this.#started(spec, failure, hooks, spec.activateRetries + 1);
+    this.state.awaited = { resource, monitors: [check.name], told: false, beganMs: this.sinceMs };
+  }
+
+  /** Notes the monitors that the start still waits for. Without any it goes on, or fails with `failure`. */
+  awaits(monitors: readonly string[], failure: Failure | undefined, hooks: GroupHooks): void {
+    const { awaited } = this;
+    if (!awaited) return;
+    this.state.awaited = monitors.length === 0 ? null : { ...awaited, monitors, told: true };
+    if (monitors.length > 0) return;
+    if (awaited.resource === null) return this.#serve(awaited.beganMs);
+    const spec = this.spec.resources[this.raised - 1]!;
+    // The start command has succeeded, so another attempt would change nothing.
+    this.#started(spec, failure, hooks, this.state.attempt);
+  }
+
+  /** Goes on after the start of a resource has succeeded or failed. It gets `tries` attempts in all. */
+  #started(spec: ResourceSpec, failure: Failure | undefined, hooks: GroupHooks, tries: number): void {
+    const { epoch } = this, resource = spec.name;
     this.failures.started(resource, failure);
     if (!failure) {
       this.local.say(info({ kind: "activated", group: this.name, resource, epoch }));
@@ -139,7 +161,6 @@ export class GroupRun extends GroupFacts {
     if (
       failure.timedOut && hooks.resourceFailed(this.name, spec.activateStallAction ?? "none", "activation", why)
     ) return;
-    const tries = spec.activateRetries + 1;
     const facts = { kind: "activation-failed", group: this.name, resource, epoch, failure, tries } as const;
     if (this.state.attempt < tries) {
       this.local.say(warning({ ...facts, next: this.state.attempt + 1 }));
@@ -340,6 +361,7 @@ export class GroupRun extends GroupFacts {
 
   #enter(phase: Phase, why: Why): void {
     this.state.phase = phase;
+    this.state.awaited = null;
     if (phase !== "online") this.state.frozen = false;
     this.state.leftover = null;
     this.state.why = why;
@@ -347,19 +369,41 @@ export class GroupRun extends GroupFacts {
     this.local.urgent = true;
   }
 
-  /** Activates the next resource. After the last one the group is online. */
+  /** Activates the next resource. After the last one the group is online, once its monitors have passed. */
   #up(): void {
     const next = this.raised < this.state.ceiling ? this.spec.resources[this.raised] : undefined;
     if (!next) {
       if (this.raised === this.spec.resources.length) this.state.failovers = 0;
-      const tookMs = Math.round(this.local.nowMs - this.sinceMs);
-      if (this.state.cause !== "recover") this.state.startTookMs = tookMs;
-      this.#enter("online", this.why);
-      this.local.say(info({ kind: "online", group: this.name, epoch: this.epoch, tookMs }));
-      return;
+      return this.#comeUp();
     }
+    this.state.startedFrom = Math.min(this.state.startedFrom, this.raised);
     this.state.raised += 1;
     this.#order(next);
+  }
+
+  /** Goes on when all resources are up that should be. */
+  #comeUp(): void {
+    const beganMs = this.sinceMs;
+    const started = this.spec.resources.slice(this.state.startedFrom, this.raised).map(({ name }) => name);
+    const monitors = monitorsAfterStart(this.local.spec, this.name, started).map(({ name }) => name);
+    if (monitors.length === 0) return this.#serve(beganMs);
+    this.#enter("online", this.why);
+    this.state.awaited = { resource: null, monitors, told: false, beganMs };
+  }
+
+  /** Calls the group online. */
+  #serve(beganMs: number): void {
+    const { name: group, epoch } = this;
+    this.state.startedFrom = Infinity;
+    this.#enter("online", this.why);
+    // Only a partial deactivation ends here with this cause.
+    if (this.state.cause === "stop") {
+      const without = this.spec.resources.slice(this.raised).map(({ name }) => name);
+      return this.local.say(warning({ kind: "online-without", group, epoch, without }));
+    }
+    const tookMs = Math.round(this.local.nowMs - beganMs);
+    if (this.state.cause !== "recover") this.state.startTookMs = tookMs;
+    this.local.say(info({ kind: "online", group, epoch, tookMs }));
   }
 
   #order(resource: ResourceSpec): void {
@@ -390,16 +434,9 @@ export class GroupRun extends GroupFacts {
     const top = this.spec.resources[this.raised - 1];
     if (this.raised > this.state.floor && top) return this.#orderDown(top);
     if (this.state.again) return this.activate("recover");
-    if (this.raised > 0) return this.#partly();
+    if (this.raised > 0) return this.#comeUp();
     this.state.stopTookMs = Math.round(this.local.nowMs - this.sinceMs);
     this.release(this.why);
-  }
-
-  /** Goes on after a partial deactivation. */
-  #partly(): void {
-    const down = this.spec.resources.slice(this.raised).map(({ name }) => name);
-    this.#enter("online", this.why);
-    this.local.say(warning({ kind: "online-without", group: this.name, epoch: this.epoch, without: down }));
   }
 
   #orderDown(resource: ResourceSpec): void {

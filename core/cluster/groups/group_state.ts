@@ -12,6 +12,18 @@ import type { GroupSpec } from "../spec.ts";
 import type { Phase } from "./phase.ts";
 import type { GroupStatus } from "./status.ts";
 
+/** A start that waits for monitors (`recovery/grace.ts`). */
+export interface Awaited {
+  /** The resource that waits for its check; null if all are up, and the group waits. */
+  resource: string | null;
+  /** The monitors that have not passed yet. */
+  monitors: readonly string[];
+  /** True once the monitors know of the start. */
+  told: boolean;
+  /** When the group began to start. */
+  beganMs: number;
+}
+
 /** One group on one server. */
 export interface GroupState {
   readonly name: string;
@@ -23,6 +35,10 @@ export interface GroupState {
   nextClaimMs: number;
   /** The number of resources that may be active, from the first one on. */
   raised: number;
+  /** Resources from this index on have been started since the group was last called online. */
+  startedFrom: number;
+  /** Null if no start waits for monitors. */
+  awaited: Awaited | null;
   cause: Cause;
   /** Why the group is where it is. */
   why: Why;
@@ -69,6 +85,8 @@ export function newGroup(name: string, nowMs: number, adopts = false): GroupStat
     lease: null,
     nextClaimMs: -Infinity,
     raised: 0,
+    startedFrom: Infinity,
+    awaited: null,
     cause: "start",
     why: { kind: "agent-started" },
     sinceMs: nowMs,
@@ -123,6 +141,10 @@ export class GroupFacts {
 
   get raised(): number {
     return this.state.raised;
+  }
+
+  get awaited(): Readonly<Awaited> | null {
+    return this.state.awaited;
   }
 
   get why(): Why {

@@ -18,7 +18,12 @@ export class Others {
   candidate(server: string, group: string, last: boolean): Candidate {
     const news = this.peers.news(server, group);
     const heard = this.peers.fresh(server) && !this.peers.left(server);
-    if (news && heard) return { server, alive: true, last, ...said(news) };
+    if (news && heard) {
+      const candidate: Candidate = { server, alive: true, last, ...said(news) };
+      if (news.unwell?.kind !== "unchecked") return candidate;
+      delete candidate.unwell;
+      return { ...candidate, unchecked: true };
+    }
     const why = heard ? { kind: "has-other-file", group } as const : this.absence.of(server);
     return { server, alive: false, last, ready: false, why, errors: news?.errors ?? 0 };
   }

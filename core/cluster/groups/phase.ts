@@ -18,6 +18,7 @@ export type Phase =
   /** The server asks for votes. */
   | "claiming"
   | "activating"
+  /** The resources are up. The group is called online once its monitors have passed (`recovery/grace.ts`). */
   | "online"
   | "deactivating"
   /** The lease is gone, and everything must go down quickly. */

@@ -30,6 +30,8 @@ export interface Candidate {
   crowded?: Condition;
   /** The monitor that should be well there and is in error. */
   unwell?: Condition;
+  /** True if another server says that such a monitor has not passed there. Only a failback waits for it. */
+  unchecked?: true;
   /** Why its disk or its links are too slow to win a claim in good time. */
   slow?: Condition;
   /** True if it is so slow that a server with errors is better. */

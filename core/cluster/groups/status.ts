@@ -11,3 +11,8 @@ export type GroupStatus =
 export function mayBeActive(status: GroupStatus): boolean {
   return status !== "offline" && status !== "online-failure";
 }
+
+/** Returns whether a group with this status is up, or on its way up. */
+export function isUpOrStarting(status: GroupStatus | undefined): boolean {
+  return status === "online" || status === "online-pending";
+}

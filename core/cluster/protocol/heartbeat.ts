@@ -51,7 +51,7 @@ function newsOf(parts: Parts, run: GroupRun): GroupNews {
     idle: run.phase === "offline",
     open: voteTransfer.votes.length > 0 && voter.open(run.name),
     status: run.status,
-    ...fitness.self(run),
+    ...fitness.news(run),
     intent: reminders.intent(run.name),
     served: intents.served(run.name),
   };

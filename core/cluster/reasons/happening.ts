@@ -180,6 +180,10 @@ interface MonitorHappenings {
   /** The failure does not count yet. It is the `number`th in a row, of `of`. */
   "monitor-failed": OfMonitor & Failed & { failures: number; of: number };
   "monitor-error": OfMonitor & Failed;
+  /** The first failure after a start. Failures do not count for `leftMs` more. */
+  "monitor-not-yet": OfMonitor & Failed & { leftMs: number };
+  /** The monitor has not passed since the start of its target. */
+  "grace-over": OfMonitor & { withinMs: number };
   "monitor-warning": OfMonitor & Failed;
   "monitor-unknown": OfMonitor & Failed;
   "monitor-normal": OfMonitor & { again: boolean };

@@ -45,6 +45,8 @@ export interface Conditions {
   "crowded": { groups: readonly string[]; rule: string };
   /** A monitor that the group needs to be well is in error there. */
   "unwell": { monitor: string };
+  /** Such a monitor is not in error there, but has not passed either. This only holds a failback back. */
+  "unchecked": { monitor: string };
   /** An operator has drained the server. */
   "drained": { by: string; reason: string | null };
   "has-errors": { count: number };
@@ -196,6 +198,8 @@ interface WaitWhys {
   /** `on`: the server that `group` is on its way to; null if it is online nowhere. */
   "starts-after": { group: string; on: string | null };
   "stops-after": { groups: readonly string[] };
+  /** The group has started here, and these monitors have not passed yet. */
+  "awaits-monitors": { monitors: readonly string[] };
   "starts-at-once": { server: string; limit: number };
   /** The server is late itself, or with the lease of a group that it carries. */
   "late": { server: string; byMs: number; leftMs: number };

@@ -2,7 +2,8 @@
  * The guide's recovery action for a monitor in error. Each further failure takes one step: the recovery script up to
  * its count, the reactivation of the target up to its count, the failover up to its count, and at last the final
  * action, once. A step may first wait for a script of its own; the result of that script does not stop the step. A step
- * that fails counts as taken.
+ * that fails counts as taken. But a failover that had nowhere to go is made up for at the first failure after another
+ * server has become fit.
  *
  * @module
  */
@@ -20,6 +21,8 @@ export type MonitorError = Extract<Why, { kind: "monitor-error" }>;
 export interface RecoveryHands {
   /** Returns whether the target is online here, so that it can be recovered. */
   targetActive(target: RecoveryTarget): boolean;
+  /** Returns whether the start command of the resource has succeeded here, and its group is not on its way down. */
+  hasStarted(resource: { group: string; resource: string }): boolean;
   /** Returns a group of the target that is frozen here. Then nothing is recovered. */
   frozen(target: RecoveryTarget): string | undefined;
   /** Returns whether the target is on its way up or down. Then recovery waits. */
@@ -31,6 +34,8 @@ export interface RecoveryHands {
   /** Returns whether the server leaves. Then there is nothing to recover any more. */
   leaving(): boolean;
   reactivate(target: RecoveryTarget, why: Why): void;
+  /** Returns whether a failover would move a group of the target now. */
+  canFailOver(target: RecoveryTarget): boolean;
   /** Returns where each group goes. */
   failOver(target: RecoveryTarget, why: Why, monitor: string): Failover[];
   finalAction(action: FinalAction, target: RecoveryTarget, why: Why, monitor: string): void;
@@ -61,6 +66,8 @@ export interface EscalationState {
   scripts: number;
   reactivations: number;
   failovers: number;
+  /** True if the latest failover had nowhere to go. */
+  stranded: boolean;
   /** True if the final action was taken. */
   finished: boolean;
   /** The step that waits for a script, or the script that is a step. */
@@ -82,6 +89,7 @@ export function newEscalation(): EscalationState {
     scripts: 0,
     reactivations: 0,
     failovers: 0,
+    stranded: false,
     finished: false,
     waiting: null,
     requests: 0,
@@ -123,6 +131,7 @@ export class Escalation {
     this.state.scripts = 0;
     this.state.reactivations = 0;
     this.state.failovers = 0;
+    this.state.stranded = false;
     this.state.finished = false;
     this.state.toldSkipped = null;
   }
@@ -231,6 +240,7 @@ export class Escalation {
         this.state.failovers += 1;
         return "failover";
       }
+      if (this.state.stranded && this.hands.canFailOver(target)) return "failover";
     }
     if (this.state.finished) return undefined;
     this.state.finished = true;
@@ -279,6 +289,7 @@ export class Escalation {
     const moved = groups.flatMap(({ group, to }) => to === undefined ? [] : [{ group, to }]);
     if (moved.length > 0) this.local.say(warning({ kind: "recovery-moves", monitor, taken: step, groups: moved }));
     const stay = groups.filter(({ to }) => to === undefined);
+    this.state.stranded = stay.length > 0;
     for (const { group, why } of stay) {
       this.local.say(warning({ kind: "failover-skipped", monitor, group, why, taken: step }));
     }

@@ -1,18 +1,19 @@
 /**
  * Monitors and the consequences of their verdicts. The first failures are forgiven (`retries`). Then each further
  * failure takes one step of the recovery (`escalation.ts`). The counts belong to this server and go back to zero when
- * the monitor is normal again.
+ * the monitor is normal again, after `successes` passes in a row. During a grace (`grace.ts`) no failure counts.
  *
  * @module
  */
-import type { EngineVerdict } from "../events.ts";
+import type { EngineVerdict, Failure } from "../events.ts";
 import type { Local } from "../local.ts";
 import { Escalation, type EscalationState, newEscalation, type RecoveryHands } from "./escalation.ts";
+import { failedStart, type Grace } from "./grace.ts";
 import { shownCode } from "../numbered.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Said } from "../reasons/kinds.ts";
 import type { Why } from "../reasons/why.ts";
-import type { MonitorSpec, UnknownPolicy } from "../spec.ts";
+import type { MonitorSpec } from "../spec.ts";
 
 /** The state of a monitor as it is shown. */
 export type MonitorStatus = "normal" | "warning" | "error" | "unknown" | "offline";
@@ -28,8 +29,12 @@ export interface MonitorState {
   message: string;
   code: number | undefined;
   symptom: string | undefined;
-  /** Failures in a row. */
+  /** Failures since the monitor was last normal. */
   failures: number;
+  /** Passes in a row, up to `successes`. */
+  passes: number;
+  /** Null if no start waits for the monitor. */
+  grace: Grace | null;
   /** The operator who makes the monitor fail, whatever it finds. */
   forcedBy: string | null;
   /** True if the journal knows that its checks are slow. */
@@ -47,10 +52,17 @@ export function newMonitor(name: string): MonitorState {
     code: undefined,
     symptom: undefined,
     failures: 0,
+    passes: 0,
+    grace: null,
     forcedBy: null,
     toldSlow: false,
     escalation: newEscalation(),
   };
+}
+
+/** Returns whether a monitor runs, and has not passed yet or not since its latest failure. */
+export function isUnproven({ running, status, failures }: MonitorState): boolean {
+  return running && status !== "warning" && (status !== "normal" || failures > 0);
 }
 
 /** One monitor on this server. */
@@ -76,6 +88,7 @@ export class MonitorRun {
   get wanted(): boolean {
     if (this.spec.servers && !this.spec.servers.includes(this.local.me)) return false;
     if (this.hands.suspended(this.spec.name)) return false;
+    if (this.spec.checks) return this.hands.hasStarted(this.spec.checks);
     return this.spec.timing === "always" || this.hands.targetActive(this.spec.recovery.target);
   }
 
@@ -87,8 +100,52 @@ export class MonitorRun {
     if (!wanted) {
       this.state.status = "offline";
       this.state.failures = 0;
+      this.state.passes = 0;
+      this.state.grace = null;
     }
     this.local.order({ do: "monitor", monitor: this.spec.name, run: wanted });
+  }
+
+  /** Starts the monitor anew because its target in `group` has just started, with a grace if it has one. */
+  started(group: string): void {
+    if (!this.wanted) return;
+    const { name: monitor, graceMs } = this.spec;
+    // A check that is in flight says nothing of this start.
+    this.end();
+    this.state.running = true;
+    this.state.failures = 0;
+    this.state.passes = 0;
+    this.state.grace = graceMs === undefined ? null : { group, sinceMs: this.local.nowMs, failures: 0, latest: null };
+    this.local.order({ do: "monitor", monitor, run: true, ...(this.state.grace ? { grace: true } : {}) });
+  }
+
+  /** Ends the grace, if there is one. */
+  endGrace(): void {
+    if (!this.state.grace) return;
+    this.state.grace = null;
+    this.local.order({ do: "monitor", monitor: this.spec.name, run: true });
+  }
+
+  /**
+   * Ends a grace whose time is over. For a check it returns the failure of the start. The failures of another monitor
+   * count now, so that a service that never came up is recovered without being called online first.
+   */
+  watchGrace(): Failure | undefined {
+    const { grace, forcedBy } = this.state;
+    const { name: monitor, graceMs: withinMs = 0, checks, retries } = this.spec;
+    if (!grace) return undefined;
+    // An operator who tries a recovery out is not kept waiting.
+    const forced = forcedBy !== null && grace.failures > 0;
+    if (!forced && this.local.nowMs - grace.sinceMs < withinMs) return undefined;
+    this.endGrace();
+    if (!forced) this.local.say(warning({ kind: "grace-over", monitor, withinMs }));
+    // A check that could not find out has found nothing wrong.
+    if (grace.latest !== null && grace.failures === 0) return undefined;
+    if (checks) return { ...failedStart(monitor, grace), timedOut: !forced };
+    if (grace.latest === null) return undefined;
+    this.state.failures = Math.min(grace.failures - 1, retries);
+    this.#failed(grace.latest);
+    return undefined;
   }
 
   /** Makes the monitor fail for an operator, or ends that. Returns why it can't. */
@@ -109,12 +166,18 @@ export class MonitorRun {
       status: "error",
       message: `${this.state.forcedBy} makes it fail; the check itself found: ${found.status}`,
     };
+    if (verdict.status === "normal" || verdict.status === "warning") this.endGrace();
+    const { successes = 1, recovery: { onUnknown, onTimeout = onUnknown } } = this.spec;
+    this.state.passes = verdict.status === "normal" ? Math.min(this.state.passes + 1, successes) : 0;
+    // Until then the status keeps the words of what was wrong.
+    if (verdict.status === "normal" && this.state.passes < successes) return;
+    const policy = verdict.timedOut ? onTimeout : onUnknown;
+    const status = verdict.status === "unknown" && policy === "recover" ? "error" : verdict.status;
     this.state.message = verdict.message;
-    this.state.symptom = verdict.status === "normal" ? undefined : verdict.symptom;
-    const { recovery } = this.spec;
-    const failed = verdict.status === "unknown" && recovery.onUnknown === "recover";
-    this.state.code = shownCode(failed ? "error" : verdict.status, verdict.code);
-    switch (verdict.status) {
+    this.state.symptom = status === "normal" ? undefined : verdict.symptom;
+    // Outside of a `check`, a time-out that only `onTimeout` makes a failure keeps the number of an unknown result.
+    this.state.code = shownCode(this.spec.checks || onUnknown === "recover" ? status : verdict.status, verdict.code);
+    switch (status) {
       case "normal":
         this.state.failures = 0;
         this.escalation.clear();
@@ -122,15 +185,21 @@ export class MonitorRun {
       case "warning":
         return this.#become("warning", verdict);
       case "unknown":
-        return this.#unknown(verdict, verdict.timedOut ? recovery.onTimeout ?? recovery.onUnknown : recovery.onUnknown);
+        if (this.state.grace) this.state.grace = { ...this.state.grace, failures: 0, latest: verdict };
+        return policy === "warn" ? this.#become("unknown", verdict) : undefined;
       case "error":
-        return this.#failed(verdict);
+        return this.state.grace ? this.#notYet(verdict, this.state.grace) : this.#failed(verdict);
     }
   }
 
-  #unknown(verdict: EngineVerdict, policy: UnknownPolicy): void {
-    if (policy === "warn") this.#become("unknown", verdict);
-    else if (policy === "recover") this.#failed(verdict);
+  #notYet(verdict: EngineVerdict, grace: Grace): void {
+    const told = grace.latest !== null;
+    grace.failures += 1;
+    grace.latest = verdict;
+    if (told || this.state.forcedBy !== null) return;
+    const { name: monitor, graceMs = 0 } = this.spec;
+    const leftMs = Math.max(0, Math.round(grace.sinceMs + graceMs - this.local.nowMs));
+    this.local.say(info({ kind: "monitor-not-yet", monitor, failure: this.#said(verdict), leftMs }));
   }
 
   /** Reports a slow check once, until a check is quick again. */

@@ -40,6 +40,8 @@ export class Monitors implements RecoveryHands {
 
   judge(monitor: string, verdict: EngineVerdict): void {
     this.#find(monitor)?.judge(verdict);
+    // What waits for the group can go on in this very step.
+    if (!this.leaving()) this.#watchStarts();
   }
 
   /** Notes that a script of a monitor's recovery has ended. */
@@ -69,7 +71,43 @@ export class Monitors implements RecoveryHands {
 
   /** Starts and stops monitors as their targets come and go. */
   follow(leaving: boolean): void {
-    if (!leaving) { for (const monitor of this.monitors) monitor.follow(); }
+    if (leaving) return;
+    this.#watchStarts();
+    for (const monitor of this.monitors) {
+      monitor.follow();
+      const { grace } = monitor.state;
+      if (grace && !this.#byName.get(grace.group)?.awaited) monitor.endGrace();
+    }
+  }
+
+  /** Begins and ends the waits of starts for monitors (`grace.ts`). */
+  #watchStarts(): void {
+    for (const run of this.groups) {
+      // The end of one wait may begin the next.
+      do this.#watchStart(run); while (run.awaited?.told === false);
+    }
+  }
+
+  #watchStart(run: GroupRun): void {
+    const { awaited } = run;
+    if (!awaited) return;
+    const monitors = this.monitors.filter(({ spec }) => awaited.monitors.includes(spec.name));
+    if (!awaited.told) { for (const monitor of monitors) monitor.started(run.name); }
+    let failure: Failure | undefined;
+    for (const monitor of monitors) {
+      monitor.follow();
+      failure ??= monitor.watchGrace();
+      // A recovery has ended the start.
+      if (run.awaited !== awaited) return;
+    }
+    run.awaits(monitors.filter(({ state }) => state.grace).map(({ spec }) => spec.name), failure, this.finalActions);
+  }
+
+  hasStarted({ group, resource }: { group: string; resource: string }): boolean {
+    const run = this.#byName.get(group);
+    if (!run?.carries(resource)) return false;
+    if (run.phase !== "activating") return isOnline(run);
+    return run.awaited !== null || run.spec.resources[run.raised - 1]?.name !== resource;
   }
 
   targetActive(target: RecoveryTarget): boolean {
@@ -115,6 +153,10 @@ export class Monitors implements RecoveryHands {
     const by = { kind: "recovery", monitor, server: this.local.me } as const;
     return this.#targets(target).filter(({ phase }) => phase === "online")
       .map((run) => this.decisions.failOver(run, { why, by, policy }));
+  }
+
+  canFailOver(target: RecoveryTarget): boolean {
+    return this.#targets(target).some((run) => isOnline(run) && this.decisions.failoverTarget(run, "stable"));
   }
 
   finalAction(action: FinalAction, target: RecoveryTarget, why: Why, monitor: string): void {

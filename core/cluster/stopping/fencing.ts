@@ -31,6 +31,7 @@ import { isWon, type Lease } from "../votes/lease_record.ts";
 import type { Event } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Local } from "../local.ts";
+import { isUpOrStarting } from "../groups/status.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Presence } from "../protocol/presence.ts";
 import { error, info, warning } from "../reasons.ts";
@@ -306,7 +307,7 @@ export class Fencing {
   /** Returns whether the server carries something, as far as is known. */
   #busy(server: string): boolean {
     if (server === this.local.me) return this.groups.some(({ active }) => active);
-    return this.groups.some(({ name }) => this.peers.news(server, name)?.status === "online");
+    return this.groups.some(({ name }) => isUpOrStarting(this.peers.news(server, name)?.status));
   }
 
   #target(server: string): FenceTarget {

@@ -23,6 +23,10 @@ export interface SectionShape<Keys extends ShapeKeys = ShapeKeys> {
   plugin?: PluginKind;
   /** The options of a plugin that is named elsewhere are written beside the other keys. */
   open?: boolean;
+  /** Keys that 0.1.0 did not have. A plugin with an option of such a name keeps it, and does without the key. */
+  later?: readonly string[];
+  /** Options that need not be written here although the plugin requires them. */
+  filled?: readonly string[];
 }
 
 /** A map from names that the user chooses to sections. */

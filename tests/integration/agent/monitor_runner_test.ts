@@ -241,3 +241,18 @@ timerTest("what a monitor of the cloud sees on this machine, it sees within seco
   contexts.close();
   assert.ok(passedMs >= 5_000 && passedMs <= 5_005, `it took ${passedMs} ms`);
 });
+
+timerTest("while a start waits for a monitor its checks come quickly, and then in each interval again", async () => {
+  const starts: number[] = [];
+  const contexts = contextsOn(new FakeOs());
+  const config = monitor(() => (starts.push(performance.now()), Promise.resolve(normal("well"))), {
+    intervalMs: 60_000,
+  });
+  const runner = new MonitorRunner(config, contexts, () => starts.length === 40 && runner.run(true));
+  runner.run(true, true);
+  await sleep(100_000);
+  await runner.close();
+  contexts.close();
+  const pauses = starts.slice(1).map((ms, index) => Math.round(ms - starts[index]!));
+  assert.deepEqual([pauses[0], pauses[38], ...pauses.slice(39)], [100, 1_000, 60_000]);
+});

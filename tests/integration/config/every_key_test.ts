@@ -56,6 +56,17 @@ groups:
         type: floating-ip
         ip: 10.0.0.50
         nic: eth0
+        leftovers: end
+        check:
+          type: tcp
+          port: 80
+          individually: { server2: { port: 81 } }
+          interval: 10s
+          timeout: 10s
+          retries: 1
+          successes: 2
+          startDelay: 1s
+          recovery: { finalAction: none }
         dependsOn: [s]
         individually: { server2: { nic: eth1 } }
         activation: { timeout: 1m, retries: 1, failovers: 1, finalAction: none, onTimeout: fail }
@@ -65,6 +76,7 @@ groups:
           timeout: 10s
           retries: 1
           startDelay: 1s
+          successes: 2
           recovery: { finalAction: none }
       s: { type: service, service: nginx }
       q: { type: service, service: httpd }
@@ -78,6 +90,7 @@ monitors:
     timeout: 10s
     retries: 1
     startDelay: 1s
+    successes: 2
     timing: always
     servers: [server1, server2]
     individually: { server2: { region: ap-northeast-2 } }
@@ -138,6 +151,7 @@ const OTHERS: Readonly<Record<string, readonly unknown[]>> = {
   "groups.g.resources.q": [{ type: "script", start: ["a"], stop: ["b"] }],
   "groups.g.resources.r": [{ type: "aws-eip", allocation: "eipalloc-1", individually: ENIS }],
   "groups.g.resources.s": [{ type: "script", start: ["a"], stop: ["b"] }],
+  "groups.g.resources.r.check": [{ type: "port443" }],
   "groups.h.resources.s": [{ type: "script", start: ["a"], stop: ["b"] }],
   "groups.h.resources.t": [{ type: "script", start: ["a"], stop: ["b"] }],
   "groups.i.resources.t": [{ type: "script", start: ["a"], stop: ["b"] }],
@@ -227,8 +241,8 @@ Deno.test("change: the files below have every key that can be written", () => {
     return written.some((path) => parts.every((part, index) => part === "*" || part === path[index]));
   };
   const missing = [...declared(CLUSTER_SHAPE)].filter((key) => !has(key))
-    // A companion's recovery is read as any monitor's.
-    .filter((key) => !key.startsWith("groups.*.resources.*.monitor.recovery."));
+    // The recovery of a companion or a check is read as any monitor's.
+    .filter((key) => !["monitor", "check"].some((of) => key.startsWith(`groups.*.resources.*.${of}.recovery.`)));
   assert.deepEqual(missing, []);
 });
 

@@ -315,7 +315,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     group(`v1: { ${VIP}, eni: eni-1, monitor: { deeep: true, timing: always, recovery: { target: LocalServer } } }`),
     "8:74: groups.g.resources.v1.monitor.deeep: is not a known key; did you mean deep?",
     "8:87: groups.g.resources.v1.monitor.timing: is not a known key; the known keys are interval, timeout, " +
-    "retries, startDelay, recovery, ip, settle, deep",
+    "retries, successes, startDelay, recovery, ip, settle, deep",
     "8:113: groups.g.resources.v1.monitor.recovery: a companion runs where its target is active; set the group g " +
     "or one of its resources as target",
   ],

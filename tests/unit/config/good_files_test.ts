@@ -162,6 +162,7 @@ Deno.test("config: a resource brings its companion with what it knows", async ()
     name: "vw1",
     type: "aws-vip-monitor",
     companion: true,
+    graceless: true,
     intervalMs: 60_000,
     timeoutMs: 30_000,
     retries: 1,
@@ -350,6 +351,7 @@ Deno.test("config: the engine gets names, orders and times", async () => {
       timing: "active",
       servers: ["server2", "server1"],
       retries: 1,
+      startDelayMs: 0,
       recovery: {
         target: { kind: "resource", group: "g", resource: "v1" },
         maxReactivations: 3,

@@ -1,0 +1,96 @@
+/**
+ * `check` under a resource: the monitor that says whether the resource serves.
+ *
+ * @module
+ */
+import { FAULT_CODES } from "../base/fault.ts";
+import { given } from "../base/given.ts";
+import type { MonitorConfig, ResourceConfig } from "./config.ts";
+import type { FileContext } from "./context.ts";
+import type { Cursor } from "./document.ts";
+import { COMMON_MONITOR_KEYS, monitorTimes } from "./monitors.ts";
+import { INDIVIDUALLY_SHAPE, readPerServer, rulesOf } from "./per_server.ts";
+import { readRecovery, type TargetGroup } from "./recovery.ts";
+import type { SectionShape, ShapeKeys } from "./shape/shape.ts";
+import { readTyped } from "./typed.ts";
+
+/** The service is on this server. */
+const HOST = "127.0.0.1";
+/** The longest default times. Those of a type are meant for any use, and would hide a hang for minutes. */
+const INTERVAL_MS = 5_000;
+const TIMEOUT_MS = 20_000;
+
+const KEYS = {
+  type: { type: "string", required: true, description: "a built-in monitor type, or the name of a drop-in" },
+  ...COMMON_MONITOR_KEYS,
+  interval: {
+    ...COMMON_MONITOR_KEYS.interval,
+    description: "time between two checks; default: 5s, or that of the type if it is shorter",
+  },
+  timeout: {
+    ...COMMON_MONITOR_KEYS.timeout,
+    description: "time after which a check has failed; default: 20s, or that of the type if it is shorter",
+  },
+  individually: INDIVIDUALLY_SHAPE,
+} as const satisfies ShapeKeys;
+
+export const CHECK_SHAPE: SectionShape<typeof KEYS> = {
+  form: "section",
+  description: "a monitor that must pass before the resource counts as started, and watches it from then on; write " +
+    `the options of the type beside these keys; host defaults to ${HOST}`,
+  plugin: "monitor",
+  later: ["successes"],
+  filled: ["host"],
+  keys: KEYS,
+};
+
+/** Reads the check of a resource. Returns undefined when its plugin could not be loaded. */
+export async function readCheck(
+  at: Cursor,
+  resource: ResourceConfig,
+  groups: readonly TargetGroup[],
+  context: FileContext,
+): Promise<MonitorConfig | undefined> {
+  const name = `${resource.name}-check`;
+  context.names.claim(name, "check", at.keyPlace);
+  const { type, plugin, values, written } = await readTyped(at, CHECK_SHAPE, "monitor", context);
+  const checks = { group: resource.group, resource: resource.name };
+  const recoveryAt = written.get("recovery");
+  const { recovery, ...scripts } = readRecovery(recoveryAt, { kind: "resource", ...checks }, groups, context);
+  if (!("group" in recovery.target) || recovery.target.group !== resource.group) {
+    context.problems.add(
+      (recoveryAt?.get("target") ?? at).place,
+      `a check recovers its own group; set ${resource.group} or one of its resources as target`,
+      FAULT_CODES.fileSense,
+    );
+  }
+  if (plugin === undefined) return undefined;
+  const servers = [...resource.options.keys()];
+  const times = monitorTimes(values, plugin);
+  const here = plugin.options.host?.required ? { host: HOST } : {};
+  return {
+    name,
+    type,
+    plugin,
+    companion: false,
+    options: await readPerServer({
+      at,
+      written,
+      specs: plugin.options,
+      servers,
+      commonKeys: Object.keys(KEYS),
+      given: new Map(servers.map((server) => [server, here])),
+      validate: rulesOf(plugin),
+    }, context),
+    ...times,
+    intervalMs: values.interval ?? Math.min(times.intervalMs, INTERVAL_MS),
+    timeoutMs: values.timeout ?? Math.min(times.timeoutMs, TIMEOUT_MS),
+    timing: "active",
+    servers,
+    ...given({ successes: values.successes }),
+    graceMs: times.startDelayMs + resource.activateTimeoutMs,
+    checks,
+    recovery: { ...recovery, onTimeout: recovery.onTimeout ?? "recover" },
+    ...scripts,
+  };
+}

@@ -1,0 +1,154 @@
+/**
+ * The services of the groups, and the monitors that ask them. A service answers some time after its start command has
+ * returned, and may crash. Two invariants hold, judged by the service:
+ *
+ * - A group is called online, and a resource behind a check is started, only when the monitors have passed since the
+ *   start, or their time is over.
+ * - A service that is only slow to start is not recovered.
+ *
+ * @module
+ */
+import type { Command, EngineVerdict } from "../cluster/events.ts";
+import type { Reason } from "../cluster/reasons.ts";
+import type { MonitorSpec } from "../cluster/spec.ts";
+import type { Random } from "./random.ts";
+import type { Scene, Server } from "./scene.ts";
+import { Violation } from "./trace.ts";
+
+/** The time between two checks while a start waits for them, and at other times. */
+const GRACE_LOOK_MS = 100;
+const LOOK_MS = 500;
+/** The number of the failure. */
+const NO_ANSWER = 6;
+
+/** The service of a group on one machine, since its latest start. */
+interface Service {
+  /** When it was started, on the clock of the machine. */
+  startedMs: number;
+  is: "starting" | "serving" | "crashed";
+  /** The monitors that have passed since. */
+  passed: Set<string>;
+}
+
+/** The services of one world. */
+export class Services {
+  /** The range of the time from a start until the service answers, in milliseconds. */
+  startMs: readonly [number, number] = [0, 0];
+  /** The result of a check, if somebody else decides it. Then monitors only check until they have passed. */
+  verdicts: ((machine: Server, monitor: string) => EngineVerdict["status"]) | null = null;
+  /** Machine and group -> the service. */
+  readonly #services = new Map<string, Service>();
+  /** Machine and monitor -> the run of its checks. */
+  readonly #runs = new Map<string, { grace: boolean }>();
+  readonly #random: Random;
+
+  constructor(private readonly world: Scene) {
+    this.#random = world.streams("services");
+  }
+
+  /** Follows a command of an engine, before the machine carries it out. */
+  ordered(machine: Server, command: Command): void {
+    if (command.do === "activate") this.#activate(machine, command.group, command.resource);
+    else if (command.do === "monitor") this.#monitor(machine, command);
+  }
+
+  /** Lets the service of a group crash, if it runs on the machine. Only a new start brings it back. */
+  crash(machine: Server, group: string): void {
+    const service = this.#of(machine, group);
+    if (!service || !machine.active(group)) return;
+    this.world.note(machine, `The service of ${group} crashes.`);
+    service.is = "crashed";
+  }
+
+  crashed(machine: Server, group: string): boolean {
+    return machine.active(group) && this.#of(machine, group)?.is === "crashed";
+  }
+
+  /** Checks the invariants after a step of an engine. */
+  said(machine: Server, reasons: readonly Reason[]): void {
+    if (this.verdicts) return;
+    for (const reason of reasons) {
+      if (reason.kind === "online") this.#expectPassed(machine, reason.group, "is called online");
+      if (reason.kind !== "recovery" && reason.kind !== "grace-over") continue;
+      const group = groupOf(machine.spec.monitors.find(({ name }) => name === reason.monitor));
+      if (group !== undefined && this.#of(machine, group)?.is !== "crashed") {
+        this.#break(`${reason.monitor} gives up on ${group} on ${machine.name}, which was only slow to start`);
+      }
+    }
+  }
+
+  #activate(machine: Server, group: string, resource: string): void {
+    const { resources = [] } = machine.spec.groups.find(({ name }) => name === group) ?? {};
+    const index = resources.findIndex(({ name }) => name === resource);
+    if (resources[index]?.address) {
+      const before = resources.slice(0, index).map(({ name }) => name);
+      const waits = ({ checks }: MonitorSpec) => checks !== undefined && before.includes(checks.resource);
+      return this.verdicts ? undefined : this.#expectPassed(machine, group, "gets its address", waits);
+    }
+    const service: Service = { startedMs: machine.clockMs, is: "starting", passed: new Set() };
+    this.#services.set(`${machine.name} ${group}`, service);
+    if (this.startMs[1] === 0) return void (service.is = "serving");
+    machine.after(this.#random.between(...this.startMs), () => {
+      if (service.is === "starting") service.is = "serving";
+    });
+  }
+
+  #monitor(machine: Server, { monitor: name, run: wanted, grace }: Extract<Command, { do: "monitor" }>): void {
+    const key = `${machine.name} ${name}`;
+    const monitor = machine.spec.monitors.find((one) => one.name === name);
+    if (!wanted || !monitor) return void this.#runs.delete(key);
+    const running = machine.monitors.has(name) ? this.#runs.get(key) : undefined;
+    if (running) return void (running.grace = grace ?? false);
+    const group = groupOf(monitor);
+    if (group === undefined && !machine.spec.groups.some(({ healthy }) => healthy?.monitors.includes(name))) return;
+    const run = { grace: grace ?? false }, { life } = machine;
+    this.#runs.set(key, run);
+    let passes = 0;
+    const look = (): void => {
+      if (life !== machine.life || this.#runs.get(key) !== run) return;
+      const status = machine.paused ? undefined : this.#check(machine, name, group);
+      if (status === "normal") passes += 1;
+      const proves = status === "normal" && passes < (monitor.successes ?? 1);
+      if (run.grace || proves || !this.verdicts) machine.after(run.grace ? GRACE_LOOK_MS : LOOK_MS, look);
+    };
+    machine.after(0, look);
+  }
+
+  #check(machine: Server, monitor: string, group: string | undefined): EngineVerdict["status"] {
+    const service = group === undefined ? undefined : this.#of(machine, group);
+    if (group !== undefined && !this.verdicts && machine.engine?.glance.status(group) === "online") {
+      this.#expectPassed(machine, group, "is called online");
+    }
+    const status = this.verdicts?.(machine, monitor) ?? (service && service.is !== "serving" ? "error" : "normal");
+    if (status === "normal") service?.passed.add(monitor);
+    const verdict = status === "normal"
+      ? { status, message: "the service answers" }
+      : { status, code: NO_ANSWER, message: "the service does not answer" };
+    machine.deliver({ type: "verdict", monitor, verdict });
+    return status;
+  }
+
+  #expectPassed(machine: Server, group: string, what: string, counts = (_: MonitorSpec) => true): void {
+    const service = this.#of(machine, group);
+    const open = service &&
+      machine.spec.monitors.find((monitor) =>
+        groupOf(monitor) === group && counts(monitor) && !service.passed.has(monitor.name) &&
+        machine.clockMs - service.startedMs < monitor.graceMs! && !machine.engine?.glance.suspended(monitor.name)
+      );
+    if (open) this.#break(`${group} ${what} on ${machine.name} before ${open.name} has passed`);
+  }
+
+  #of(machine: Server, group: string): Service | undefined {
+    return this.#services.get(`${machine.name} ${group}`);
+  }
+
+  #break(what: string): never {
+    throw new Violation(`${what}, at ${this.world.nowMs.toFixed(1)} ms`);
+  }
+}
+
+/** Returns the group whose service a monitor with a grace asks; undefined for any other monitor. */
+function groupOf(monitor: MonitorSpec | undefined): string | undefined {
+  const target = monitor?.graceMs === undefined ? undefined : monitor.recovery.target;
+  return target && "group" in target ? target.group : undefined;
+}

@@ -1,0 +1,127 @@
+/** The keys that say whether a service serves: `check`, graces, `successes`, companions, and the warnings about monitors. */
+import assert from "node:assert/strict";
+import { changeOf } from "../../../core/config/change.ts";
+import { longestOutage } from "../../../core/config/longest_outage.ts";
+import { toSpec } from "../../../core/config/spec.ts";
+import { exampleLoader } from "./examples.ts";
+import { yaml } from "./fakes.ts";
+import { fromText } from "./from_text.ts";
+
+const TEXT = { type: "string", description: "its own" };
+const OWN = {
+  "resource own": { options: { check: TEXT, leftovers: TEXT }, companion: () => ({ type: "own", options: {} }) },
+  "monitor own": { options: { successes: TEXT } },
+  "resource unit": {
+    options: { unit: TEXT },
+    companion: ({ unit }) => ({ type: "unit", options: { unit }, grace: false, yieldsBy: ["unit"] }),
+  },
+  "monitor unit": { options: { unit: TEXT } },
+};
+const load = (type, kind, settings) =>
+  OWN[`${kind} ${type}`] ? Promise.resolve({ kind, ...OWN[`${kind} ${type}`] }) : exampleLoader(type, kind, settings);
+
+const APP = "type: script, start: [a], stop: [b], activation: { timeout: 40s }";
+const VIP = "vip: { type: floating-ip, ip: 10.0.0.50, nic: eth0, activation: { timeout: 50s } }";
+
+function read(app, monitors = "", group = "") {
+  return fromText(
+    yaml({
+      quorum: "quorum: { votes: { type: s3, bucket: my-votes } }",
+      groups: `groups: { g: { ${group} resources: { app: { ${app} }, ${VIP} } } }`,
+      monitors: `monitors: { ${monitors} }`,
+    }),
+    load,
+  );
+}
+const named = ({ monitors }, name) => monitors.find((monitor) => monitor.name === name);
+const names = ({ monitors }) => monitors.map(({ name }) => name);
+
+Deno.test("check: host, timing and target are filled in, and a time-out is a failure", async () => {
+  const config = await read(`${APP}, check: { type: tcp, port: 80, individually: { server2: { host: 10.0.0.2 } } }`);
+  const { options, timing, intervalMs, timeoutMs, graceMs, checks, recovery } = named(config, "app-check");
+  assert.deepEqual([...options.values()].map(({ host }) => host), ["127.0.0.1", "10.0.0.2"]);
+  assert.deepEqual([timing, intervalMs, timeoutMs, graceMs], ["active", 5_000, 20_000, 40_000]);
+  assert.deepEqual(recovery.target, { kind: "resource", ...checks });
+  assert.deepEqual([checks.resource, recovery.onTimeout, recovery.onUnknown], ["app", "recover", "warn"]);
+  assert.deepEqual(config.warnings, []);
+});
+
+Deno.test("check: it makes a script visible after a freeze, whatever its target, and comes without a move", async () => {
+  const before = await read(APP);
+  const after = await read(`${APP}, check: { type: tcp, port: 80, recovery: { target: g } }`);
+  assert.deepEqual([before, after].map((config) => toSpec(config).groups[0].unseen), ["app", undefined]);
+  assert.equal(changeOf(before, after).reach, "live");
+});
+
+Deno.test("check: mistakes are reported at their place", async () => {
+  await assert.rejects(read(`${APP}, check: { type: tcp }`), /app\.check\.port: is missing/);
+  await assert.rejects(read(`${APP}, check: tcp`), /app\.check: is a single value/);
+  await assert.rejects(read(`${APP}, check: { type: tcp, port: 1, timing: always }`), /timing: is not a known key/);
+  await assert.rejects(
+    read(`${APP}, check: { type: tcp, port: 1, recovery: { target: LocalServer } }`),
+    /check\.recovery\.target: a check recovers its own group/,
+  );
+});
+
+Deno.test("a type keeps its own options check, leftovers and successes", async () => {
+  const config = await read(
+    "type: own, check: deep, leftovers: keep, monitor: { successes: many }",
+    "m: { type: own, successes: '3' }",
+  );
+  const [app] = config.groups[0].resources;
+  assert.deepEqual([app.options.get("server1"), app.keepsLeftovers], [{ check: "deep", leftovers: "keep" }, undefined]);
+  assert.deepEqual(names(config), ["m", "appw", "vipw"]);
+  for (const [name, successes] of [["m", "3"], ["appw", "many"]]) {
+    const monitor = named(config, name);
+    assert.deepEqual([monitor.options.get("server1"), monitor.successes], [{ successes }, undefined]);
+  }
+});
+
+Deno.test("a monitor has the time-out of its target's activation as grace, unless it waits for no start", async () => {
+  const ip = (name, target, more = "") =>
+    `${name}: { type: ip, addresses: [10.0.0.9], ${more} recovery: { target: ${target} } }`;
+  const config = await read(
+    `${APP}, check: { type: tcp, port: 80, startDelay: 5s }`,
+    [
+      ip("a", "app", "successes: 3,"),
+      ip("b", "g"),
+      ip("late", "app", "startDelay: 1s,"),
+      ip("fit", "g"),
+      ip("local", "LocalServer"),
+    ].join(", "),
+    "healthy: { monitors: [fit] },",
+  );
+  const graces = toSpec(config).monitors.flatMap(({ name, graceMs }) => graceMs === undefined ? [] : [[name, graceMs]]);
+  assert.deepEqual(graces, [["a", 40_000], ["b", 50_000], ["app-check", 45_000]]);
+  assert.equal(named(toSpec(config), "a").successes, 3);
+  assert.equal(longestOutage(config, config.groups[0]).graceMs, 95_000);
+});
+
+Deno.test("a companion can do without a grace, be turned off, and give way to the file", async () => {
+  const unit = "type: unit, unit: db";
+  assert.equal(named(await read("type: own"), "appw").graceMs, 60_000);
+  assert.equal(named(await read(unit), "appw").graceMs, undefined);
+  assert.deepEqual(names(await read(`${unit}, monitor: false`)), ["vipw"]);
+  assert.deepEqual(names(await read(unit, `m: { ${unit} }`)), ["m", "vipw"]);
+  assert.deepEqual(names(await read(`${unit}, check: { ${unit} }`)), ["app-check", "vipw"]);
+  assert.deepEqual(names(await read(`${unit}, monitor: {}`, `m: { ${unit} }`)), ["m", "appw", "vipw"]);
+  assert.deepEqual(names(await read(unit, `m: { ${unit}, servers: server1 }`)), ["m", "appw", "vipw"]);
+  assert.deepEqual(names(await read(unit, "appw: { type: unit, unit: other }")), ["appw", "appww", "vipw"]);
+  await assert.rejects(read("type: own", "appw: { type: own }"), /has the same name/);
+});
+
+Deno.test("defaults that are traps for a monitor of a service get a warning that names the key", async () => {
+  const keys = async (monitor, group = "") =>
+    (await read(APP, `m: { ${monitor} }`, group)).warnings.map((text) => /^monitors\.m: .*; set (\S+):/.exec(text)[1]);
+  const tcp = "type: tcp, host: 127.0.0.1, port: 80";
+  const script = "type: script, command: [ping], timing: active";
+  assert.deepEqual(await keys(`${tcp}, recovery: { target: app }`), ["timing"]);
+  assert.deepEqual(await keys(`${tcp}, timing: always, recovery: { target: app }`), []);
+  assert.deepEqual(await keys(`${tcp}, recovery: { target: g }`, "healthy: { monitors: [m] },"), []);
+  assert.deepEqual(await keys(`${tcp}, timing: active, timeout: 2s, recovery: { target: g }`), ["recovery.onTimeout"]);
+  assert.deepEqual(await keys(`${script}, recovery: { target: app }`), ["recovery.onTimeout"]);
+  assert.deepEqual(await keys(`${script}, recovery: { target: app, onTimeout: warn }`), []);
+  assert.deepEqual(await keys(`${script}, recovery: { target: app, reactivations: 0, failovers: 0 }`), []);
+  assert.deepEqual(await keys(tcp), []);
+  assert.deepEqual(await keys("type: ip, addresses: [10.0.0.9], recovery: { target: g }"), []);
+});
