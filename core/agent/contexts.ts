@@ -10,7 +10,7 @@ import { Ec2Sdk } from "../aws/ec2_sdk.ts";
 import type { Imds } from "../aws/imds.ts";
 import { createImds } from "../aws/imds_client.ts";
 import type { Ec2Inspection } from "../aws/inspection.ts";
-import type { AwsConfig, PerServer } from "../config/config.ts";
+import type { AwsConfig, PerServer, ResourceConfig } from "../config/config.ts";
 import type { Os } from "../os/os.ts";
 import type { MirrorHome } from "../plugin/mirrored.ts";
 import type { PluginMemory, PluginState } from "../plugin/helpers.ts";
@@ -22,7 +22,7 @@ import { createContext, fenceContext } from "../plugin/context.ts";
 import type { FenceContext, PluginContext, PluginLog, PreflightContext } from "../plugin/contract.ts";
 
 /** The subject of a context. */
-export interface Subject {
+export interface Subject extends Partial<Pick<ResourceConfig, "deactivateTimeoutMs" | "keepsLeftovers">> {
   name: string;
   options: PerServer;
   group?: string;
@@ -61,7 +61,7 @@ export class Contexts {
   }
 
   of(subject: Subject, signal: AbortSignal): PluginContext {
-    const { name, group } = subject;
+    const { name, group, deactivateTimeoutMs: timeoutMs, keepsLeftovers = false } = subject;
     const leaseRemainingMs = group === undefined ? undefined : () => this.leaseLeftMs(group);
     const binding = given({
       leaseRemainingMs,
@@ -81,6 +81,7 @@ export class Contexts {
       ...given({ way: this.aws.way, mirror: this.mirrors.get(name) }),
       state: this.#stateOf(name),
       memory: this.#memory,
+      ...timeoutMs === undefined ? {} : { deactivation: { timeoutMs, keepsLeftovers } },
       ...given({ leaseRemainingMs }),
     });
   }
@@ -99,7 +100,7 @@ export class Contexts {
    * nothing.
    */
   preflight(
-    subject: Subject & Pick<PreflightContext, "below">,
+    subject: Subject & Pick<PreflightContext, "below" | "above">,
     thorough: boolean,
     signal: AbortSignal,
   ): PreflightContext {
@@ -108,7 +109,7 @@ export class Contexts {
       ec2: () => this.#ec2({ leaseRemainingMs: () => 0 }),
       leaseRemainingMs: () => 0,
       everywhere: subject.options,
-      ...given({ below: subject.below }),
+      ...given({ below: subject.below, above: subject.above }),
       thorough,
       inspect: () => this.inspection(),
     };

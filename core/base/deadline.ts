@@ -11,6 +11,21 @@ import { elapsed } from "./pause.ts";
 /** The time that a plugin gets to notice its deadline before it is abandoned, in milliseconds. */
 export const GRACE_MS = 250;
 
+/** The times of `performance.now()` at which the signals that were made here abort. */
+const ends = new WeakMap<AbortSignal, number>();
+
+/** Returns the milliseconds until the deadline of a signal of this module; undefined for any other signal. */
+export function remainingMs(signal: AbortSignal): number | undefined {
+  const endMs = ends.get(signal);
+  return endMs === undefined ? undefined : Math.max(0, endMs - performance.now());
+}
+
+/** Notes the deadline of `signal`, which also aborts with `outer`. */
+function ending(signal: AbortSignal, ms: number, outer: AbortSignal): AbortSignal {
+  ends.set(signal, Math.min(performance.now() + ms, ends.get(outer) ?? Infinity));
+  return signal;
+}
+
 /**
  * Runs `work` with a signal that aborts with `signal`, or with a `TimeoutError` after `ms` milliseconds. Waits for the
  * work to end, so the work has to honour its signal.
@@ -23,7 +38,7 @@ export async function withDeadline<T>(
   const deadline = new AbortController();
   const timer = later("a deadline", Math.max(0, Math.ceil(ms)), () => deadline.abort(timeoutError(ms)));
   try {
-    return await work(AbortSignal.any([signal, deadline.signal]));
+    return await work(ending(AbortSignal.any([signal, deadline.signal]), ms, signal));
   } finally {
     clearTimeout(timer);
   }
@@ -55,7 +70,7 @@ export async function bounded<T>(
   if (signal.aborted) passOn();
   try {
     // A drop-in in plain JavaScript may return no promise, or throw before it has one.
-    const running = (async () => await work(deadline.signal))();
+    const running = (async () => await work(ending(deadline.signal, ms, signal)))();
     // The result of abandoned work must not become an unhandled rejection.
     running.catch(() => {});
     return await Promise.race([running, abandoned]);

@@ -32,6 +32,7 @@ export interface ContextParts<Options> {
   folder?: string;
   /** Only for a resource with mirrored data. */
   mirror?: PluginContext["mirror"];
+  deactivation?: PluginContext["deactivation"];
   /** Absent: state is kept in `folder`; without a folder, only for this call. */
   state?: PluginState;
   /** Absent: nothing is kept between calls. */
@@ -52,6 +53,7 @@ export function createContext<Options = Record<string, unknown>>(parts: ContextP
     ec2: parts.ec2,
     imds: parts.imds,
     ...given({ way: parts.way, leaseRemainingMs: parts.leaseRemainingMs, folder: parts.folder, mirror: parts.mirror }),
+    ...given({ deactivation: parts.deactivation }),
     state: parts.state ?? (parts.folder === undefined ? memoryState() : fileState(parts.folder, parts.name)),
     memory: parts.memory ?? new Map(),
     http: {

@@ -79,6 +79,11 @@ export interface PluginContext<Options = Record<string, unknown>> {
    * it.
    */
   readonly mirror?: MirrorHome;
+  /**
+   * How the file wants the resource stopped: its time limit in milliseconds, and whether processes that outlive the stop
+   * may stay. Only built-in resources have it.
+   */
+  readonly deactivation?: { timeoutMs: number; keepsLeftovers: boolean };
   /** Variables for every program that is started for this call. */
   readonly environment?: Readonly<Record<string, string>>;
   /**
@@ -101,6 +106,8 @@ export interface PreflightContext<Options = Record<string, unknown>> extends Plu
    * is not a resource.
    */
   readonly below?: readonly { type: string; options: Readonly<Record<string, unknown>> }[];
+  /** The resources that are activated after it, in the same way. Only built-in resources have it. */
+  readonly above?: PreflightContext["below"];
   /**
    * True when an operator waits for the result: the preflight may take longer, and may leave a trace where there is no
    * other way to find out.

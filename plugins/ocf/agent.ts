@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { remainingMs } from "../../core/base/deadline.ts";
 import type { ExecResult } from "../../core/os/exec_result.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { OcfMetaData } from "./meta_data.ts";
@@ -39,15 +40,16 @@ export function agentEnvironment(agent: Pick<OcfAgent, "provider" | "name" | "ro
   };
 }
 
-/** Returns the environment of an action. */
+/** Returns the environment of an action. Agents kill their service shortly before `limitMs` is over. */
 export function actionEnvironment(
   agent: OcfAgent,
   action: OcfActionName,
   { name, server, options }: Pick<PluginContext, "name" | "server" | "options">,
+  limitMs: number | undefined,
   /** A companion monitor has a name of its own, but checks the instance of its resource. */
   instance: string = name,
 ): Record<string, string> {
-  const { timeoutMs } = agent.metaData.actions.get(action) ?? {};
+  const timeoutMs = limitMs ?? agent.metaData.actions.get(action)?.timeoutMs;
   const parameters = agent.metaData.parameters.flatMap((parameter) => {
     const value = options[parameterOf(parameter.name)];
     return value === undefined ? [] : [[`OCF_RESKEY_${parameter.name}`, String(value)]];
@@ -72,5 +74,10 @@ export function runAction(
   context: PluginContext,
   instance?: string,
 ): Promise<ExecResult> {
-  return context.exec([agent.file, action], { env: actionEnvironment(agent, action, context, instance) });
+  const leftMs = remainingMs(context.signal);
+  // Agents divide by 1,000, and would lose a second to the moments since the call began.
+  const callMs = leftMs === undefined ? undefined : Math.ceil(leftMs / 100) * 100;
+  // An emergency stop may get more time while it runs, and Baton itself kills at its end.
+  const limitMs = action === "stop" ? context.deactivation?.timeoutMs ?? callMs : callMs;
+  return context.exec([agent.file, action], { env: actionEnvironment(agent, action, context, limitMs, instance) });
 }

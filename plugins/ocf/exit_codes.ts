@@ -42,9 +42,13 @@ export function ocfWords(status: number): string {
   return WORDS[status] ?? `status ${status}, which the standard does not define`;
 }
 
+/** Returns true when an action has done its work. To Pacemaker, a degraded resource is one that runs. */
+export function ocfSucceeded(status: number): boolean {
+  return status === OCF.success || status === OCF.degraded || status === OCF.degradedPromoted;
+}
+
 /**
- * Returns true when the agent could not do its work here, as it reports itself, or as a shell or the kernel does. That
- * says nothing about the thing that it manages.
+ * Returns true when the agent could not do its work here, as it reports itself, or as a shell or the kernel does.
  */
 export function ocfUnable(status: number): boolean {
   return (status >= 2 && status <= 6) || couldNotLook(status);

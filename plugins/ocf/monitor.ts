@@ -4,8 +4,9 @@ import { FAULT_CODES } from "../../core/base/fault.ts";
 import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
 import { normal, type Verdict } from "../../core/plugin/verdict.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
+import { couldNotLook } from "../lib/program_verdict.ts";
 import { type OcfAgent, runAction } from "./agent.ts";
-import { OCF, ocfReason, ocfSymptom, ocfUnable, ocfWords } from "./exit_codes.ts";
+import { OCF, ocfReason, ocfSymptom, ocfWords } from "./exit_codes.ts";
 import { optionsOf } from "./options.ts";
 
 /** Returns the monitor of an agent, which runs its action `monitor`. */
@@ -44,7 +45,10 @@ export function ocfVerdict(name: string, result: ExecResult): Verdict {
   if (status === OCF.degraded || status === OCF.degradedPromoted) {
     return { status: "warning", code: FAULT_CODES.program, symptom, message };
   }
-  // An agent that can't check has not found anything down.
-  if (ocfUnable(status)) return { status: "unknown", code: FAULT_CODES.internal, symptom, message };
+  // As in Pacemaker, every other status is a failure: agents also say "not installed" when the disk of the service is
+  // gone. Only an agent without this action, or one that a signal has ended, has said nothing.
+  if (status === OCF.unimplemented || (status > 128 && couldNotLook(status))) {
+    return { status: "unknown", code: FAULT_CODES.internal, symptom, message };
+  }
   return { status: "error", code: FAULT_CODES.program, symptom, message };
 }

@@ -6,7 +6,7 @@ import { broken, type Finding, fine, unclear } from "../../core/plugin/finding.t
 import { programFinding } from "../../core/plugin/program_finding.ts";
 import { actionEnvironment, type OcfAgent, runAction } from "./agent.ts";
 import { ocfClaims } from "./claims.ts";
-import { OCF, ocfReason, ocfSymptom, ocfUnable, ocfWords } from "./exit_codes.ts";
+import { OCF, ocfReason, ocfSucceeded, ocfSymptom, ocfUnable, ocfWords } from "./exit_codes.ts";
 import { couldNotLook } from "../lib/program_verdict.ts";
 import { isSecret, optionsOf, parameterOf } from "./options.ts";
 import { SealedEnvironment } from "./sealed_environment.ts";
@@ -31,7 +31,7 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
       Object.entries(options)
         .filter(([, value]) => typeof value === "string" && value.includes("\n"))
         .map(([name]) => `${name} has more than one line: an agent accepts only one`),
-    companion: (options, name) => ({ type, options: { ...options, instance: name } }),
+    companion: (options, name) => ({ type, options: { ...options, instance: name }, grace: false }),
 
     async preflight(context) {
       const program = await programFinding(context.name, "type", [agent.file]);
@@ -41,7 +41,7 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
 
     async activate(context) {
       const result = await runAction(agent, "start", context);
-      if (result.status !== OCF.success && result.status !== OCF.runningPromoted) {
+      if (!ocfSucceeded(result.status) && result.status !== OCF.runningPromoted) {
         throw actionFault(agent, "start", result);
       }
       context.log.info(`${agent.name} started after ${measured(result.elapsedMs)}`);
@@ -51,13 +51,13 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
       const result = await runAction(agent, "stop", context);
       // A resource that does not run counts as stopped. The standard requires status 0 then, but not all agents return
       // it.
-      if (result.status !== OCF.success && result.status !== OCF.notRunning) throw actionFault(agent, "stop", result);
+      if (!ocfSucceeded(result.status) && result.status !== OCF.notRunning) throw actionFault(agent, "stop", result);
       await sealed.remove(context.name);
       context.log.info(`${agent.name} stopped after ${measured(result.elapsedMs)}`);
     },
 
     async guard(context): Promise<GuardCommands> {
-      const env = actionEnvironment(agent, "stop", context);
+      const env = actionEnvironment(agent, "stop", context, context.deactivation?.timeoutMs);
       const stop = [agent.file, "stop"] as const;
       if (secrets.some((name) => context.options[name] !== undefined)) {
         return [await sealed.command(context.name, env, stop)];

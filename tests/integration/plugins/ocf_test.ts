@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { loadPlugin } from "../../../core/plugin/registry.ts";
+import { bounded } from "../../../core/base/deadline.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { MONITORS_SHAPE } from "../../../core/config/monitors.ts";
 import { RESOURCES_SHAPE } from "../../../core/config/resources.ts";
@@ -38,7 +39,7 @@ case "$1" in
   meta-data) cat "$OCF_ROOT/flag.xml" ;;
   start) test -e "$f.brake" && sleep 30; env >"$f.env"; touch "$f" ;;
   stop) env >"$f.env"; rm -f "$f" ;;
-  monitor) test -e "$f.brake" && sleep 30; test -e "$f.hidden" && exit 5; test -e "$f" || exit 7 ;;
+  monitor) env >"$f.env"; test -e "$f.brake" && sleep 30; test -e "$f.hidden" && exit 3; test -e "$f" || exit 7 ;;
   validate-all) test -n "$f" || exit 6 ;;
   *) exit 3 ;;
 esac
@@ -135,9 +136,37 @@ Deno.test("ocf: an agent finds the environment that the standard wants, and no d
   assert.ok(!env.some((line) => line.startsWith("OCF_RESKEY_count")));
 });
 
+Deno.test("ocf: an agent is told the time that its call has, and its stop that of the file", async () => {
+  await using bench = await createBench();
+  const file = join(bench.folder, "flag");
+  const told = async (ms: number, call: (context: ReturnType<typeof bench.context>) => Promise<unknown>) => {
+    await bounded(new AbortController().signal, ms, (signal) => call(bench.context({ file }, { signal })));
+    return Number(/^OCF_RESKEY_CRM_meta_timeout=(\d+)$/m.exec(await Deno.readTextFile(`${file}.env`))![1]);
+  };
+  const calls = {
+    start: (context) => flagResource.activate({ ...context, reason: "start", epoch: 1 }),
+    monitor: (context) => flagMonitor.check(context),
+    stop: (context) => flagResource.deactivate({ ...context, reason: "stop" }),
+  } satisfies Record<string, Parameters<typeof told>[1]>;
+  for (const [action, call] of Object.entries(calls)) {
+    const ms = await told(300_000, call);
+    assert.ok(ms > 200_000 && ms <= 300_000, `${action}: ${ms}`);
+  }
+  const deactivation = { timeoutMs: 600_000, keepsLeftovers: false };
+  assert.equal(await told(100_000, (context) => calls.stop({ ...context, deactivation })), 600_000);
+  const [guard] = await flagResource.guard!({ ...bench.context({ file }), deactivation });
+  assert.ok(guard!.includes("OCF_RESKEY_CRM_meta_timeout=600000"));
+});
+
+Deno.test("ocf: a start that says degraded has succeeded", async () => {
+  await using bench = await createBench();
+  const context = { ...bench.context({ file: "/x" }), exec: () => Promise.resolve(resultOf(190)) };
+  await flagResource.activate({ ...context, reason: "start", epoch: 1 });
+});
+
 Deno.test("ocf: the monitor that comes with a resource asks for the instance of that resource", () => {
   const companion = flagResource.companion!({ file: "/x" }, "flag1");
-  assert.deepEqual(companion, { type: "ocf:own:Flag", options: { file: "/x", instance: "flag1" } });
+  assert.deepEqual(companion, { type: "ocf:own:Flag", options: { file: "/x", instance: "flag1" }, grace: false });
   assert.ok(Object.hasOwn(flagMonitor.options, "instance"));
 });
 
@@ -160,15 +189,17 @@ Deno.test("ocf: a secret reaches the stop of the dead man's switch, and never a 
 const verdicts: [number, string, number | undefined][] = [
   [0, "normal", undefined],
   [1, "error", FAULT_CODES.program],
-  [2, "unknown", FAULT_CODES.internal],
-  [5, "unknown", FAULT_CODES.internal],
-  [6, "unknown", FAULT_CODES.internal],
+  [2, "error", FAULT_CODES.program],
+  [3, "unknown", FAULT_CODES.internal],
+  [4, "error", FAULT_CODES.program],
+  [5, "error", FAULT_CODES.program],
+  [6, "error", FAULT_CODES.program],
   [7, "error", FAULT_CODES.program],
   [8, "normal", undefined],
   [9, "error", FAULT_CODES.program],
   [77, "error", FAULT_CODES.program],
-  [126, "unknown", FAULT_CODES.internal],
-  [127, "unknown", FAULT_CODES.internal],
+  [126, "error", FAULT_CODES.program],
+  [127, "error", FAULT_CODES.program],
   [137, "unknown", FAULT_CODES.internal],
   [255, "error", FAULT_CODES.program],
   [190, "warning", FAULT_CODES.program],
