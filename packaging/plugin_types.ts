@@ -19,6 +19,7 @@ const SOURCES = [
   "core/os/exec_result.ts",
   "core/os/machine_state.ts",
   "core/os/os.ts",
+  "core/os/service_control.ts",
   "core/os/watchdog.ts",
   "core/aws/ec2.ts",
   "core/aws/imds.ts",

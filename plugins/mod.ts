@@ -39,6 +39,7 @@ export const builtIns: PluginTable = {
     "ip": () => import("./monitors/ip.ts"),
     "mirror-disk": () => import("./monitors/mirror-disk.ts"),
     "script": () => import("./monitors/script.ts"),
+    "service": () => import("./monitors/service.ts"),
     "tcp": () => import("./monitors/tcp.ts"),
   },
   quorum: {

@@ -58,14 +58,19 @@ export function showService(service: string): CommandLine {
   return ["systemctl", "show", "--property=LoadState", "--property=ActiveState", "--", service];
 }
 
-/** Starts or stops a service and waits for it. */
-export function changeService(action: "start" | "stop", service: string): CommandLine {
-  return ["systemctl", action, "--", service];
+/** Shows properties of units. */
+export function showUnits(units: readonly string[], properties: readonly string[]): CommandLine {
+  return ["systemctl", "show", `--property=${properties.join(",")}`, "--", ...units];
 }
 
-/** Kills all processes of a service, which also ends a stop in progress. */
-export function killService(service: string): CommandLine {
-  return ["systemctl", "kill", "--signal=SIGKILL", "--", service];
+/** Starts units and waits for them. */
+export function startUnits(units: readonly string[]): CommandLine {
+  return ["systemctl", "start", "--", ...units];
+}
+
+/** Stops units and waits for them. With `atOnce`, they wait for no other unit, and take none with them. */
+export function stopUnits(units: readonly string[], atOnce: boolean): CommandLine {
+  return ["systemctl", "stop", ...atOnce ? ["--job-mode=ignore-dependencies"] : [], "--", ...units];
 }
 
 function hostBlock(ip: string): string {

@@ -23,3 +23,25 @@ export interface NicAddress {
 
 /** The state of an operating system service. */
 export type ServiceState = "running" | "stopped" | "starting" | "stopping" | "failed" | "missing";
+
+/** How a service is that should run. */
+export interface ServiceHealth {
+  /** `idle`: it has ended by design. `changing`: its manager is starting, stopping or restarting it. */
+  state: "running" | "idle" | "changing" | "down";
+  /** The unit that decides the state: the service, or a part of it. */
+  unit?: string;
+  /** The state of that unit in a few words that follow "is". */
+  detail: string;
+  /** How often the manager has restarted it by itself since it was last told to start it. */
+  restarts: number;
+  /** A part that runs. */
+  runningPart?: string;
+}
+
+/** The occasions on which the manager starts a service by itself. */
+export interface SelfStarts {
+  atBoot: boolean;
+  afterFailure: boolean;
+  /** The services or units that are set to start at boot and bring it up; it may be one of them. */
+  by?: string[];
+}

@@ -3,18 +3,33 @@
  *
  * @module
  */
-import type { ServiceState } from "./machine_state.ts";
+import type { SelfStarts, ServiceHealth, ServiceState } from "./machine_state.ts";
+
+/** How a service is stopped. */
+export interface StopOptions {
+  /** True: processes that outlive the stop are meant to stay. Absent: the stop lasts until they are gone. */
+  keepsLeftovers?: boolean;
+}
 
 /** The services of a machine. */
 export interface ServiceControl {
   serviceState(service: string, signal: AbortSignal): Promise<ServiceState>;
-  /** Returns when Windows starts a service that nobody has asked for. Absent on other systems. */
-  selfStarts?(service: string, signal: AbortSignal): Promise<{ atBoot: boolean; afterFailure: boolean }>;
+  /**
+   * Returns how a service and its parts are. It is cheap while nothing changes. Absent: the state is all that is known.
+   */
+  serviceHealth?(service: string, signal: AbortSignal): Promise<ServiceHealth>;
+  /** Returns when the manager starts a service that nobody has asked for. Absent: it never does. */
+  selfStarts?(service: string, signal: AbortSignal): Promise<SelfStarts>;
+  /** Returns the services that a stop of this one stops too, and that its start does not start. Only Windows tells. */
+  dependentServices?(service: string, signal: AbortSignal): Promise<string[]>;
+  /** Keeps a shutdown of the machine from stopping a service before the agent. Absent: the agent is first anyway. */
+  holdAtShutdown?(service: string, signal: AbortSignal): Promise<void>;
   /** Resolves once the service runs. */
   startService(service: string, signal: AbortSignal): Promise<void>;
-  /** Resolves once the service is stopped. Succeeds when it is stopped already. */
-  stopService(service: string, signal: AbortSignal): Promise<void>;
-  stopServiceCommand(service: string): readonly [string, ...string[]];
+  /** Resolves once the service is stopped and its processes are gone. Succeeds when it is stopped already. */
+  stopService(service: string, signal: AbortSignal, options?: StopOptions): Promise<void>;
+  /** Returns the command line that does the same without the agent. */
+  stopServiceCommand(service: string, options?: StopOptions): readonly [string, ...string[]];
   /** Returns the command line that kills the processes of a service that does not stop. */
   killServiceCommand(service: string): readonly [string, ...string[]];
 }

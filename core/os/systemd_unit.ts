@@ -18,7 +18,8 @@ export function unitText(command: readonly string[]): string {
 [Unit]
 Description=Baton
 Wants=network-online.target
-After=network-online.target
+# At a shutdown, the groups are stopped while they still have the network and its file systems.
+After=network-online.target remote-fs.target
 # However often it can't start, it is tried again.
 StartLimitIntervalSec=0
 

@@ -65,7 +65,26 @@ export async function programFinding(
     // A warning only: with an error, nobody could take the group over, and the program works.
     if (open) return doubtful(subject, FAULT_CODES.internal, `${option}: ${open.message}`, open.remedy, "file-exposed");
   }
+  if (await neverFails(started)) {
+    return doubtful(
+      subject,
+      FAULT_CODES.internal,
+      `${option}: ${started} ends with status 0 even if its commands fail`,
+      "begin it with $ErrorActionPreference = 'Stop', and write exit $LASTEXITCODE after a program",
+    );
+  }
   return fine(subject, `${option}: ${program} exists`);
+}
+
+/**
+ * Returns true for a PowerShell script without a word that reports a failure. Baton can't report it instead: scripts
+ * rightly go on after an error, such as that of a stop of what does not run.
+ */
+async function neverFails(file: string): Promise<boolean> {
+  if (!/\.ps1$/i.test(file)) return false;
+  // Without the zeros, UTF-16 is readable enough.
+  const text = (await Deno.readTextFile(file).catch(() => undefined))?.replaceAll("\0", "");
+  return text !== undefined && !/\b(?:exit|throw)\b|(?:ErrorAction(?:Preference)?|-EA)\W+Stop/i.test(text);
 }
 
 async function placesOf(program: string): Promise<string[]> {

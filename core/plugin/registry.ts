@@ -52,6 +52,9 @@ export type DropInLoader = (
 /** A type name becomes a file name, so it must not lead out of the folder, or differ from another only by case. */
 export const TYPE_NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
+/** Built-in types that came after the first release. A drop-in that had such a name before keeps it. */
+const LATER_TYPES: readonly string[] = ["monitor service"];
+
 /** Loads the plugin of `type` and checks that its kind is `kind`. Throws a {@linkcode PluginError}. */
 export async function loadPlugin<Kind extends PluginKind>(
   type: string,
@@ -74,7 +77,7 @@ export async function loadPlugin<Kind extends PluginKind>(
   const files = await dropInFiles(type, sources.dropInDirs);
   const [file, second] = files;
   const builtIn = Object.hasOwn(sources.builtIns[kind], type) ? sources.builtIns[kind][type] : undefined;
-  if (builtIn !== undefined) {
+  if (builtIn !== undefined && (file === undefined || !LATER_TYPES.includes(`${kind} ${type}`))) {
     if (file === undefined) return (await builtIn()).default as PluginOf<Kind>;
     throw new PluginError(type, `${type} is a built-in ${kind} type, so ${file} is never used: rename the file`, {
       file,

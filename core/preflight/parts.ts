@@ -42,4 +42,5 @@ export interface PreflightSubject {
   group?: string;
   /** The resources that are activated before it, with this server's options. */
   below?: PreflightContext["below"];
+  above?: PreflightContext["above"];
 }

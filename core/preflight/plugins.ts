@@ -87,11 +87,11 @@ function resources(parts: PreflightParts): Look[] {
     group.resources.flatMap(({ name, plugin, options }, index) => {
       const { preflight } = plugin;
       if (preflight === undefined) return [];
-      const below = group.resources.slice(0, index).map((other) => ({
+      const all = group.resources.map((other) => ({
         type: other.type,
         options: { ...other.options.get(parts.server) },
       }));
-      const subject = { name, options, group: group.name, below };
+      const subject = { name, options, group: group.name, below: all.slice(0, index), above: all.slice(index + 1) };
       return [{
         name,
         group: group.name,

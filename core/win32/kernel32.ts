@@ -16,6 +16,7 @@ export const kernel32 = library("kernel32", {
     result: "i32",
     nonblocking: true,
   },
+  CreateToolhelp32Snapshot: { parameters: ["u32", "u32"], result: "usize", nonblocking: true },
   DeleteProcThreadAttributeList: { parameters: ["buffer"], result: "void" },
   DeviceIoControl: {
     parameters: ["usize", "u32", "buffer", "u32", "buffer", "u32", "buffer", "buffer"],
@@ -39,6 +40,8 @@ export const kernel32 = library("kernel32", {
   OpenJobObjectW: { parameters: ["u32", "i32", "buffer"], result: "usize" },
   OpenProcess: { parameters: ["u32", "i32", "u32"], result: "usize" },
   PeekNamedPipe: { parameters: ["usize", "buffer", "u32", "buffer", "buffer", "buffer"], result: "i32" },
+  Process32FirstW: { parameters: ["usize", "buffer"], result: "i32" },
+  Process32NextW: { parameters: ["usize", "buffer"], result: "i32" },
   QueryFullProcessImageNameW: { parameters: ["usize", "u32", "buffer", "buffer"], result: "i32" },
   QueryInformationJobObject: { parameters: ["usize", "i32", "buffer", "u32", "buffer"], result: "i32" },
   ReadFile: { parameters: ["usize", "buffer", "u32", "buffer", "buffer"], result: "i32" },

@@ -8,7 +8,7 @@ import { wide } from "./library.ts";
 
 const MACHINE = 0xffff_ffff_8000_0002n;
 const RRF_RT_ANY = 0xffff;
-const REG = { expandedText: 2, number: 4 } as const;
+const REG = { expandedText: 2, number: 4, texts: 7 } as const;
 
 /** Returns the bytes of a value of at most 4 KiB, or undefined if it can't be read. */
 export async function readValue(key: string, name: string): Promise<Uint8Array | undefined> {
@@ -17,11 +17,18 @@ export async function readValue(key: string, name: string): Promise<Uint8Array |
   return error === 0 ? bytes.subarray(0, size[0]) : undefined;
 }
 
+/** Returns a value that is a list of texts; an empty one if it can't be read. */
+export async function readTexts(key: string, name: string): Promise<string[]> {
+  return new TextDecoder("utf-16le").decode(await readValue(key, name)).split("\0").filter((text) => text !== "");
+}
+
 /** Writes a value, and creates its key. Returns the error of Windows, or 0. */
-export function writeValue(key: string, name: string, value: string | number): Promise<number> {
+export function writeValue(key: string, name: string, value: string | number | string[]): Promise<number> {
   const [type, data] = typeof value === "string"
     ? [REG.expandedText, wide(value)]
-    : [REG.number, Uint32Array.of(value)];
+    : typeof value === "number"
+    ? [REG.number, Uint32Array.of(value)]
+    : [REG.texts, wide(value.map((text) => `${text}\0`).join(""))];
   return advapi32().RegSetKeyValueW(MACHINE, wide(key), wide(name), type, data, data.byteLength);
 }
 

@@ -72,6 +72,12 @@ export const PROCESS_INFORMATION = {
   fields: { hProcess: [0, 8], hThread: [8, 8], dwProcessId: [16, 4] },
 } as const;
 
+/** From tlhelp32.h. */
+export const PROCESSENTRY32W = {
+  size: 568,
+  fields: { dwSize: [0, 4], th32ProcessID: [8, 4], th32ParentProcessID: [32, 4] },
+} as const;
+
 /** From psapi.h. */
 export const PROCESS_MEMORY_COUNTERS = { size: 72, fields: { WorkingSetSize: [16, 8] } } as const;
 

@@ -7,11 +7,7 @@ import type { PreflightContext, ResourcePlugin } from "../../core/plugin/contrac
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { normal } from "../../core/plugin/verdict.ts";
 import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
-
-/** Options of `service`. */
-export interface ServiceOptions {
-  service: string;
-}
+import { healthText, serviceHealth, type ServiceOptions } from "../lib/service_health.ts";
 
 const service: ResourcePlugin<ServiceOptions> = {
   kind: "resource",
@@ -26,28 +22,38 @@ const service: ResourcePlugin<ServiceOptions> = {
   },
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },
 
+  async prepare({ options, signal, os }) {
+    await os.holdAtShutdown?.(options.service, signal);
+  },
+
   async activate({ options, signal, os, log }) {
+    if (os.name === "windows" && (await os.selfStarts?.(options.service, signal))?.afterFailure) {
+      log.warn(`Baton removes the recovery actions of the service ${options.service}, and restarts it itself`);
+    }
     await os.startService(options.service, signal);
     log.info(`the service ${options.service} runs`);
   },
 
-  async deactivate({ options, signal, os, log }) {
-    await os.stopService(options.service, signal);
+  async deactivate({ options, signal, os, log, deactivation }) {
+    await os.stopService(options.service, signal, deactivation);
     log.info(`the service ${options.service} is stopped`);
   },
 
-  async check({ options, signal, os }) {
-    const state = await os.serviceState(options.service, signal);
-    const message = `the service ${options.service} is ${state}`;
+  async check(context) {
+    const { service } = context.options;
+    const health = await serviceHealth(context);
+    const { state, runningPart } = health;
+    const message = healthText(service, health);
     if (state === "running") return normal(message);
+    const why = { code: FAULT_CODES.requestFailed, symptom: "not-on-server" };
+    if (runningPart !== undefined) return { status: "warning", ...why, message: `${message}, but ${runningPart} runs` };
     // On its way it says nothing yet.
-    const moving = state === "starting" || state === "stopping";
-    return { status: moving ? "unknown" : "error", code: FAULT_CODES.requestFailed, symptom: "not-on-server", message };
+    return { status: state === "changing" ? "unknown" : "error", ...why, message };
   },
 
   preflight: (context) => servicePreflight(context),
 
-  guard: ({ options, os }) => Promise.resolve([os.stopServiceCommand(options.service)]),
+  guard: ({ options, os, deactivation }) => Promise.resolve([os.stopServiceCommand(options.service, deactivation)]),
 
   kill: ({ options, os }) => Promise.resolve([os.killServiceCommand(options.service)]),
 };
@@ -73,6 +79,7 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
         "install it here too, or correct its name",
       )];
     }
+    let isEnabled = false;
     if (os.name === "linux") {
       const enabled = (await context.exec(["systemctl", "is-enabled", "--", unit])).stdout.trim();
       if (enabled.startsWith("masked")) {
@@ -83,12 +90,32 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
           `systemctl unmask ${unit}`,
         )];
       }
-      if (enabled === "enabled") return [startsAlone("at boot", `systemctl disable ${unit}`)];
+      isEnabled = enabled === "enabled";
     }
-    const starts = await os.selfStarts?.(unit, signal);
-    if (starts?.atBoot) return [startsAlone("at boot", `sc config ${unit} start= demand`)];
-    if (starts?.afterFailure) return [startsAlone("after a failure", `sc failure ${unit} reset= 0 actions= ""`)];
-    return [fine(name, `the service ${unit} is installed (${state})`)];
+    const { atBoot = false, afterFailure = false, by = [] } = await os.selfStarts?.(unit, signal) ?? {};
+    const found: Finding[] = [];
+    if (atBoot || isEnabled) {
+      const others = by.filter((one) => one !== unit && one !== `${unit}.service`);
+      const all = [...isEnabled || others.length < by.length || by.length === 0 ? [unit] : [], ...others];
+      const command = os.name === "linux"
+        ? `systemctl disable ${all.join(" ")}`
+        : all.map((one) => `sc config ${one} start= demand`).join(" & ");
+      found.push(startsAlone(others.length > 0 ? `at boot (through ${others.join(", ")})` : "at boot", command));
+    }
+    if (afterFailure) found.push(startsAlone("after a failure", `sc failure ${unit} reset= 0 actions= ""`));
+    const later = (context.above ?? []).map(({ type, options }) =>
+      type === "service" && String(options.service).toLowerCase()
+    );
+    const left = (await os.dependentServices?.(unit, signal) ?? []).filter((one) => !later.includes(one.toLowerCase()));
+    if (left.length > 0) {
+      found.push(doubtful(
+        name,
+        FAULT_CODES.requestFailed,
+        `a stop of the service ${unit} also stops ${left.join(", ")}, which no start brings back`,
+        `add each as a service after ${name}, or disable it`,
+      ));
+    }
+    return found.length > 0 ? found : [fine(name, `the service ${unit} is installed (${state})`)];
   } catch (thrown) {
     signal.throwIfAborted();
     return [findingOfThrown(name, thrown)];

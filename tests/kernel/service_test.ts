@@ -5,6 +5,7 @@ import { packed } from "../build/packed.ts";
 import { clusterFile, install, installService, withJournal } from "./lab/baton.ts";
 import type { Guest } from "./lab/guest.ts";
 import { Guests } from "./lab/guests.ts";
+import { programs } from "./lab/programs.ts";
 
 /** An agent has started or left within this, also on a busy machine. In milliseconds. */
 const SLOW_MS = 120_000;
@@ -80,6 +81,7 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
     assert.equal(await shown(guest, "baton", "MainPID"), agent);
     assert.equal(await shown(guest, "baton", "ActiveState"), "active");
     assert.equal(await shown(guest, "app", "InvocationID"), run);
+    await guest.run("rm /run/eat && systemctl set-property --runtime baton MemoryMax=infinity");
   });
 
   await step(
@@ -146,5 +148,164 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
     await guest.run("dpkg --purge baton && test ! -e /var/lib/baton", SLOW_MS);
     assert.equal(await shown(guest, "app", "ActiveState"), "inactive");
     assert.equal(await shown(guest, "baton", "LoadState"), "not-found");
+  });
+});
+
+const SLEEP = "ExecStart=/bin/sleep infinity";
+/** Units that systemd calls started or stopped when they are not, or starts unasked. */
+const UNITS = {
+  "leaky.service":
+    `[Service]\nExecStart=/bin/sh -c '(trap "" TERM; exec sleep 7001) & exec sleep infinity'\nKillMode=process`,
+  "eager.service": `[Service]\n${SLEEP}\nRestart=always\nRestartSec=0\nExecStop=/bin/sleep 7002`,
+  "patient.service": `[Service]\n${SLEEP}\nRestart=always\nRestartSec=1h`,
+  "whole.target": "[Unit]\nWants=part@a\\x2db.service",
+  "part@.service":
+    "[Unit]\nPartOf=whole.target\nBefore=whole.target\n[Service]\nExecStart=/bin/sleep 7003\nKillMode=none",
+  "skipped.service": `[Unit]\nConditionPathExists=/nowhere\n[Service]\n${SLEEP}`,
+  "empty.service": "[Service]\nExecStart=/nowhere",
+  "once.service": "[Service]\nType=oneshot\nExecStart=/bin/true",
+  "woken.service": `[Service]\n${SLEEP}`,
+  "woken.socket": "[Socket]\nListenStream=/run/woken\n[Install]\nWantedBy=sockets.target",
+  "real.service": `[Service]\n${SLEEP}\n[Install]\nWantedBy=multi-user.target\nAlias=nick.service`,
+  "needed.service": `[Service]\n${SLEEP}`,
+  "needy.service": `[Unit]\nRequires=needed.service\n[Service]\n${SLEEP}\n[Install]\nWantedBy=multi-user.target`,
+  // Debian's own units, with a database that is slow to stop and notes when it begins.
+  "postgresql@.service.d/slow.conf":
+    "[Service]\nExecStop=\nExecStop=/bin/sh -c 'echo database >>/host/stops; sleep 2'\n" +
+    "ExecStop=/usr/bin/pg_ctlcluster --skip-systemctl-redirect -m fast %i stop",
+};
+
+const DATABASE = `groups:
+  db:
+    resources:
+      db1: { type: service, service: postgresql }
+      front: { type: script, start: [/bin/true], stop: [/bin/sh, -c, "sleep 3; echo front >>/host/stops"] }
+`;
+
+Deno.test("systemd: a service is all that belongs to its unit", async (test) => {
+  await using guests = await Guests.start({ init: "systemd" });
+  const guest = guests.guest(1);
+  await programs(guests);
+  for (const [name, text] of Object.entries(UNITS)) await guest.write(`/etc/systemd/system/${name}`, `${text}\n`);
+  await guest.run(`
+    systemctl --no-reload unmask postgresql.service postgresql@.service
+    systemctl --no-reload disable postgresql
+    systemctl enable woken.socket real needy`);
+
+  /** Makes the calls of `programs/service_calls.ts`, and compares their answers. */
+  const calls = (name: string, ...pairs: [call: string, answer: RegExp][]) =>
+    test.step(name, async () => {
+      const words = pairs.map(([call]) => `'${call}'`).join(" ");
+      const lines = (await guest.run(`/host/deno run -A /host/service_calls.js ${words}`, 3 * SLOW_MS)).split("\n");
+      const wrong = pairs.flatMap(([call, answer], at) => answer.test(lines[at] ?? "") ? [] : `${call}: ${lines[at]}`);
+      assert.deepEqual(wrong, []);
+    });
+  const [done, ok, none] = [/^done$/, /^0$/, /^1$/];
+
+  await calls(
+    "Debian's postgresql: the stop and the kill reach the database, and its crash and a failed start are seen",
+    ["start postgresql", done],
+    ["health postgresql", /^running/],
+    ["stop postgresql", done],
+    ["sh pgrep -x postgres", none],
+    ["start postgresql", done],
+    ["switchStop postgresql", ok],
+    ["sh pgrep -x postgres", none],
+    ["start postgresql", done],
+    ["switchKill postgresql", ok],
+    ["switchStop postgresql", ok],
+    ["sh pgrep -x postgres", none],
+    ["start postgresql", done],
+    ["health postgresql", /^running/],
+    ["sh kill -9 $(head -1 /run/postgresql/15-main.pid)", ok],
+    ["untilDown postgresql", done],
+    ["health postgresql", /^down postgresql@15-main.service/],
+    ["stop postgresql", done],
+    ["sh echo wrong >/etc/postgresql/15/main/conf.d/wrong.conf", ok],
+    ["start postgresql", /^threw .*did not start: postgresql@15-main.service is failed/],
+    ["sh rm /etc/postgresql/15/main/conf.d/wrong.conf", ok],
+    ["stop postgresql", done],
+  );
+
+  await calls(
+    "what KillMode leaves is waited for and ended, unless it is meant to stay",
+    ["start leaky", done],
+    ["stopAndKeep leaky", done],
+    ["switchStopWithin3s leaky", /^threw no answer/],
+    ["sh pgrep -cxf sleep.7001", /^0 1$/],
+    ["stopWithin6s leaky", done],
+    ["sh pgrep -xf sleep.7001", none],
+    ["start whole.target", done],
+    ["switchStopWithin3s whole.target", /^threw no answer/],
+    ["switchKill whole.target", ok],
+    ["switchStop whole.target", ok],
+    ["sh pgrep -xf /bin/sleep.7003", none],
+    ["start whole.target", done],
+    ["stopWithin6s whole.target", done],
+    ["sh pgrep -xf /bin/sleep.7003", none],
+  );
+
+  await calls(
+    "a kill is no crash to systemd, and nothing triggers a stopped service",
+    ["start eager", done],
+    ["switchKill eager", ok],
+    ["sh systemctl show --value -p NRestarts -p MainPID eager", /^0 0 0$/],
+    ["switchStop eager", ok],
+    ["start woken", done],
+    ["sh systemctl is-active woken.socket", /^0 active/],
+    ["stop woken", done],
+    ["sh systemctl is-active woken.socket", /inactive/],
+    ["start woken", done],
+    ["switchStop woken", ok],
+    ["sh systemctl is-active woken.socket", /inactive/],
+    ["switchKill nothing", ok],
+    ["switchStop nothing", ok],
+    ["stop nothing", done],
+  );
+
+  await calls(
+    "a start that has started nothing fails, an end by design and a restart by systemd are no crash",
+    ["start skipped", /^threw .*did not start: skipped.service is (skipped|stopped)/],
+    ["start empty", /^threw .*did not start: empty.service is failed/],
+    ["start once", done],
+    ["health once", /^idle/],
+    ["start patient", done],
+    ["sh systemctl kill -s KILL patient; until systemctl is-active patient | grep -q activating; do sleep 1; done", ok],
+    ["health patient", /^changing/],
+    ["stop patient", done],
+    ["health patient", /^down/],
+  );
+
+  await calls(
+    "every way to start at boot is found",
+    ["boot nick", /^by real.service$/],
+    ["boot woken", /^by woken.socket$/],
+    ["boot needed", /^by needy.service$/],
+    ["boot postgresql", /^by$/],
+    ["sh systemctl -q enable postgresql@15-main", ok],
+    ["boot postgresql", /^by postgresql@15-main.service$/],
+    ["sh systemctl -q disable postgresql@15-main", ok],
+  );
+
+  const step = (name: string, what: () => Promise<void>) => test.step(name, () => withJournal(guest, what));
+  const postmaster = "$(head -1 /run/postgresql/15-main.pid)";
+  const ready = "systemctl -q is-active postgresql && systemctl -q is-active postgresql@15-main";
+
+  await step("the agent starts a crashed database again", async () => {
+    await install(guests, guest, clusterFile([guest], DATABASE));
+    await guest.run("systemctl start baton", SLOW_MS);
+    await guest.up(`${ready} && journalctl -u baton | grep -q 'db is online'`, SLOW_MS);
+    const before = (await guest.run(`echo ${postmaster}; kill -9 ${postmaster}`)).trim();
+    await guest.up(`${ready} && [ ${postmaster} != ${before} ]`, SLOW_MS);
+  });
+
+  await test.step("at a shutdown the agent stops the group in its order", async () => {
+    await guest.up("systemctl -q is-active held-for-baton-postgresql && baton health", SLOW_MS);
+    await guest.run(
+      ": >/host/stops; systemd-run -q --on-active=2 --timer-property=AccuracySec=1 systemctl --no-block poweroff",
+    );
+    // Less than the time of the deactivation, which a stop that waits for the agent itself would use up.
+    await guest.off(100_000);
+    assert.equal(await Deno.readTextFile(`${guests.folder}/stops`), "front\ndatabase\n");
   });
 });

@@ -20,7 +20,7 @@ async function denoExe(...args: string[]): Promise<string> {
 }
 
 Deno.test("the tests of the operating system pass on Windows", async () => {
-  for (const name of ["service", "deaf-service"]) {
+  for (const name of ["service", "deaf-service", "wrapper-service"]) {
     await succeed("sc.exe", "create", name, "binpath=", `tool.exe ${name}`);
   }
   // The volumes of Linux are tested with its links and programs.
@@ -33,6 +33,6 @@ Deno.test("the tests of the operating system pass on Windows", async () => {
     ...units.map(({ name }) => `tests/unit/os/${name}`),
   );
   assert.ok(/^ok \| \d+ passed/m.test(text), text);
-  assert.deepEqual(processes(/deaf-service/), []);
+  assert.deepEqual(processes(/deaf-service|wrapper-service|wrapped/), []);
   console.log(`figure: under deno.exe: ${/\d+ passed.*/.exec(text)}`);
 });

@@ -16,6 +16,7 @@ const HEADERS = [
   "aclapi",
   "sddl",
   "psapi",
+  "tlhelp32",
 ];
 
 function compile(lines: string[]): Promise<string> {

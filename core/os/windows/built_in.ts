@@ -12,6 +12,7 @@ import { killService, stopService } from "./services.ts";
 const COMMANDS = {
   "baton:remove-address": removeAddress,
   "baton:stop-service": stopService,
+  "baton:stop-service-only": (name: string, signal: AbortSignal) => stopService(name, signal, { keepsLeftovers: true }),
   "baton:kill-service": killService,
 } as const;
 

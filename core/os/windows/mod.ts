@@ -4,12 +4,13 @@ import { exec } from "../exec.ts";
 import { killMarked, marked } from "../marked_processes.ts";
 import type { MachineFacts, Os } from "../os.ts";
 import { endMachine } from "../power.ts";
+import type { StopOptions } from "../service_control.ts";
 import { addAddress, nics, removeAddress, whoHas } from "./addresses.ts";
 import type { BuiltIn } from "./built_in.ts";
 import { bootId, machineFacts } from "./machine.ts";
 import { ping } from "./ping.ts";
 import { powerSteps } from "./power.ts";
-import { selfStarts, serviceState, startService, stopService } from "./services.ts";
+import { dependentServices, selfStarts, serviceHealth, serviceState, startService, stopService } from "./services.ts";
 import { armSwitch, prepareSwitches } from "./switch_start.ts";
 import { WindowsVolumes } from "./volumes.ts";
 
@@ -29,6 +30,8 @@ export class WindowsOs implements Os {
   readonly ping = ping;
   readonly serviceState = serviceState;
   readonly selfStarts = selfStarts;
+  readonly serviceHealth = serviceHealth;
+  readonly dependentServices = dependentServices;
   readonly startService = startService;
   readonly stopService = stopService;
   readonly exec = exec;
@@ -57,8 +60,8 @@ export class WindowsOs implements Os {
     return ["baton:remove-address", ip];
   }
 
-  stopServiceCommand(service: string): BuiltIn {
-    return ["baton:stop-service", service];
+  stopServiceCommand(service: string, { keepsLeftovers }: StopOptions = {}): BuiltIn {
+    return [keepsLeftovers ? "baton:stop-service-only" : "baton:stop-service", service];
   }
 
   killServiceCommand(service: string): BuiltIn {

@@ -3,15 +3,17 @@
  *
  * @module
  */
+import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { kernel32 } from "../../win32/kernel32.ts";
-import { fromWide, type Handle } from "../../win32/library.ts";
+import { fromWide, type Handle, INVALID_HANDLE } from "../../win32/library.ts";
 import { Struct } from "../../win32/struct.ts";
-import { PROCESS_MEMORY_COUNTERS } from "../../win32/structures.ts";
+import { PROCESS_MEMORY_COUNTERS, PROCESSENTRY32W } from "../../win32/structures.ts";
 
 /** The rights to a process: to end it, to look at it and wait for it, to give it a handle. */
 export const MAY = { end: 0x1, look: 0x10_1000, give: 0x40 } as const;
 /** The exit status of a process that was killed, as a shell reports SIGKILL. */
 export const KILLED = 137;
+const TH32CS_SNAPPROCESS = 2;
 
 /** Returns what `work` makes of a process; undefined if there is none, or if it does not grant these rights. */
 export function withProcess<T>(pid: number, rights: number, work: (process: Handle) => T): T | undefined {
@@ -27,6 +29,32 @@ export function withProcess<T>(pid: number, rights: number, work: (process: Hand
 /** Returns whether a process has ended. Does not wait. */
 export function hasEnded(process: Handle): boolean {
   return kernel32().WaitForSingleObject(process, 0) === 0;
+}
+
+/** Returns when a process was created, in units of 100 ns. With its number, that tells it from every other one. */
+export function birthOf(process: Handle): bigint {
+  const [birth, unused] = [new BigUint64Array(1), new BigUint64Array(1)];
+  kernel32().GetProcessTimes(process, birth, unused, unused, unused);
+  return birth[0]!;
+}
+
+/** Returns all processes, each with the number that its parent had. */
+export async function processParents(): Promise<[pid: number, parent: number][]> {
+  const { CreateToolhelp32Snapshot, Process32FirstW, Process32NextW, CloseHandle } = kernel32();
+  const all = await CreateToolhelp32Snapshot(TH32CS_SNAPPROCESS, 0);
+  if (all === INVALID_HANDLE) {
+    throw new Fault(FAULT_CODES.internal, "Windows does not list its processes", {
+      symptom: "command-failed",
+      uncertain: true,
+    });
+  }
+  const entry = new Struct(PROCESSENTRY32W).set({ dwSize: PROCESSENTRY32W.size });
+  const found: [number, number][] = [];
+  for (let more = Process32FirstW(all, entry.bytes); more; more = Process32NextW(all, entry.bytes)) {
+    found.push([entry.number("th32ProcessID"), entry.number("th32ParentProcessID")]);
+  }
+  CloseHandle(all);
+  return found;
 }
 
 /** Returns the file name of the program of a process, or undefined if it does not run. */

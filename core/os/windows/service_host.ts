@@ -12,7 +12,7 @@ import { SERVICE_STATUS_PROCESS, SERVICE_TABLE_ENTRYW } from "../../win32/struct
 import { SERVICE_NAME, type ServiceManager } from "../service_manager.ts";
 import { OWN_PROCESS, STATE } from "./services.ts";
 
-/** The orders to end. The second comes before a shutdown stops any other service, or the network. */
+/** The orders to end. The second comes before the network stops, and by `PreshutdownOrder` before other services. */
 const STOPS: Readonly<Record<number, string>> = { 1: "the service manager", 15: "the shutdown of Windows" };
 /** SERVICE_ACCEPT_STOP and SERVICE_ACCEPT_PRESHUTDOWN. */
 const ACCEPTED = 0x101;

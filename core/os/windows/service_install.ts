@@ -8,14 +8,18 @@ import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { advapi32 } from "../../win32/advapi32.ts";
 import { commandLine } from "../../win32/command_line.ts";
 import { type Handle, wide } from "../../win32/library.ts";
+import { readTexts, removeKey, writeValue } from "../../win32/registry.ts";
 import { Struct } from "../../win32/struct.ts";
 import { SC_ACTION, SERVICE_DESCRIPTIONW, SERVICE_FAILURE_ACTIONSW } from "../../win32/structures.ts";
 import { SERVICE_NAME, SERVICE_RESTART_MS, SERVICE_STOP_MS, type ServiceInstaller } from "../service_manager.ts";
 import { registerEventSource, removeEventSource } from "./event_log.ts";
+import { windowsFault } from "./fault.ts";
+import { MEMBERS_KEY } from "./service_members.ts";
 import { AUTO_START, CONFIG, OWN_PROCESS, RESTART, stopService, withManager, withService } from "./services.ts";
 
 const [SC_MANAGER_CREATE_SERVICE, SERVICE_ALL_ACCESS] = [0x2, 0xf_01ff];
 const ERROR_NORMAL = 1;
+const [CONTROL_KEY, SHUTDOWN_ORDER] = ["SYSTEM\\CurrentControlSet\\Control", "PreshutdownOrder"];
 
 /** The installer for Windows. */
 export const WINDOWS_SERVICE: ServiceInstaller = {
@@ -34,12 +38,14 @@ export const WINDOWS_SERVICE: ServiceInstaller = {
       await ChangeServiceConfigW(service, ...settings, null) && configure(service);
     if (!await withService(SERVICE_NAME, SERVICE_ALL_ACCESS, signal, change)) throw refused("set up");
     await until(registerEventSource(), signal);
+    await until(setShutdownOrder([SERVICE_NAME]), signal);
   },
   async uninstall(signal) {
-    await stopService(SERVICE_NAME, signal);
+    // The programs of a frozen group descend from the agent.
+    await stopService(SERVICE_NAME, signal, { keepsLeftovers: true });
     const removed = await withService(SERVICE_NAME, SERVICE_ALL_ACCESS, signal, advapi32().DeleteService);
     if (removed === 0) throw refused("remove");
-    await until(removeEventSource(), signal);
+    await until(Promise.all([removeEventSource(), setShutdownOrder([]), removeKey(MEMBERS_KEY)]), signal);
     return removed !== undefined;
   },
 };
@@ -59,6 +65,14 @@ async function configure(service: Handle): Promise<boolean> {
     if (!await advapi32().ChangeServiceConfig2W(service, level, value)) return false;
   }
   return true;
+}
+
+/** Makes a shutdown stop the agent first, or no longer. Services that this list lacks are all told at once. */
+async function setShutdownOrder(first: readonly string[]): Promise<void> {
+  const order = await readTexts(CONTROL_KEY, SHUTDOWN_ORDER);
+  const wanted = [...first, ...order.filter((name) => name.toLowerCase() !== SERVICE_NAME)];
+  const error = String(wanted) === String(order) ? 0 : await writeValue(CONTROL_KEY, SHUTDOWN_ORDER, wanted);
+  if (error !== 0) throw windowsFault("set the order of a shutdown", error);
 }
 
 function refused(verb: string): Fault {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { until } from "../../base/deadline.ts";
+import { remainingMs, until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { pause } from "../../base/pause.ts";
 import { advapi32 } from "../../win32/advapi32.ts";
@@ -17,9 +17,11 @@ import {
   SERVICE_STATUS_PROCESS,
 } from "../../win32/structures.ts";
 import { errorText } from "../../win32/texts.ts";
-import type { ServiceState } from "../machine_state.ts";
+import type { SelfStarts, ServiceHealth, ServiceState } from "../machine_state.ts";
+import type { StopOptions } from "../service_control.ts";
 import { ERROR, windowsFault } from "./fault.ts";
-import { killProcess } from "./processes.ts";
+import { killProcess, processParents, programOf } from "./processes.ts";
+import { serviceMembers } from "./service_members.ts";
 
 /** The key of all services in the registry. */
 export const SERVICES_KEY = "SYSTEM\\CurrentControlSet\\Services";
@@ -46,11 +48,21 @@ const STATES: readonly ServiceState[] = [
   "failed",
 ];
 /** The rights to a service, each with that to read its state. */
-const MAY = { look: 0x4, start: 0x54, stop: 0x2c, change: 0x6 } as const;
+const MAY = { look: 0x4, start: 0x54, stop: 0x2c, change: 0x6, list: 0xc } as const;
 const CONTROL = { stop: 1, continue: 3 } as const;
-const [SC_MANAGER_CONNECT, SERVICE_ACTIVE, DISABLED, NEVER_STARTED] = [1, 1, 4, 1_077];
+const [SC_MANAGER_CONNECT, DISABLED, NEVER_STARTED] = [1, 4, 1_077];
+const [SERVICE_ACTIVE, SERVICE_STATE_ALL, SHARED_PROCESS] = [1, 3, 0x20];
 /** The pause between two looks, in milliseconds. */
 const LOOK_MS = 25;
+/** The time between two looks at the processes of a service that runs, in milliseconds. */
+const MEMBERS_MS = 5_000;
+/** The longest wait for processes that outlive a stop, before they are killed. In milliseconds. */
+const PATIENCE_MS = 10_000;
+
+type Status = Struct<keyof typeof SERVICE_STATUS_PROCESS.fields>;
+
+/** When the processes of each watched service were last looked at. */
+const lookedMs = new Map<string, number>();
 
 /** Returns what `work` makes of the service manager. */
 export async function withManager<T>(rights: number, work: (manager: Handle) => Promise<T>): Promise<T> {
@@ -91,8 +103,24 @@ export async function serviceState(name: string, signal: AbortSignal): Promise<S
   return STATES[await withService(name, MAY.look, signal, stateOf) ?? 0]!;
 }
 
-/** Starts a service and waits until it runs. */
+/** Returns how a service is, and keeps track of its processes. */
+export async function serviceHealth(name: string, signal: AbortSignal): Promise<ServiceHealth> {
+  const state = await serviceState(name, signal);
+  if (state === "running" && performance.now() - (lookedMs.get(name) ?? -Infinity) >= MEMBERS_MS) {
+    lookedMs.set(name, performance.now());
+    await membersOf(name, signal);
+  }
+  const isChanging = state === "starting" || state === "stopping";
+  return { state: state === "running" ? state : isChanging ? "changing" : "down", detail: state, restarts: 0 };
+}
+
+/**
+ * Starts a service and waits until it runs. Its recovery actions are removed first: no stop takes back a restart that
+ * Windows has queued after a crash, and by then another server may have the group.
+ */
 export async function startService(name: string, signal: AbortSignal): Promise<void> {
+  // If Windows refuses, the preflight goes on warning.
+  await removeRecovery(name, signal).catch(() => signal.throwIfAborted());
   const status = await withService(name, MAY.start, signal, async (service) => {
     const before = await settled(service, signal);
     if (before === STATE.stopped) await advapi32().StartServiceW(service, 0, null);
@@ -100,7 +128,7 @@ export async function startService(name: string, signal: AbortSignal): Promise<v
     await settled(service, signal);
     return await statusOf(service);
   });
-  if (status?.number("dwCurrentState") === STATE.running) return;
+  if (status?.number("dwCurrentState") === STATE.running) return void await membersOf(name, signal);
   if (status === undefined) {
     throw new Fault(FAULT_CODES.requestFailed, `there is no service ${name} on this server`, {
       symptom: "not-on-server",
@@ -117,41 +145,107 @@ export async function startService(name: string, signal: AbortSignal): Promise<v
   });
 }
 
-/** Stops a service and those that depend on it, and waits until it is stopped. */
-export async function stopService(name: string, signal: AbortSignal): Promise<void> {
-  await withService(name, MAY.stop, signal, async (service) => {
-    while (await settled(service, signal) !== STATE.stopped) {
-      for (const dependent of await dependentsOf(service)) await stopService(dependent, signal);
-      await control(service, CONTROL.stop);
-      await pause(LOOK_MS, signal);
+/** Stops a service and those that depend on it, and waits until they are stopped and their processes are gone. */
+export async function stopService(
+  name: string,
+  signal: AbortSignal,
+  { keepsLeftovers }: StopOptions = {},
+): Promise<void> {
+  const stopped = new Set([name]);
+  const stop = (one: string) =>
+    withService(one, MAY.stop, signal, async (service) => {
+      stopped.add(one);
+      await membersOf(one, signal);
+      for (;; await pause(LOOK_MS, signal)) {
+        // They outlive a crash of the service.
+        for (const dependent of await dependentsOf(service, SERVICE_ACTIVE)) await stop(dependent);
+        if (await settled(service, signal) === STATE.stopped) return;
+        await control(service, CONTROL.stop);
+      }
+    });
+  await stop(name);
+  const killAtMs = performance.now() + Math.min(PATIENCE_MS, (remainingMs(signal) ?? Infinity) / 2);
+  for (const one of keepsLeftovers ? [] : stopped) {
+    for (let pids; (pids = await until(serviceMembers(one), signal)).length > 0; await pause(LOOK_MS, signal)) {
+      if (performance.now() >= killAtMs) pids.forEach(killProcess);
     }
-  });
-}
-
-/** Returns when Windows starts a service by itself. */
-export async function selfStarts(name: string, signal: AbortSignal) {
-  const reads = Promise.all([startType(name), readValue(`${SERVICES_KEY}\\${name}`, "FailureActions")]);
-  const [type, failures] = await until(reads, signal);
-  // The registry has SERVICE_FAILURE_ACTIONSW with pointers of four bytes, and the actions behind it.
-  const afterFailure = failures?.subarray(20).some((byte, at) => at % SC_ACTION.size === 0 && byte === RESTART);
-  return { atBoot: type === AUTO_START, afterFailure: afterFailure ?? false };
-}
-
-/**
- * Kills the process of a service, with all services that share it (svchost.exe). If Windows would start it again,
- * beside the new carrier, its recovery actions are removed first. Throws after the kill if Windows refuses that.
- */
-export async function killService(name: string, signal: AbortSignal): Promise<void> {
-  if (["missing", "stopped"].includes(await serviceState(name, signal))) return;
-  try {
-    if ((await selfStarts(name, signal)).afterFailure) await removeRecovery(name, signal);
-  } finally {
-    const status = await withService(name, MAY.look, signal, statusOf);
-    if (status && status.number("dwCurrentState") !== STATE.stopped) killProcess(status.number("dwProcessId"));
   }
 }
 
+/** Returns when Windows starts a service by itself. A boot also starts what an automatic service depends on. */
+export async function selfStarts(name: string, signal: AbortSignal): Promise<SelfStarts> {
+  const all = [name, ...await dependentServices(name, signal)];
+  const types = await until(Promise.all(all.map(startType)), signal);
+  const by = all.filter((_, at) => types[at] === AUTO_START);
+  return { atBoot: by.length > 0, afterFailure: await until(restartsItself(name), signal), by };
+}
+
+/** Returns the services that depend on a service, and are not disabled. */
+export async function dependentServices(name: string, signal: AbortSignal): Promise<string[]> {
+  const all = await withService(name, MAY.list, signal, (service) => dependentsOf(service, SERVICE_STATE_ALL)) ?? [];
+  const types = await until(Promise.all(all.map(startType)), signal);
+  return all.filter((_, at) => types[at] !== DISABLED);
+}
+
+/**
+ * Kills the processes of a service and of those that depend on it. Services that share such a process (svchost.exe) end
+ * with it. If Windows would start one again, beside the new carrier, its recovery actions are removed first. Throws
+ * after the kill if Windows refuses that.
+ */
+export async function killService(name: string, signal: AbortSignal): Promise<void> {
+  const dependents = await withService(name, MAY.list, signal, (service) => dependentsOf(service, SERVICE_ACTIVE));
+  const results = await Promise.allSettled([name, ...dependents ?? []].map((one) => killOne(one, signal)));
+  for (const result of results) if (result.status === "rejected") throw result.reason;
+}
+
+async function killOne(name: string, signal: AbortSignal): Promise<void> {
+  const status = await withService(name, MAY.look, signal, statusOf);
+  try {
+    if (status && status.number("dwCurrentState") !== STATE.stopped) await removeRecovery(name, signal);
+  } finally {
+    let pids = await membersOf(name, signal);
+    const own = pids.length === 0 && status ? await until(processOf(status), signal) : undefined;
+    if (own !== undefined && isShared(status!)) killProcess(own);
+    else if (own !== undefined) pids = await until(serviceMembers(name, own), signal);
+    for (; pids.length > 0; pids = await until(serviceMembers(name), signal)) {
+      pids.forEach(killProcess);
+      await pause(LOOK_MS, signal);
+    }
+  }
+}
+
+/** Returns the processes of a service. One that shares its process has none of its own. */
+async function membersOf(name: string, signal: AbortSignal): Promise<number[]> {
+  const status = await withService(name, MAY.look, signal, statusOf);
+  const own = status && isSteady(status) && !isShared(status) ? status.number("dwProcessId") : undefined;
+  return await until(serviceMembers(name, own), signal);
+}
+
+/** While a service starts or stops, the number of its process may be wrong. Then it must be a child of the manager. */
+async function processOf(status: Status): Promise<number | undefined> {
+  const pid = status.number("dwProcessId");
+  if (pid === 0 || status.number("dwCurrentState") === STATE.stopped) return undefined;
+  if (isSteady(status)) return pid;
+  const [, parent] = (await processParents()).find(([one]) => one === pid) ?? [];
+  return parent !== undefined && programOf(parent)?.toLowerCase() === "services.exe" ? pid : undefined;
+}
+
+function isSteady(status: Status): boolean {
+  return status.number("dwCurrentState") >= STATE.running;
+}
+
+function isShared(status: Status): boolean {
+  return (status.number("dwServiceType") & SHARED_PROCESS) !== 0;
+}
+
+async function restartsItself(name: string): Promise<boolean> {
+  const failures = await readValue(`${SERVICES_KEY}\\${name}`, "FailureActions");
+  // The registry has SERVICE_FAILURE_ACTIONSW with pointers of four bytes, and the actions behind it.
+  return failures?.subarray(20).some((byte, at) => at % SC_ACTION.size === 0 && byte === RESTART) ?? false;
+}
+
 async function removeRecovery(name: string, signal: AbortSignal): Promise<void> {
+  if (!await until(restartsItself(name), signal)) return;
   // Without a pointer, Windows would keep the actions.
   const none = new Struct(SERVICE_FAILURE_ACTIONSW).set({ cActions: 0, lpsaActions: new Struct(SC_ACTION).bytes });
   const remove = (service: Handle) => advapi32().ChangeServiceConfig2W(service, CONFIG.failureActions, none.bytes);
@@ -173,7 +267,7 @@ async function stateOf(service: Handle): Promise<number> {
   return (await statusOf(service)).number("dwCurrentState");
 }
 
-async function statusOf(service: Handle) {
+async function statusOf(service: Handle): Promise<Status> {
   const status = new Struct(SERVICE_STATUS_PROCESS);
   if (await advapi32().QueryServiceStatusEx(service, 0, status.bytes, status.bytes.length, new Uint32Array(1))) {
     return status;
@@ -188,10 +282,10 @@ async function control(service: Handle, order: number): Promise<void> {
   await advapi32().ControlService(service, order, new Struct(SERVICE_STATUS_PROCESS).bytes);
 }
 
-/** Returns those that run, in the order in which they have to stop. */
-async function dependentsOf(service: Handle): Promise<string[]> {
+/** Returns those in that state, also indirect ones, in the order in which they have to stop. */
+async function dependentsOf(service: Handle, state: number): Promise<string[]> {
   const [bytes, count] = [new Uint8Array(64_000), new Uint32Array(1)];
-  await advapi32().EnumDependentServicesW(service, SERVICE_ACTIVE, bytes, bytes.length, new Uint32Array(1), count);
+  await advapi32().EnumDependentServicesW(service, state, bytes, bytes.length, new Uint32Array(1), count);
   return Array.from({ length: count[0]! }, (_, index) => {
     const entry = new Struct(ENUM_SERVICE_STATUSW, bytes.subarray(index * ENUM_SERVICE_STATUSW.size));
     return fromWide(entry.behind("lpServiceName"));

@@ -1,9 +1,12 @@
 import { join } from "node:path";
+import { FAULT_CODES } from "../../../core/base/fault.ts";
+import watch from "../../../plugins/monitors/service.ts";
 import awsEip from "../../../plugins/resources/aws-eip.ts";
 import awsVip from "../../../plugins/resources/aws-vip.ts";
 import script from "../../../plugins/resources/script.ts";
 import service from "../../../plugins/resources/service.ts";
 import { createBench, EIP, ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
+import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { type ResourceSubject, resourceSuite } from "../../conformance/resource_suite.ts";
 
 /** A subject on a bench; `parts` says what is special. */
@@ -56,6 +59,20 @@ resourceSuite("service", service, () =>
       localDeactivation: true,
     };
   }), ["hang"]);
+
+monitorSuite("service", watch, async () => {
+  const bench = await createBench();
+  const file = join(bench.folder, "services", "web");
+  await Deno.writeTextFile(file, "running");
+  return {
+    options: { service: "web" },
+    context: (options, signal) => bench.context(options, signal === undefined ? {} : { signal }),
+    breakIt: () => Deno.writeTextFile(file, "failed"),
+    hideIt: () => Deno.remove(file).then(() => Deno.mkdir(file)),
+    errorCode: FAULT_CODES.program,
+    [Symbol.asyncDispose]: () => bench[Symbol.asyncDispose](),
+  };
+}, ["hang"]);
 
 resourceSuite("script", script, () =>
   onBench((bench) => {

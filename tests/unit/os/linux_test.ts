@@ -62,7 +62,7 @@ Deno.test("linux: values are arguments of their own, and can't be taken for opti
   assert.deepEqual(commands.addAddress("eth0", "10.1.0.20"), ["ip", "addr", "add", "10.1.0.20/32", "dev", "eth0"]);
   assert.deepEqual(commands.addAddress("eth0", "fd00::20").slice(3), ["fd00::20/128", "dev", "eth0", "nodad"]);
   assert.deepEqual(commands.removeAddress("eth0", "fd00::20").slice(3), ["fd00::20/128", "dev", "eth0"]);
-  assert.deepEqual(commands.changeService("stop", "--now; x").slice(-2), ["--", "--now; x"]);
+  assert.deepEqual(commands.stopUnits(["--now; x"], false).slice(-2), ["--", "--now; x"]);
   assert.deepEqual(commands.showService("-x").slice(-2), ["--", "-x"]);
   assert.equal(commands.ping("10.0.0.1", 200)[5], "1");
   assert.equal(commands.ping("10.0.0.1", 2_001)[5], "3");
@@ -76,10 +76,6 @@ Deno.test("linux: several ways to turn the machine off, each harder than the one
     ["poweroff", "-f"],
   ]);
   assert.deepEqual(linuxPowerLines("reboot", "x").at(-1), ["reboot", "-f"]);
-});
-
-Deno.test("linux: a service that does not stop is killed whole", () => {
-  assert.deepEqual(commands.killService("-x"), ["systemctl", "kill", "--signal=SIGKILL", "--", "-x"]);
 });
 
 Deno.test("linux: who answered for an address, from ip -j neigh", () => {

@@ -7,7 +7,10 @@ import { loadPlugin, type PluginTable } from "../../../core/plugin/registry.ts";
 
 const builtIns: PluginTable = {
   resource: { "aws-vip": () => import("../../../plugins/resources/aws-vip.ts") },
-  monitor: { "tcp": () => import("../../../plugins/monitors/tcp.ts") },
+  monitor: {
+    "tcp": () => import("../../../plugins/monitors/tcp.ts"),
+    "service": () => import("../../../plugins/monitors/service.ts"),
+  },
   quorum: {},
   fence: {},
 };
@@ -53,6 +56,11 @@ Deno.test("a built-in is loaded from the table", async () => {
   assert.ok(plugin.kind === "resource" && plugin.address);
 });
 
+Deno.test("a drop-in keeps a name that a later release has given to a built-in", async () => {
+  assert.equal((await load({ "service.js": MONITOR }, "service")).description, "Checks something.");
+  assert.match((await load({}, "service")).description, /service of the operating system/);
+});
+
 Deno.test("an edited drop-in is loaded anew", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-dropins-" });
   try {
@@ -80,7 +88,7 @@ const refusals: [string, Record<string, string>, string, PluginKind, RegExp][] =
     "monitor",
     /no monitor type tpc: did you mean tcp\?; no tpc\.ts, \.js or/,
   ],
-  ["an unknown type that is like none", {}, "nothing-like-it", "monitor", /built-in types are tcp/],
+  ["an unknown type that is like none", {}, "nothing-like-it", "monitor", /built-in types are service, tcp/],
   ["a built-in of another kind", {}, "aws-vip", "monitor", /aws-vip is a resource type, not a monitor type/],
   ["names of every object", {}, "constructor", "monitor", /no monitor type constructor/],
   [

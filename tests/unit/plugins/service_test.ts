@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import type { PreflightContext } from "../../../core/plugin/contract.ts";
+import { memoryState } from "../../../core/plugin/state.ts";
+import watch from "../../../plugins/monitors/service.ts";
 import service from "../../../plugins/resources/service.ts";
 
 /** The findings of a preflight about a stopped unit of systemd, of which `systemctl is-enabled` prints `enabled`. */
-async function said(enabled: string, os = {}): Promise<string> {
+async function said(enabled: string, os = {}, above: unknown[] = []): Promise<string> {
   const context = {
     name: "db1",
+    above,
     options: { service: "db" },
     signal: new AbortController().signal,
     os: { name: "linux", serviceState: () => Promise.resolve("stopped"), ...os },
@@ -26,11 +29,28 @@ Deno.test("preflight of a service: what systemd would refuse to start, and what 
   }
 });
 
+Deno.test("preflight of a service: the units through which a boot starts it are named", async () => {
+  const os = { selfStarts: () => Promise.resolve({ atBoot: true, by: ["db.socket"] }) };
+  assert.match(await said("disabled", os), /^warning 50 .*at boot \(through db.socket\).*systemctl disable db.socket:/);
+});
+
 Deno.test("preflight of a service: what Windows starts by itself", async () => {
   const onWindows = (starts: object) => said("", { name: "windows", selfStarts: () => Promise.resolve(starts) });
   assert.match(await onWindows({}), /^ok/);
   assert.match(await onWindows({ atBoot: true }), /^warning 50 .*at boot.*sc config db start= demand/);
   assert.match(await onWindows({ afterFailure: true }), /^warning 50 .*after a failure.*sc failure db/);
+});
+
+Deno.test("preflight of a service: dependents on Windows that start it, or that nothing starts again", async () => {
+  const os = {
+    name: "windows",
+    selfStarts: () => Promise.resolve({ atBoot: true, afterFailure: true, by: ["Agent"] }),
+    dependentServices: () => Promise.resolve(["Agent", "Reports"]),
+  };
+  const [boot, failure, left] = (await said("", os, [{ type: "service", options: { service: "agent" } }])).split("\n");
+  assert.match(boot!, /^warning 50 .*through Agent.*; sc config Agent start= demand:/);
+  assert.match(failure!, /after a failure/);
+  assert.match(left!, /^warning .*also stops Reports, which no start brings back; add each as a service after db1/);
 });
 
 Deno.test("a service that runs is seen, one on its way is not known, any other is missing", async () => {
@@ -47,4 +67,40 @@ Deno.test("a service that runs is seen, one on its way is not known, any other i
     "error",
     "error",
   ]);
+});
+
+Deno.test("the watch of a service: a crash is an error at once, restarts by the manager only when they repeat", async () => {
+  const state = memoryState();
+  const check = async (health: string, restarts: number) => {
+    const os = { serviceHealth: () => Promise.resolve({ state: health, detail: health, restarts }) };
+    return (await watch.check({ options: { service: "db", restarts: 2 }, os, state } as never)).status;
+  };
+  const story = [
+    ["running", 7, "normal"],
+    ["changing", 7, "warning"],
+    ["running", 8, "normal"],
+    ["running", 9, "normal"],
+    ["running", 10, "error"],
+    ["changing", 10, "error"],
+    // Baton has started it anew.
+    ["running", 0, "normal"],
+    ["idle", 0, "normal"],
+    ["down", 0, "error"],
+  ] as const;
+  for (const [health, restarts, expected] of story) {
+    assert.equal(await check(health, restarts), expected, `${health} after ${restarts}`);
+  }
+});
+
+Deno.test("leftovers that may stay reach the stop of the service, and that of the switch", async () => {
+  const told: unknown[] = [];
+  const os = {
+    stopService: (_name: string, _signal: unknown, how: unknown) => told.push(how),
+    stopServiceCommand: (_name: string, how: unknown) => told.push(how),
+  };
+  const deactivation = { timeoutMs: 1, keepsLeftovers: true };
+  const context = { options: { service: "db" }, os, deactivation, log: { info() {} } } as never;
+  await service.deactivate(context);
+  await service.guard!(context);
+  assert.deepEqual(told, [deactivation, deactivation]);
 });

@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
+import { withDeadline } from "../../../core/base/deadline.ts";
 import { pause } from "../../../core/base/pause.ts";
+import { programOf } from "../../../core/os/windows/processes.ts";
+import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
+import { MEMBERS_KEY, serviceMembers } from "../../../core/os/windows/service_members.ts";
 import { SERVICES_KEY } from "../../../core/os/windows/services.ts";
+import { readTexts, writeValue } from "../../../core/win32/registry.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";
 
 test("the adapters are those that the lab has made", async () => {
@@ -55,11 +60,11 @@ async function setRecovery(service: string, action: 0 | 1): Promise<void> {
 }
 
 test("a service that starts by itself is known", async () => {
-  assert.deepEqual(await os.selfStarts("service", signal), { atBoot: false, afterFailure: false });
+  assert.deepEqual(await os.selfStarts("service", signal), { atBoot: false, afterFailure: false, by: [] });
   await os.exec(["sc", "create", "eager", "binpath=", "nowhere.exe", "start=", "auto"], { signal });
   for (const action of [0, 1] as const) {
     await setRecovery("eager", action);
-    assert.deepEqual(await os.selfStarts("eager", signal), { atBoot: true, afterFailure: action === 1 });
+    assert.deepEqual(await os.selfStarts("eager", signal), { atBoot: true, afterFailure: action === 1, by: ["eager"] });
   }
 });
 
@@ -73,6 +78,43 @@ test("a service that does not stop is killed", async () => {
   await assert.rejects(stopping, /too late/);
   // Wine does not notice the end of a service. So `source_test.ts` looks for its process.
   assert.equal((await os.exec(os.killServiceCommand("deaf-service"), { signal })).status, 0);
+});
+
+/** Starts the wrapper, and returns its processes. */
+async function startWrapper(): Promise<number[]> {
+  await os.startService("wrapper-service", signal);
+  await eventually(async () => (await serviceMembers("wrapper-service")).filter(isTool).length === 3);
+  return (await serviceMembers("wrapper-service")).filter(isTool);
+}
+const isTool = (pid: number) => programOf(pid) === "tool.exe";
+
+test("a stop of a service waits for all its processes and ends them, unless they may stay", async () => {
+  const pids = await startWrapper();
+  await os.stopService("wrapper-service", signal, { keepsLeftovers: true });
+  await eventually(() => pids.filter(isTool).length === 2);
+  await withDeadline(signal, 12_000, (within) => os.stopService("wrapper-service", within));
+  assert.deepEqual(pids.filter(isTool), []);
+});
+
+test("another process kills what a service has left, and no stranger with the number of a member", async () => {
+  const pids = await startWrapper();
+  await os.stopService("wrapper-service", signal, { keepsLeftovers: true });
+  const services = new URL("../../../core/os/windows/services.ts", import.meta.url);
+  const kill = `import { killService } from "${services}";
+    for (const name of ["wrapper-service", "service"]) await killService(name, AbortSignal.timeout(60_000));`;
+  await writeValue(MEMBERS_KEY, "service", `${Deno.pid}:1`);
+  const { status, stderr } = await os.exec([Deno.execPath(), "eval", kill], { signal });
+  assert.equal(status, 0, stderr);
+  assert.deepEqual(pids.filter(isTool), []);
+});
+
+test("the agent is first in the order of a shutdown while it is installed", async () => {
+  const [key, name] = ["SYSTEM\\CurrentControlSet\\Control", "PreshutdownOrder"];
+  await writeValue(key, name, ["wuauserv", "gpsvc"]);
+  for (let round = 0; round < 2; round++) await WINDOWS_SERVICE.install(["tool.exe", "service"], signal);
+  assert.deepEqual(await readTexts(key, name), ["baton", "wuauserv", "gpsvc"]);
+  await WINDOWS_SERVICE.uninstall(signal);
+  assert.deepEqual(await readTexts(key, name), ["wuauserv", "gpsvc"]);
 });
 
 test("the machine and its boot have ids that stay", async (folder) => {

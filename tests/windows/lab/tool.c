@@ -89,7 +89,9 @@ int wmain(int count, wchar_t **words) {
   if (IS("app")) return app(words[2], words[3]);
   if (IS("daemon") || IS("hang")) start_daemon(L"sleep", words[2]);
   if (IS("sleep") || IS("hang")) Sleep(INFINITE);
-  if (IS("service") || IS("deaf-service")) {
+  /* A wrapper: the work is done by a grandchild that outlives it. */
+  if (IS("wrapper-service")) start_daemon(L"hang", L"wrapped");
+  if (IS("service") || IS("deaf-service") || IS("wrapper-service")) {
     SERVICE_TABLE_ENTRYW table[] = {{L"", serve}, {0}};
     deaf = IS("deaf-service");
     StartServiceCtrlDispatcherW(table);

@@ -1,0 +1,56 @@
+/**
+ * The processes of a service: its own, and all that descend from it. Windows ends only the first, and a wrapper such as
+ * `pg_ctl` is not the one that writes.
+ *
+ * A process knows only the number of its parent, which another one may get later. So each member is held open, which
+ * keeps its number taken until its children have been found. The dead man's switch and the next agent learn the members
+ * from the registry, each with the time of its birth.
+ *
+ * @module
+ */
+import { kernel32 } from "../../win32/kernel32.ts";
+import { fromWide, type Handle } from "../../win32/library.ts";
+import { readValue, writeValue } from "../../win32/registry.ts";
+import { birthOf, hasEnded, MAY, processParents } from "./processes.ts";
+
+/** The key in the registry that has a value for each service. */
+export const MEMBERS_KEY = "SOFTWARE\\Baton\\Services";
+/** The number of members in the registry. They are the oldest, from which the others descend. */
+const MAX_NOTED = 64;
+
+/** The members that were alive at the latest look, by service and by their numbers. */
+const held = new Map<string, Map<number, { handle: Handle; birth: bigint }>>();
+
+/** Returns the members that live. `own` is the process of the service, if that is known for certain. */
+export async function serviceMembers(service: string, own?: number): Promise<number[]> {
+  const name = service.toLowerCase();
+  const noted = fromWide(await readValue(MEMBERS_KEY, name) ?? new Uint8Array());
+  const members = held.get(name) ?? new Map();
+  held.set(name, members);
+  const add = (pid: number, isRight: (birth: bigint) => boolean) => {
+    const handle = members.has(pid) || pid === Deno.pid ? 0n : kernel32().OpenProcess(MAY.look, 0, pid);
+    if (handle === 0n) return;
+    const birth = birthOf(handle);
+    if (isRight(birth)) members.set(pid, { handle, birth });
+    else kernel32().CloseHandle(handle);
+  };
+  if (own !== undefined) add(own, () => true);
+  for (const [, pid, birth] of noted.matchAll(/(\d+):(\d+)/g)) add(Number(pid), (real) => real === BigInt(birth!));
+  // One that ends after this may have a child that the list lacks, so it stays a member until the next look.
+  const ended = [...members].filter(([, { handle }]) => hasEnded(handle));
+  const parents = members.size === 0 ? [] : await processParents();
+  for (const [parent, { birth }] of members) {
+    for (const [pid, of] of parents) if (of === parent) add(pid, (real) => real >= birth);
+  }
+  for (const [pid, member] of ended) {
+    if (members.get(pid) !== member) continue;
+    members.delete(pid);
+    kernel32().CloseHandle(member.handle);
+  }
+  const pids = [...members.keys()];
+  const note = [...members].sort(([, a], [, b]) => Number(a.birth - b.birth)).slice(0, MAX_NOTED)
+    .map(([pid, { birth }]) => `${pid}:${birth}`).join(" ");
+  // An account that may not write this may not control services either.
+  if (note !== noted) await writeValue(MEMBERS_KEY, name, note);
+  return pids;
+}

@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { healthOf, inStopOrder, kinOf, parseUnits, reached, type Unit } from "../../../core/os/unit_family.ts";
+import { bootStarters, holdCommand } from "../../../core/os/unit_order.ts";
+
+/** A unit as `systemctl show` prints it; `;` ends a line. */
+const unit = (id: string, lines: string) =>
+  parseUnits(`Id=${id}\n${lines.replaceAll(/; */g, "\n")}\nLoadState=loaded\nResult=success\nType=simple\n`)[0]!;
+const showing = (...units: Unit[]) => (names: readonly string[]) =>
+  Promise.resolve(names.map((name) => units.find(({ Id }) => Id === name) ?? unit(name, "ActiveState=inactive")));
+const ids = (units: readonly Unit[]) => units.map(({ Id }) => Id).join(" ");
+const said = (...family: Unit[]) => (({ state, unit, detail }) => `${state}: ${unit} ${detail}`)(healthOf(family));
+
+const RUNS = "ActiveState=active; SubState=running";
+const SKIPPED = "ActiveState=inactive; ConditionResult=no; ConditionTimestampMonotonic=5";
+const EMPTY = unit("pg.service", "ActiveState=active; Type=oneshot; RemainAfterExit=yes; ConsistsOf=a b; Wants=a");
+
+Deno.test("units: names with a backslash are unquoted, and a family is followed to its end", async () => {
+  const top = unit("top.target", String.raw`ConsistsOf="p@a\\x2db.service" q.service`);
+  const all = [top, unit("q.service", "TriggeredBy=q.socket"), unit("q.socket", "Triggers=q.service")];
+  assert.equal(
+    ids(await reached([top], kinOf, showing(...all))),
+    String.raw`top.target p@a\x2db.service q.service q.socket`,
+  );
+});
+
+for (
+  const [lines, expected] of [
+    [RUNS, "running: x running"],
+    ["ActiveState=failed; Result=signal", "down: x failed (signal)"],
+    ["ActiveState=inactive", "down: x stopped"],
+    ["ActiveState=inactive; LoadState=not-found", "down: x missing"],
+    [SKIPPED, "down: x skipped, because a condition of the unit is not met"],
+    ["ActiveState=deactivating; Restart=no; Result=signal", "down: x failed (signal)"],
+    ["ActiveState=deactivating; Restart=always; Result=signal", "changing: x stopping"],
+    ["ActiveState=deactivating; Restart=no; Job=7", "changing: x stopping"],
+    ["ActiveState=inactive; Job=7", "changing: x starting"],
+    ["ActiveState=activating; SubState=auto-restart; Result=signal", "changing: x being restarted by systemd"],
+    ["ActiveState=inactive; Type=oneshot; RemainAfterExit=no", "idle: x done"],
+    ["ActiveState=inactive; Type=oneshot; RemainAfterExit=yes", "down: x stopped"],
+  ] as const
+) {
+  Deno.test(`units: ${lines} is ${expected}`, () => assert.equal(said(unit("x", lines)), expected));
+}
+
+Deno.test("units: a service that its socket would wake is well, unless it has failed", () => {
+  const socket = unit("x.socket", "ActiveState=active; Triggers=x");
+  assert.match(said(unit("x", "ActiveState=inactive; TriggeredBy=x.socket"), socket), /^running/);
+  assert.match(said(unit("x", "ActiveState=failed; Result=signal; TriggeredBy=x.socket"), socket), /^down/);
+});
+
+Deno.test("units: one without a process is as well as the parts that it starts", () => {
+  const [failed, stopped] = ["ActiveState=failed; Result=signal", "ActiveState=inactive"];
+  assert.equal(said(EMPTY, unit("a", failed), unit("b", RUNS)), "down: a failed (signal)");
+  assert.match(said(EMPTY, unit("a", RUNS), unit("b", stopped)), /^running/);
+  assert.match(said(EMPTY, unit("a", SKIPPED)), /^running/);
+  assert.match(said(unit("own", `${RUNS}; ConsistsOf=a; Wants=a`), unit("a", failed)), /^running/);
+  assert.equal(healthOf([{ ...EMPTY, ActiveState: "inactive" }, unit("a", RUNS)]).runningPart, "a");
+});
+
+Deno.test("units: triggers stop first, then what started last", () => {
+  const family = [unit("db", "Before=app"), unit("app", RUNS), unit("s", "Triggers=db; Before=db")];
+  assert.equal(ids(inStopOrder(family)), "s app db");
+});
+
+Deno.test("units: the hold leaves out what starts after the agent", async () => {
+  const [early, late] = [unit("early", RUNS), unit("late", RUNS)];
+  const show = showing(unit("baton.service", "Before=multi-user.target"), unit("multi-user.target", "Before=late"));
+  const command = await holdCommand("db@1", [early, late], "baton.service", show);
+  assert.deepEqual(command!.filter((word) => /After=|Before=|--unit/.test(word)), [
+    "--unit=held-for-baton-db_1.service",
+    "--property=Before=baton.service",
+    "--property=After=early",
+  ]);
+  assert.equal(await holdCommand("late", [late], "baton.service", show), undefined);
+});
+
+Deno.test("units: a boot starts a unit through whatever it reaches", async () => {
+  const family = [unit("app.target", "RequiredBy=user.service idle.service"), unit("part", "WantedBy=app.target")];
+  const show = showing(unit("user.service", "WantedBy=default.target"), unit("idle.service", "WantedBy=rescue.target"));
+  assert.deepEqual(await bootStarters(family, show), ["user.service"]);
+});
