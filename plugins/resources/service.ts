@@ -22,6 +22,8 @@ const service: ResourcePlugin<ServiceOptions> = {
   },
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },
 
+  companion: ({ service }) => ({ type: "service", options: { service }, grace: false, yieldsBy: ["service"] }),
+
   async prepare({ options, signal, os }) {
     await os.holdAtShutdown?.(options.service, signal);
   },
