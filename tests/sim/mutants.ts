@@ -305,8 +305,8 @@ export const MUTANTS: readonly Mutant[] = [
     within: 300,
     kind: "two-and-witness",
     file: "votes/witness.ts",
-    from: 'return mine && run.phase === "offline" ? { ...record, released: true } : undefined;',
-    to: "return mine ? { ...record, released: true } : undefined;",
+    from: "holder: me, won, released: false };",
+    to: "holder: me, won, released: lease.endedMs !== null };",
   },
   {
     name: "what a lost disk had of an earlier life is not released",

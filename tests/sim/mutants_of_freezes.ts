@@ -11,7 +11,8 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
   },
   {
     name: "a freeze that only its own server remembers counts",
-    within: 300,
+    within: 1,
+    history: "freeze_that_only_its_own_server_remembers.txt",
     file: "freeze/freeze.ts",
     from: "votes.length >= this.local.majority && !alone",
     to: "votes.length >= 1",

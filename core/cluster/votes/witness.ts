@@ -315,6 +315,8 @@ export class Witness {
     }
     // A deleted record may have named the next holder.
     if (lease.endedMs !== null && record === null) return undefined;
+    // Most sweeps are over at once.
+    if (run.phase === "sweeping" && this.local.nowMs - run.bornMs < this.local.spec.timing.intervalMs) return undefined;
     const won = isWon(lease);
     const wanted = { epoch: lease.epoch, holder: me, won, released: false };
     if (mine && record.epoch === lease.epoch) {
