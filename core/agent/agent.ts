@@ -127,6 +127,7 @@ export class Agent {
     this.#groups = new Groups({
       config,
       server,
+      noPower: parts.noPower ?? false,
       keys: parts.keys,
       contexts: this.#contexts,
       seal: (group) => this.#interconnect?.seal(engine.switchRelease(group)) ?? [],
@@ -156,7 +157,7 @@ export class Agent {
     const isolation = this.#isolation = new Isolation(clock);
     const lastHeard = (other: string) => engine.glance.lastHeard(other);
     this.#outside = new Outside(parts, { contexts: this.#contexts, clock, isolation, lastHeard, handle, record });
-    const machineEnd = new MachineEnd(parts, powerLog, config.timing.stopMs, () => this.#groups.upForMs(this.#down()));
+    const machineEnd = new MachineEnd(parts, powerLog, () => this.#groups.powerWithinMs(this.#down()));
     this.#commands = new Commands({
       orders: this.#groups.orders,
       mirrors: this.#groups.mirrors,
@@ -166,6 +167,7 @@ export class Agent {
       fencing: this.#outside.fencing,
       machineEnd: {
         carryOut: async (command) => {
+          this.#groups.orders.forEach((orders) => this.#background.spawn(orders.machineEnds(command.action)));
           await this.#sayFarewell();
           await machineEnd.carryOut(command);
         },

@@ -44,6 +44,7 @@ export async function openCore(parts: AgentParts): Promise<AgentCore> {
     const watchdog = await openWatchdog(parts, {
       nowMs: () => clock.nowMs(),
       leaseUntilMs: (group) => engine.leaseUntilMs(group),
+      timing: (group) => engine.timing(group),
       report: journal.warn,
     });
     const history = historyOf(parts, engine, journal, clock);

@@ -1,4 +1,4 @@
-import { kernel32 } from "../win32/kernel32.ts";
+import { uptimeMs } from "../os/uptime.ts";
 
 /** The clock of one agent. It is monotonic, and knows whether the machine was suspended while it stood still. */
 export interface Clock {
@@ -86,8 +86,8 @@ export class SystemClock implements Clock {
   #ahead(): number | undefined {
     for (let readings = 0; readings < MAX_READINGS; readings++) {
       const beforeMs = this.monotonicMs();
-      const uptimeMs = this.uptime.nowMs();
-      if (Number.isFinite(uptimeMs) && this.monotonicMs() - beforeMs <= MAX_APART_MS) return uptimeMs - beforeMs;
+      const upMs = this.uptime.nowMs();
+      if (Number.isFinite(upMs) && this.monotonicMs() - beforeMs <= MAX_APART_MS) return upMs - beforeMs;
     }
     return undefined;
   }
@@ -98,14 +98,6 @@ export class SystemClock implements Clock {
  * pause that the timing covers must not pass for rounding. Other systems only give whole seconds.
  */
 function systemUptime(): Uptime {
-  if (Deno.build.os === "windows") return { nowMs: () => Number(kernel32().GetTickCount64()), noiseMs: 100 };
-  const readMs = () => {
-    try {
-      return Number.parseFloat(Deno.readTextFileSync("/proc/uptime")) * 1_000;
-    } catch {
-      return NaN;
-    }
-  };
-  if (Deno.build.os === "linux" && Number.isFinite(readMs())) return { nowMs: readMs, noiseMs: 100 };
+  if (Number.isFinite(uptimeMs())) return { nowMs: uptimeMs, noiseMs: 100 };
   return { nowMs: () => Deno.osUptime() * 1_000, noiseMs: 2_500 };
 }

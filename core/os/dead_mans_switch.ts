@@ -21,6 +21,7 @@ import { watchPrograms } from "./programs.ts";
 import { type Session, startInSession } from "./session.ts";
 import { LINES } from "./switch_lines.ts";
 import { turnToStart } from "./turns.ts";
+import { uptimeMs } from "./uptime.ts";
 
 /** How to start a switch. */
 export interface SwitchProgram {
@@ -103,6 +104,9 @@ export class ArmedSwitch implements DeadMansSwitch {
   #disarmed: Promise<void> | undefined;
   /** The lines of a new release that are not sent yet. */
   #sealing: string[] = [];
+  /** The line of a deadline that is not sent yet. */
+  #deadline = "";
+  #hasFired = false;
 
   constructor(
     readonly pid: number,
@@ -112,7 +116,7 @@ export class ArmedSwitch implements DeadMansSwitch {
     readonly tied: string | undefined,
     mark?: string,
   ) {
-    this.fired = saysFired(output);
+    this.fired = saysFired(output).then((fired) => this.#hasFired = fired);
     this.ended = this.fired.then(() => endOf(output)).then(() => this.#unwatch());
     this.#unwatch = watchPrograms({
       mark,
@@ -127,6 +131,12 @@ export class ArmedSwitch implements DeadMansSwitch {
     this.#say(this.#unread === 0 ? this.#sealing.splice(0, SEAL_LINES).join("") : "");
   }
 
+  /** It goes with the next line. */
+  deadline(ms: number): void {
+    const atMs = uptimeMs() + ms;
+    if (Number.isFinite(atMs)) this.#deadline = LINES.by(atMs);
+  }
+
   reseal(input: string): void {
     this.#sealing = LINES.reseal(input);
   }
@@ -135,14 +145,30 @@ export class ArmedSwitch implements DeadMansSwitch {
     this.#say(LINES.hurry());
   }
 
-  async settle(settled: boolean): Promise<void> {
-    // No limit may drop this line. A switch that is due fires a moment after it.
-    const left = this.#firesMs === Infinity ? "" : LINES.alive(this.#firesMs - performance.now());
-    if (!this.#disarmed) await this.#write(`${LINES.settle(settled)}${left}`);
+  calm(): void {
+    this.#say(LINES.calm());
+  }
+
+  settle(settled: boolean): Promise<void> {
+    return this.#insist(LINES.settle(settled));
+  }
+
+  yieldWays(): Promise<void> {
+    return this.#insist(LINES.other());
+  }
+
+  excuse(count: number): Promise<void> {
+    return this.#insist(LINES.excuse(count));
   }
 
   disarm(): Promise<void> {
     return this.#disarmed ??= this.#disarm();
+  }
+
+  /** Sends a line that no limit may drop. A switch that is due fires a moment after it. */
+  async #insist(line: string): Promise<void> {
+    const left = this.#firesMs === Infinity ? "" : LINES.alive(this.#firesMs - performance.now());
+    if (!this.#disarmed) await this.#write(`${line}${left}`);
   }
 
   /** Sends a line. Every line restarts the wait of the switch, so the remaining time is sent after it. */
@@ -151,7 +177,8 @@ export class ArmedSwitch implements DeadMansSwitch {
     const leftMs = this.#firesMs - performance.now();
     // The switch is firing: another line could only call it off.
     if (leftMs <= 0) return;
-    const text = leftMs === Infinity ? line : `${line}${LINES.alive(leftMs)}`;
+    const text = `${this.#deadline}${line}${leftMs === Infinity ? "" : LINES.alive(leftMs)}`;
+    this.#deadline = "";
     if (text === "") return;
     void this.#write(text);
   }
@@ -172,7 +199,8 @@ export class ArmedSwitch implements DeadMansSwitch {
     let giveUp = () => {};
     let killed: void | Promise<void> = undefined;
     const givenUp = new Promise<void>((resolve) => giveUp = resolve);
-    let timer = later("the end of a switch that was disarmed", DISARM_TIMEOUT_MS, () => {
+    // One that has fired reads no more, and must not come to its last resort.
+    let timer = later("the end of a switch that was disarmed", this.#hasFired ? 0 : DISARM_TIMEOUT_MS, () => {
       timer = later("giving a switch up", KILL_GRACE_MS, giveUp);
       killed = this.kill();
     });

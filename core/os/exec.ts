@@ -15,7 +15,7 @@ import { startError, startInSession } from "./session.ts";
 import { turnToStart } from "./turns.ts";
 import { until } from "../base/deadline.ts";
 import { killTree } from "./kill_tree.ts";
-import { MARK_VARIABLE } from "./marked_processes.ts";
+import { cgroupFor, MARK_VARIABLE } from "./marked_processes.ts";
 import { isBuiltIn, runBuiltIn } from "./windows/built_in.ts";
 import { type Child, spawn as spawnOnWindows } from "./windows/spawn.ts";
 
@@ -119,7 +119,8 @@ async function closeAll(outputs: readonly BoundedOutput[]): Promise<void> {
 function spawn(command: CommandLine, { env, cwd, stdin, commonOnly }: ExecOptions): Started {
   try {
     const pipes = { stdin: stdin === undefined ? "null" : "piped", stdout: "piped", stderr: "piped" } as const;
-    return startInSession(command, { env: (commonOnly ? commonEnvironment : childEnvironment)(env), cwd, ...pipes });
+    const whole = (commonOnly ? commonEnvironment : childEnvironment)(env);
+    return startInSession(command, { env: whole, cwd, cgroup: cgroupFor(env), ...pipes });
   } catch (error) {
     throw spawnFault(command[0], error, env?.["PATH"]);
   }

@@ -1,6 +1,7 @@
+import { cgroupOf, RESOURCE_ENDING } from "./cgroups.ts";
 import type { SwitchProgram } from "./dead_mans_switch.ts";
 import type { SwitchPlan } from "./os.ts";
-import { LINE_BYTES, SWITCH_NAME } from "./switch_lines.ts";
+import { DOWN, LINE_BYTES, SWITCH_NAME, TICK_MS } from "./switch_lines.ts";
 
 /**
  * Starts the switch and exits at once. The switch then has no parent, so that ending the agent with all its descendants
@@ -17,8 +18,8 @@ fi
 
 /**
  * The dead man's switch for POSIX shells. Its text is fixed. The commands arrive on the pipe first, word by word
- * ({@linkcode wordLines}), and become positional parameters, each command preceded by its phase and the number of its
- * words. So nothing is quoted or parsed, and no word is in the process list before its command runs.
+ * ({@linkcode wordLines}), and become positional parameters, each command preceded by its phase, its resource and the
+ * number of its words. So nothing is quoted or parsed, and no word is in the process list before its command runs.
  *
  * - SIGHUP, SIGINT and SIGTERM are ignored, by the commands too: when the agent dies, a service manager terminates the
  *   remaining processes just when the commands have to run.
@@ -32,11 +33,18 @@ fi
  * - `each PHASE LIMIT` runs the commands of a phase. The inner loop moves a command behind the others and drops those
  *   before it: without arrays there is no other way to run a slice. A command that has succeeded does not run twice.
  * - `timeout` kills with SIGKILL, because SIGTERM is ignored. Some versions take whole seconds only.
- * - Stop commands carry the mark of the group, so that the processes they leave behind are found with the others.
+ * - Stop commands carry the mark of the group and enter the cgroup of their resource, so that the processes they leave
+ *   behind are found with the others.
  *   `leftovers` follows the rule of `marked_processes.ts`. It runs several rounds, because a process may have started a
  *   child meanwhile.
  * - `removed` waits for the removals of addresses. It starts those again that failed, and they go on beside the rest.
  * - A stop command that has failed in all of its shares gets the overtime at the end, after the last kill.
+ * - `now`, `by`, `pool` and the like count ticks since the boot. `politely` gives a stop command and its members their
+ *   share and what is left of the pool.
+ * - `timer` runs beside the commands, so that none of them holds up the last resort. It reads the file with a later
+ *   deadline through a pipe, because a disk may hang. Until it acts, what has failed is tried again, each time for
+ *   twice as long. A switch that has lost more than half of its shares before it fires has stood still with its
+ *   machine; like an agent that wakes up, it counts from now.
  * - It says "fired" first, so that an agent that is still there gives the group up.
  * - `release` runs only if the pipe has ended (status 1; a timeout has another, except in BusyBox), and nothing is left
  *   in it. So the agent is dead, and its last word was that nothing is in flight.
@@ -63,6 +71,8 @@ while [ "$words" -gt 0 ]; do
   words=$((words - 1))
 done
 mark=$1 off=$2 stop=$3 kill=$4 again=$5 hurried=$6 overtime=$7 sealed=$8 hurry= settled=
+shift 8
+cgroup=$1 share=$2 pool=$3 shares=$4 first=$5 way=$6 later=$7 own=$8 by= excused=0 timer= left= ways=power
 shift 8
 bound() { bound=; }
 if command -v timeout >/dev/null; then
@@ -91,7 +101,11 @@ while :; do
   case $word in
     disarm) exit 0 ;;
     alive) wait=$value ;;
+    by) by=$value ;;
+    excuse) excused=$value ;;
     hurry) hurry=1 ;;
+    calm) hurry= ;;
+    other) ways=other ;;
     settled) settled=1 ;;
     unsettled) settled= ;;
     unseal) parts= ;;
@@ -119,18 +133,43 @@ run() {
   done
   shift "$others"
   if [ "$wanted" = stop ]; then export BATON_MARK="$mark"; fi
+  if [ -n "$owner" ] && [ -n "$cgroup" ]; then echo 0 >"$cgroup/$owner${RESOURCE_ENDING}/cgroup.procs"; fi
   echo 0 >/proc/self/oom_score_adj
   [ "$wanted" = release ] || exec </dev/null
   exec $bound "$@" 3>&-
 }
-well=' ' removals=
+clock() { read -r now line </proc/uptime && now=$((\${now%.*} * 100 + 1\${now#*.} - 100)); }
+seconds() { seconds=$(($1 / 100)).$(($1 / 10 % 10))$(($1 % 10)); }
+nap() {
+  seconds "$1"
+  sleep "$seconds" </dev/null 3>&-
+}
+populated() { [ -n "$cgroup" ] && read -r line <"$cgroup/$1/cgroup.events" && [ "$line" = 'populated 1' ]; }
+marked() { $bound grep -lsF -- "BATON_MARK=$mark" /proc/[0-9]*/environ </dev/null 3>&-; }
+members() {
+  populated "$owner${RESOURCE_ENDING}" && return
+  files=$(marked)
+  [ -n "$files" ] && $bound grep -qszxF -- "BATON_RESOURCE=$owner" $files </dev/null 3>&-
+}
+politely() {
+  clock
+  limit=$((now + share + pool))
+  seconds $((share + pool))
+  bound "$seconds"
+  (run "$@")
+  status=$?
+  while clock && [ "$status" -eq 0 ] && [ -n "$owner" ] && [ "$now" -lt "$limit" ] && members; do nap 5; done
+  [ $((limit - now)) -ge "$pool" ] || pool=$((limit > now ? limit - now : 0))
+  return "$status"
+}
+well=' ' removals= polite=
 each() {
   wanted=$1 number=0
   bound "$2"
   shift 2
   while [ $# -gt 0 ]; do
-    phase=$1 words=$2 number=$((number + 1))
-    shift 2
+    phase=$1 owner=$2 words=$3 number=$((number + 1))
+    shift 3
     if [ "$phase" = "$wanted" ]; then
       case $well in
         *" $number "*) ;;
@@ -138,6 +177,14 @@ each() {
           if [ "$phase" = off ]; then
             (run "$@") &
             removals="$removals $!:$number"
+          elif [ "$phase" = "$ways" ]; then
+            clock
+            limit=$((now + way))
+            (run "$@")
+            status=$?
+            if [ "$status" -eq 0 ] && clock && [ "$now" -lt "$limit" ]; then nap $((limit - now)); fi
+          elif [ -n "$polite" ]; then
+            politely "$@" && well="$well$number "
           elif (run "$@"); then
             well="$well$number "
           fi
@@ -149,13 +196,23 @@ each() {
 }
 leftovers() {
   [ -n "$mark" ] || return 0
+  IFS= read -r line </proc/$$/stat
+  set -- \${line##*) }
+  session=$4
   for round in 1 2 3 4 5; do
-    found=' ' sessions=' ' rows=
-    for file in $($bound grep -lsF -- "BATON_MARK=$mark" /proc/[0-9]*/environ </dev/null 3>&-); do
+    found=' ' sessions=' ' rows= left=
+    if populated .; then
+      left=1
+      for file in "$cgroup"/*/cgroup.procs; do
+        while read -r pid; do [ "$pid" -gt 0 ] && found="$found$pid "; done <"$file"
+      done
+    fi
+    for file in $(marked); do
       file=\${file#/proc/}
       found="$found\${file%/environ} "
     done
-    [ "$found" != ' ' ] || return 0
+    [ "$left$found" != ' ' ] || return 0
+    left=1
     for file in /proc/[0-9]*/stat; do
       IFS= read -r line <"$file" || continue
       pid=\${file#/proc/}
@@ -163,6 +220,7 @@ leftovers() {
       set -- \${line##*) }
       case $2$4 in '' | *[!0-9]*) continue ;; esac
       rows="$rows $pid:$2:$4"
+      [ "$4" != "$session" ] || continue
       case $found in *" $pid "*) ;; *) continue ;; esac
       case $found in *" $4 "*) sessions="$sessions$4 " ;; *) [ -e "/proc/$4" ] || sessions="$sessions$4 " ;; esac
     done
@@ -180,6 +238,7 @@ leftovers() {
         found="$found$pid " grown=1
       done
     done
+    [ -z "$cgroup" ] || echo 1 >"$cgroup/cgroup.kill"
     for pid in $found; do kill -s KILL "$pid"; done
   done
 }
@@ -194,33 +253,86 @@ removed() {
   each off "$overtime" "$@"
 }
 down() {
-  number=0
+  spared=$1 number=0
+  shift
   while [ $# -gt 0 ]; do
     number=$((number + 1))
-    case "$1$well" in kill* | release* | *" $number "*) ;; *) return 1 ;; esac
-    shift $((2 + $2))
+    [ "$1" != stop ] || spared=$((spared - 1))
+    case "$1$well" in
+      kill* | release* | power* | other* | *" $number "*) ;;
+      stop*) [ "$spared" -ge 0 ] || return 1 ;;
+      *) return 1 ;;
+    esac
+    shift $((3 + $3))
   done
 }
+gone() { [ -z "$left" ] && down "$excused" "$@"; }
+timer() {
+  while clock && [ "$now" -lt "$by" ]; do
+    ticks=$((by - now))
+    nap $((ticks > 100 ? 20 : ticks > 10 ? 10 : ticks))
+    [ -n "$later" ] && [ "$ticks" -le 100 ] && [ "$ticks" -gt 20 ] || continue
+    bound 0.1
+    line=$({ cat "$later" & } | $bound cat)
+    if [ "\${line% *}" = $$ ] && [ "\${line#* }" -gt "$by" ]; then by=\${line#* }; fi
+  done
+  seconds "$way"
+  each "$ways" "$seconds" "$@"
+  [ "$status" -ne 0 ] || kill -s KILL $$
+}
+if clock; then
+  if [ -z "$by" ] || { [ "$way" -gt 0 ] && [ -z "$hurry" ] && [ $((by - now)) -lt $((shares / 2)) ]; }; then
+    by=$((now + shares + pool))
+  fi
+  [ $((by - now - shares)) -ge "$pool" ] || pool=$((by - now - shares))
+  [ "$pool" -lt 10 ] || polite=1
+fi
 each off "$off" "$@"
-if [ -n "$hurry" ]; then
+if [ "$way" -gt 0 ] && clock; then
+  timer "$@" </dev/null 3>&- &
+  timer=$!
+fi
+if [ -z "$polite" ] && [ -n "$hurry$first" ]; then
   each kill "$kill" "$@"
+  bound "$overtime"
   leftovers
   removed "$@"
   each stop "$hurried" "$@"
 else
   removed "$@"
   each stop "$stop" "$@"
+  polite=
   each kill "$kill" "$@"
   leftovers
   each stop "$again" "$@"
 fi
 bound "$overtime"
 leftovers
-each stop "$overtime" "$@"
-leftovers
-awaited
-if [ -n "$sealed" ] && [ -n "$settled" ] && [ "$ended" -eq 1 ] && [ -n "$bound" ] && down "$@"; then
+if ! gone "$@"; then
+  each stop "$overtime" "$@"
+  leftovers
+  awaited
+fi
+longer=$((\${overtime%.*} + 1))
+until gone "$@"; do
+  [ -n "$timer" ] && kill -0 "$timer" || { timer= && break; }
+  nap 20
+  longer=$((longer < 1800 ? 2 * longer : longer))
+  each off "$overtime" "$@"
+  each kill "$overtime" "$@"
+  each stop "$longer" "$@"
+  leftovers
+  awaited
+done
+[ -z "$timer" ] || kill -s KILL "$timer"
+bound "$overtime"
+if [ -n "$sealed" ] && [ -n "$settled" ] && [ "$ended" -eq 1 ] && [ -n "$bound" ] && down 0 "$@"; then
   unread=$($bound wc -c 3>&-) && [ "$unread" -eq 0 ] && printf '%s\\n' "$sealed" | each release "$overtime" "$@"
+fi
+[ -z "$cgroup" ] || rmdir "$cgroup"/*/ "$cgroup" </dev/null 3>&-
+if [ -n "$own" ] && gone "$@"; then
+  read -r line <"$own"
+  [ "$line" != $$ ] || printf ${DOWN} >"$own"
 fi
 `;
 
@@ -229,19 +341,28 @@ export type GuardShell = "/bin/bash" | "/bin/sh";
 
 /** Returns the program of a switch that carries out `plan`. */
 export function posixGuard(plan: SwitchPlan, shell: GuardShell = bestShell()): SwitchProgram {
-  const { off, stop, kill, release } = plan;
+  const { off, stop, kill, release, lastResort, owners = [], mark = "" } = plan;
   const variables = Object.entries(release?.env ?? {}).map(([name, value]) => `${name}=${value}`);
-  const phases = { off, stop, kill, release: release ? [["env", ...variables, ...release.command]] : [] };
+  const { ways: power = [], otherWays: other = power } = lastResort ?? {};
+  const phases = { off, stop, kill, power, other, release: release ? [["env", ...variables, ...release.command]] : [] };
   const counted = Object.entries(phases).flatMap(([phase, commands]) =>
-    commands.flatMap((command) => [phase, String(command.length), ...command])
+    commands.flatMap((command, at) => [phase, phase === "stop" && owners[at] || "", String(command.length), ...command])
   );
   const seconds = (ms: number) => (Math.max(1, ms) / 1_000).toFixed(3);
   const times = [plan.offMs, plan.stopMs, plan.killMs, plan.againMs, plan.hurriedMs, plan.overtimeMs].map(seconds);
+  const ticks = (ms = 0) => String(Math.ceil(ms / TICK_MS));
+  const deadline = [
+    ...[Math.max(1, plan.stopMs), plan.poolMs, plan.sharesMs].map((ms) => ticks(ms)),
+    plan.killsFirst ? "1" : "",
+    ticks(lastResort && power.length > 0 ? Math.max(1, lastResort.withinMs / power.length) : 0),
+    lastResort?.later ?? "",
+    plan.pidFile ?? "",
+  ];
   return {
     command: [shell, "-c", LAUNCH, shell, `${SWITCH_NAME} ${plan.group}`],
     env: { BATON_SWITCH: SCRIPT },
     mark: plan.mark,
-    plan: wordLines([plan.mark ?? "", ...times, release?.input ?? "", ...counted]),
+    plan: wordLines([mark, ...times, release?.input ?? "", cgroupOf(mark) ?? "", ...deadline, ...counted]),
   };
 }
 

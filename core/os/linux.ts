@@ -9,9 +9,9 @@ import { unitOf } from "./leave_cgroup.ts";
 import * as commands from "./linux_commands.ts";
 import { announce, awaitDetection, notifyNeighbours, readNics, whoHas } from "./linux_neighbours.ts";
 import { parsePing } from "./linux_output.ts";
-import { KERNEL_DOOR, linuxPower, linuxPowerLines } from "./linux_power.ts";
+import { KERNEL_DOOR, knockCommand, linuxPower, linuxPowerLines } from "./linux_power.ts";
 import { machineFacts } from "./machine_facts.ts";
-import { killMarked, marked } from "./marked_processes.ts";
+import { CGROUPS, killMarked, marked } from "./marked_processes.ts";
 import type { Nic, NicAddress } from "./machine_state.ts";
 import type { DeadMansSwitch, MachineFacts, Os, SwitchPlan } from "./os.ts";
 import { LinuxVolumes } from "./linux_volumes.ts";
@@ -22,10 +22,14 @@ import { WatchdogDevice } from "./watchdog.ts";
 /** Messages are parsed in some places, so they must not be translated. */
 const ENGLISH = { LC_ALL: "C" };
 
+/** Runs a command that removes the address `$1`. That fails if the address is gone already, which is no failure here. */
+const REMOVE_ADDRESS = 'ip=$1; shift; "$@" || { left=$(ip -o addr show to "$ip") && [ -z "$left" ]; }';
+
 /** Linux with iproute2 and systemd. */
 export class LinuxOs extends Systemd implements Os {
   readonly name = "linux";
   readonly volumes = new LinuxVolumes();
+  readonly cgroups = CGROUPS;
 
   hostname(): string {
     return Deno.hostname();
@@ -87,7 +91,7 @@ export class LinuxOs extends Systemd implements Os {
   }
 
   removeAddressCommand(nic: string, ip: string): CommandLine {
-    return commands.removeAddress(nic, ip);
+    return ["sh", "-c", REMOVE_ADDRESS, "remove-address", ip, ...commands.removeAddress(nic, ip)];
   }
 
   whoHas(nic: string, ip: string, timeoutMs: number, signal: AbortSignal): Promise<string | null> {
@@ -125,6 +129,10 @@ export class LinuxOs extends Systemd implements Os {
 
   async power(action: "shutdown" | "reboot", reason: string, withinMs: number): Promise<void> {
     await endMachine(action, linuxPower(action, linuxPowerLines(action, reason), KERNEL_DOOR), withinMs);
+  }
+
+  powerCommands(action: "shutdown" | "reboot", reason: string): CommandLine[] {
+    return [...linuxPowerLines(action, reason), knockCommand(action, KERNEL_DOOR)];
   }
 
   killMarked(mark: string, signal: AbortSignal): Promise<string[]> {

@@ -1,12 +1,13 @@
 /**
- * Finds the processes of a group by a mark in their environment. Everything that an agent starts for a group carries
- * the mark. Children inherit it, even those that leave their process group and session and whose parents are all gone.
+ * Finds the processes of a group, or of one of its resources. Each has a mark, which names a cgroup (`cgroups.ts`) and
+ * stands in the environment of everything that an agent starts for it. The environment finds what has no cgroup: the
+ * programs of an agent without root or cgroups, those of earlier releases, and those that were moved out of it.
  *
- * A process belongs to the group in three cases: its environment has the mark; it is in the session of a marked process
- * (whose leader is marked too, or gone); or it descends from a process that belongs. Two kinds escape: processes that
- * have cleared their environment and also left their session and their parents, and processes that others start (a
- * service manager, a container engine, cron). An agent without the right to read a process's environment does not see
- * that process either.
+ * A process belongs in four cases: it is in the cgroup; its environment has the mark; it is in the session of such a
+ * process (whose leader is one too, or gone); or it descends from a process that belongs. Two kinds escape: processes
+ * outside the cgroup that have cleared their environment and also left their session and their parents, and processes
+ * that others start (a service manager, a container engine, cron). An agent without the right to read a process's
+ * environment does not see that process either.
  *
  * On Windows the mark names a job object instead (`windows/jobs.ts`).
  *
@@ -15,10 +16,26 @@
 import { join } from "node:path";
 import { pause } from "../base/pause.ts";
 import { sharedRead } from "../base/shared_read.ts";
+import { cgroupOf, inCgroup, logins, removeEmptyCgroups } from "./cgroups.ts";
+import type { Cgroups } from "./cgroup_control.ts";
+import { SWITCH_NAME } from "./switch_lines.ts";
 import { inJob, killJob } from "./windows/jobs.ts";
 
 /** The environment variable with the mark. */
 export const MARK_VARIABLE = "BATON_MARK";
+/** The environment variable with the name of the resource. */
+export const RESOURCE_VARIABLE = "BATON_RESOURCE";
+
+/** Returns the mark of one resource of the group with `mark`. Only for systems with {@linkcode CGROUPS}. */
+export function resourceMark(mark: string, resource: string): string {
+  return `${mark}${resource}`;
+}
+
+/** Returns the cgroup in which a program with these variables is born; undefined if it has none. */
+export function cgroupFor(env: Readonly<Record<string, string>> = {}): string | undefined {
+  const { [MARK_VARIABLE]: mark, [RESOURCE_VARIABLE]: resource } = env;
+  return mark && resource ? cgroupOf(resourceMark(mark, resource)) : undefined;
+}
 
 /** Files that are read at the same time: a machine has thousands of processes. */
 const AT_ONCE = 64;
@@ -44,9 +61,11 @@ export interface ProcessRow {
 export function belonging(rows: readonly ProcessRow[], spared: number): ProcessRow[] {
   const byPid = new Map(rows.map((row) => [row.pid, row]));
   const found = new Set(rows.filter(({ marked, pid }) => marked && pid !== spared).map(({ pid }) => pid));
+  // The stop commands of a dead man's switch are in its session, and it must outlive them.
+  const switches = new Set(rows.filter(({ name }) => name === SWITCH_NAME).map(({ session }) => session));
   const sessions = new Set(
     rows.filter(({ pid }) => found.has(pid)).map(({ session }) => session)
-      .filter((leader) => leader > 0 && (byPid.get(leader)?.marked ?? true)),
+      .filter((leader) => leader > 0 && !switches.has(leader) && (byPid.get(leader)?.marked ?? true)),
   );
   for (let size = -1; size !== found.size;) {
     size = found.size;
@@ -94,6 +113,25 @@ export async function marked(mark: string, signal: AbortSignal, proc = "/proc"):
   return belonging(await processes(mark, proc), Deno.pid).map(called);
 }
 
+/** The members of resources on Linux. */
+export const CGROUPS: Cgroups = {
+  async members(mark) {
+    const rows = belonging(await processes(mark, "/proc"), Deno.pid);
+    const all = rows.map(called);
+    if (cgroupOf(mark) === undefined) return { all, outside: undefined };
+    const inside = await inCgroup(mark);
+    const missing = rows.filter(({ pid }) => !inside.includes(pid));
+    // One that has ended since is in no cgroup either.
+    const outside = await Promise.all(missing.map(({ pid }) => row(pid, "/proc")));
+    return { all, outside: missing.filter((_, at) => outside[at]).map(called) };
+  },
+  async terminate(mark) {
+    for (const { pid } of belonging(await processes(mark, "/proc"), Deno.pid)) kill(pid, "SIGTERM");
+  },
+  logins: () => logins(),
+  removeEmpty: removeEmptyCgroups,
+};
+
 function called({ name, pid }: ProcessRow): string {
   return `${name} (process ${pid})`;
 }
@@ -106,7 +144,14 @@ const NEVER = new AbortController().signal;
 
 async function processes(mark: string, proc: string): Promise<ProcessRow[]> {
   const rows = await (proc === "/proc" ? readOwn(NEVER) : readAll(proc));
-  return rows.map(({ marks, ...row }) => ({ ...row, marked: marks.includes(mark) }));
+  // Last, so that it has the child of a daemon that forked and ended while the list of processes was read.
+  const inside = new Set(await inCgroup(mark));
+  const known = new Set(rows.map(({ pid }) => pid));
+  const young = [...inside].filter((pid) => !known.has(pid)).map(async (pid) =>
+    await row(pid, proc) ?? { pid, name: "a program", parent: 0, session: 0, marks: [] }
+  );
+  const all: Row[] = [...rows, ...await Promise.all(young)];
+  return all.map(({ marks, ...row }) => ({ ...row, marked: inside.has(row.pid) || marks.includes(mark) }));
 }
 
 async function readAll(proc: string): Promise<Row[]> {
@@ -139,8 +184,11 @@ async function row(pid: number, proc: string): Promise<Row | undefined> {
 async function marksOf(pid: number, proc: string): Promise<string[]> {
   try {
     const environment = await environmentOf(join(proc, String(pid)));
-    const name = `${MARK_VARIABLE}=`;
-    return environment.split("\0").filter((entry) => entry.startsWith(name)).map((entry) => entry.slice(name.length));
+    const entries = environment.split("\0");
+    const values = (name: string) =>
+      entries.filter((entry) => entry.startsWith(`${name}=`)).map((entry) => entry.slice(name.length + 1));
+    const resources = values(RESOURCE_VARIABLE);
+    return values(MARK_VARIABLE).flatMap((mark) => [mark, ...resources.map((name) => resourceMark(mark, name))]);
   } catch {
     return [];
   }
@@ -159,9 +207,9 @@ async function environmentOf(folder: string): Promise<string> {
   }
 }
 
-function kill(pid: number): void {
+function kill(pid: number, signal: Deno.Signal = "SIGKILL"): void {
   try {
-    Deno.kill(pid, "SIGKILL");
+    Deno.kill(pid, signal);
   } catch {
     // It has ended meanwhile.
   }

@@ -7,6 +7,7 @@
  *
  * @module
  */
+import type { Cgroups } from "./cgroup_control.ts";
 import type { ExecResult } from "./exec_result.ts";
 import type { Nic } from "./machine_state.ts";
 import type { ServiceControl } from "./service_control.ts";
@@ -71,6 +72,8 @@ export interface Os extends ServiceControl {
   killMarked(mark: string, signal: AbortSignal): Promise<string[]>;
   /** Returns the processes that {@linkcode Os.killMarked} would kill, by name and number. */
   marked(mark: string, signal: AbortSignal): Promise<string[]>;
+  /** Absent: only the processes of a whole group can be told from others, and they can't be asked to end. */
+  readonly cgroups?: Cgroups | undefined;
   /** Runs a program without a shell. Kills it with all its children when the signal aborts. */
   exec(
     command: readonly [string, ...string[]],
@@ -81,10 +84,12 @@ export interface Os extends ServiceControl {
   /** Returns the watchdog device of that name, or null when the system has none. */
   watchdog(device: string): WatchdogDevice | null;
   /**
-   * Turns the machine off or reboots it at once. Nothing else in the program can. Tries harsher ways when one fails or
+   * Turns the machine off or reboots it at once. Nothing else in the agent can. Tries harsher ways when one fails or
    * has not ended the machine in its share of `withinMs`. Throws when all have failed.
    */
   power(action: "shutdown" | "reboot", reason: string, withinMs: number): Promise<void>;
+  /** Returns the ways in which a dead man's switch does the same, each harsher than the one before. */
+  powerCommands?(action: "shutdown" | "reboot", reason: string): CommandLines;
   /** Does ahead what makes switches slow to start. `dir` is the state folder. Absent: nothing does. */
   prepareSwitches?(dir: string): Promise<void>;
   /**
@@ -107,6 +112,16 @@ export interface SwitchPlan {
   /** Runs stop scripts and stops services, one after the other, each within `stopMs`. */
   stop: CommandLines;
   stopMs: number;
+  /** For each command of `stop`, the resource whose members end after it; empty if there is none. */
+  owners?: readonly string[];
+  /**
+   * The time that the commands of `stop` and their members have together beyond `stopMs`, as far as the deadline
+   * leaves it beside `sharesMs`, which is the time of all other steps.
+   */
+  poolMs?: number;
+  sharesMs?: number;
+  /** Without such time, it acts as after {@linkcode DeadMansSwitch.hurry}. */
+  killsFirst?: boolean;
   /** Kills, each within `killMs`; then everything that belongs to `mark` is killed. */
   kill: CommandLines;
   mark?: string;
@@ -117,6 +132,14 @@ export interface SwitchPlan {
   hurriedMs: number;
   /** The time for a last try of each command of `off` and `stop` that failed, and for the last search for `mark`. */
   overtimeMs: number;
+  /**
+   * Ends the machine within `withinMs` if the group is not down at the deadline. Until then the switch tries again and
+   * again. The file `later` may move the deadline: it has the process id of the switch and a time in hundredths of a
+   * second since the boot.
+   */
+  lastResort?: { ways: CommandLines; otherWays?: CommandLines; withinMs: number; later?: string };
+  /** The file with the process id of the switch. When the group is down, the switch writes `down` into it instead. */
+  pidFile?: string;
   /**
    * Runs last, within `overtimeMs`, with `input` as its standard input. But only if the agent has died while the switch
    * was settled, and all commands of `off` and `stop` have succeeded.
@@ -142,6 +165,17 @@ export interface DeadMansSwitch {
   reseal(input: string): void;
   /** From now on the switch fires unless the agent calls again within `ms`. Before the first call it waits for ever. */
   alive(ms: number): void;
+  /** Sets the deadline, by which the group has to be down, to `ms` from now. */
+  deadline?(ms: number): void;
+  /**
+   * Says that the first `count` commands of `stop` belong to resources that are down, so their failure is no reason for
+   * the last resort. Resolves when the switch will learn this even if the agent dies.
+   */
+  excuse?(count: number): Promise<void>;
+  /** Lets the last resort take the `otherWays`: the agent has begun that end of the machine itself. */
+  yieldWays?(): Promise<void>;
+  /** Takes {@linkcode DeadMansSwitch.hurry} back. */
+  calm?(): void;
   /**
    * Reports that the stop time is running and the agent is using it. If the switch fires now, it removes the addresses
    * and kills at once, and runs the stop commands afterwards in the time that is left.

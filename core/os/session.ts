@@ -7,7 +7,7 @@
  * on an overloaded machine. So the thread only starts `setsid`, which needs no copy (vfork), and that process goes on
  * by itself:
  *
- *     setsid [env -C FOLDER] nice -n N PROGRAM ...
+ *     setsid [env -C FOLDER] [sh, which enters a cgroup] nice -n N PROGRAM ...
  *
  * Each of them replaces the one before, so the process id stays. A system without them starts the program directly.
  *
@@ -15,6 +15,7 @@
  */
 import { existsSync } from "node:fs";
 import { given } from "../base/given.ts";
+import { entering } from "./cgroups.ts";
 import type { ExecResult } from "./exec_result.ts";
 import { killTree } from "./kill_tree.ts";
 import { niceToOrdinary } from "./priority.ts";
@@ -24,6 +25,8 @@ export interface SessionOptions extends Pick<Deno.CommandOptions, "stdin" | "std
   /** All of its variables. */
   env: Record<string, string>;
   cwd?: string | undefined;
+  /** The folder of the cgroup in which it is born. */
+  cgroup?: string | undefined;
   /** It keeps the priority of the agent. */
   urgent?: boolean;
 }
@@ -42,7 +45,7 @@ let tools: { setsid: string; env: string; nice: string } | null | undefined;
 
 /** Starts a program. If that fails, this throws, or its result says so later: see {@linkcode startError}. */
 export function startInSession(command: readonly [string, ...string[]], options: SessionOptions): Session {
-  const { cwd, urgent = false, ...rest } = options;
+  const { cwd, cgroup, urgent = false, ...rest } = options;
   const common = { stdin: "null", stdout: "null", stderr: "null", ...rest, clearEnv: true } as const;
   if (tools === undefined) tools = findTools();
   const [program, ...args] = command;
@@ -54,7 +57,9 @@ export function startInSession(command: readonly [string, ...string[]], options:
     // Only the root folder can't hang.
     const [own, enter] = cwd === undefined || cwd === "/" ? [given({ cwd }), []] : [{}, [tools.env, "-C", cwd]];
     const lower = [tools.nice, "-n", String(urgent ? 0 : niceToOrdinary())];
-    child = new Deno.Command(tools.setsid, { ...common, ...own, args: [...enter, ...lower, ...command] }).spawn();
+    const born = cgroup === undefined ? [] : entering(cgroup, options.env);
+    const words = [...enter, ...born, ...lower, ...command];
+    child = new Deno.Command(tools.setsid, { ...common, ...own, args: words }).spawn();
   }
   return {
     child,

@@ -25,10 +25,10 @@ import { startDeadMansSwitch } from "./dead_mans_switch.ts";
 import { type CommandLine, exec } from "./exec.ts";
 import { posixGuard } from "./guard_script.ts";
 import { entryNames, readIfThere, removeIfThere } from "./machine_files.ts";
-import { killMarked, marked } from "./marked_processes.ts";
+import { CGROUPS, killMarked, marked } from "./marked_processes.ts";
 import type { Nic, NicAddress, ServiceState } from "./machine_state.ts";
 import type { DeadMansSwitch, Os, SwitchPlan } from "./os.ts";
-import { ifThere, removeCommand } from "./simulated_commands.ts";
+import { ifThere, removeCommand, writeCommand } from "./simulated_commands.ts";
 import { SimulatedVolumes } from "./simulated_volumes.ts";
 import { WatchdogDevice } from "./watchdog.ts";
 import { armSwitch, prepareSwitches } from "./windows/switch_start.ts";
@@ -46,6 +46,7 @@ const POWERED_OFF_STATUS = 143;
 export class SimulatedOs implements Os {
   readonly name = "simulated";
   readonly volumes: SimulatedVolumes;
+  readonly cgroups = WINDOWS ? undefined : CGROUPS;
   readonly #machine: string;
   readonly #endProcess: EndProcess;
 
@@ -192,6 +193,12 @@ export class SimulatedOs implements Os {
     await Deno.writeTextFile(join(this.#machine, "power"), `${JSON.stringify({ action, reason })}\n`);
     await Deno.writeTextFile(join(this.#machine, "boot"), String(Number(this.boot()) + 1));
     this.#endProcess(action);
+  }
+
+  /** They do nothing after the end of this boot, which the switch of a real machine would not outlive. */
+  powerCommands(action: "shutdown" | "reboot", reason: string): CommandLine[] {
+    const [boot, power] = [String(Number(this.boot()) + 1), `${JSON.stringify({ action, reason })}\n`];
+    return [writeCommand(join(this.#machine, "boot"), boot, join(this.#machine, "power"), power)];
   }
 
   killServiceCommand(service: string): CommandLine {

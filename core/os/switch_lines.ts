@@ -8,6 +8,10 @@ export const SWITCH_NAME = "deadmans-switch";
  * by one.
  */
 export const LINE_BYTES = 16;
+/** The unit of a deadline, which counts from the boot of the machine: that of `/proc/uptime`. */
+export const TICK_MS = 10;
+/** The word that a switch leaves in place of its process id when it has taken its group down. */
+export const DOWN = "down";
 /** The longest wait that fits into a line, in milliseconds. */
 const MAX_WAIT_MS = 99_999_999;
 
@@ -19,6 +23,10 @@ const MAX_WAIT_MS = 99_999_999;
  *     begun 12345      a program of the agent runs, as leader of that process group
  *     ended 12345      it has ended
  *     hurry            the stop time runs already: kill before asking to stop
+ *     calm             not any more
+ *     by 123456        the deadline, in ticks since the boot: the group is down by then, or the last resort follows
+ *     excuse 2         so many of the first stop commands belong to resources that are down
+ *     other            the last resort takes its other ways
  *     settled          the agent has nothing in flight: release the group if the agent dies
  *     unsettled        not any more
  *     unseal           a new input for the release begins
@@ -35,11 +43,20 @@ export const LINES = {
   begun: (pid: number) => line(`begun ${pid}`),
   ended: (pid: number) => line(`ended ${pid}`),
   hurry: () => line("hurry"),
+  calm: () => line("calm"),
+  by: (uptimeMs: number) => line(`by ${ticks(uptimeMs)}`),
+  excuse: (count: number) => line(`excuse ${count}`),
+  other: () => line("other"),
   settle: (settled: boolean) => line(settled ? "settled" : "unsettled"),
   /** `input` is ASCII without white space. */
   reseal: (input: string) =>
     ["unseal", ...(input.match(/.{1,10}/g) ?? []).map((part) => `seal ${part}`), "sealed"].map(line),
 } as const;
+
+/** Returns a time since the boot in ticks. */
+export function ticks(uptimeMs: number): number {
+  return Math.max(1, Math.floor(uptimeMs / TICK_MS));
+}
 
 function line(text: string): string {
   return `${text.padEnd(LINE_BYTES - 1)}\n`;

@@ -1,4 +1,5 @@
 import type { SwitchHappenings } from "../cluster/reasons/switch.ts";
+import type { Blindness } from "../cluster/stopping/sight.ts";
 import type { Wording } from "./words.ts";
 
 /** The sentences about dead man's switches. */
@@ -14,4 +15,40 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
   "switch-lost": ({ group, message }) =>
     `The dead man's switch of ${group} was killed, and can't be started again (${message}). Until it can, an agent that ` +
     "dies or hangs leaves the group up. See what killed it, and whether this machine has memory and processes left.",
+  "switch-sees": ({ group }) =>
+    `Baton sees all of ${group}. If the agent dies, another server takes over as soon as the group is down here.`,
+  "switch-blind": ({ group, resource, blindness }) =>
+    `If the agent dies, another server takes ${group} over only after the detection time: ${
+      blindnessClause(resource, blindness)
+    }.`,
+  "members-awaited": ({ resource, processes }) =>
+    `The stop of ${resource} has ended, and Baton waits for its processes: ${processes}. If they are meant to stay, ` +
+    "write `leftovers: keep` under the resource.",
+  "members-ended": ({ resource, processes, signal }) =>
+    `Processes of ${resource} have outlived its stop, and get ${signal}: ${processes}. If they are meant to stay, ` +
+    "write `leftovers: keep` under the resource.",
+  "stop-excused": ({ group, resource, message }) =>
+    `The stop of ${resource} fails while nothing of it runs (${message}). ${group} may start all the same. In an ` +
+    "emergency, only a stop that succeeds counts.",
 };
+
+/** Returns why Baton can't see a resource end, and what would change that. */
+function blindnessClause(resource: string, blindness: Blindness): string {
+  const asService = "a resource of the type service would be seen";
+  switch (blindness.kind) {
+    case "no-command":
+      return `the dead man's switch has no command that takes ${resource} down`;
+    case "drop-in":
+      return `${resource} is a drop-in, whose end the dead man's switch can't see`;
+    case "no-cgroup":
+      return `${resource} has no cgroup that shows all its processes; the agent needs root and cgroups of version 2`;
+    case "no-member":
+      return `the start of ${resource} has left no process whose end Baton could see; ${asService}`;
+    case "client":
+      return `${resource} runs under another manager, of which Baton sees only ${blindness.process}; ${asService}`;
+    case "escaped":
+      return `${blindness.process} runs outside the cgroup of ${resource}, so others may too`;
+    case "login":
+      return `processes of ${resource} may have moved into the login ${blindness.login}; setpriv, unlike su, opens none`;
+  }
+}

@@ -27,6 +27,8 @@ const STOP_MS = 15_000;
 export const APP_PORT = 7000;
 /** The programs that must never reach the machine that the lab runs on. */
 const POWER_PROGRAMS = ["systemctl", "poweroff", "reboot", "shutdown"];
+/** `ip netns exec` mounts a /sys of its own, without the cgroups that a server has. */
+const WITH_CGROUPS = 'mount -t cgroup2 cgroup2 /sys/fs/cgroup; exec "$@"';
 
 /** The programs that a running agent may start at any moment. */
 const PASSING = /^(?:\S*\/)?(?:ping|ip) /;
@@ -222,7 +224,7 @@ export class LabServer {
       ? [Deno.execPath(), "run", "-A", "-q", MAIN]
       : [this.parts.executable];
     return new Deno.Command("ip", {
-      args: ["netns", "exec", this.network.namespace(this.name), ...baton, ...args],
+      args: ["netns", "exec", this.network.namespace(this.name), "sh", "-c", WITH_CGROUPS, "sh", ...baton, ...args],
       env: {
         ...this.parts.env,
         NO_COLOR: "1",

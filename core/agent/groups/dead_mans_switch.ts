@@ -9,12 +9,17 @@
  *     the end of the lease + pause   the switch kills what the agent was running, then does what an emergency stop does, in the
  *                                     same order and the same shares: addresses, stops, kill, once more
  *     ... + switchMs of the stop time that has ended (`core/cluster/stopping/stop_budget.ts`)
- *     ... + the rest of it            margin: waking the switch, starting its commands
+ *     ... + the rest of it            the last resort, if the group is not down: what `emergencyStop` says
  *
  * Together that is lease + pause + stop after a heartbeat that a majority has confirmed, which is the left side of the
  * safety inequality (`core/cluster/timing.ts`): an agent that is paused for ever is not worse than one that runs. The
  * agent tells the switch the end of the lease, not "alive" as such. A lease counts from the *send* time of a confirmed
  * heartbeat, so an agent that runs but is not heard gains nothing by saying so.
+ *
+ * The beginning of the last resort is the *deadline*, a time on the clock of this boot. It follows from the end of a
+ * lease and from nothing else, so only votes move it: those for this agent, also when it wakes up beside a switch that
+ * has fired, or those for its successor (`group_startup.ts`). An agent that dies early in its lease leaves the switch
+ * that much more time.
  *
  * An agent that makes an emergency stop runs the same stop actions. It keeps the switch off for `pause` at a time, for
  * as long as the emergency stop lasts, so that the two don't run one stop action beside each other; if it is paused in
@@ -25,7 +30,7 @@
  * ended by itself while the lease lasts was killed by somebody: it is armed again.
  *
  * A switch may also fire beside an agent that runs, if it was held up itself. It says so first, and the agent makes an
- * emergency stop. So nothing is started, and no switch armed, under that epoch again.
+ * emergency stop. So nothing is started under that epoch again.
  *
  * A pause of the whole machine stops the switch too; it fires when the machine goes on. Until then nothing runs here,
  * but the address is still on the NIC and the service's connections still open: for the moment between the end of the
@@ -34,17 +39,18 @@
  * @module
  */
 import { duration, measured } from "../../base/durations.ts";
-import type { GroupConfig } from "../../config/config.ts";
+import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import {
+  deadlineMs,
   type EmergencyStopAction,
   emergencyStopBudget,
-  hurriedMs,
-  overtimeMs,
+  powerMs,
+  type StopTiming,
   SWITCH_NEWS,
-  switchMs,
+  switchBudget,
 } from "../../cluster/stopping/stop_budget.ts";
+import { type Blindness, blindnessOf, type Members, runsPrograms } from "../../cluster/stopping/sight.ts";
 import type { Happening } from "../../cluster/reasons/happening.ts";
-import type { Timing } from "../../cluster/timing.ts";
 import type { DeadMansSwitch, SwitchPlan } from "../../os/os.ts";
 import { every } from "../../base/callbacks.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
@@ -67,9 +73,6 @@ const PIPE_MS = 1_000;
 /** The time between two looks at whether a release is still good. */
 const RESEAL_MS = 1_000;
 
-/** The times that a guard needs, in milliseconds. */
-export type SwitchTiming = Pick<Timing, "pauseMs" | "stopMs">;
-
 /** The optional parts of a guard. */
 export interface SwitchExtras {
   /** Remembers the switch for the agent's successor. Absent if there will be none. */
@@ -78,6 +81,8 @@ export interface SwitchExtras {
   mark?: string;
   /** The answer to an emergency stop that left something up; default: `shutdown`. */
   emergencyStop?: EmergencyStopAction;
+  /** True if the switch may give that answer too. */
+  mayEndMachine?: boolean;
   /** Reports something that an operator should know. */
   report?(happening: Happening): void;
   /** Is called when the switch has fired although this agent runs. */
@@ -102,6 +107,23 @@ export class GroupSwitch {
   #needed = new AbortController();
   /** True once an operator was told that the switch ends with the agent's service. */
   #toldTied = false;
+  /** The times of the lease under which the switch was armed. */
+  #timing: StopTiming;
+  /** The deadline that the switch was told last, on the clock of `performance.now()`. */
+  #deadlineMs = -Infinity;
+  /** The armed switch, once it has fired. */
+  #fired: DeadMansSwitch | null = null;
+  /** The resource of each stop command in the latest plan. */
+  #stopped: readonly string[] = [];
+  /** The resources that are known to be down, and the number of stop commands that the switch excuses for that. */
+  readonly #down = new Set<string>();
+  #excused = 0;
+  /** The resources for which the switch can't vouch, whatever their starts leave, and after what these have left. */
+  #unseen = new Map<string, Blindness>();
+  readonly #unseenNow = new Map<string, Blindness>();
+  /** True if the others would believe a release, and the last thing that an operator was told about it. */
+  #releases = false;
+  #toldSight: string | undefined;
   /** The time at which the switch fires unless it hears more, on the clock of `performance.now()`. */
   #firesMs = -Infinity;
   /**
@@ -113,9 +135,11 @@ export class GroupSwitch {
   constructor(
     private group: GroupConfig,
     private readonly contexts: Contexts,
-    private readonly timing: SwitchTiming,
+    private readonly timing: () => StopTiming,
     private readonly extras: SwitchExtras = {},
-  ) {}
+  ) {
+    this.#timing = timing();
+  }
 
   get isArmed(): boolean {
     return this.#armed !== null;
@@ -129,23 +153,96 @@ export class GroupSwitch {
   /** Arms the switch unless it is armed. */
   arm(signal: AbortSignal): Promise<void> {
     return this.#next(async () => {
-      if (this.#armed) return;
-      const plan = await this.#plan(signal);
-      signal.throwIfAborted();
-      this.#needed.abort();
-      this.#needed = new AbortController();
-      if (plan.off.length + plan.stop.length > 0) await this.#set(plan);
+      if (!this.#armed) await this.#armAnew(signal);
     });
+  }
+
+  /** Lets the switch go by the lease again after an emergency stop. Replaces one that has fired. */
+  confirm(signal: AbortSignal): Promise<void> {
+    this.#armed?.calm?.();
+    this.live();
+    return this.#next(async () => {
+      const before = this.#armed;
+      if (before !== null && before !== this.#fired) return;
+      try {
+        await this.#armAnew(signal);
+      } finally {
+        if (this.#armed !== before) await before?.disarm();
+      }
+    });
+  }
+
+  async #armAnew(signal: AbortSignal): Promise<void> {
+    this.#timing = this.timing();
+    const plan = await this.#plan(signal);
+    signal.throwIfAborted();
+    this.#needed.abort();
+    this.#needed = new AbortController();
+    if (plan.off.length + plan.stop.length > 0) await this.#set(plan);
   }
 
   /** Tells the switch how long the lease lasts now. */
   live(): void {
-    const { pauseMs } = this.timing;
-    this.#sendLease(this.contexts.leaseLeftMs(this.group.name) + pauseMs, pauseMs * SWITCH_NEWS);
+    const { pauseMs } = this.#timing;
+    const [armed, leftMs, newsMs] = [this.#armed, this.contexts.leaseLeftMs(this.group.name), pauseMs * SWITCH_NEWS];
+    const ms = deadlineMs(leftMs, this.#timing);
+    const isNews = leftMs > 0 && leftMs < Infinity && performance.now() + ms > this.#deadlineMs + newsMs;
+    if (armed && isNews) {
+      this.#deadlineMs = performance.now() + ms;
+      if (armed === this.#fired) void this.extras.switches?.postpone(this.group.name, armed.pid, ms);
+      else armed.deadline?.(ms);
+    }
+    // A deadline goes with the word about its lease.
+    this.#sendLease(leftMs + pauseMs, isNews ? 0 : newsMs);
+  }
+
+  /** Notes that the agent ends the machine. The last resort must not turn a reboot into a shutdown, or the reverse. */
+  async machineEnds(action: "shutdown" | "reboot"): Promise<void> {
+    if (action !== (this.extras.emergencyStop ?? "shutdown")) await this.#armed?.yieldWays?.();
+  }
+
+  /** Notes whether a resource is known to be down. Resolves when the switch will know that. */
+  async note(resource: string, isDown: boolean): Promise<void> {
+    if (isDown) this.#down.add(resource);
+    else this.#down.delete(resource);
+    await this.#excuse();
+  }
+
+  async #excuse(): Promise<void> {
+    const first = this.#stopped.findIndex((resource) => !this.#down.has(resource));
+    const count = first < 0 ? this.#stopped.length : first;
+    if (count === this.#excused || !this.#armed?.excuse) return;
+    this.#excused = count;
+    await atMost(PIPE_MS, this.#armed.excuse(count));
+  }
+
+  /** True if it matters what the start of a resource leaves, because the switch might release the group. */
+  wantsMembers({ type }: ResourceConfig): boolean {
+    return this.#releases && this.#unseen.size === 0 && runsPrograms(type);
+  }
+
+  /** Notes what the start of a resource has left. */
+  started({ name, type }: ResourceConfig, members: Members): void {
+    const blindness = blindnessOf({ type, isDropIn: false, hasCommand: true }, members);
+    if (blindness) this.#unseenNow.set(name, blindness);
+    else this.#unseenNow.delete(name);
+  }
+
+  /** Tells an operator whether the switch would release the group that is up now, unless that is known. */
+  tellSight(): void {
+    const [resource, why] = [...this.#unseen, ...this.#unseenNow][0] ?? [];
+    const sight = `${resource} ${why?.kind}`;
+    if (!this.#releases || sight === this.#toldSight) return;
+    this.#toldSight = sight;
+    const { name: group } = this.group;
+    this.extras.report?.(
+      resource && why ? { kind: "switch-blind", group, resource, blindness: why } : { kind: "switch-sees", group },
+    );
   }
 
   /** Says whether the group is up with nothing in flight. Resolves when the switch will know that. */
-  settle(settled: boolean): Promise<unknown> {
+  settle(isQuiet: boolean): Promise<unknown> {
+    const settled = isQuiet && this.#unseenNow.size === 0;
     if (!this.#armed || !this.#sealed || settled === this.#settled) return this.#told;
     this.#settled = settled;
     return this.#told = atMost(PIPE_MS, this.#armed.settle(settled));
@@ -166,7 +263,7 @@ export class GroupSwitch {
    * Keeps the switch off for as long as the agent runs and stops everything itself. Returns a function that ends this.
    */
   hold(): () => void {
-    const { pauseMs } = this.timing;
+    const { pauseMs } = this.#timing;
     const sendLease = () => this.#sendLease(pauseMs, 0);
     if (this.extras.emergencyStop !== "stop-service") this.#armed?.hurry();
     sendLease();
@@ -193,17 +290,24 @@ export class GroupSwitch {
       this.#toldTied = true;
       this.extras.report?.({ kind: "switch-tied", group: this.group.name, message: armed.tied });
     }
-    this.#firesMs = -Infinity;
+    this.#firesMs = this.#deadlineMs = -Infinity;
+    this.#excused = 0;
     this.live();
     this.#watch(armed, plan, this.#needed.signal).catch(() => {});
     // This may fail, and the switch stays armed all the same.
-    await this.extras.switches?.add(this.group.name, armed.pid);
+    await Promise.all([this.#excuse(), this.extras.switches?.add(this.group.name, armed.pid)]);
   }
 
   /** Arms a new switch when somebody has killed this one, and reports one that has fired. */
   async #watch(armed: DeadMansSwitch, plan: SwitchPlan, needed: AbortSignal): Promise<void> {
     const fired = await armed.fired;
-    if (fired && this.#armed === armed) this.extras.fired?.();
+    if (fired && this.#armed === armed) {
+      this.#fired = armed;
+      // It may not have read the latest deadline.
+      this.#deadlineMs = -Infinity;
+      this.live();
+      this.extras.fired?.();
+    }
     await armed.ended;
     await this.#next(() => {
       if (this.#armed === armed) this.#armed = null;
@@ -246,7 +350,8 @@ export class GroupSwitch {
   async #plan(signal: AbortSignal): Promise<SwitchPlan> {
     const { name, resources } = this.group;
     const reversed = resources.toReversed();
-    let isWhole = resources.every(({ plugin }) => plugin.guard !== undefined);
+    const commanded = new Set<string>();
+    const stopped: ResourceConfig[] = [];
     const of = async (which: "guard" | "kill", address: boolean) => {
       const commands: (readonly [string, ...string[]])[] = [];
       for (const resource of reversed.filter(({ plugin }) => (plugin.address ?? false) === address)) {
@@ -255,25 +360,37 @@ export class GroupSwitch {
         const subject = { name: resource.name, options: resource.options, group: name };
         const work = (within: AbortSignal) => ask.call(resource.plugin, this.contexts.of(subject, within));
         const own = await bounded(signal, resource.activateTimeoutMs, work);
-        if (which === "guard" && own.length === 0) isWhole = false;
+        if (which === "guard" && own.length > 0) commanded.add(resource.name);
+        if (which === "guard" && !address) stopped.push(...own.map(() => resource));
         commands.push(...own);
       }
       return commands;
     };
     const [off, stop, kill] = [await of("guard", true), await of("guard", false), await of("kill", false)];
-    const { emergencyStop = "shutdown", mark, releases } = this.extras;
+    const { emergencyStop = "shutdown", mark, releases, switches } = this.extras;
     const { server } = this.contexts;
-    const release = isWhole && releases && mark ? releaseOf(this.group, { server, mark }, releases) : undefined;
+    const isDropIn = (type: string) => releases?.isDropIn(type) ?? false;
+    this.#unseen = new Map(resources.flatMap(({ name, type }) => {
+      const blindness = blindnessOf({ type, isDropIn: isDropIn(type), hasCommand: commanded.has(name) });
+      return blindness ? [[name, blindness]] : [];
+    }));
+    const sealed = releases && mark ? releaseOf(this.group, { server, mark }, releases) : undefined;
+    const release = this.#unseen.size === 0 ? sealed : undefined;
+    this.#releases = sealed !== undefined;
     this.#planned = releases?.edition(name);
-    const wholeMs = switchMs(this.timing.stopMs, emergencyStop);
-    const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(wholeMs);
-    const each = (ms: number, commands: Commands) => Math.floor(ms / Math.max(1, commands.length));
-    const stopMs = each(stopsMs, stop);
-    if (stop.length > 0 && stopMs < MIN_COMMAND_MS) {
+    this.#stopped = stopped.map(({ name }) => name);
+    const owners = stopped.map((one, at) =>
+      (runsPrograms(one.type) || isDropIn(one.type)) && !one.keepsLeftovers && stopped[at + 1] !== one ? one.name : ""
+    );
+    const timing = this.#timing;
+    const budget = switchBudget(timing, emergencyStop, { stops: stop.length, kills: kill.length });
+    const { stopMs, sharesMs: wholeMs } = budget;
+    if (stop.length > 0 && stopMs < MIN_COMMAND_MS && !timing.stopTimeMs && !timing.killsFirst) {
+      const { stopsMs } = emergencyStopBudget(wholeMs);
       throw new Fault(
         FAULT_CODES.internal,
         `the dead man's switch of ${name} would have ${measured(stopMs)} for each of ${stop.length} stop commands ` +
-          `(stop time ${measured(this.timing.stopMs)}, ${measured(wholeMs)} of it for the switch, ${
+          `(stop time ${measured(timing.stopMs)}, ${measured(wholeMs)} of it for the switch, ${
             measured(stopsMs)
           } of that for stops)`,
         {
@@ -287,15 +404,24 @@ export class GroupSwitch {
     return {
       group: name,
       off,
-      offMs: addressesMs,
       stop,
-      stopMs,
+      owners,
       kill,
-      ...given({ mark, release }),
-      killMs: each(killMs, kill),
-      againMs: each(againMs, stop),
-      hurriedMs: hurriedMs(this.timing.stopMs, stop.length),
-      overtimeMs: overtimeMs(this.timing.stopMs),
+      ...budget,
+      ...given({ mark, release, lastResort: this.#lastResort(), pidFile: switches?.filesOf(name).pidFile }),
+      ...(timing.killsFirst ? { killsFirst: true } : {}),
     };
+  }
+
+  /** Returns the last resort of the switch. A group that no other server can have needs none. */
+  #lastResort(): SwitchPlan["lastResort"] {
+    const { emergencyStop: action = "shutdown", mayEndMachine, switches } = this.extras;
+    const { name, servers } = this.group;
+    if (!mayEndMachine || action === "stop-service" || servers.length < 2) return undefined;
+    const reason = `the agent is dead or hangs, and ${name} did not stop in time`;
+    const ways = this.contexts.os.powerCommands?.(action, reason);
+    const otherWays = this.contexts.os.powerCommands?.(action === "reboot" ? "shutdown" : "reboot", reason);
+    const withinMs = powerMs(this.#timing.stopMs, this.#timing.stopTimeMs);
+    return ways && { ways, withinMs, ...given({ otherWays, later: switches?.filesOf(name).later }) };
   }
 }

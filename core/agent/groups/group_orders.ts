@@ -7,19 +7,22 @@
 import type { Cause, Command, Event, Failure } from "../../cluster/events.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
-import { emergencyStopMs } from "../../cluster/stopping/stop_budget.ts";
+import { emergencyStopMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
 import { tryPauseMs } from "../../cluster/groups/try_pause.ts";
 import { activateContext, deactivateContext } from "../../plugin/context.ts";
 import type { DeactivationReason, PluginContext } from "../../plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { atMost, bounded, GRACE_MS, isTimeout } from "../../base/deadline.ts";
+import { atMost, bounded, isTimeout } from "../../base/deadline.ts";
 import { elapsed } from "../../base/pause.ts";
 import { startingFor } from "../../os/programs.ts";
 import type { Contexts } from "../contexts.ts";
 import { emergencyStop } from "./emergency_stop.ts";
-import { GroupSwitch, type SwitchExtras, type SwitchTiming } from "./dead_mans_switch.ts";
+import { GroupSwitch, type SwitchExtras } from "./dead_mans_switch.ts";
 import { withMark } from "./mark.ts";
 import { leftoversOf } from "./leftover_processes.ts";
+import { GroupMembers } from "./members.ts";
+import { RunningStops } from "./running_stops.ts";
+import { sweep, type Unswept } from "./sweep.ts";
 import { saidOf } from "../fault_text.ts";
 import type { FrozenDefinitions } from "./frozen_definitions.ts";
 import { InFlight } from "./in_flight.ts";
@@ -28,8 +31,8 @@ import type { Watchdog } from "../power/watchdog.ts";
 /** An order that concerns one group. */
 export type GroupOrder = Extract<Command, { do: "activate" | "deactivate" | "emergency-stop" }>;
 
-/** The time in which one resource has to remove the leftovers of a predecessor. */
-const SWEEP_TIMEOUT_MS = 30_000;
+/** The time for a look at the members of a resource that has started, in milliseconds. */
+const LOOK_MS = 5_000;
 
 /** The time for arming the dead man's switch of a group that is up, and for taking it back, in milliseconds. */
 const GUARD_TIMEOUT_MS = 10_000;
@@ -46,6 +49,12 @@ export interface GroupOrdersExtras extends SwitchExtras {
 export class GroupOrders {
   readonly #guard: GroupSwitch;
   readonly #inFlight = new InFlight();
+  readonly #members: GroupMembers;
+  readonly #stops = new RunningStops();
+  /** The resources whose stop fails while nothing runs, once an operator was told. */
+  readonly #excused = new Set<string>();
+  /** The resources whose starts this agent has watched. */
+  readonly #started = new Set<string>();
   #ticket = 0;
   /** True while all resources are up, and no order has been given since. */
   #up = false;
@@ -59,11 +68,18 @@ export class GroupOrders {
   constructor(
     private group: GroupConfig,
     private readonly contexts: Contexts,
-    timing: SwitchTiming,
+    /** Returns the times of the group under its present lease. */
+    private readonly timing: () => StopTiming,
     private readonly answer: (event: Event) => void,
     private readonly extras: GroupOrdersExtras = {},
   ) {
     this.#guard = new GroupSwitch(group, contexts, timing, extras);
+    this.#members = new GroupMembers(() => this.group, {
+      os: contexts.os,
+      mark: extras.mark,
+      isDropIn: (type) => extras.releases?.isDropIn(type) ?? false,
+      report: (happening) => extras.report?.(happening),
+    });
   }
 
   /**
@@ -76,6 +92,11 @@ export class GroupOrders {
     const isQuiet = this.#up && this.#inFlight.isEmpty && this.contexts.cloudCalls.isQuiet(this.group.name);
     void this.#guard.settle(isQuiet);
     if (isQuiet) this.#guard.reseal();
+  }
+
+  /** Tells the dead man's switch how the agent is about to end the machine. */
+  machineEnds(action: "shutdown" | "reboot"): Promise<void> {
+    return this.#guard.machineEnds(action);
   }
 
   /** Goes on with other options of the same resources. Only for a group that is down. */
@@ -94,7 +115,13 @@ export class GroupOrders {
   async carryOut(order: GroupOrder, ticket: number): Promise<void> {
     if (ticket !== this.#ticket) return;
     const startedMs = performance.now();
-    this.#current.abort(new DOMException("a later order has come", "AbortError"));
+    const later = new DOMException("a later order has come", "AbortError");
+    if (order.do !== "deactivate") this.#stops.clear(later);
+    else if (order.confirmed) {
+      this.#stops.spare();
+      this.extras.watchdog?.confirmed(order.group);
+    }
+    this.#current.abort(later);
     const current = this.#current = new AbortController();
     const before = this.#idle;
     let done = () => {};
@@ -109,36 +136,41 @@ export class GroupOrders {
       const event = await this.#run(order, startedMs, before, current.signal);
       if (ticket !== this.#ticket) return;
       this.#up = event.type === "activated" && !event.failure && event.resource === this.group.resources.at(-1)?.name;
+      if (this.#up) this.#guard.tellSight();
       this.answer(event);
     } finally {
       done();
     }
   }
 
-  /** Removes what a predecessor of this process may have left. */
-  async sweep(signal: AbortSignal): Promise<Failure | undefined> {
+  /**
+   * Removes what a predecessor of this process may have left. `mayBeUp`: nothing says that the group has been down here
+   * since it was last up.
+   */
+  async sweep(signal: AbortSignal, mayBeUp = true): Promise<Unswept | undefined> {
     if (!this.#mayCarry) return undefined;
-    const failures: string[] = [];
-    const causes = new Map<string, Pick<Failure, "code" | "symptom">>();
-    for (const resource of this.#addressesFirst()) {
-      try {
-        await this.#deactivate(resource, "sweep", signal, Math.min(SWEEP_TIMEOUT_MS, resource.deactivateTimeoutMs));
-      } catch (error) {
-        failures.push(`${resource.name}: ${message(error)}`);
-        const { message: _message, ...cause } = saidOf(error);
-        causes.set(JSON.stringify(cause), cause);
-      }
-    }
-    if (failures.length === 0) {
-      this.#lookForLeftovers(AbortSignal.any([signal, this.#current.signal]));
-      await this.extras.frozen?.forget(this.group);
-      return undefined;
-    }
-    const [cause, ...others] = causes.values();
-    return {
-      ...(cause !== undefined && others.length === 0 ? cause : { code: FAULT_CODES.internal }),
-      message: failures.join("; "),
-    };
+    const unswept = await sweep({
+      resources: this.#addressesFirst(),
+      members: this.#members,
+      mayBeUp,
+      deactivate: (resource, ms) => this.#deactivate(resource, "sweep", signal, ms),
+      context: (resource, within) => this.#context(resource, within),
+      excuse: ({ name: resource }, message) => {
+        const happening = { kind: "stop-excused", group: this.group.name, resource, message } as const;
+        if (!this.#excused.has(resource)) this.extras.report?.(happening);
+        this.#excused.add(resource);
+      },
+      message,
+    }, signal);
+    if (unswept) return unswept;
+    await this.#noteAll(true);
+    this.#lookForLeftovers(AbortSignal.any([signal, this.#current.signal]));
+    await this.extras.frozen?.forget(this.group);
+    return undefined;
+  }
+
+  async #noteAll(isDown: boolean): Promise<void> {
+    await Promise.all(this.group.resources.map(({ name }) => this.#guard.note(name, isDown)));
   }
 
   /** Loads what the resources need, so that a failover need not wait for it. Failures are only reported. */
@@ -161,7 +193,9 @@ export class GroupOrders {
   /** Ends the work that is in flight, and the dead man's switch. Only for a group that is down. */
   async close(): Promise<void> {
     this.#ticket += 1;
-    this.#current.abort(new DOMException("the agent stops", "AbortError"));
+    const reason = new DOMException("the agent stops", "AbortError");
+    this.#stops.clear(reason);
+    this.#current.abort(reason);
     await this.#idle;
     await this.#disarming;
     await this.#looking;
@@ -184,13 +218,19 @@ export class GroupOrders {
       await bounded(signal, GUARD_TIMEOUT_MS, async (within) => {
         await this.#guard.arm(within);
         await this.extras.watchdog?.hold(name, within);
+        for (const resource of this.group.resources) {
+          if (!this.#started.has(resource.name)) await (await this.#watchStart(resource, within, true))();
+        }
       });
     } catch (error) {
       failure = failureOf(error);
       // The group stays frozen, and a switch that was armed too late, or without the watchdog, would stop it.
       if (!signal.aborted) await atMost(GUARD_TIMEOUT_MS, this.disarm());
     }
-    if (!failure && !signal.aborted) this.#up = true;
+    if (!failure && !signal.aborted) {
+      this.#up = true;
+      this.#guard.tellSight();
+    }
     // If the agent dies from now on, the switch stops what runs.
     const forgotten = failure ? undefined : this.extras.frozen?.forget(this.group);
     if (!signal.aborted) this.answer({ type: "guarded", group: name, ...(failure ? { failure } : {}) });
@@ -227,6 +267,7 @@ export class GroupOrders {
     }
     const { resource } = order;
     const config = this.group.resources.find(({ name }) => name === resource)!;
+    if (order.do === "deactivate" && order.confirmed) await this.#confirm(signal);
     await elapsed(tryPauseMs(order.attempt), signal);
     const failure = order.do === "activate"
       ? await this.#activate(config, order, signal)
@@ -240,16 +281,42 @@ export class GroupOrders {
     };
   }
 
+  /** Lets the switch go by the lease again. The stop goes on without one: it only takes things down. */
+  async #confirm(signal: AbortSignal): Promise<void> {
+    try {
+      await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.confirm(within));
+    } catch (error) {
+      if (!signal.aborted) {
+        this.extras.report?.({ kind: "switch-lost", group: this.group.name, message: message(error) });
+      }
+    }
+  }
+
+  /** Returns a function that tells the switch what the start of a resource has left. Neither ever rejects. */
+  async #watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<void>> {
+    if (!this.#guard.wantsMembers(resource)) return () => Promise.resolve();
+    const unknown = { all: [], outside: undefined, logins: [] };
+    this.#guard.started(resource, unknown);
+    const look = await bounded(signal, LOOK_MS, () => this.#members.watchStart(resource, signal, isUp), 0)
+      .catch(() => () => Promise.resolve(unknown));
+    return async () => {
+      this.#started.add(resource.name);
+      this.#guard.started(resource, await bounded(signal, LOOK_MS, look, 0).catch(() => unknown));
+    };
+  }
+
   async #activate(
     resource: ResourceConfig,
     { cause, epoch, lost, discards }: Extract<GroupOrder, { do: "activate" }>,
     signal: AbortSignal,
   ): Promise<Failure | undefined> {
     try {
-      await bounded(signal, resource.activateTimeoutMs, async (within) => {
+      const look = await bounded(signal, resource.activateTimeoutMs, async (within) => {
         await this.#inFlight.ended(resource.name, within);
         await this.#guard.arm(within);
         await this.extras.watchdog?.hold(this.group.name, within);
+        const look = await this.#watchStart(resource, signal);
+        await this.#guard.note(resource.name, false);
         // An order that came too late must not begin.
         within.throwIfAborted();
         const context = this.contexts.starts.watching(resource.name, this.#context(resource, within));
@@ -260,7 +327,9 @@ export class GroupOrders {
         );
         this.#inFlight.track(resource.name, work);
         await work;
+        return look;
       });
+      await look();
       return undefined;
     } catch (error) {
       return failureOf(error);
@@ -272,6 +341,7 @@ export class GroupOrders {
       const reason = cause === "start" ? "stop" : cause;
       await this.#deactivate(resource, reason, signal, resource.deactivateTimeoutMs);
       if (resource !== this.group.resources[0]) return undefined;
+      this.#stops.clear(new DOMException("the group is down", "AbortError"));
       await this.disarm();
       this.#lookForLeftovers(signal);
       return undefined;
@@ -281,16 +351,18 @@ export class GroupOrders {
   }
 
   /**
-   * Looks for processes that still run. The search ends with `signal`, because the processes of a later order are no
-   * leftover processes.
+   * Tidies up after a group that is down, and looks for processes that no resource has ended as its members. The search
+   * ends with `signal`, because the processes of a later order are no leftover processes.
    */
   #lookForLeftovers(signal: AbortSignal): void {
     const { mark, report } = this.extras;
-    if (mark === undefined || report === undefined) return;
+    if (mark === undefined) return;
     const released = { group: this.group.name, server: this.contexts.server, mark };
     this.#looking = this.#looking.then(async () => {
+      await this.#members.tidy();
+      if (this.group.resources.some((resource) => resource.keepsLeftovers || this.#members.canHave(resource))) return;
       const leftovers = await leftoversOf(released, this.contexts.os, signal);
-      if (leftovers !== null) report(leftovers);
+      if (leftovers !== null) report?.(leftovers);
     });
   }
 
@@ -300,24 +372,34 @@ export class GroupOrders {
     before: Promise<unknown>,
     signal: AbortSignal,
   ): Promise<Failure | undefined> {
+    const timing = this.timing();
     const left = await emergencyStop(
       {
         resources: this.#addressesFirst(),
         before,
-        deactivate: (resource, ms, graceMs) => this.#deactivate(resource, "emergency-stop", signal, ms, graceMs),
+        deactivate: (resource, ms, graceMs) => {
+          const stop = (own: AbortSignal) => this.#stop(resource, "emergency-stop", own);
+          return bounded(signal, ms, (within) => this.#stops.run(resource.name, within, stop), graceMs);
+        },
+        awaitMembers: (resource, ms) =>
+          bounded(signal, ms, (within) => this.#members.awaited(resource, ms, within), 0).catch(() => {}),
         kill: (failed, ms, graceMs) => bounded(signal, ms, (within) => this.#kill(failed, within), graceMs),
         message,
       },
-      emergencyStopMs(budgetMs, this.extras.emergencyStop ?? "shutdown"),
+      emergencyStopMs(budgetMs, this.extras.emergencyStop ?? "shutdown", timing.stopTimeMs),
       startedMs,
+      timing,
     );
+    if (signal.aborted) return failureOf(signal.reason);
     if (left.length > 0) return { code: FAULT_CODES.internal, message: left.join("; ") };
-    this.#disarming = Promise.all([this.disarm(), this.extras.frozen?.forget(this.group)]).then(() => {}, () => {});
+    const rest = [this.disarm(), this.extras.frozen?.forget(this.group), this.#noteAll(true), this.#members.tidy()];
+    this.#disarming = Promise.all(rest).then(() => {}, () => {});
     return undefined;
   }
 
   /** Ends by force the resources that a stop did not end, and every process of the group that still runs. */
   async #kill(failed: readonly ResourceConfig[], signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
     const { os } = this.contexts;
     const { mark } = this.extras;
     const [left] = await Promise.all([
@@ -331,27 +413,35 @@ export class GroupOrders {
     if (left.length > 0) throw new Error(`can't be killed: ${left.join(", ")}`);
   }
 
-  #deactivate(
+  /** Stops a resource in order, and ends its members. */
+  async #deactivate(
     resource: ResourceConfig,
     reason: DeactivationReason,
     signal: AbortSignal,
     timeoutMs: number,
-    graceMs = GRACE_MS,
   ): Promise<void> {
-    const down = async (within: AbortSignal) => {
+    const untilMs = performance.now() + timeoutMs;
+    await bounded(signal, timeoutMs, async (within) => {
+      if (!await this.#stops.succeeds(resource.name, within)) await this.#stop(resource, reason, within);
+      await this.#members.end(resource, untilMs, within);
+    });
+    await this.#guard.note(resource.name, true);
+  }
+
+  /** Runs the resource's own stop. */
+  async #stop(resource: ResourceConfig, reason: DeactivationReason, signal: AbortSignal): Promise<void> {
+    const down = async () => {
       if (!resource.plugin.cloudOnly) this.contexts.changing(this.group.name, resource.name);
-      const context = deactivateContext(this.#context(resource, within), reason);
+      const context = deactivateContext(this.#context(resource, signal), reason);
       await startingFor(this.extras.mark, () => resource.plugin.deactivate(context));
     };
-    return bounded(signal, timeoutMs, async (within) => {
-      const again = this.#inFlight.has(resource.name);
-      await down(within);
-      if (!again) return;
-      // An activation that was told to end and has not may have put the resource up again meanwhile.
-      await this.#inFlight.ended(resource.name, within);
-      within.throwIfAborted();
-      await down(within);
-    }, graceMs);
+    const again = this.#inFlight.has(resource.name);
+    await down();
+    if (!again) return;
+    // An activation that was told to end and has not may have put the resource up again meanwhile.
+    await this.#inFlight.ended(resource.name, signal);
+    signal.throwIfAborted();
+    await down();
   }
 
   /**
@@ -367,7 +457,7 @@ export class GroupOrders {
     return [...reversed.filter(({ plugin }) => plugin.address), ...reversed.filter(({ plugin }) => !plugin.address)];
   }
 
-  /** Returns the context of a call. Every process that it starts carries the mark of the group. */
+  /** Returns the context of a call. Every process that it starts carries the mark of the group and the resource. */
   #context(resource: ResourceConfig, signal: AbortSignal): PluginContext {
     const subject = {
       name: resource.name,
@@ -377,7 +467,9 @@ export class GroupOrders {
     };
     const context = this.contexts.of(subject, signal);
     const { mark } = this.extras;
-    return mark === undefined ? context : withMark(context, mark);
+    return mark === undefined
+      ? context
+      : withMark(context, mark, this.#members.canHave(resource) ? resource.name : undefined);
   }
 }
 

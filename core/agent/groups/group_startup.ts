@@ -6,23 +6,31 @@
  */
 import type { Event, Failure } from "../../cluster/events.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
-import { overtimeMs } from "../../cluster/stopping/stop_budget.ts";
-import type { Timing } from "../../cluster/timing.ts";
+import { deadlineMs, overtimeMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import type { ResourceConfig } from "../../config/config.ts";
 import { elapsed } from "../../base/pause.ts";
 import type { GroupOrders } from "./group_orders.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
 
 /** The time that a predecessor's dead man's switch gets in addition to what the timing gives it. */
 const SWITCH_MARGIN_MS = 1_000;
+/** The time between two looks at whether the votes give that switch a later deadline. */
+const POSTPONE_MS = 50;
 /** The pause before another try, if the leftovers of a group could not be removed. */
 const SWEEP_AGAIN_MS = 5_000;
 
 /** The agent's side of a group start-up. */
 export interface GroupStartupParts {
   switches: SwitchPidFiles;
-  timing: Pick<Timing, "pauseMs" | "stopMs">;
-  /** The number of resources of the group. */
-  resources: number;
+  timing(): StopTiming;
+  /** Returns how long the votes for what this agent has sent still keep the group from others, in milliseconds. */
+  leaseLeftMs(): number;
+  /** Returns whether the vote record names this server as the holder that has not released the group. */
+  holds(): boolean;
+  /** Resolves with whether the machine has booted since the agent before this one. */
+  booted: Promise<boolean>;
+  resources: readonly Pick<ResourceConfig, "deactivateTimeoutMs">[];
   signal: AbortSignal;
   handle(event: Event): void;
   /** Absent: the group was not frozen here. */
@@ -38,19 +46,51 @@ export interface GroupStartupParts {
 
 /** Prepares one group. Ends with the signal. */
 export async function startUpGroup(group: string, orders: GroupOrders, parts: GroupStartupParts): Promise<void> {
-  const { signal, timing: { pauseMs, stopMs } } = parts;
-  // A predecessor's switch that is still at work would stop what this agent starts.
-  const lateMs = overtimeMs(stopMs) * (1 + parts.resources);
-  await parts.switches.outlived(group, pauseMs + stopMs + lateMs + SWITCH_MARGIN_MS, signal);
+  const { signal } = parts;
+  const [isDown, booted] = await Promise.all([outliveSwitch(group, parts), parts.booted]);
   const adopted = parts.frozen !== undefined && await adopt(group, parts.frozen, parts);
   while (!signal.aborted && !adopted) {
-    const failure: Failure | undefined = await orders.sweep(signal);
+    const unswept = await orders.sweep(signal, (parts.holds() || parts.frozen !== undefined) && !booted && !isDown);
     if (signal.aborted) return;
-    parts.handle({ type: "swept", group, ...(failure ? { failure } : {}) });
-    if (!failure) break;
+    parts.handle({ type: "swept", group, ...unswept });
+    if (!unswept) break;
     if (!await elapsed(SWEEP_AGAIN_MS, signal)) return;
   }
   await orders.prepare(signal, (failed) => parts.reportUnprepared(group, failed));
+}
+
+/**
+ * Waits for the switch of a predecessor, which would stop what this agent starts. Returns whether it has taken the
+ * group down. Meanwhile it moves the deadline of that switch, as far as the votes allow: no other server begins before
+ * the pause and the stop time have followed the end of the lease (`core/cluster/timing.ts`).
+ */
+async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<boolean> {
+  const { switches, signal, resources } = parts;
+  const startedMs = performance.now();
+  const timing = parts.timing();
+  const ownMs = timing.pauseMs + timing.stopMs + overtimeMs(timing) * (1 + resources.length) + SWITCH_MARGIN_MS;
+  const usualMs = resources.reduce((sum, { deactivateTimeoutMs }) => sum + deactivateTimeoutMs, 0);
+  let [deadlineAtMs, failsAtMs] = [startedMs, startedMs + Math.max(ownMs, usualMs)];
+  for (let pid; !signal.aborted && (pid = await switches.working(group)) !== undefined;) {
+    const [nowMs, leftMs] = [performance.now(), parts.leaseLeftMs()];
+    const ms = deadlineMs(leftMs, parts.timing());
+    if (leftMs > 0 && leftMs < Infinity && nowMs + ms > deadlineAtMs + POSTPONE_MS) {
+      deadlineAtMs = nowMs + ms;
+      await switches.postpone(group, pid, ms);
+    }
+    // A switch that outlives its time and its deadline hangs.
+    if (nowMs > deadlineAtMs + ownMs) break;
+    if (nowMs > failsAtMs && !parts.frozen) {
+      failsAtMs = nowMs + SWEEP_AGAIN_MS;
+      const message = "the dead man's switch of the agent before this one has not got the group down";
+      parts.handle({ type: "swept", group, failure: { code: FAULT_CODES.timeout, message } });
+    }
+    await switches.outlived(group, POSTPONE_MS, signal);
+  }
+  const isDown = await switches.outlived(group, 0, signal);
+  // The word of the switch stays for the next agent, in case that this one does not come to release the group.
+  if (!isDown && !signal.aborted) await switches.forget(group);
+  return isDown;
 }
 
 /** Returns whether the group runs, so that the agent goes on with it, or is stopped by the engine already. */

@@ -5,8 +5,10 @@
  */
 import { given } from "../../base/given.ts";
 import type { Event, Failure } from "../../cluster/events.ts";
-import { type Reason, warning } from "../../cluster/reasons.ts";
+import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
+import { isRoutine } from "../../cluster/reasons/switch.ts";
+import { powerMs } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupTiming } from "../../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
 import type { Background } from "../background.ts";
@@ -16,6 +18,7 @@ import { Mirrors } from "../mirror/mirrors.ts";
 import { inspect } from "./adoption.ts";
 import { FrozenDefinitions } from "./frozen_definitions.ts";
 import { GroupOrders } from "./group_orders.ts";
+import { hasBooted } from "./last_boot.ts";
 import { markOf } from "./mark.ts";
 import { SwitchPidFiles } from "./switch_pid_files.ts";
 import type { ReleaseParts } from "./switch_release.ts";
@@ -29,6 +32,8 @@ export interface GroupsParts extends ReleaseParts {
     "cluster" | "servers" | "groups" | "monitors" | "stateDir" | "timing" | "emergencyStop"
   >;
   server: string;
+  /** The agent may end no machine, and neither may its switches. */
+  noPower: boolean;
   keys: Pick<KeyRing, "accepted">;
   contexts: Contexts;
   watchdog: Watchdog | undefined;
@@ -54,6 +59,7 @@ export class Groups {
 
   readonly mirrors: Mirrors;
   readonly #switches: SwitchPidFiles;
+  #booted: Promise<boolean> | undefined;
 
   constructor(private readonly parts: GroupsParts) {
     this.#switches = new SwitchPidFiles(parts.config.stateDir);
@@ -66,30 +72,36 @@ export class Groups {
     const { config, server, contexts, watchdog, handle, record } = this.parts;
     this.orders.set(
       group.name,
-      new GroupOrders(group, contexts, config.timing, handle, {
+      new GroupOrders(group, contexts, () => this.parts.timing(group.name), handle, {
         switches: this.#switches,
         releases: this.parts,
         fired: () => handle({ type: "switch-fired", group: group.name }),
         frozen: new FrozenDefinitions(config.stateDir, server),
         mark: markOf(config.stateDir, server, group.name),
         emergencyStop: config.emergencyStop,
-        report: (happening) => record([warning(happening)]),
+        mayEndMachine: !this.parts.noPower,
+        report: (happening) => record([(isRoutine(happening) ? info : warning)(happening)]),
         ...(watchdog === undefined ? {} : { watchdog }),
       }),
     );
     this.mirrors.add(group);
   }
 
-  /** Returns how long the leases of the groups that are not `down` still last, in milliseconds. */
-  upForMs(down: readonly string[]): number[] {
-    return [...this.orders.keys()].filter((group) => !down.includes(group))
-      .map((group) => this.parts.contexts.leaseLeftMs(group));
+  /** Returns the time that each group that is not `down` leaves for a final action, in milliseconds. */
+  powerWithinMs(down: readonly string[]): number[] {
+    return [...this.orders.keys()].filter((group) => !down.includes(group)).map((group) => {
+      const { stopMs, stopTimeMs } = this.parts.timing(group);
+      return Math.max(0, this.parts.contexts.leaseLeftMs(group)) + powerMs(stopMs, stopTimeMs);
+    });
   }
 
   /** Removes what a predecessor may have left of a group, and warms up. */
   startUp(name: string): void {
     const { config, contexts, signal, handle, record, background } = this.parts;
-    const { timing } = config;
+    if (this.#booted === undefined) {
+      this.#booted = hasBooted(config.stateDir, contexts.os.boot?.());
+      if (contexts.os.cgroups) background.spawn(contexts.os.cgroups.removeEmpty());
+    }
     this.mirrors.run(name);
     const reportUnprepared = (group: string, failed: Unprepared) =>
       record([warning({ kind: "not-prepared", about: "started", group, ...failed })]);
@@ -103,8 +115,11 @@ export class Groups {
     background.spawn(
       startUpGroup(name, this.orders.get(name)!, {
         switches: this.#switches,
-        timing,
-        resources: config.groups.find((each) => each.name === name)?.resources.length ?? 0,
+        timing: () => this.parts.timing(name),
+        leaseLeftMs: () => contexts.leaseLeftMs(name),
+        holds: () => this.parts.holds(name),
+        booted: this.#booted,
+        resources: config.groups.find((each) => each.name === name)?.resources ?? [],
         signal,
         handle,
         reportUnprepared,

@@ -1,7 +1,6 @@
 /**
- * Finds the processes of a group that still run on a server that has released it. Baton believes a stop script that
- * reports success, also after a start that failed half-way. Some services live on by intent (a cache, a log shipper),
- * so Baton kills nothing for it. But an operator should know: it may be the service itself, twice.
+ * Finds processes that still run although no resource has them as members (`members.ts`): what the checks of a monitor
+ * or a recovery script have left. Baton kills nothing for it, but an operator should know.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { MARK_VARIABLE } from "../../os/marked_processes.ts";
+import { MARK_VARIABLE, RESOURCE_VARIABLE } from "../../os/marked_processes.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 
 /**
@@ -11,12 +11,12 @@ export function markOf(stateDir: string, server: string, group: string): string 
   return `:${createHash("sha256").update([stateDir, server, group].join("\0")).digest("hex").slice(0, 32)}:`;
 }
 
-/** Returns a context in which every process carries the mark. */
-export function withMark(context: PluginContext, mark: string): PluginContext {
+/** Returns a context in which every process carries the mark, and is a member of `resource` if there is one. */
+export function withMark(context: PluginContext, mark: string, resource?: string): PluginContext {
+  const environment = { [MARK_VARIABLE]: mark, ...(resource === undefined ? {} : { [RESOURCE_VARIABLE]: resource }) };
   return {
     ...context,
-    environment: { [MARK_VARIABLE]: mark },
-    exec: (command, options = {}) =>
-      context.exec(command, { ...options, env: { ...options.env, [MARK_VARIABLE]: mark } }),
+    environment,
+    exec: (command, options = {}) => context.exec(command, { ...options, env: { ...options.env, ...environment } }),
   };
 }

@@ -2,15 +2,18 @@
  * Remembers which dead man's switches of this server may still be at work. Otherwise an agent that is killed and
  * started again at once would sweep and start a group while the switch of its predecessor is still stopping it.
  *
+ * A switch that has fired reads no pipe any more. A second file tells it of a later deadline.
+ *
  * @module
  */
 import { duration } from "../../base/durations.ts";
 import { join } from "node:path";
 import process from "node:process";
 import { PREVIEW_SWITCH_NAME } from "../../compat/preview_layouts.ts";
-import { SWITCH_NAME } from "../../os/switch_lines.ts";
+import { DOWN, SWITCH_NAME, ticks } from "../../os/switch_lines.ts";
 import { atMost } from "../../base/deadline.ts";
 import { elapsed } from "../../base/pause.ts";
+import { uptimeMs } from "../../os/uptime.ts";
 import { programOf } from "../../os/windows/processes.ts";
 
 /** The interval between two looks. */
@@ -22,9 +25,22 @@ const DISK_MS = 2_000;
 export class SwitchPidFiles {
   constructor(private readonly dir: string) {}
 
+  /** Returns the files of a group's switch: the one with its process id, and the one that moves its deadline. */
+  filesOf(group: string): { pidFile: string; later: string } {
+    return { pidFile: this.#path(group), later: this.#path(group, "deadline") };
+  }
+
+  /** Moves the deadline of a switch that has fired to `ms` from now, if that is later. Never rejects. */
+  async postpone(group: string, pid: number, ms: number): Promise<void> {
+    const text = `${pid} ${ticks(uptimeMs() + ms)}`;
+    await atMost(DISK_MS, Deno.writeTextFile(this.filesOf(group).later, text, { mode: 0o600 }));
+  }
+
   /** Notes the process of a group's switch. Throws if the disk does not take it in time. */
   async add(group: string, pid: number): Promise<void> {
-    const written = Deno.writeTextFile(this.#path(group), String(pid), { mode: 0o600 });
+    // A deadline from an earlier boot may name the same process id.
+    const written = Deno.remove(this.filesOf(group).later).catch(() => {})
+      .then(() => Deno.writeTextFile(this.#path(group), String(pid), { mode: 0o600 }));
     if (!await atMost(DISK_MS, written)) {
       throw new Error(
         `${this.#path(group)} was not written within ${duration(DISK_MS)}; see what holds up the disk of ${this.dir}`,
@@ -35,17 +51,26 @@ export class SwitchPidFiles {
 
   /** Forgets a switch that was disarmed. */
   async forget(group: string): Promise<void> {
-    await atMost(DISK_MS, Deno.remove(this.#path(group)));
+    await atMost(DISK_MS, Promise.allSettled(Object.values(this.filesOf(group)).map((file) => Deno.remove(file))));
   }
 
-  /** Resolves when the switch that a predecessor left for the group has ended, at the latest after `ms`. */
-  async outlived(group: string, ms: number, signal: AbortSignal): Promise<void> {
+  /** Returns the process id of the switch that a predecessor left for the group, if that is still at work. */
+  async working(group: string): Promise<number | undefined> {
     const pid = await this.#read(group);
-    if (pid === undefined) return;
-    const untilMs = performance.now() + ms;
+    let works = true;
     // If a process hangs in the kernel, the system may never answer about it.
-    await atMost(ms + DISK_MS, this.#gone(pid, untilMs, signal));
-    if (!signal.aborted) await this.forget(group);
+    if (pid !== undefined) await atMost(DISK_MS, isSwitch(pid).then((is) => works = is));
+    return works ? pid : undefined;
+  }
+
+  /**
+   * Waits until the switch that a predecessor left for the group has ended, for at most `ms`. Returns whether it has
+   * taken the group down.
+   */
+  async outlived(group: string, ms: number, signal: AbortSignal): Promise<boolean> {
+    const pid = await this.#read(group);
+    if (pid !== undefined) await atMost(ms + DISK_MS, this.#gone(pid, performance.now() + ms, signal));
+    return await Deno.readTextFile(this.#path(group)).catch(() => "") === DOWN;
   }
 
   async #gone(pid: number, untilMs: number, signal: AbortSignal): Promise<void> {
@@ -61,8 +86,8 @@ export class SwitchPidFiles {
     }
   }
 
-  #path(group: string): string {
-    return join(this.dir, `switch.${encodeURIComponent(group)}.pid`);
+  #path(group: string, ending = "pid"): string {
+    return join(this.dir, `switch.${encodeURIComponent(group)}.${ending}`);
   }
 }
 

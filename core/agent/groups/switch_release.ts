@@ -19,14 +19,12 @@ export interface ReleaseParts {
   isDropIn(type: string): boolean;
 }
 
-/** Returns the release of a group for each of whose resources the switch has a command; undefined if it has none. */
+/** Returns the release of a group; undefined if the others would ignore it. */
 export function releaseOf(
   { name, resources }: GroupConfig,
   { server, mark }: { server: string; mark: string },
-  { seal, isDropIn }: ReleaseParts,
+  { seal }: ReleaseParts,
 ): SwitchPlan["release"] {
-  // The host of a drop-in may hold a part of the resource, and the switch can't see when it has ended.
-  if (resources.some(({ type }) => isDropIn(type))) return undefined;
   const packets = seal(name);
   if (packets.length === 0) return undefined;
   const addresses = resources.map(({ options }) => options.get(server)?.["ip"]).filter((ip) => typeof ip === "string");

@@ -4,7 +4,6 @@
  * @module
  */
 import type { Command } from "../../cluster/events.ts";
-import { powerMs } from "../../cluster/stopping/stop_budget.ts";
 import { clause } from "../../sentences/why.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import type { AgentParts } from "../agent_parts.ts";
@@ -21,9 +20,8 @@ export class MachineEnd {
   constructor(
     private readonly machine: { os: Pick<AgentParts["os"], "power">; noPower?: boolean },
     private readonly log: PowerLog,
-    private readonly stopMs: number,
-    /** Returns how long the leases of the groups that are up still last, in milliseconds. */
-    private readonly upForMs: () => readonly number[],
+    /** Returns the time that each group that is up leaves for it, in milliseconds. */
+    private readonly withinMs: () => readonly number[],
   ) {}
 
   /**
@@ -36,7 +34,7 @@ export class MachineEnd {
       const message = `no ${action}, because of --no-power: ${reason}`;
       throw new Fault(FAULT_CODES.internal, message, { symptom: "no-power" });
     }
-    const withinMs = Math.min(MAX_POWER_MS, ...this.upForMs().map((ms) => Math.max(0, ms) + powerMs(this.stopMs)));
+    const withinMs = Math.min(MAX_POWER_MS, ...this.withinMs());
     const startedMs = performance.now();
     // A disk that hangs does not delay the end.
     if (counts) await atMost(Math.min(NOTE_MS, withinMs / 4), this.log.recordAction(action));

@@ -5,9 +5,8 @@
  * machine is reset. That also happens if the agent is dead and its dead man's switch has taken everything down, because
  * nobody is left who could tell.
  *
- * The agent feeds it only
- * - while every group that is held has a lease, or
- * - while one is in an emergency stop, as long as the reset would still come before another server may begin.
+ * The agent feeds it only while the reset would still come before another server may begin any group that is held here.
+ * Each group has its own times for that, and the lease of one that is in an emergency stop counts as ended.
  *
  * This is the rule of SBD without a shared disk (sbd(8)): a node feeds its watchdog only while it belongs to the
  * majority, and the others wait for longer than the timeout of the watchdog.
@@ -26,6 +25,8 @@ import type { OpenWatchdog, WatchdogDevice } from "../../os/watchdog.ts";
 export interface WatchdogPorts {
   nowMs(): number;
   leaseUntilMs(group: string): number;
+  /** Returns the times of a group under its present lease. Absent: all groups have those of the cluster. */
+  timing?(group: string): Timing;
   /** Reports something that an operator should know. */
   report(happening: Happening): void;
 }
@@ -43,6 +44,8 @@ export class Watchdog {
   #open: OpenWatchdog | null = null;
   /** Group -> the time at which its right to be up ends, or ended. */
   readonly #held = new Map<string, number>();
+  /** Group -> the time after the end of its lease within which a reset has to come. */
+  readonly #resetWithinMs = new Map<string, number>();
   /** Groups that are in an emergency stop. Their leases count no more. */
   readonly #stopping = new Set<string>();
   /** The time at which the watchdog was last asked whether to feed. */
@@ -98,7 +101,9 @@ export class Watchdog {
       signal.throwIfAborted();
       this.#stopping.delete(group);
       if (!this.#open) await this.#begin(signal);
-      if (this.#open) this.#held.set(group, this.ports.leaseUntilMs(group));
+      if (!this.#open) return;
+      this.#held.set(group, this.ports.leaseUntilMs(group));
+      this.#resetWithinMs.set(group, resetWithinMs(this.ports.timing?.(group) ?? this.timing));
     });
     this.#opening = done.catch(() => {});
     return done;
@@ -150,6 +155,7 @@ export class Watchdog {
   /** Notes that nothing of the group is up. Stops the device after the last group. */
   release(group: string): void {
     if (!this.#held.delete(group)) return;
+    this.#resetWithinMs.delete(group);
     this.#stopping.delete(group);
     if (this.#held.size > 0 || this.#unstoppable) return;
     const open = this.#open;
@@ -172,8 +178,9 @@ export class Watchdog {
       const untilMs = this.#stopping.has(group) ? -Infinity : this.ports.leaseUntilMs(group);
       this.#held.set(group, untilMs > nowMs ? untilMs : Math.min(knownMs, nowMs));
     }
-    const endMs = Math.min(Infinity, ...this.#held.values());
-    if (endMs > nowMs || nowMs + this.#timeoutMs <= endMs + resetWithinMs(this.timing)) return this.#feed();
+    const inTime = ([group, untilMs]: [string, number]) =>
+      nowMs + this.#timeoutMs <= untilMs + this.#resetWithinMs.get(group)!;
+    if ([...this.#held].every(inTime)) return this.#feed();
     if (this.#starves) return;
     this.#starves = true;
     this.ports.report({ kind: "watchdog-starves", device: this.config.device, resetMs: this.#timeoutMs });
@@ -183,6 +190,7 @@ export class Watchdog {
     this.#lookedMs = this.ports.nowMs();
     try {
       this.#open?.feed();
+      this.#starves = false;
     } catch (error) {
       const { device } = this.config;
       if (!this.#starves) this.ports.report({ kind: "watchdog-not-fed", device, message: textOf(error) });

@@ -27,10 +27,27 @@
  * the switch kills before it asks anything to stop, within the last 2/8. (With `stop-service` the rest is enough for
  * all steps.)
  *
+ * The time of a group differs in two ways (`GroupTiming`):
+ *
+ * - Its `stopTime` is a pool for its stop commands and their members, of which one may use all. The shares above divide
+ *   the rest of the stop time.
+ * - With `killsFirst`, that rest is too short to ask anything to stop. It is for the addresses, the kill and the stop
+ *   commands that confirm it, each of which may use all that is left.
+ *
+ * The switch has a deadline: the time at which the final action has to begin ({@linkcode deadlineMs}). Its pool is all
+ * that this leaves beside its shares. So if the agent dies, the rest of the lease goes to the stop commands too, and a
+ * group with `killsFirst` is asked first.
+ *
  * @module
  */
 import { EMERGENCY_STOP_SHARE } from "./emergency_stop.ts";
 import type { ClusterSpec } from "../spec.ts";
+import type { GroupTiming } from "../timing.ts";
+
+/** The times of a group that decide how it is stopped. */
+export type StopTiming = Pick<GroupTiming, "pauseMs" | "stopMs"> & Partial<StopShape & Pick<GroupTiming, "leaseMs">>;
+
+type StopShape = Pick<GroupTiming, "stopTimeMs" | "killsFirst">;
 
 /** The action that follows an emergency stop that left something up. */
 export type EmergencyStopAction = ClusterSpec["emergencyStop"];
@@ -53,6 +70,9 @@ const SHARES: Readonly<Record<keyof EmergencyStopBudget, number>> = {
   graceMs: 0.05,
 };
 
+/** The same with `killsFirst`. Without a `stopTime`, the kill does not wait for the addresses. */
+const FORCED_SHARES: typeof SHARES = { addressesMs: 0.125, stopsMs: 0, killMs: 0.45, againMs: 0.375, graceMs: 0.05 };
+
 /** Share of the emergency stop's budget that the agent uses before `stop-service` hands over to the switch. */
 const HANDED_OVER = 0.5;
 /** Share of the stop time for the end of an agent that hands over. */
@@ -60,9 +80,13 @@ const END_SHARE = 0.125;
 /** Share of the stop time for the switch that takes over from the agent. */
 const HEIR_SHARE = 0.5;
 
-/** Returns the parts of an emergency stop that has `budgetMs`. */
-export function emergencyStopBudget(budgetMs: number): EmergencyStopBudget {
-  const part = (key: keyof EmergencyStopBudget) => Math.floor(Math.max(0, budgetMs) * SHARES[key]);
+/** Returns the parts of an emergency stop that has `budgetMs`, beside the pool of the `stopTime`. */
+export function emergencyStopBudget(
+  budgetMs: number,
+  { stopTimeMs = 0, killsFirst = false }: Partial<StopShape> = {},
+): EmergencyStopBudget {
+  const shares = killsFirst ? FORCED_SHARES : SHARES;
+  const part = (key: keyof EmergencyStopBudget) => Math.floor(Math.max(0, budgetMs - stopTimeMs) * shares[key]);
   return {
     addressesMs: part("addressesMs"),
     stopsMs: part("stopsMs"),
@@ -76,8 +100,8 @@ export function emergencyStopBudget(budgetMs: number): EmergencyStopBudget {
  * Returns how long the agent's own emergency stop may take, of the `budgetMs` that the engine gives it, in
  * milliseconds.
  */
-export function emergencyStopMs(budgetMs: number, action: EmergencyStopAction): number {
-  return action === "stop-service" ? Math.floor(budgetMs * HANDED_OVER) : budgetMs;
+export function emergencyStopMs(budgetMs: number, action: EmergencyStopAction, stopTimeMs = 0): number {
+  return action === "stop-service" ? Math.floor((budgetMs - stopTimeMs) * HANDED_OVER) + stopTimeMs : budgetMs;
 }
 
 /** Returns how long an agent that leaves something up may take to end, in milliseconds. */
@@ -90,17 +114,58 @@ export function endMs(stopMs: number): number {
  * emergency stop. It divides the rest of the stop time (2/8, see above), because addresses and kill have had their time
  * by then.
  */
-export function hurriedMs(stopMs: number, stops: number): number {
+function hurriedMs(stopMs: number, stops: number): number {
   const { addressesMs, killMs } = emergencyStopBudget(switchMs(stopMs, "shutdown"));
   return Math.max(1, Math.floor((powerMs(stopMs) - addressesMs - killMs) / Math.max(1, stops)));
 }
 
 /**
- * Returns the time that the switch gives each command for a last try beyond its shares, in milliseconds. A machine
- * that needs it is too slow for the stop time. But nobody comes after the switch, and late is better than never.
+ * Returns the time that the switch gives each command for a try beyond its shares, in milliseconds. The agent may have
+ * died long before the end of its lease, and without a last resort late is better than never.
  */
-export function overtimeMs(stopMs: number): number {
-  return stopMs;
+export function overtimeMs({ stopMs, pauseMs, killsFirst }: StopTiming): number {
+  return killsFirst ? stopMs + pauseMs : stopMs;
+}
+
+/** The times of a dead man's switch, in milliseconds. `SwitchPlan` explains them. */
+export type SwitchBudget = Record<
+  "offMs" | "stopMs" | "killMs" | "againMs" | "hurriedMs" | "overtimeMs" | "poolMs" | "sharesMs",
+  number
+>;
+
+/** Returns the times of a switch that has so many commands to stop and to kill. */
+export function switchBudget(
+  timing: StopTiming,
+  action: EmergencyStopAction,
+  { stops, kills }: { stops: number; kills: number },
+): SwitchBudget {
+  const { stopTimeMs = 0, killsFirst = false, leaseMs = 0, pauseMs } = timing;
+  const restMs = timing.stopMs - stopTimeMs;
+  const sharesMs = switchMs(restMs, action);
+  const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(sharesMs, { killsFirst });
+  const common = {
+    sharesMs,
+    poolMs: stopTimeMs + (leaseMs > 0 ? leaseMs + pauseMs : 0),
+    overtimeMs: overtimeMs(timing),
+  };
+  if (killsFirst) return { ...common, offMs: killMs, stopMs: 0, killMs, againMs: sharesMs, hurriedMs: sharesMs };
+  const each = (ms: number, commands: number) => Math.floor(ms / Math.max(1, commands));
+  return {
+    ...common,
+    offMs: addressesMs,
+    stopMs: each(stopsMs, stops),
+    killMs: each(killMs, kills),
+    againMs: each(againMs, stops),
+    hurriedMs: hurriedMs(restMs, stops),
+  };
+}
+
+/**
+ * Returns in how many milliseconds the switch has to begin the final action, so that it is done when another server may
+ * begin. `leaseLeftMs`: how long the lease still lasts.
+ */
+export function deadlineMs(leaseLeftMs: number, { pauseMs, stopMs, stopTimeMs }: StopTiming): number {
+  return leaseLeftMs + pauseMs + stopMs - powerMs(stopMs, stopTimeMs);
 }
 
 /**
@@ -119,11 +184,12 @@ export function switchActedMs(overMs: number, pauseMs: number): number | null {
 }
 
 /** Returns how long the dead man's switch may work, in milliseconds. */
-export function switchMs(stopMs: number, action: EmergencyStopAction): number {
-  return Math.floor(stopMs * (action === "stop-service" ? HEIR_SHARE : EMERGENCY_STOP_SHARE));
+export function switchMs(stopMs: number, action: EmergencyStopAction, stopTimeMs = 0): number {
+  const share = action === "stop-service" ? HEIR_SHARE : EMERGENCY_STOP_SHARE;
+  return Math.floor((stopMs - stopTimeMs) * share) + stopTimeMs;
 }
 
 /** Returns the time of the final action after a failed emergency stop, in milliseconds: the rest of the stop time. */
-export function powerMs(stopMs: number): number {
-  return stopMs - Math.floor(stopMs * EMERGENCY_STOP_SHARE);
+export function powerMs(stopMs: number, stopTimeMs = 0): number {
+  return stopMs - switchMs(stopMs, "shutdown", stopTimeMs);
 }

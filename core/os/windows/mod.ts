@@ -7,6 +7,7 @@ import { endMachine } from "../power.ts";
 import type { StopOptions } from "../service_control.ts";
 import { addAddress, nics, removeAddress, whoHas } from "./addresses.ts";
 import type { BuiltIn } from "./built_in.ts";
+import { END_MACHINE } from "./last_resort.ts";
 import { bootId, machineFacts } from "./machine.ts";
 import { ping } from "./ping.ts";
 import { powerSteps } from "./power.ts";
@@ -70,6 +71,10 @@ export class WindowsOs implements Os {
 
   watchdog(): null {
     return null;
+  }
+
+  powerCommands(action: "shutdown" | "reboot"): [string, string][] {
+    return [[END_MACHINE, action]];
   }
 
   async power(action: "shutdown" | "reboot", _reason: string, withinMs: number): Promise<void> {

@@ -20,7 +20,7 @@ function guarded(os = new FakeOs(), told: Happening[] = []) {
     () => lease.leftMs,
   );
   const app = resource("app", { guard: () => Promise.resolve([["true"]]) });
-  const guard = new GroupSwitch(group(app), contexts, TIMING, { report: (happening) => told.push(happening) });
+  const guard = new GroupSwitch(group(app), contexts, () => TIMING, { report: (happening) => told.push(happening) });
   return { os, lease, guard, contexts };
 }
 
@@ -177,7 +177,7 @@ timerTest("the plan has the order and the shares of a fence, and each command it
       ["stop-service", { offMs: 93, stopMs: 214, killMs: 74, againMs: 55, hurriedMs: 61, overtimeMs: 1_490 }],
     ] as const
   ) {
-    const guard = new GroupSwitch(resources, contexts, timing, { emergencyStop, mark: ":m:" });
+    const guard = new GroupSwitch(resources, contexts, () => timing, { emergencyStop, mark: ":m:" });
     await guard.arm(signal);
     assert.deepEqual(os.plans.at(-1), {
       group: "g",
@@ -185,6 +185,9 @@ timerTest("the plan has the order and the shares of a fence, and each command it
       stop: [["off", "db"], ["off", "disk"]],
       kill: [["kill", "db"]],
       mark: ":m:",
+      owners: ["", ""],
+      poolMs: 0,
+      sharesMs: emergencyStop === "shutdown" ? 1_117 : 745,
       ...times,
     });
     await guard.disarm();
@@ -196,7 +199,7 @@ timerTest("a stop time that is too short for the stop commands is refused with t
   const os = new FakeOs();
   const contexts = new Contexts("server1", os as unknown as Os, { callTimeoutMs: 1 }, () => quiet, () => 500);
   const many = Array.from({ length: 9 }, (_, i) => resource(`r${i}`, { guard: () => Promise.resolve([["off"]]) }));
-  const guard = new GroupSwitch(group(...many), contexts, { pauseMs: 150, stopMs: 597 });
+  const guard = new GroupSwitch(group(...many), contexts, () => ({ pauseMs: 150, stopMs: 597 }));
   await assert.rejects(
     guard.arm(signal),
     /would have 28 ms for each of 9 stop commands \(stop time 597 ms, 447 ms of it for the switch, 257 ms of that/,

@@ -77,7 +77,7 @@ async function withTime(timing: Timing, work: (bench: Bench) => Promise<void>, e
       },
       activate: async (...resources) => {
         const own = { mark: markOf(dir, "server1", "g"), ...extras };
-        orders = new GroupOrders(group(...resources), contexts, timing, (event) => answers.push(event), own);
+        orders = new GroupOrders(group(...resources), contexts, () => timing, (event) => answers.push(event), own);
         for (const { name } of resources) {
           const order = { do: "activate", group: "g", resource: name, epoch: 1, cause: "start", attempt: 1 } as const;
           await orders.carryOut(order, orders.ticket());
@@ -207,7 +207,7 @@ Deno.test("emergency stop: a service whose stop hangs is killed and asked again"
       options: new Map([["server1", { service: "db" }]]),
     }),
   );
-  const orders = new GroupOrders(config, contexts, TIMING, (event) => answers.push(event));
+  const orders = new GroupOrders(config, contexts, () => TIMING, (event) => answers.push(event));
   try {
     const budgetMs = Math.floor(TIMING.stopMs * EMERGENCY_STOP_SHARE);
     await orders.carryOut({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders.ticket());

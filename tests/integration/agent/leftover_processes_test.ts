@@ -45,7 +45,10 @@ Deno.test("leftover processes: nothing is told once the group is being started a
   assert.equal(await leftoversOf(RELEASED, blind, new AbortController().signal, 5), null);
 });
 
-/** A resource whose start fails after it has started something in a session of its own, and that process. */
+/**
+ * A resource whose start fails after it has started something in a session of its own, and that process. Its type has
+ * no members.
+ */
 async function halfStarted(
   stop: string,
   work: (orders: GroupOrders, told: Happening[], pids: ReadonlyMap<string, number>) => Promise<void>,
@@ -63,7 +66,7 @@ async function halfStarted(
     const orders = new GroupOrders(
       group(app),
       contexts,
-      { stopMs: 1_500, pauseMs: 300 },
+      () => ({ stopMs: 1_500, pauseMs: 300 }),
       (event) => answers.push(event),
       { mark: markOf(dir, "server1", "g"), report: (happening) => told.push(happening) },
     );

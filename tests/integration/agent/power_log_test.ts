@@ -82,7 +82,7 @@ Deno.test("the end of the machine: what counts is on disk first, what does not i
         assert.ok(withinMs > 0 && withinMs <= 15_000, `${withinMs} ms`);
       },
     };
-    const end = new MachineEnd({ os }, log, 1_000, () => []);
+    const end = new MachineEnd({ os }, log, () => []);
     await end.carryOut({ do: "power", action: "shutdown", reason: asked("emergency-stop"), counts: false });
     await end.carryOut({ do: "power", action: "reboot", reason: asked("monitor"), counts: true });
     assert.deepEqual(done, [
@@ -91,7 +91,7 @@ Deno.test("the end of the machine: what counts is on disk first, what does not i
     ]);
     const sick = { recordAction: () => new Promise<void>(() => {}) } as unknown as PowerLog;
     const watch = new Stopwatch();
-    await new MachineEnd({ os }, sick, 1_000, () => [100]).carryOut({
+    await new MachineEnd({ os }, sick, () => [350]).carryOut({
       do: "power",
       action: "reboot",
       reason: asked("sick"),
@@ -101,7 +101,7 @@ Deno.test("the end of the machine: what counts is on disk first, what does not i
     assert.equal(done.at(-1), "reboot sick asked for it with 1 noted");
     const order = { do: "power", action: "shutdown", reason: asked("said"), counts: true } as const;
     await assert.rejects(
-      new MachineEnd({ os, noPower: true }, log, 1_000, () => []).carryOut(order),
+      new MachineEnd({ os, noPower: true }, log, () => []).carryOut(order),
       /no shutdown, .*said/,
     );
     assert.equal(done.length, 3, "with --no-power no request ends the machine");

@@ -53,7 +53,10 @@ Deno.test("a process with the same number that is no switch is not waited for, n
     await files.add("group / with a slash", Deno.pid);
     const watch = new Stopwatch();
     await files.outlived("group / with a slash", 10_000, never);
+    assert.equal(await files.working("group / with a slash"), undefined);
+    await files.forget("group / with a slash");
     await files.add("failover2", 1);
+    await files.postpone("failover2", 1, 1_000);
     await files.forget("failover2");
     await files.outlived("failover2", 10_000, never);
     await files.outlived("never there", 10_000, never);

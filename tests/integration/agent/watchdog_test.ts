@@ -311,3 +311,26 @@ Deno.test("watchdog: a real agent process feeds by its own wake-ups; it feeds no
       await reading;
     }
   }));
+
+Deno.test("watchdog: under a long lease it is fed only while its reset would come before the detection time", () =>
+  inFolder(async (dir) => {
+    const fake = await FakeWatchdog.make(dir, { timeout: "4" });
+    let nowMs = 0;
+    const watchdog = new Watchdog(CONFIG, TIMING, fake.device(), {
+      nowMs: () => nowMs,
+      leaseUntilMs: () => 8_300,
+      timing: (group) => ({ ...TIMING, leaseMs: 8_300, detectionMs: group === "slow" ? 30_000 : 10_000 }),
+      report: () => {},
+    });
+    const isFedAt = async (ms: number) => {
+      const before = await fake.written();
+      nowMs = ms;
+      watchdog.step();
+      return await fake.written() !== before;
+    };
+    for (const group of ["quick", "slow"]) await watchdog.hold(group, signal);
+    assert.deepEqual([await isFedAt(5_500), await isFedAt(6_000)], [true, false]);
+    watchdog.release("quick");
+    assert.deepEqual([await isFedAt(25_500), await isFedAt(26_000)], [true, false]);
+    watchdog.close();
+  }));

@@ -41,7 +41,7 @@ const watchdog = new Watchdog({ device: "/dev/watchdog", timeoutMs: 1_000, requi
 await watchdog.prepare();
 const contexts = contextsOn(new FakeOs());
 const handle = (event: Event) => void driver.handle(event);
-const orders = new GroupOrders(group(resource("app", {})), contexts, timing, handle, { watchdog });
+const orders = new GroupOrders(group(resource("app", {})), contexts, () => timing, handle, { watchdog });
 const isOrder = (command: Command) =>
   command.do === "activate" || command.do === "deactivate" || command.do === "emergency-stop";
 const driver: Driver = new Driver(engine, {

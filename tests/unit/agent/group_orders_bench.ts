@@ -23,6 +23,7 @@ export async function withOrders(
   work: (bench: Bench) => Promise<void>,
   os = new FakeOs(),
   extras: GroupOrdersExtras = {},
+  timing = { stopMs: 1_500, pauseMs: 300 },
 ) {
   const changes: string[] = [];
   const contexts = contextsOn(os, (_group, resource) => {
@@ -33,7 +34,7 @@ export async function withOrders(
   const orders = new GroupOrders(
     group(...resources),
     contexts,
-    { stopMs: 1_500, pauseMs: 300 },
+    () => timing,
     (event) => answers.push(event),
     extras,
   );

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { GroupOrders } from "../../../core/agent/groups/group_orders.ts";
+import { hasBooted } from "../../../core/agent/groups/last_boot.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { recording, withOrders } from "./group_orders_bench.ts";
-import { contextsOn, FakeOs, group, resource } from "./helpers.ts";
+import { contextsOn, FakeOs, group, inFolder, resource } from "./helpers.ts";
 
 Deno.test("a sweep takes down everything, addresses first, and tells what is left", async () => {
   const said: string[] = [];
@@ -13,8 +14,7 @@ Deno.test("a sweep takes down everything, addresses first, and tells what is lef
     resources[1]!.plugin.deactivate = () => Promise.reject(new Fault(99, "busy", { remedy: "unmount it" }));
     resources[2]!.plugin.deactivate = () => Promise.reject(new Error("oh no"));
     assert.deepEqual(await orders.sweep(new AbortController().signal), {
-      code: 99,
-      message: "app: oh no; disk: busy; unmount it",
+      failure: { code: 99, message: "app: oh no; disk: busy; unmount it" },
     });
   });
 });
@@ -42,7 +42,7 @@ Deno.test("a server that is none of the group's has nothing to remove and nothin
   });
   const contexts = contextsOn(new FakeOs());
   const elsewhere = { ...group(...resources), servers: ["somebody else"] };
-  const orders = new GroupOrders(elsewhere, contexts, { stopMs: 1_500, pauseMs: 300 }, () => {});
+  const orders = new GroupOrders(elsewhere, contexts, () => ({ stopMs: 1_500, pauseMs: 300 }), () => {});
   try {
     const { signal } = new AbortController();
     assert.equal(await orders.sweep(signal), undefined);
@@ -56,3 +56,37 @@ Deno.test("a server that is none of the group's has nothing to remove and nothin
     contexts.close();
   }
 });
+
+Deno.test("a stop command that fails counts only if the group may be up, or something of it is seen", async () => {
+  const { signal } = new AbortController();
+  const told: string[] = [];
+  const fails = { deactivate: () => Promise.reject(new Error("no pid file")) };
+  const web = resource("web", fails, { type: "script" });
+  const failure = { code: 99, message: "web: no pid file" };
+  const extras = { report: ({ kind }: { kind: string }) => told.push(kind) };
+  await withOrders(
+    [web],
+    async ({ orders }) => {
+      assert.deepEqual(await orders.sweep(signal, true), { failure });
+      for (let time = 0; time < 2; time++) assert.equal(await orders.sweep(signal, false), undefined);
+      assert.deepEqual(told, ["stop-excused"]);
+      web.plugin.check = () => Promise.resolve({ status: "normal", message: "it runs" });
+      assert.deepEqual(await orders.sweep(signal, false), { failure, seen: true });
+      delete web.plugin.check;
+      web.plugin.deactivate = () => Promise.reject(new DOMException("no answer", "TimeoutError"));
+      assert.ok(await orders.sweep(signal, false));
+    },
+    new FakeOs(),
+    extras,
+  );
+  await withOrders([resource("web", fails, { type: "aws-eip" })], async ({ orders }) => {
+    assert.deepEqual(await orders.sweep(signal, false), { failure });
+  });
+});
+
+Deno.test("an agent knows whether the machine has booted since the one before it", () =>
+  inFolder(async (dir) => {
+    const answers = [];
+    for (const boot of ["a", "a", "b", undefined, "b"]) answers.push(await hasBooted(dir, boot));
+    assert.deepEqual(answers, [false, false, true, false, false]);
+  }));

@@ -2,10 +2,12 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { EMERGENCY_STOP_SHARE } from "../../../core/cluster/stopping/emergency_stop.ts";
 import {
+  deadlineMs,
   emergencyStopBudget,
   emergencyStopMs,
   endMs,
   powerMs,
+  switchBudget,
   switchMs,
 } from "../../../core/cluster/stopping/stop_budget.ts";
 import { MAX_DETECTION_MS, MIN_DETECTION_MS, timingFor } from "../../../core/cluster/timing.ts";
@@ -51,4 +53,17 @@ Deno.test("the parts at the fast timing are those that the documentation shows",
     186,
     745,
   ]);
+});
+
+Deno.test("with the times of a group, the switch ends by its deadline, and the last resort within the stop time", () => {
+  const groups = fc.tuple(stopTimes, fc.integer({ min: 0, max: 600_000 }), fc.boolean());
+  fc.assert(fc.property(groups, ([restMs, stopTimeMs, killsFirst]) => {
+    const timing = { pauseMs: 100, stopMs: restMs + stopTimeMs, stopTimeMs, killsFirst };
+    const budgetMs = Math.floor(restMs * EMERGENCY_STOP_SHARE) + stopTimeMs;
+    const parts = Object.values(emergencyStopBudget(budgetMs, timing));
+    assert.ok(parts.reduce((sum, ms) => sum + ms, stopTimeMs) <= budgetMs);
+    const { sharesMs, poolMs } = switchBudget(timing, "shutdown", { stops: 2, kills: 1 });
+    assert.equal(timing.pauseMs + sharesMs + poolMs, deadlineMs(0, timing));
+    assert.equal(deadlineMs(0, timing) + powerMs(timing.stopMs, stopTimeMs), timing.pauseMs + timing.stopMs);
+  }));
 });

@@ -1,0 +1,140 @@
+/**
+ * The members of a group's resources: the processes that were started for them. A resource is down when its stop has
+ * succeeded and none of them is left. `core/os/marked_processes.ts` says how they are found.
+ *
+ * @module
+ */
+import { until, withDeadline } from "../../base/deadline.ts";
+import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { elapsed } from "../../base/pause.ts";
+import type { Happening } from "../../cluster/reasons/happening.ts";
+import { type Members, runsPrograms } from "../../cluster/stopping/sight.ts";
+import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
+import { resourceMark } from "../../os/marked_processes.ts";
+import type { Os } from "../../os/os.ts";
+import { named } from "./leftover_processes.ts";
+
+/**
+ * The longest wait before the members get SIGTERM. Orphans never end by themselves, and the group is down meanwhile.
+ * One that is ending already takes no harm from the signal, and has the rest of the time-out.
+ */
+const PATIENCE_MS = 10_000;
+/** The end of the time-out that is kept for SIGKILL. */
+const KILL_MS = 2_000;
+/** A wait is reported when it has lasted so long. */
+const TELL_MS = 1_000;
+/** The pause between two looks grows from the first to the second. Each goes through all processes of the machine. */
+const [FIRST_LOOK_MS, LOOK_MS] = [10, 200];
+/** The logins that no terminal and no SSH has opened, and so perhaps a start. */
+const PROGRAM_LOGIN = /^session-c/;
+
+/** The agent's side of the members. */
+export interface MembersParts {
+  os: Pick<Os, "marked" | "killMarked" | "cgroups">;
+  /** The mark of the group. Absent: it has no members. */
+  mark?: string | undefined;
+  isDropIn(type: string): boolean;
+  report(happening: Happening): void;
+}
+
+/** The members of one group. */
+export class GroupMembers {
+  constructor(private readonly group: () => GroupConfig, private readonly parts: MembersParts) {}
+
+  /** Returns whether a resource is made of programs, so that it can have members. */
+  canHave({ type }: ResourceConfig): boolean {
+    return this.parts.mark !== undefined && (runsPrograms(type) || this.parts.isDropIn(type));
+  }
+
+  /** Returns the members that have to end with a resource, by name and number. */
+  async of(resource: ResourceConfig, signal: AbortSignal): Promise<string[]> {
+    const mark = this.#markToEnd(resource);
+    return mark === undefined ? [] : await until(this.parts.os.marked(mark, signal), signal);
+  }
+
+  /**
+   * Takes a look before a resource starts. Returns a function that finds what the start has left. With `isUp`, an
+   * earlier agent has started it.
+   */
+  async watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<Members>> {
+    const { os, mark = "" } = this.parts;
+    const { cgroups } = os;
+    if (cgroups === undefined) {
+      // A job object holds all processes of the group.
+      const before = isUp ? [] : await os.marked(mark, signal);
+      return async () => ({ all: without(await os.marked(mark, signal), before), outside: [], logins: [] });
+    }
+    const before = (await cgroups.logins()).filter((login) => !isUp || !PROGRAM_LOGIN.test(login));
+    return async () => ({
+      ...await cgroups.members(resourceMark(mark, resource.name)),
+      logins: without(await cgroups.logins(), before),
+    });
+  }
+
+  /** Waits until the members of a resource have ended by themselves, for at most `ms`. Returns those that are left. */
+  async awaited(resource: ResourceConfig, ms: number, signal: AbortSignal): Promise<string[]> {
+    const untilMs = performance.now() + ms;
+    for (let pauseMs = FIRST_LOOK_MS;; pauseMs = Math.min(LOOK_MS, 2 * pauseMs)) {
+      const left = await this.of(resource, signal);
+      const leftMs = untilMs - performance.now();
+      if (left.length === 0 || leftMs <= 0) return left;
+      if (!await elapsed(Math.min(pauseMs, leftMs), signal)) signal.throwIfAborted();
+    }
+  }
+
+  /**
+   * Waits for the members of a resource that was told to stop, then sends SIGTERM, then SIGKILL. Throws if one is left
+   * at `untilMs` (of `performance.now()`).
+   */
+  async end(resource: ResourceConfig, untilMs: number, signal: AbortSignal): Promise<void> {
+    const mark = this.#markToEnd(resource);
+    if (mark === undefined) return;
+    const { os, report } = this.parts;
+    const startedMs = performance.now();
+    const wholeMs = Math.max(0, untilMs - startedMs);
+    const killMs = Math.min(KILL_MS, wholeMs / 4);
+    const termMs = Math.min(PATIENCE_MS, wholeMs / 2);
+    const leftAfter = (ms: number) => this.awaited(resource, startedMs + ms - performance.now(), signal);
+    const facts = (left: string[]) => ({ group: resource.group, resource: resource.name, processes: named(left) });
+    let left = await leftAfter(Math.min(TELL_MS, termMs));
+    if (left.length === 0) return;
+    report({ kind: "members-awaited", ...facts(left) });
+    if ((left = await leftAfter(termMs)).length === 0) return;
+    if (os.cgroups) {
+      report({ kind: "members-ended", ...facts(left), signal: "SIGTERM" });
+      await until(os.cgroups.terminate(mark), signal);
+      if ((left = await leftAfter(wholeMs - killMs)).length === 0) return;
+    }
+    report({ kind: "members-ended", ...facts(left), signal: "SIGKILL" });
+    left = await until(withDeadline(signal, killMs / 2, (within) => os.killMarked(mark, within)), signal);
+    if (left.length === 0) return;
+    throw new Fault(FAULT_CODES.timeout, `its stop has ended, but these can't be killed: ${named(left)}`, {
+      symptom: "too-slow",
+      remedy: "see what they wait for; if they are meant to stay, write `leftovers: keep` under the resource",
+    });
+  }
+
+  /** Removes the cgroups of a group that is down. */
+  async tidy(): Promise<void> {
+    const { os, mark } = this.parts;
+    if (mark !== undefined) await os.cgroups?.removeEmpty(mark);
+  }
+
+  /**
+   * Returns the mark of the processes that end with a resource. The last one that can have members takes the rest of
+   * the group with it: what a recovery script or an earlier release has started may name no resource, and a job object
+   * tells none apart.
+   */
+  #markToEnd(resource: ResourceConfig): string | undefined {
+    const { os, mark } = this.parts;
+    if (mark === undefined || resource.keepsLeftovers || !this.canHave(resource)) return undefined;
+    const { resources } = this.group();
+    const isLast = resource === resources.find((one) => this.canHave(one));
+    if (isLast && !resources.some(({ keepsLeftovers }) => keepsLeftovers)) return mark;
+    return os.cgroups && resourceMark(mark, resource.name);
+  }
+}
+
+function without(all: readonly string[], known: readonly string[]): string[] {
+  return all.filter((one) => !known.includes(one));
+}

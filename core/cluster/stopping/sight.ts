@@ -1,0 +1,71 @@
+/**
+ * Says whether a dead man's switch can see that a resource is down. Only then it sends its early release
+ * (`votes/switch_release.ts`); otherwise the other servers wait for the detection time.
+ *
+ * Baton reads the state of addresses, file systems and services back from the system. A resource that is made of
+ * programs only says that it has stopped. Baton vouches for it if it sees all of its processes, and so their end.
+ *
+ * @module
+ */
+import type { Union } from "../reasons/kinds.ts";
+
+/** The reason why nobody vouches for a resource. */
+export type Blindness = Union<{
+  /** The switch has no command for it, as for what exists only in a cloud. */
+  "no-command": Record<never, never>;
+  /** The host of a drop-in may hold a part of it, and the switch can't see when that has ended. */
+  "drop-in": Record<never, never>;
+  /** The agent can't make cgroups, and a mark in the environment is easily lost. */
+  "no-cgroup": Record<never, never>;
+  /** Its start has left no process, so another manager runs the service. */
+  "no-member": Record<never, never>;
+  /** Its start has left the client of another manager, such as a container engine. */
+  "client": { process: string };
+  /** One of its processes runs outside its cgroup, so others may too. */
+  "escaped": { process: string };
+  /** A login began during its start. PAM moves `su` and `runuser -l` into one. */
+  "login": { login: string };
+}>;
+
+/** The processes that the start of a resource has left, each by name and number. */
+export interface Members {
+  all: readonly string[];
+  /** Those outside its cgroup or job object; undefined if it has none. */
+  outside: readonly string[] | undefined;
+  /** The logins that may have begun during its start. */
+  logins: readonly string[];
+}
+
+/** The facts about a resource that decide. */
+export interface Sighted {
+  type: string;
+  isDropIn: boolean;
+  /** False if the switch has no command that takes it down. */
+  hasCommand: boolean;
+}
+
+/** Programs that only ask another manager to run a service. */
+const CLIENT =
+  /^(?:docker(?:-compose)?|podman(?:-remote)?|conmon|nerdctl|ctr|kubectl|lxc|incus|virsh|ssh|wsl)(?:\.exe)? \(/;
+
+/** Returns whether resources of a built-in type are made of the user's programs. */
+export function runsPrograms(type: string): boolean {
+  return type === "script" || type === "exec" || type.startsWith("ocf:");
+}
+
+/**
+ * Returns why nobody vouches for a resource; undefined if Baton does. Without `members`, it returns only what the file
+ * tells: then a type that {@linkcode runsPrograms} can still turn out to be unseen.
+ */
+export function blindnessOf({ type, isDropIn, hasCommand }: Sighted, members?: Members): Blindness | undefined {
+  if (!hasCommand) return { kind: "no-command" };
+  if (isDropIn) return { kind: "drop-in" };
+  if (members === undefined || !runsPrograms(type)) return undefined;
+  const { all, outside, logins: [login] } = members;
+  if (outside === undefined) return { kind: "no-cgroup" };
+  if (login !== undefined) return { kind: "login", login };
+  const client = all.find((process) => CLIENT.test(process));
+  if (client !== undefined) return { kind: "client", process: client };
+  if (outside[0] !== undefined) return { kind: "escaped", process: outside[0] };
+  return all.length === 0 ? { kind: "no-member" } : undefined;
+}

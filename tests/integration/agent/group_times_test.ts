@@ -1,0 +1,192 @@
+/** Emergency stops under the times of their group, and the ordinary stop that may take their place. */
+import assert from "node:assert/strict";
+import { pause } from "../../../core/base/pause.ts";
+import { Contexts } from "../../../core/agent/contexts.ts";
+import { GroupSwitch } from "../../../core/agent/groups/dead_mans_switch.ts";
+import { startUpGroup } from "../../../core/agent/groups/group_startup.ts";
+import { down, emergencyStop, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
+import { FakeOs, group, quiet, resource, sleep } from "../../unit/agent/helpers.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
+
+const FORCED = { leaseMs: 8_300, pauseMs: 1_000, stopMs: 680, stopTimeMs: 0, killsFirst: true };
+const POOLED = { ...FORCED, stopMs: 20_680, stopTimeMs: 20_000 };
+const signal = new AbortController().signal;
+
+/** Resources whose stops take so long, from the first to start. */
+function slow(said: string[], times: Record<string, number>) {
+  return Object.entries(times).map(([name, ms]) =>
+    resource(name, {
+      address: name === "ip",
+      guard: () => Promise.resolve([["off", name]]),
+      kill: () => Promise.resolve((said.push(`kill ${name}`), [])),
+      async deactivate({ signal }) {
+        said.push(`stop ${name}`);
+        await pause(ms, signal);
+        said.push(`${name} is down`);
+      },
+    }, { deactivateTimeoutMs: 60_000 })
+  );
+}
+
+timerTest("one stop may use all of the stop time, and leaves the others their shares", async () => {
+  for (const [timing, budgetMs] of [[POOLED, 20_510], [{ ...POOLED, stopMs: 23_970, killsFirst: false }, 22_977]]) {
+    const said: string[] = [];
+    await withOrders(
+      slow(said, { disk: 10, db: 19_900 }),
+      async ({ order, answers }) => {
+        await order(emergencyStop(budgetMs));
+        assert.deepEqual([said, answers[0].failure], [
+          ["stop db", "db is down", "stop disk", "disk is down"],
+          undefined,
+        ]);
+      },
+      new FakeOs(),
+      {},
+      timing,
+    );
+  }
+});
+
+timerTest("a stop that outlasts the stop time is killed and asked again within the budget", async () => {
+  const said: string[] = [];
+  await withOrders(
+    slow(said, { db: 30_000 }),
+    async ({ order, answers }) => {
+      const startedMs = performance.now();
+      await order(emergencyStop(20_510));
+      assert.ok(performance.now() - startedMs <= 20_510);
+      assert.deepEqual(said, ["stop db", "kill db", "stop db"]);
+      assert.match(answers[0].failure.message, /^db: no answer/);
+    },
+    new FakeOs(),
+    {},
+    POOLED,
+  );
+});
+
+timerTest("without time to ask, the kill comes at once, and a stop has all that is left to confirm it", async () => {
+  const said: string[] = [];
+  await withOrders(
+    slow(said, { web: 10, db: 400, ip: 300 }),
+    async ({ order, answers }) => {
+      await order(emergencyStop(510));
+      assert.deepEqual(said.slice(0, 4), ["stop ip", "kill db", "kill web", "stop db"]);
+      assert.equal(answers[0].failure, undefined);
+    },
+    new FakeOs(),
+    {},
+    FORCED,
+  );
+});
+
+timerTest("after a confirmation no stop is cut off, and none runs twice", async () => {
+  const said: string[] = [];
+  await withOrders(
+    slow(said, { disk: 10, db: 10_000, web: 10 }),
+    async ({ order, answers, os }) => {
+      await order(up("disk"));
+      said.length = 0;
+      const stopping = order(emergencyStop(3_000));
+      await sleep(100);
+      for (const name of ["web", "db", "disk"]) await order({ ...down(name), confirmed: true });
+      await stopping;
+      assert.deepEqual(said, ["web", "db", "disk"].flatMap((name) => [`stop ${name}`, `${name} is down`]));
+      assert.deepEqual([answers.length, answers.filter(({ failure }) => failure), os.killed], [4, [], []]);
+    },
+    new FakeOs(),
+    { mark: ":g:" },
+  );
+});
+
+timerTest("a stop that was left to finish ends with the next emergency stop", async () => {
+  const said: string[] = [];
+  await withOrders(slow(said, { db: 10_000, ip: 5_000 }), async ({ order }) => {
+    const orders = [order(emergencyStop(3_000))];
+    await sleep(500);
+    orders.push(order({ ...down("ip"), confirmed: true }));
+    await sleep(100);
+    await Promise.all([...orders, order(emergencyStop(3_000))]);
+    await sleep(20_000);
+    assert.deepEqual(said.filter((line) => line.endsWith("is down")), []);
+  });
+});
+
+/** Returns an armed switch of a group of two servers, with what it is told about its deadline. */
+async function armed(extras, servers = ["server1", "server2"]) {
+  const [told, lease, os] = [[] as string[], { leftMs: 8_000 }, new FakeOs()];
+  const machine = {
+    powerCommands: (action) => [["end", action]],
+    deadMansSwitch: async (plan) => ({ ...await os.deadMansSwitch(plan), deadline: (ms) => told.push(`by ${ms}`) }),
+  };
+  const contexts = new Contexts("server1", machine as never, { callTimeoutMs: 1 }, () => quiet, () => lease.leftMs);
+  const none = () => Promise.resolve();
+  const switches = {
+    add: none,
+    forget: none,
+    filesOf: () => ({}),
+    postpone: (_g, _pid, ms) => told.push(`later ${ms}`),
+  };
+  const config = { ...group(...slow([], { db: 1 })), servers };
+  const guard = new GroupSwitch(config, contexts, () => POOLED, { switches, mayEndMachine: true, ...extras });
+  await guard.arm(signal);
+  return { guard, told, lease, os, [Symbol.asyncDispose]: () => guard.disarm().then(() => contexts.close()) };
+}
+
+timerTest("a switch has the last resort only where the agent has it, and another server may take over", async () => {
+  const resortOf = async (...parts) => {
+    await using bench = await armed(...parts);
+    return bench.os.plans[0].lastResort;
+  };
+  assert.deepEqual(await resortOf({ emergencyStop: "reboot" }), {
+    ways: [["end", "reboot"]],
+    otherWays: [["end", "shutdown"]],
+    withinMs: 170,
+  });
+  assert.equal(await resortOf({ mayEndMachine: false }), undefined);
+  assert.equal(await resortOf({ emergencyStop: "stop-service" }), undefined);
+  assert.equal(await resortOf({}, ["server1"]), undefined);
+});
+
+timerTest("only a lease moves the deadline, and a confirmation replaces a switch that has fired", async () => {
+  await using bench = await armed({});
+  const { guard, told, lease, os } = bench;
+  lease.leftMs = -1;
+  const letGo = guard.hold();
+  await sleep(10_000);
+  guard.live();
+  os.fire();
+  await sleep(1);
+  letGo();
+  assert.deepEqual(told, ["by 29510"]);
+  lease.leftMs = 7_000;
+  await guard.confirm(signal);
+  assert.deepEqual([told.slice(1), os.said], [["later 28510", "by 28510"], ["arm", "arm", "disarm"]]);
+});
+
+timerTest("a successor moves the deadline of a switch while votes confirm it, and believes its word", async () => {
+  for (const isDown of [true, false]) {
+    const [startedMs, deadlines, sweeps] = [performance.now(), [], []];
+    const sinceMs = () => performance.now() - startedMs;
+    const switches = {
+      working: () => Promise.resolve(sinceMs() < 9_000 ? 7 : undefined),
+      outlived: (_group, ms) => sleep(ms).then(() => isDown),
+      postpone: (_group, pid, ms) => Promise.resolve(deadlines.push([pid, sinceMs() + ms])),
+      forget: () => Promise.resolve(),
+    };
+    const orders = { sweep: (_signal, mayBeUp) => Promise.resolve(void sweeps.push(mayBeUp)), prepare() {} };
+    await startUpGroup("g", orders as never, {
+      switches,
+      timing: () => FORCED,
+      // Confirmed after 1 s and 2 s, and no more.
+      leaseLeftMs: () => sinceMs() < 1_000 ? -Infinity : (sinceMs() < 2_000 ? 9_000 : 10_000) - sinceMs(),
+      holds: () => true,
+      booted: Promise.resolve(false),
+      resources: [],
+      signal,
+      handle() {},
+    } as never);
+    assert.deepEqual([deadlines.map(([pid, ms]) => [pid, Math.round(ms)]), sweeps], [[[7, 10_510], [7, 11_510]], [
+      !isDown,
+    ]]);
+  }
+});

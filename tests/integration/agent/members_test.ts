@@ -1,0 +1,154 @@
+/** The processes of resources: where they are born, and how they end with their resource. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { markOf } from "../../../core/agent/groups/mark.ts";
+import type { Happening } from "../../../core/cluster/reasons/happening.ts";
+import { cgroupOf, logins, removeEmptyCgroups } from "../../../core/os/cgroups.ts";
+import { exec } from "../../../core/os/exec.ts";
+import { CGROUPS, killMarked, marked, resourceMark } from "../../../core/os/marked_processes.ts";
+import script from "../../../plugins/resources/script.ts";
+import { lacks } from "../../needs.ts";
+import { down, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
+import { eventually, FakeOs, inFolder, resource } from "../../unit/agent/helpers.ts";
+
+const signal = new AbortController().signal;
+const ignore = lacks("the members of resources", "root and cgroups of version 2", cgroupOf(":a:") !== undefined);
+
+/** Real programs, and switches that only remember. */
+const machine = () => Object.assign(new FakeOs(), { exec, marked, killMarked, cgroups: CGROUPS });
+
+/** Starts `body` as `su -` does: without variables, session and parent. It finds its folder in `$0`. */
+const daemon = (body = "") =>
+  `rm -f "$1/up"; env -i PATH="$PATH" setsid -f sh -c '${body} echo $$ >"$0/up"; while :; do sleep 0.05; done' "$1" ` +
+  '>/dev/null 2>&1; until [ -s "$1/up" ]; do sleep 0.02; done';
+
+function withScripts(scripts, work) {
+  return inFolder(async (dir) => {
+    const [mark, told, os] = [markOf(dir, "server1", "g"), [] as Happening[], machine()];
+    const resources = scripts.map(({ name, start, stop = "true", ...more }) => {
+      const options = { start: ["sh", "-c", start, name, dir], stop: ["sh", "-c", stop, name, dir] };
+      const times = { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000 };
+      return resource(name, script as never, {
+        type: "script",
+        options: new Map([["server1", options]]),
+        ...times,
+        ...more,
+      });
+    });
+    const packet = { from: "127.0.0.1", host: "127.0.0.1", port: 1, bytes: "" };
+    const releases = { seal: () => [packet], edition: () => "", isDropIn: () => false };
+    const left = (name = "") => marked(resourceMark(mark, name), signal);
+    const extras = { mark, releases, report: (happening) => told.push(happening) };
+    try {
+      await withOrders(resources, (bench) => work({ ...bench, dir, mark, told, left }), os, extras);
+    } finally {
+      await killMarked(mark, signal);
+      await removeEmptyCgroups(mark);
+    }
+  });
+}
+
+const test = (name, scripts, work) =>
+  Deno.test({ name: `members: ${name}`, ignore, fn: () => withScripts(scripts, work) });
+const ofMembers = (told) => told.filter(({ kind }) => kind.startsWith("members-"));
+
+test("a resource is down only when its daemon has ended, and the others are left alone", [
+  { name: "base", start: daemon('trap "exit" USR1;') + '; mv "$1/up" "$1/base"', stop: 'kill -USR1 $(cat "$1/base")' },
+  { name: "db", start: daemon('(until [ -e "$0/go" ]; do sleep 0.05; done; kill $$) &') },
+], async ({ order, answers, dir, mark, told, left }) => {
+  await order(up("base"));
+  await order(up("db"));
+  const stopping = order(down("db"));
+  await eventually("the wait is told", () => ofMembers(told).length > 0);
+  assert.deepEqual([answers.length, ofMembers(told)[0].kind, ofMembers(told)[0].resource], [
+    2,
+    "members-awaited",
+    "db",
+  ]);
+  await Deno.writeTextFile(join(dir, "go"), "");
+  await stopping;
+  assert.deepEqual([answers[2].failure, await left("db")], [undefined, []]);
+  assert.notDeepEqual(await left("base"), []);
+  await order(down("base"));
+  assert.deepEqual(await left(), []);
+  await eventually("the cgroups are removed", () => !existsSync(cgroupOf(mark)!));
+});
+
+test("one that ignores SIGTERM is killed", [
+  { name: "db", start: daemon('trap "" TERM;'), deactivateTimeoutMs: 4_000 },
+], async ({ order, told, left }) => {
+  await order(up("db"));
+  await order(down("db"));
+  await eventually("it is gone", async () => (await left()).length === 0 || void await order(down("db")) || false);
+  assert.deepEqual(ofMembers(told).slice(-3).map(({ signal }) => signal), [undefined, "SIGTERM", "SIGKILL"]);
+});
+
+test("with `leftovers: keep` they outlive a stop and a sweep", [
+  { name: "base", start: "true" },
+  { name: "cache", start: daemon(), keepsLeftovers: true },
+], async ({ order, orders, answers, told, left }) => {
+  for (const one of [up("base"), up("cache"), down("cache"), down("base")]) await order(one);
+  assert.equal(await orders.sweep(signal), undefined);
+  assert.deepEqual([answers.filter(({ failure }) => failure), ofMembers(told)], [[], []]);
+  assert.notDeepEqual(await left("cache"), []);
+});
+
+test("a switch may release what is in its cgroup, and says so once", [
+  { name: "db", start: daemon(), stop: 'kill $(cat "$1/up")' },
+], async ({ order, orders, os, told }) => {
+  for (const one of [up("db"), down("db"), up("db")]) await order(one);
+  orders.live();
+  assert.equal(os.said.at(-1), "settled");
+  assert.deepEqual(told.filter(({ kind }) => kind.startsWith("switch-")), [{ kind: "switch-sees", group: "g" }]);
+});
+
+const TOP = join(cgroupOf(":a:") ?? "", "..", "..", "cgroup.procs");
+for (const [kind, start] of [["no-member", "true"], ["escaped", `sleep 600 >/dev/null 2>&1 & echo $! >${TOP}`]]) {
+  test(
+    `a switch releases nothing after a start with ${kind}`,
+    [{ name: "db", start }],
+    async ({ order, orders, os, told }) => {
+      await order(up("db"));
+      orders.live();
+      assert.deepEqual([os.said, told.map(({ blindness }) => blindness.kind)], [["arm"], [kind]]);
+    },
+  );
+}
+
+test("a sweep ends what a stop that fails has left, and what an earlier release has started", [
+  {
+    name: "db",
+    start: daemon(),
+    stop: '! kill -0 $(cat "$1/up") || ! grep -q "^State:.[RS]" /proc/$(cat "$1/up")/status',
+    deactivateTimeoutMs: 4_000,
+  },
+], async ({ order, orders, mark, left }) => {
+  await order(up("db"));
+  await exec(["sh", "-c", "sleep 600 >/dev/null 2>&1 &"], { env: { BATON_MARK: mark }, signal });
+  await eventually("it is swept", async () => await orders.sweep(signal) === undefined);
+  assert.deepEqual(await left(), []);
+});
+
+Deno.test({
+  name: "members: a program is born in its cgroup with all its variables",
+  ignore,
+  async fn() {
+    const env = { BATON_MARK: `:${crypto.randomUUID()}:`, BATON_RESOURCE: "db", "OCF_RESKEY_a-b": "c" };
+    const { stdout } = await exec(["cat", "/proc/self/cgroup", "/proc/self/environ"], { env, signal });
+    await removeEmptyCgroups(env.BATON_MARK);
+    assert.match(stdout, /^0::.*\/baton-groups\/[\w-]+\/db\.resource$/m);
+    assert.match(stdout, /OCF_RESKEY_a-b=c/);
+    assert.ok(!existsSync(cgroupOf(env.BATON_MARK)!));
+  },
+});
+
+Deno.test("members: only the logins in which something runs count", () =>
+  inFolder(async (dir) => {
+    for (const [name, populated] of [["session-c1.scope", 1], ["session-c2.scope", 0], ["user@105.service", 1]]) {
+      const folder = join(dir, "user.slice", "user-105.slice", name as string);
+      await Deno.mkdir(folder, { recursive: true });
+      await Deno.writeTextFile(join(folder, "cgroup.events"), `populated ${populated}\nfrozen 0\n`);
+    }
+    assert.deepEqual(await logins(dir), ["session-c1.scope"]);
+  }));

@@ -1,0 +1,170 @@
+/** The deadline of a dead man's switch, and what it does when its group is not down by then. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { cgroupOf } from "../../../core/os/cgroups.ts";
+import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
+import { exec } from "../../../core/os/exec.ts";
+import { posixGuard } from "../../../core/os/guard_script.ts";
+import { knockCommand } from "../../../core/os/linux_power.ts";
+import { killMarked, marked } from "../../../core/os/marked_processes.ts";
+import { LINES, ticks } from "../../../core/os/switch_lines.ts";
+import { uptimeMs } from "../../../core/os/uptime.ts";
+import { lacks } from "../../needs.ts";
+import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { stops } from "./plan.ts";
+
+/** No claim about how long anything takes. In milliseconds. */
+const NEVER_MS = 600_000;
+const signal = new AbortController().signal;
+const within = (ms: number) => LINES.by(uptimeMs() + ms);
+
+/** Plays an agent that says some lines and dies. The commands are shell texts that run in a folder of their own. */
+function afterDeath(shell, { stop, lines = () => "", ways = ["echo power >>log"], ...more }, work) {
+  return inFolder(async (dir) => {
+    const command = (text: string) => ["sh", "-c", `cd "$0"; ${text}`, dir] as const;
+    const [later, pidFile] = [join(dir, "later"), join(dir, "pid")];
+    const lastResort = {
+      ways: ways.map(command),
+      otherWays: [command("echo other >>log")],
+      withinMs: 20_000 * (ways.length - 1) + 2_000,
+      later,
+    };
+    const { command: [program, ...args], env, plan } = posixGuard(
+      stops(stop.map(command), NEVER_MS, { lastResort, pidFile, ...more }),
+      shell,
+    );
+    const child = new Deno.Command(program, { args, env, stdin: "piped", stdout: "piped" }).spawn();
+    const [input, output] = [child.stdin.getWriter(), child.stdout.getReader()];
+    await input.write(new TextEncoder().encode(plan));
+    const pid = new TextDecoder().decode((await output.read()).value).match(/\d+/)![0];
+    await Deno.writeTextFile(pidFile, pid);
+    await input.write(new TextEncoder().encode(lines({ pid, later })));
+    await input.close();
+    const ended = (async () => {
+      while (!(await output.read()).done);
+      await child.status;
+    })();
+    const read = (name: string) => Deno.readTextFile(join(dir, name)).catch(() => "");
+    await work({ ended, read, dir });
+    await ended;
+  });
+}
+
+for (const shell of ["/bin/bash", "/bin/sh"]) {
+  Deno.test(`${shell}: a stop that hangs does not hold up the last resort, whose ways follow each other`, () =>
+    afterDeath(shell, {
+      stop: ["until [ -e off ] || [ ! -e pid ]; do sleep 0.05; done; exit 1"],
+      lines: () => within(100),
+      ways: ["echo first >>log; exit 1", "echo second >>log; touch off; exit 1"],
+    }, async ({ ended, read }) => {
+      await ended;
+      assert.equal(await read("log"), "first\nsecond\n");
+      assert.notEqual(await read("pid"), "down");
+    }));
+
+  Deno.test(`${shell}: no kill of what its stop commands have left ends the last resort`, () =>
+    inFolder(async (dir) => {
+      const [mark, stopped, power] = [`:${crypto.randomUUID()}:`, join(dir, "stopped"), join(dir, "power")];
+      const stop = ["sh", "-c", 'sleep 600 & touch "$0"; sleep 0.1; exit 1', stopped] as const;
+      const lastResort = { ways: [["touch", power] as const], withinMs: 20_000 };
+      const armed = await startDeadMansSwitch(posixGuard(stops([stop], NEVER_MS, { mark, lastResort }), shell));
+      try {
+        armed.deadline!(1_500);
+        armed.alive(1);
+        await eventually("it stops", () => existsSync(stopped));
+        await killMarked(mark, signal);
+        await eventually("the last resort", () => existsSync(power));
+      } finally {
+        await armed.disarm();
+      }
+    }));
+
+  Deno.test(`${shell}: the last resort follows the action that the agent has begun`, () =>
+    afterDeath(shell, { stop: ["false"], lines: () => LINES.other() + within(100) }, async ({ ended, read }) => {
+      await ended;
+      assert.equal(await read("log"), "other\n");
+    }));
+
+  Deno.test(`${shell}: a switch tries until its group is down, and leaves word of that`, () =>
+    afterDeath(shell, {
+      stop: ["echo stop >>log; [ $(wc -l <log) -eq 5 ]"],
+      lines: () => within(NEVER_MS),
+    }, async ({ ended, read }) => {
+      await ended;
+      assert.deepEqual([await read("log"), await read("pid")], ["stop\n".repeat(5), "down"]);
+    }));
+
+  Deno.test(`${shell}: the stop of a resource that is down may fail, and no other`, async () => {
+    const lines = (ms: number) => () => LINES.excuse(1) + within(ms);
+    await afterDeath(shell, { stop: ["false", "true"], lines: lines(NEVER_MS) }, async ({ ended, read }) => {
+      await ended;
+      assert.deepEqual([await read("log"), await read("pid")], ["", "down"]);
+    });
+    await afterDeath(shell, { stop: ["true", "false"], lines: lines(100) }, async ({ ended, read }) => {
+      await ended;
+      assert.equal(await read("log"), "power\n");
+    });
+  });
+
+  Deno.test(`${shell}: a later deadline for another switch moves nothing`, () =>
+    afterDeath(shell, {
+      stop: ["false"],
+      lines: ({ later }) => (Deno.writeTextFileSync(later, `1 ${ticks(uptimeMs() + NEVER_MS)}`), within(800)),
+    }, async ({ ended, read }) => {
+      await ended;
+      assert.equal(await read("log"), "power\n");
+    }));
+
+  Deno.test(`${shell}: with a pool, the members of a resource end by themselves before the next stop`, async () => {
+    const mark = `:${crypto.randomUUID()}:`;
+    const start = `(until [ -e "$0/go" ]; do sleep 0.05; done; sleep 0.2; echo ended >>"$0/log") >/dev/null 2>&1 &`;
+    await afterDeath(shell, {
+      stop: ["until [ -e started ]; do sleep 0.05; done; touch go", "echo next >>log"],
+      lines: () => LINES.hurry() + within(NEVER_MS),
+      ...{ mark, owners: ["db", ""], stopMs: 1, poolMs: NEVER_MS, killsFirst: true },
+    }, async ({ ended, read, dir }) => {
+      await exec(["sh", "-c", start, dir], { env: { BATON_MARK: mark, BATON_RESOURCE: "db" }, signal });
+      await Deno.writeTextFile(join(dir, "started"), "");
+      await ended;
+      assert.deepEqual([await read("log"), await marked(mark, signal)], ["ended\nnext\n", []]);
+      assert.ok(!existsSync(cgroupOf(mark) ?? ""));
+    });
+  });
+
+  Deno.test(`${shell}: without time for a pool, a switch that kills first does so`, () =>
+    inFolder(async (dir) => {
+      const note = (word: string) => ["sh", "-c", `echo ${word} >>"$0/log"`, dir];
+      await afterDeath(shell, {
+        stop: [`echo stop >>"${dir}/log"`],
+        lines: () => within(NEVER_MS),
+        ...{ kill: [note("kill")], poolMs: 2_000, sharesMs: NEVER_MS, killsFirst: true },
+      }, ({ ended }) => ended);
+      assert.equal(await Deno.readTextFile(join(dir, "log")), "kill\nstop\n");
+    }));
+
+  Deno.test({
+    name: `${shell}: a switch kills what only its cgroup shows`,
+    ignore: lacks("the cgroups of a switch", "root and cgroups of version 2", cgroupOf(":a:") !== undefined),
+    async fn() {
+      const mark = `:${crypto.randomUUID()}:`;
+      const env = { BATON_MARK: mark, BATON_RESOURCE: "db" };
+      await exec(["sh", "-c", "env -i setsid -f sleep 600 >/dev/null 2>&1"], { env, signal });
+      await eventually("it is alone", async () => /^sleep [^,]*$/.test((await marked(mark, signal)).join()));
+      await afterDeath(shell, { stop: ["true"], lines: () => within(NEVER_MS), mark }, ({ ended }) => ended);
+      assert.deepEqual(await marked(mark, signal), []);
+    },
+  });
+}
+
+Deno.test("a switch asks the kernel only if it has the network of the whole machine", () =>
+  inFolder(async (dir) => {
+    const [trigger, own, first, other] = ["trigger", "own", "first", "other"].map((name) => join(dir, name));
+    for (const [link, to] of [[own, "net:[1]"], [first, "net:[1]"], [other, "net:[2]"]]) await Deno.symlink(to, link);
+    for (const apart of [other, join(dir, "missing")]) {
+      assert.equal((await exec(knockCommand("reboot", { trigger, own: apart, first }), { signal })).status, 1);
+    }
+    assert.ok(!existsSync(trigger));
+    await exec(knockCommand("shutdown", { trigger, own, first }), { signal });
+    assert.equal(await Deno.readTextFile(trigger), "o");
+  }));
