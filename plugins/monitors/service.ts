@@ -50,7 +50,7 @@ const service: MonitorPlugin<ServiceMonitorOptions> = {
 export default service;
 
 function unwell(status: "error" | "warning", message: string): Verdict {
-  return { status, code: FAULT_CODES.program, symptom: "program-failed", message };
+  return { status, code: FAULT_CODES.internal, symptom: "command-failed", message };
 }
 
 /** Returns how many restarts were seen lately. `total` is the manager's count, which a start by Baton resets. */

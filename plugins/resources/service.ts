@@ -47,10 +47,10 @@ const service: ResourcePlugin<ServiceOptions> = {
     const { state, runningPart } = health;
     const message = healthText(service, health);
     if (state === "running") return normal(message);
-    const why = { code: FAULT_CODES.requestFailed, symptom: "not-on-server" };
-    if (runningPart !== undefined) return { status: "warning", ...why, message: `${message}, but ${runningPart} runs` };
     // On its way it says nothing yet.
-    return { status: state === "changing" ? "unknown" : "error", ...why, message };
+    const status = runningPart !== undefined ? "warning" : state === "changing" ? "unknown" : "error";
+    const part = runningPart === undefined ? "" : `, but ${runningPart} runs`;
+    return { status, code: FAULT_CODES.requestFailed, symptom: "not-on-server", message: message + part };
   },
 
   preflight: (context) => servicePreflight(context),

@@ -261,7 +261,9 @@ Deno.test("ocf: times are seconds, or in their unit; none, nought and what is no
 
 Deno.test("ocf: every key that a resource or a monitor has already is known, so that no parameter takes its place", () => {
   const taken = new Set(TAKEN_KEYS);
-  const keys = [...Object.keys(RESOURCES_SHAPE.of.keys), ...Object.keys(MONITORS_SHAPE.of.keys)];
+  // A key that came later gives way to a parameter.
+  const keys = [RESOURCES_SHAPE.of, MONITORS_SHAPE.of]
+    .flatMap(({ keys, later }) => Object.keys(keys).filter((key) => !later?.includes(key)));
   assert.deepEqual(keys.filter((key) => !taken.has(key)), []);
   assert.deepEqual(["passwd", "password", "OCF_pass", "api_key", "secret"].filter((name) => !isSecret(name)), []);
   assert.deepEqual(["keyfile", "ip", "monkey"].filter(isSecret), []);
