@@ -7,7 +7,9 @@
 import type { ApplyRequest } from "./apply/apply_request.ts";
 import type { Engine } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
+import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
+import { toldTroubles, type Trouble } from "../cluster/protocol/trouble.ts";
 import { error, type Reason } from "../cluster/reasons.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { toldView } from "../sentences/view.ts";
@@ -21,7 +23,7 @@ import type { AgentParts, Ended } from "./agent_parts.ts";
 import { Background } from "./background.ts";
 import { atMost } from "../base/deadline.ts";
 import { elapsed } from "../base/pause.ts";
-import { type AgentView, downGroups, pathViews, unclearServers, unguardedGroups } from "./agent_view.ts";
+import { type AgentView, downGroups, pathViews, troubleViews, unclearServers, unguardedGroups } from "./agent_view.ts";
 import { Breakdown } from "./breakdown.ts";
 import { CheckLeftovers } from "./monitors/check_leftovers.ts";
 import { Commands, type ExitCommand } from "./commands.ts";
@@ -48,6 +50,8 @@ import { preflightQuestion } from "./peer_questions.ts";
 import { PreflightRunner, type PreflightState } from "./preflight_runner.ts";
 import { RecoveryScripts } from "./monitors/recovery_scripts.ts";
 import { modulesOf } from "./modules.ts";
+import { ServiceWatch } from "./service_watch.ts";
+import { StandbyProbe } from "./standby_probe.ts";
 
 export type { AgentParts, AgentView, Ended };
 
@@ -68,6 +72,8 @@ export class Agent {
   readonly #background = new Background(this.broken);
   readonly #groups: Groups;
   readonly #monitors: Monitors;
+  readonly #services: ServiceWatch;
+  readonly #probe: StandbyProbe;
   readonly #contexts: Contexts;
   readonly #scripts: RecoveryScripts;
   readonly #commands: Commands;
@@ -116,6 +122,8 @@ export class Agent {
       stepped: () => {
         this.#groups.orders.forEach((orders) => orders.live());
         watchdog?.step();
+        this.#services.stepped();
+        this.#probe.stepped();
       },
       dueMs: () => watchdog?.dueMs() ?? Infinity,
       onDiskFailure: (thrown) => this.#diskFailed(thrown),
@@ -145,7 +153,23 @@ export class Agent {
     });
     const leftoversOf = (name: string) =>
       new CheckLeftovers(name, markOf(config.stateDir, server, `monitor ${name}`), os, record);
-    this.#monitors = new Monitors(config.monitors, this.#contexts, handle, leftoversOf);
+    const watching = { config: () => parts.config, nowMs: () => clock.nowMs(), record };
+    const services = this.#services = new ServiceWatch({
+      ...watching,
+      state: () => engine.state(),
+      view: () => engine.view(),
+    });
+    journal.onLine((line) => services.readLine(line));
+    const checked = (event: Event) =>
+      event.type === "verdict" ? services.verdict(event.monitor, event.verdict, () => handle(event)) : handle(event);
+    this.#monitors = new Monitors(config.monitors, this.#contexts, checked, leftoversOf);
+    this.#probe = new StandbyProbe({
+      ...watching,
+      contexts: this.#contexts,
+      group: (group) => engine.state().groups.find(({ name }) => name === group),
+      frozenHere: (group) => isOn(engine.state().durable.pins[group]?.[server] ?? NO_PIN),
+      suspended: (monitor) => engine.glance.suspended(monitor),
+    });
     this.#scripts = new RecoveryScripts({
       server,
       // A new file may bring other monitors.
@@ -258,16 +282,22 @@ export class Agent {
   }
 
   view(): AgentView {
+    const view = this.engine.view();
     return {
       cluster: this.parts.config.cluster,
       server: this.parts.server,
       configDigest: this.parts.config.digest,
       startedAt: this.#startedAt,
-      view: toldView(this.engine.view()),
+      view: toldView(view),
       ...this.#outside.view,
       keys: this.parts.keys.view,
       paths: pathViews(this.#interconnect?.paths() ?? []),
       checks: this.#monitors.checks,
+      troubles: troubleViews(
+        this.#troubles(),
+        view,
+        (peer) => this.engine.state().peers.get(peer)?.heartbeat?.troubles,
+      ),
       starts: this.#contexts.starts.view,
       modules: modulesOf(this.parts.config),
       dropIns: this.parts.dropIns?.states() ?? [],
@@ -320,6 +350,7 @@ export class Agent {
     this.#background.spawn(this.#outside.start().then(this.journal.unprepared));
     const { signal } = this.#stop;
     this.#background.spawn(this.history.watch(this.#interconnect, signal));
+    this.#background.spawn(this.#probe.run(signal));
     this.#background.spawn(watchKeys(keys, this.journal.record, signal));
     this.#background.spawn(this.core.state.folder.watch(this.journal.record, signal));
     const counted = (count: number) => void this.#driver.handle({ type: "power-actions", count });
@@ -363,7 +394,13 @@ export class Agent {
   #completed(heartbeat: Heartbeat): Heartbeat {
     const { reason, forced } = this.engine.state().leave;
     const asked = reason?.kind === "asked-to-leave" && !forced && this.#breakdown.reason === undefined;
-    return asked ? { ...heartbeat, askedToLeave: true } : heartbeat;
+    const completed: Heartbeat = asked ? { ...heartbeat, askedToLeave: true } : heartbeat;
+    const troubles = this.#troubles();
+    return troubles.length > 0 ? { ...completed, troubles: toldTroubles(troubles) } : completed;
+  }
+
+  #troubles(): Trouble[] {
+    return [...this.#services.troubles(), ...this.#probe.troubles()];
   }
 
   /** Resolves when the last notifications have left, or can't be waited for any longer. */

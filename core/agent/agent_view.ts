@@ -1,5 +1,6 @@
 import type { FileView } from "./apply/file_news.ts";
 import type { Engine } from "../cluster/engine.ts";
+import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { View } from "../cluster/view.ts";
 import type { ToldView } from "../sentences/view.ts";
 import type { DropInState } from "../host/drop_in.ts";
@@ -39,6 +40,8 @@ export interface AgentView {
   /** The paths to the other servers. `down`: nothing has arrived for many heartbeats. */
   paths: (Omit<PathState, "heardMs" | "downMs"> & { silentMs: number | null; down: boolean })[];
   checks: Record<string, LatestCheck | null>;
+  /** The troubles that this server has found, and those that it hears of. */
+  troubles?: (Trouble & { server: string })[];
   /** The last output of the programs of each resource's latest activation, by the name of the resource. */
   starts?: Record<string, StartOutput>;
   /** The activity and the resource use of each drop-in. */
@@ -75,6 +78,17 @@ export function pathViews(paths: readonly PathState[]): AgentView["paths"] {
     down: nowMs > downMs,
     silentMs: heardMs === null ? null : Math.round(nowMs - heardMs),
   }));
+}
+
+/** Returns the troubles of this server, and those that the servers in sight have told. */
+export function troubleViews(
+  own: readonly Trouble[],
+  { me, servers }: View,
+  told: (server: string) => readonly Trouble[] | undefined,
+): NonNullable<AgentView["troubles"]> {
+  return servers.filter(({ status }) => status === "online").flatMap(({ name: server }) =>
+    (server === me ? own : told(server) ?? []).map((trouble) => ({ ...trouble, server }))
+  );
 }
 
 /** Returns the servers that are there but not understood, each with the reason. */

@@ -11,6 +11,7 @@ import { type DurableState, FIRST_VERSION } from "../cluster/votes/durable.ts";
 import type { GroupNews, Heartbeat, Pulse } from "../cluster/protocol/message.ts";
 import type { MachineFacts } from "../os/os.ts";
 import { type Standing, STANDING_KINDS } from "../cluster/protocol/standing.ts";
+import { STRAY_KINDS, type Trouble, TROUBLE_KINDS } from "../cluster/protocol/trouble.ts";
 import { MAX_CLOCK_MS, MAX_COUNT, MAX_PROMISE_MS } from "../cluster/numbers.ts";
 import type { Asker, Condition } from "../cluster/reasons/why.ts";
 import { reasonSchema, words } from "./reason_schema.ts";
@@ -77,6 +78,21 @@ const standing = z.object({ drain: standingRequests, suspend: standingRequests, 
 const version = z.int().check(z.minimum(FIRST_VERSION), z.maximum(MAX_COUNT));
 const votes = byServer(count);
 const condition = reasonSchema<Condition>();
+const trouble: z.ZodMiniType<Trouble> = z.object({
+  kind: z.enum(TROUBLE_KINDS),
+  group: name,
+  name,
+  unserved: z.exactOptional(z.literal(true)),
+  optional: z.exactOptional(z.literal(true)),
+  code: z.exactOptional(z.int()),
+  message: z.exactOptional(words),
+  is: z.exactOptional(z.object({ kind: z.enum(STRAY_KINDS), name: words })),
+});
+/** One that this version does not know is left out: a server that refuses a heartbeat takes its sender for dead. */
+const troubles = z.pipe(
+  z.array(z.unknown()),
+  z.transform((all) => all.slice(0, 64).flatMap((one) => trouble.safeParse(one).data ?? [])),
+);
 
 /** The part of a heartbeat that is new each time. */
 export const pulseSchema: z.ZodMiniType<Pulse> = z.object({
@@ -141,6 +157,7 @@ export const serverNewsSchema: z.ZodMiniType<Omit<Heartbeat, keyof Pulse | "grou
   file: z.exactOptional(z.object({ generation: count, digest: text(64), running: text(64) })),
   instance: z.exactOptional(z.string().check(z.regex(INSTANCE_ID))),
   askedToLeave: z.exactOptional(z.literal(true)),
+  troubles: z.exactOptional(troubles),
 });
 
 /** The durable memory. */

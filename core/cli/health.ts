@@ -4,6 +4,7 @@
  * @module
  */
 import { problemsAbout, problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
+import { serves } from "../problems/troubles.ts";
 import { tellProblem, type ToldProblem } from "../sentences/problems/tell.ts";
 import { AgentClient, type Status } from "./agent_client.ts";
 import type { Command } from "./command.ts";
@@ -93,7 +94,7 @@ export function healthOf(status: Status, group?: string): Health {
     : `${group} is ${wanted[0]!.carrier === null ? stopped : `online on ${wanted[0]!.carrier}`}`;
   const { visible, total, majority } = view.votes;
   const count = (severity: string) => problems.filter((problem) => problem.severity === severity).length;
-  const online = wanted.filter(({ servers }) => servers.some(({ status }) => status === "online")).length;
+  const online = wanted.filter((one) => serves(status, one)).length;
   // 'label'=value;warning;critical;minimum;maximum. A range `N:` alarms below N.
   const data = [
     `critical=${count("critical")};;0;0`,

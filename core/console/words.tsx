@@ -19,7 +19,7 @@ const SHAPES: Readonly<Record<Tone, string>> = {
 
 const TONES: Readonly<Record<string, Tone>> = {
   ...{ ok: "good", online: "good", normal: "good", reached: "good" },
-  ...{ warning: "warn", critical: "bad", error: "bad", down: "bad", failed: "bad", silent: "bad" },
+  ...{ warning: "warn", critical: "bad", error: "bad", down: "bad", failed: "bad", failing: "bad", silent: "bad" },
   ...{ starting: "busy", stopping: "busy" },
   ...{ notice: "wanted", stopped: "wanted", suspended: "wanted", frozen: "wanted", drained: "wanted", left: "wanted" },
 };

@@ -32,11 +32,11 @@ export interface End {
   /** On the timeline, in milliseconds. */
   ms: number;
   /**
-   * The evidence. `stopped`: the agent took the group down. `switch`: the agent stood still, so its dead man's switch
+   * The evidence. `failed`: a check of the service passed at `ms`, and the next one did not. `stopped`: the agent took the group down. `switch`: the agent stood still, so its dead man's switch
    * did, at `ms` or a little later. `agent-ended`: it died at `ms`. `ended`: it died after this last sign of its life,
    * and its own records show no other end. `silent`: it can't be asked, so it may also have run on unheard.
    */
-  how: "stopped" | "switch" | "ended" | Death["how"];
+  how: "failed" | "stopped" | "switch" | "ended" | Death["how"];
   /** How much later it may have been, in milliseconds; null if nobody knows. */
   laterMs: number | null;
   /**
@@ -46,7 +46,14 @@ export interface End {
   cutOffMs: number;
   /** The record that shows it. */
   record: HistoryRecord;
+  /** The record of the stop that has followed a failure. Absent: there is none. */
+  stop?: HistoryRecord;
+  /** True if the checks have failed from the start, so that the server has not served at all. */
+  never?: true;
 }
+
+/** A check that fails so soon after a start, and never passed, shows that the start did not serve. In milliseconds. */
+const AT_ONCE_MS = 2_000;
 
 /**
  * Returns when the group came online, the earliest first. A server that can't be asked has told others in its
@@ -59,7 +66,8 @@ export function servedTimes(timeline: Timeline, group: string): Served[] {
     const carriage = { server: record.server, epoch: reason.epoch ?? 0 };
     const { incarnation } = record;
     const without = reason.kind === "online-without" ? reason.without : [];
-    return [{ ...carriage, onlineMs: ms, ms: lastEffectMs(timeline, group, carriage, ms), incarnation, without }];
+    const servedMs = Math.max(lastEffectMs(timeline, group, carriage, ms), answeredMs(timeline, group, carriage, ms));
+    return [{ ...carriage, onlineMs: ms, ms: servedMs, incarnation, without }];
   });
   const raised = timeline.placed.flatMap(({ record }) => {
     const reason = reasonIn(record);
@@ -74,7 +82,40 @@ export function servedTimes(timeline: Timeline, group: string): Served[] {
     online.add(incarnation);
     return [{ server, epoch, onlineMs: ms, ms, incarnation, without: [] }];
   });
-  return [...own, ...told].sort((a, b) => a.onlineMs - b.onlineMs);
+  return [...own, ...told, ...servedAgain(timeline, group)].sort((a, b) => a.onlineMs - b.onlineMs);
+}
+
+/** Returns when a service that had failed came back without a start by Baton. */
+function servedAgain({ placed }: Timeline, group: string): Served[] {
+  const failing = new Set<string>();
+  return placed.flatMap(({ record, ms }) => {
+    const reason = reasonIn(record);
+    if (reason?.group !== group) return [];
+    const { server, incarnation } = record;
+    if (reason.kind === "service-fails") failing.add(server);
+    if (reason.kind === "online" || reason.kind === "online-without") failing.delete(server);
+    // The next agent has looked at each resource of a frozen group.
+    const agoMs = reason.kind === "service-answers" && reason.again
+      ? reason.agoMs
+      : reason.kind === "adopted"
+      ? 0
+      : null;
+    if (agoMs === null || !failing.delete(server)) return [];
+    return [{ server, epoch: reason.epoch ?? 0, onlineMs: ms, ms: ms - agoMs, incarnation, without: [] }];
+  });
+}
+
+/** Returns when the last check began to pass that had to wait for the start of `onlineMs`; -Infinity if none had to. */
+function answeredMs({ placed }: Timeline, group: string, carriage: Carriage, onlineMs: number): number {
+  let latestMs = -Infinity;
+  for (const { record, ms } of placed) {
+    const reason = isOf(record, group, carriage) ? reasonIn(record) : undefined;
+    if (reason?.kind === "service-answers" && !reason.again) latestMs = ms;
+    if (reason?.kind !== "deactivating" && reason?.kind !== "service-fails") continue;
+    if (ms > onlineMs) break;
+    latestMs = -Infinity;
+  }
+  return latestMs;
 }
 
 function keyOf({ server, epoch }: Carriage): string {
@@ -137,6 +178,24 @@ const stoppedThen = { how: "stopped", laterMs: 0, cutOffMs: 0 } as const;
  * next time for which a server served the group.
  */
 export function endOf(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
+  const carried = carriedUntil(timeline, group, served, next);
+  const untilMs = next?.server === served.server ? next.onlineMs : Infinity;
+  for (const { record, ms } of timeline.placed) {
+    const reason = ms > served.onlineMs && ms < untilMs && isOf(record, group, served) ? reasonIn(record) : undefined;
+    if (reason?.kind !== "service-fails") continue;
+    const { passedAgoMs, failedAgoMs } = reason;
+    const fromMs = Math.max(served.ms, ms - (passedAgoMs ?? Infinity));
+    if (carried !== undefined && carried.ms < fromMs) break;
+    const laterMs = Math.max(0, ms - failedAgoMs - fromMs);
+    const never = passedAgoMs === null && ms - failedAgoMs < served.onlineMs + AT_ONCE_MS;
+    const stop = carried?.how === "stopped" && carried.ms < untilMs ? { stop: carried.record } : {};
+    return { ms: fromMs, how: "failed", laterMs, cutOffMs: 0, record, ...stop, ...(never ? { never } : {}) };
+  }
+  return carried;
+}
+
+/** Returns how the server has ceased to carry the group, whatever its checks say. */
+function carriedUntil(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
   // Two servers may have served at once, but one server serves once at a time.
   const untilMs = next?.incarnation === served.incarnation ? next.onlineMs : Infinity;
   const { placed } = timeline;

@@ -17,8 +17,8 @@ import { type ClockDifference, type Placed, type Timeline, timelineOf } from "./
 export interface Phase {
   /**
    * `stop`, `emergency-stop`: the former carrier took something down. `detection`: the others waited for a silent
-   * server, or for its dead man's switch. `fence`: they made certain that it was off. `agent-start`: the agent of the
-   * next carrier did not run before. `votes`: they chose the next carrier. `start`: it started a resource. `waiting`:
+   * server, or for its dead man's switch, or the checks had to fail. `fence`: they made certain that it was off. `agent-start`: the agent of the
+   * next carrier did not run before. `votes`: they chose the next carrier. `start`: it started a resource, or the service needed time to answer. `waiting`:
    * nothing of that has happened yet.
    */
   kind: "stop" | "emergency-stop" | "detection" | "fence" | "agent-start" | "votes" | "start" | "waiting";
@@ -135,12 +135,15 @@ function gapsOf(timeline: Timeline, group: string): Gap[] {
   let other: { served: Served; end: End | undefined } | undefined;
   const times = servedTimes(timeline, group);
   for (const [index, next] of times.entries()) {
+    const ended = endOf(timeline, group, next, times[index + 1]);
+    // A start that has served nobody ends no outage.
+    if (ended?.never && end !== undefined) continue;
     // A resource that had failed may come up without an outage of the others.
     const same = end === undefined && before?.incarnation === next.incarnation && before.epoch === next.epoch;
     if (!same) gaps.push({ group, ...given(before, end), next, beganMs: Math.min(end?.ms ?? next.ms, next.ms) });
     other = before && { served: before, end };
     before = next;
-    end = endOf(timeline, group, next, times[index + 1]);
+    end = ended;
   }
   if (!end || (other && !other.end && isAlive(timeline, other.served, end.ms))) return gaps;
   const last = other?.end && other.end.ms > end.ms ? given(other.served, other.end) : given(before, end);
@@ -191,8 +194,13 @@ function storyOf(timeline: Timeline, gap: Gap, nowMs: number): Story {
     ...change,
     onlineMs: next?.onlineMs ?? null,
     phases,
-    because: end?.how === "stopped" ? chainOf(timeline.placed, end.record, before!.onlineMs) : [],
+    because: end === undefined ? [] : causesOf(timeline, end, before!.onlineMs),
   };
+}
+
+function causesOf({ placed }: Timeline, { how, record, stop }: End, sinceMs: number): Reason[] {
+  if (how === "stopped") return chainOf(placed, record, sinceMs);
+  return how === "failed" ? [reasonIn(record)!, ...(stop ? chainOf(placed, stop, sinceMs) : [])] : [];
 }
 
 type Step = Omit<Phase, "fromMs">;
@@ -220,6 +228,13 @@ function stepsOf(timeline: Timeline, group: string, before: Served | undefined, 
         ...(outcome.failure === undefined ? {} : { failure: outcome.failure }),
       });
     } else if (event.type === "reason") {
+      const { reason } = event;
+      if (reason.kind === "service-fails" && reason.group === group) {
+        steps.push({ kind: "detection", server, toMs, reason });
+      }
+      if (reason.kind === "service-answers" && reason.group === group) {
+        steps.push({ kind: "start", server, toMs: toMs - reason.agoMs, reason });
+      }
       const kind = kindOf(event.reason, group, before?.server);
       // Every other server notices the silence. Only the one that takes over has to wait for it.
       const watches = next === undefined ? !detected : server === next.server;
@@ -228,7 +243,9 @@ function stepsOf(timeline: Timeline, group: string, before: Served | undefined, 
       steps.push({ kind, server, toMs, reason: event.reason });
     }
   }
-  return steps.filter(({ toMs }) => next === undefined || toMs <= next.onlineMs).sort((a, b) => a.toMs - b.toMs);
+  return steps.filter(({ toMs }) => next === undefined || toMs <= Math.max(next.onlineMs, next.ms)).sort((a, b) =>
+    a.toMs - b.toMs
+  );
 }
 
 function kindOf(reason: Reason, group: string, former: string | undefined): Phase["kind"] | undefined {

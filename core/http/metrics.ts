@@ -8,6 +8,7 @@ import type { HistogramView } from "../agent/histogram.ts";
 import { previewMeasurement, previewMetrics } from "../compat/metrics.ts";
 import { SEVERITIES } from "../problems/problem.ts";
 import { problemsOf } from "../problems/problems.ts";
+import { serves } from "../problems/troubles.ts";
 import { family, histogram, type Sample, seconds } from "./prometheus_text.ts";
 
 const VERDICTS = ["normal", "warning", "error", "unknown"] as const;
@@ -71,6 +72,11 @@ export function metrics(agent: AgentView, version: string): string {
         { group: name },
         status === "online",
       ]),
+    ),
+    family(
+      "baton_group_serving",
+      "1 when the group is online, here or elsewhere, and no check shows that it does not serve.",
+      view.groups.map((group) => [{ group: group.name }, serves(agent, group)]),
     ),
     family(
       "baton_group_carrier",

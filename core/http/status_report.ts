@@ -8,6 +8,7 @@ import { type Place, placeOf } from "../problems/place.ts";
 import type { Severity, Subject } from "../problems/problem.ts";
 import { problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
 import { reserveOf } from "../problems/reserve.ts";
+import { serves } from "../problems/troubles.ts";
 import { tellProblem } from "../sentences/problems/tell.ts";
 import { storyTitle, type Titled } from "../sentences/story.ts";
 import type { AgentView } from "../agent/agent.ts";
@@ -47,6 +48,8 @@ export interface StatusReport {
 export interface GroupReport {
   name: string;
   state: Place["state"];
+  /** True if it is online, and nothing shows that it does not serve its clients. */
+  serving: boolean;
   servers: string[];
   /** The server that had the group when the asked server last knew it; null if the place is known. */
   lastKnown: string | null;
@@ -147,6 +150,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
       return {
         name: group.name,
         state,
+        serving: serves(status, group),
         servers,
         lastKnown: state === "unknown" ? group.lastKnown?.server ?? null : null,
         // The server itself knows this from before its agent was looked at.

@@ -23,6 +23,8 @@ import type { Sender } from "./senders/sender.ts";
 /** The time between two looks at the problems, and the time in which another server has to answer. In milliseconds. */
 const LOOK_MS = 1_000;
 const ANSWER_MS = 2_000;
+/** The server that has found something has the whole message, so it gets this lead. In milliseconds. */
+const LEAD_MS = 3_000;
 /**
  * By this time after its start an agent has seen again what its predecessor saw. A monitor that has no result yet gets
  * the longer one. In milliseconds.
@@ -54,6 +56,8 @@ export class Notifier {
   readonly #startedMs = performance.now();
   /** The memory of the receivers that have not been opened yet. */
   readonly #remembered: Map<string, Memory["receivers"][number]>;
+  /** When each trouble of another server was first seen here. */
+  #heardMs = new Map<string, number>();
   /** True after a final action that ends this agent. */
   #ends = false;
 
@@ -119,10 +123,23 @@ export class Notifier {
 
   #look(): void {
     const nowMs = Date.now();
-    const seen = this.parts.view();
+    const seen = this.#withLead(this.parts.view());
     this.#events.look(seen.view);
     const alerts = problemsOf(seen).map((one) => plainValue(alertOf(one, nowMs - (one.forMs ?? 0))));
     this.#receivers.forEach(({ receiver }) => receiver.look(alerts, (alert) => this.#isUnsure(alert, seen)));
+  }
+
+  /** Leaves out what other servers have told only just now. */
+  #withLead(seen: Seen): Seen {
+    const [before, nowMs] = [this.#heardMs, performance.now()];
+    this.#heardMs = new Map();
+    const troubles = (seen.troubles ?? []).filter(({ server, kind, name }) => {
+      const key = `${server} ${kind} ${name}`;
+      const sinceMs = before.get(key) ?? nowMs;
+      this.#heardMs.set(key, sinceMs);
+      return server === seen.view.me || nowMs - sinceMs >= LEAD_MS;
+    });
+    return { ...seen, troubles };
   }
 
   /** Returns whether a problem from before this agent may still be there, although it is not seen. */
@@ -131,7 +148,7 @@ export class Notifier {
     if (ageMs < SETTLED_MS) return true;
     if (ageMs >= CHECKED_MS) return false;
     return monitors.some(({ name, group, status, failures, suspended }) => {
-      if (subject.kind === "monitor" ? subject.name !== name : subject.name !== group) return false;
+      if (subject.kind !== "monitor" || subject.name !== name) return false;
       const runsHere = group === null || groups.some((one) => one.name === group && one.status === "online");
       return !suspended && runsHere && (status === "offline" || status === "unknown" || failures > 0);
     });

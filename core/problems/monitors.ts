@@ -7,12 +7,14 @@ import type { Seen } from "./seen.ts";
 const LOOPS = 5;
 
 /** Returns the problems of all monitors that run on the viewing server. */
-export function monitorProblems({ view: { monitors } }: Seen): Problem[] {
+export function monitorProblems({ view: { me, monitors }, troubles = [] }: Seen): Problem[] {
   return monitors.flatMap((monitor) => {
     const { name, group, begun } = monitor;
     const subject: Subject = { kind: "monitor", name, ...(group ? { group } : {}) };
+    // That is a critical problem of its own.
+    const unchecked = troubles.some((one) => one.kind === "unchecked" && one.name === name && one.server === me);
     return [
-      ...foundProblems(monitor, subject),
+      ...(unchecked ? [] : foundProblems(monitor, subject)),
       ...((begun ?? 0) >= LOOPS ? [problem("recovery-loop", subject, { times: begun })] : []),
     ];
   });

@@ -7,6 +7,7 @@
  *
  * @module
  */
+import type { Stray } from "../cluster/protocol/trouble.ts";
 import type { FileWait } from "../cluster/reasons/file.ts";
 import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
 import type { Said } from "../cluster/reasons/kinds.ts";
@@ -142,7 +143,12 @@ export interface Problems {
   "no-majority": { votes: MissingVotes };
   /** The agent ends when it can't remember its next vote. */
   "state-folder": { message: string };
-  "monitor-error": { failure: Said; failures: number };
+  /** `server`: the carrier, if the viewing server has only heard of it. Then there may have been more `failures`. */
+  "monitor-error": { failure: Said; failures: number; server?: string };
+  /** No check of the group has passed on its carrier for long. `unserved`: the service does not answer this one. */
+  "group-unchecked": { server: string; failure: Said | null; unserved: boolean };
+  /** A resource runs on a server on which its group is offline. */
+  "resource-stray": { server: string; is: Stray | null };
 
   // Warnings.
   "no-reserve": { carrier: string; servers: Unready[] };
@@ -216,7 +222,9 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "group-unknown": "critical",
   "no-majority": "critical",
   "state-folder": "critical",
+  "resource-stray": "critical",
   "monitor-error": "critical",
+  "group-unchecked": "critical",
   "resource-down": "critical",
   "no-reserve": "warning",
   "vote-unreachable": "warning",

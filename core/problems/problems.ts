@@ -14,6 +14,7 @@ import { ownProblems } from "./own.ts";
 import { type Problem, PROBLEM_KINDS, type Severity } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 import { serverProblems } from "./servers.ts";
+import { troubleProblems } from "./troubles.ts";
 import { voteProblems } from "./votes.ts";
 
 /** The state of the whole cluster, or of one group, in one word. */
@@ -32,6 +33,7 @@ export function problemsOf(seen: Seen): Problem[] {
     ...ownProblems(seen),
     ...fileProblems(seen),
     ...monitorProblems(seen),
+    ...troubleProblems(seen),
     ...maintenanceProblems(seen),
   ];
   const lasting = seen.lasting?.problems ?? {};
@@ -54,7 +56,11 @@ export function problemsAbout(problems: readonly Problem[], group: string): Prob
 /** Returns a text that is the same as long as the problem lasts, and different from those of all other problems. */
 export function keyOf({ kind, subject, facts }: Problem): string {
   // A subject may have several problems of these kinds.
-  const which = kind === "path-down" ? [facts.path] : kind === "group-stuck" ? [facts.server] : [];
+  const which = kind === "path-down"
+    ? [facts.path]
+    : kind === "group-stuck" || kind === "resource-stray"
+    ? [facts.server]
+    : [];
   return [kind, subject.kind, subject.name, subject.group ?? "", ...which].join(" ");
 }
 

@@ -7,12 +7,15 @@
 import type { FileWait } from "../cluster/reasons/file.ts";
 import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
 import type { Said } from "../cluster/reasons/kinds.ts";
+import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { View } from "../cluster/view.ts";
 import type { Instance } from "./problem.ts";
 
 /** The cluster as one server sees it. */
 export interface Seen {
   view: View;
+  /** The troubles that this server has found, and those that it hears of. */
+  troubles?: readonly (Trouble & { server: string })[];
   /** The paths of the interconnect to the other servers. `down`: nothing has arrived for many heartbeats. */
   paths?: readonly { server: string; path: number; address: string; silentMs: number | null; down?: boolean }[];
   tieBreakers?: readonly { name: string; reached: boolean | null; message: string }[];

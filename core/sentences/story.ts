@@ -62,6 +62,7 @@ export function storyTitle(story: Titled, certain = false): string {
 function downText({ group, from, began, drill }: Titled, certain: boolean): string {
   const server = from?.server ?? "nobody";
   const rehearsed = rehearsedText(drill);
+  if (began?.how === "failed") return `${group} has failed on ${server}${rehearsed}, and is not known to serve since.`;
   if (certain) return `${group} is down${rehearsed}; ${server} carried it last. It has not come online since.`;
   return began?.how === "silent"
     ? `It is not known whether ${group} runs: ${server} carried it last, and has been silent since.`
@@ -72,11 +73,11 @@ function rehearsedText(drill: Titled["drill"]): string {
   return drill === null ? "" : `, in a drill by ${drill.by}`;
 }
 
-function changeText({ group, from, drill }: Titled, to: string): string {
+function changeText({ group, from, drill, began }: Titled, to: string): string {
   const rehearsed = rehearsedText(drill);
   if (from === null) return `${group} came online on ${to}.`;
   return from.server === to
-    ? `${group} went down on ${to} and came back there${rehearsed}.`
+    ? `${group} ${began?.how === "failed" ? "failed" : "went down"} on ${to} and came back there${rehearsed}.`
     : `${group} went from ${from.server} to ${to}${rehearsed}.`;
 }
 
@@ -112,6 +113,7 @@ export function beginningText({ group, began, from, because }: Story): string[] 
       ];
     case "switch":
       return [`The agent on ${server} stood still, so its dead man's switch stopped ${group}.`];
+    case "failed":
     case "stopped":
       // Without its history, only the fact is known.
       if (because.length === 0) return [`${server} took ${group} down.`];
@@ -137,6 +139,7 @@ export function phaseText({ kind, server, resource, failure, reason }: Phase, { 
         ? `${server} could not take all of ${group} down.${failed}`
         : `${server} took ${group} down at once.`;
     case "detection": {
+      if (reason?.kind === "service-fails") return `${reason.monitor} on ${server} found that ${group} did not serve.`;
       if (reason?.kind === "peer-died") return `The dead man's switch on ${former} stopped ${group}, and said so.`;
       const silence = reason?.kind === "peer-silent" ? ` for ${measured(reason.forMs)}` : "";
       return `${server} had not heard ${former}${silence}, and took it for down.`;
@@ -151,6 +154,7 @@ export function phaseText({ kind, server, resource, failure, reason }: Phase, { 
       return `${server} got the votes of ${list(voters(votes))}, ${votes.length} of ${total} (epoch ${epoch}).`;
     }
     case "start":
+      if (reason?.kind === "service-answers") return `${group} began to answer ${reason.monitor} on ${server}.`;
       if (resource === undefined) return `${server} completed the start.`;
       return failed ? `${server} failed to start ${resource}.${failed}` : `${server} started ${resource}.`;
     case "waiting":

@@ -37,6 +37,7 @@ export function meantBy({ began, phases }: ToldStory, { intervalMs, silentMs, sw
   if (began?.how === "silent" || began?.how === "ended") {
     return [atMost(sumMs, silentMs === Infinity ? silentMs : began.laterMs ?? silentMs)];
   }
+  if (began?.how === "failed") return [atMost(sumMs, began.laterMs ?? 0)];
   if (began?.how === "switch") return [atMost(sumMs, switchMs)];
   const cutOffMs = began?.cutOffMs ?? 0;
   // Clients may have been cut off together with the server. Then the longer of the two figures is theirs.

@@ -11,10 +11,12 @@ export class Pair {
 
   private constructor(readonly folder: string, private readonly tieBreaker: Deno.Listener) {}
 
-  /** `more`: further lines of the file. */
-  static async open(more = "", timing = SHORTEST.timing): Promise<Pair> {
+  /** `more`: further lines of the file. `groups`: returns other groups and monitors. */
+  static async open(more = "", timing = SHORTEST.timing, groups?: (folder: string) => string): Promise<Pair> {
     const folder = await Deno.makeTempDir({ prefix: "baton-status-" });
     const tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    const usual = `groups: { orders: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
+monitors: { answers: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, recovery: { target: app } } }`;
     const file = `cluster: shop
 key: baton.key
 state: state
@@ -23,8 +25,7 @@ servers:
   server1: { interconnect: "127.0.0.1:${await freeInterconnectPort()}" }
   server2: { interconnect: "127.0.0.1:${await freeInterconnectPort()}" }
 quorum: { web: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, interval: 300ms } }
-groups: { orders: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
-monitors: { answers: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, recovery: { target: app } } }
+${groups?.(folder) ?? usual}
 ${more}`;
     for (const server of ["server1", "server2"]) {
       await Deno.mkdir(join(folder, server));
@@ -55,7 +56,11 @@ ${more}`;
   async end(server: string, signal: Deno.Signal): Promise<void> {
     const agent = this.#agents.get(server);
     this.#agents.delete(server);
-    agent?.kill(signal);
+    try {
+      agent?.kill(signal);
+    } catch {
+      // A final action has ended it.
+    }
     await agent?.status;
   }
 

@@ -93,6 +93,7 @@ export class AgentHistory {
     });
     this.recorder = new Recorder({
       ...parts,
+      servingChanged: (group) => this.changes.changed(group),
       add: (record) => {
         this.#file.add(record);
         this.changes.addRecord(record);

@@ -124,6 +124,11 @@ export class LatestChanges {
     }
   }
 
+  /** Notes that something has happened to a group on another server. */
+  changed(group: string): void {
+    this.#of(group).changedMs = this.parts.nowMs();
+  }
+
   /** Returns what is known of each group. */
   view(): Record<string, GroupChanges> {
     const nowMs = this.parts.nowMs();

@@ -28,6 +28,8 @@ export interface RecorderParts {
   /** Returns the latest heartbeat of another server that the engine has admitted; null if there is none. */
   heartbeat(server: string): Heartbeat | null;
   add(record: HistoryRecord): void;
+  /** Is told when a group has ceased or begun to serve on another server, which has the records of that. */
+  servingChanged?(group: string): void;
 }
 
 interface OpenOrder {
@@ -172,6 +174,11 @@ export class Recorder {
     if (known !== undefined && known.incarnation !== heartbeat.incarnation) this.#lastHeartbeat(heartbeat.from);
     this.#heard.set(heartbeat.from, heartbeat);
     this.#groupsOf(heartbeat, known);
+    if (heartbeat.troubles !== known?.troubles) {
+      for (const group of unservedIn(heartbeat).symmetricDifference(unservedIn(known))) {
+        this.parts.servingChanged?.(group);
+      }
+    }
     this.#clocks.heard(heartbeat, this.parts, this.parts.nowMs());
   }
 
@@ -234,4 +241,8 @@ export class Recorder {
       event: plainValue(cutToSize(event)),
     };
   }
+}
+
+function unservedIn(heartbeat: Heartbeat | undefined): Set<string> {
+  return new Set(heartbeat?.troubles?.filter(({ unserved }) => unserved).map(({ group }) => group));
 }

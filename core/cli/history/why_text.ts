@@ -130,9 +130,11 @@ function timesOf(story: Story, style: Style): string[] {
   const lines: string[] = [];
   const beganMs = began?.ms ?? phases[0]?.fromMs;
   const beginning = beginningText(story);
+  // An outage begins with a failure, or else with the stop at the end of the causes.
+  const timed = began?.how === "failed" ? 0 : beginning.length - 1;
   if (beganMs !== undefined) {
     for (const [index, text] of beginning.entries()) {
-      lines.push(...line(index === beginning.length - 1 ? bareClock(beganMs) : "", text));
+      lines.push(...line(index === timed ? bareClock(beganMs) : "", text));
     }
   }
   // Their ends are rounded, and not their lengths. So the lengths add up to the last line.

@@ -85,7 +85,7 @@ function groupRow(group: GroupReport, { at }: StatusReport, style: Style, wide: 
     : { text: servers.join(", ") || "none" };
   return [
     { text: name },
-    state(is, style),
+    state(is === "online" && !group.serving ? "failing" : is, style),
     where,
     { text: since === null ? "not known" : sinceText(since, Date.parse(at)) },
     is === "unknown"
@@ -196,7 +196,7 @@ function monitorRow(
 
 function state(is: string, style: Style): Cell {
   if (is === "online" || is === "normal") return { text: is, show: style.good };
-  if (/^(?:error|down|failed|unknown)$/.test(is)) return { text: is, show: style.bad };
+  if (/^(?:error|down|failed|failing|unknown)$/.test(is)) return { text: is, show: style.bad };
   return { text: is, show: is === "offline" || is === "left" || is === "stopped" ? style.dim : style.warn };
 }
 

@@ -11,6 +11,7 @@ import type { Asker, Condition } from "../reasons/why.ts";
 import type { VoteRecord } from "../votes/vote_record.ts";
 import type { GroupStatus } from "../groups/status.ts";
 import type { Standing } from "./standing.ts";
+import type { Trouble } from "./trouble.ts";
 
 /** A moment in one life of a server, on its own clock. */
 export interface Moment {
@@ -71,6 +72,11 @@ export interface Heartbeat {
    * adds it. Left out: it stays, something has failed, or it is of an earlier release.
    */
   askedToLeave?: true;
+  /**
+   * The troubles that only the sender can see, so that the status of every server shows it. Its agent adds it. Left out: there is
+   * nothing, or it is of an earlier release.
+   */
+  troubles?: Trouble[];
 }
 
 /** The sender's cluster versions (`cluster_version.ts`). */

@@ -1,5 +1,7 @@
+import { SERVICE_CODES, type ServiceHappenings } from "./service.ts";
+
 /** The lines of the journal about receivers of notifications. */
-export interface NotifyHappenings {
+export interface NotifyHappenings extends ServiceHappenings {
   /** The first failure of several in a row; `message` has words from outside. */
   "receiver-fails": { receiver: string; message: string };
   "receiver-works": { receiver: string };
@@ -9,6 +11,7 @@ export interface NotifyHappenings {
 
 /** Their words for `baton explain`. */
 export const NOTIFY_CODES = {
+  ...SERVICE_CODES,
   "receiver-fails": "notify",
   "receiver-works": "notify",
   "notifications-forgotten": "notify",

@@ -4,9 +4,9 @@ import { whyLink } from "../history/why.tsx";
 import { Section, State, timeText } from "../words.tsx";
 import { ActButton, few, type Offer, Table } from "./table.tsx";
 
-/** Who carries what, and who could. Groups that are not online come first. */
+/** Who carries what, and who could. Groups that do not serve come first. */
 export function Groups({ summary: { groups, at }, act }: { summary: Summary; act: Offer }) {
-  const sorted = groups.toSorted((a, b) => Number(a.state === "online") - Number(b.state === "online"));
+  const sorted = groups.toSorted((a, b) => Number(a.serving) - Number(b.serving));
   return (
     <Section title="Groups">
       <Table
@@ -14,7 +14,8 @@ export function Groups({ summary: { groups, at }, act }: { summary: Summary; act
         rows={sorted.map((group) => [
           group.name,
           <span key="state">
-            <State word={group.state} /> {group.frozen && <State word="frozen" />}
+            <State word={group.state === "online" && !group.serving ? "failing" : group.state} />{" "}
+            {group.frozen && <State word="frozen" />}
           </span>,
           placeText(group),
           group.state !== "online" ? "" : few(group.reserve) || <State key="none" word="none" tone="warn" />,

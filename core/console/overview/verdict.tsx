@@ -12,7 +12,7 @@ export function Verdict(
   // Several problems often have the same next step. It stands at the most urgent one.
   const said = new Set<string>();
   const problems = all.map((one) => ({ ...one, todo: one.todo.filter((step) => !said.has(step) && said.add(step)) }));
-  const online = groups.filter(({ state }) => state === "online").length;
+  const online = groups.filter(({ serving }) => serving).length;
   const unknown = groups.filter(({ state }) => state === "unknown").length;
   const count = `${online} of ${groups.length} ${groups.length === 1 ? "group" : "groups"} online`;
   return (

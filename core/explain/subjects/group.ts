@@ -27,7 +27,12 @@ export function explainGroup(view: AgentView, group: ToldGroup, nowMs: number): 
     failures,
     reasons,
     todo: [
-      ...problemTodo(view, ({ subject }) => subject.kind === "group" && subject.name === group.name),
+      ...problemTodo(
+        view,
+        ({ subject, severity }) =>
+          (subject.kind === "group" ? subject.name : subject.group) === group.name &&
+          (subject.kind === "group" || severity === "critical"),
+      ),
       ...todoOf(failures, group.carrier === null ? reasons : []),
     ],
   };

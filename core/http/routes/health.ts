@@ -8,6 +8,7 @@ import { may } from "../caller.ts";
 import { Refused } from "../refusal.ts";
 import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
+import { serves } from "../../problems/troubles.ts";
 import { json, reply, type Route, route } from "../route.ts";
 import { text } from "../schemas/reason.ts";
 
@@ -69,14 +70,19 @@ const active = route({
   path: "/groups/{group}/active",
   right: "none",
   summary: "is the group online on this server?",
-  description: "Let a load balancer ask each server: only the carrier answers 200.",
+  description: "Let a load balancer ask each server: only the carrier answers 200, unless its checks show that " +
+    "the service does not serve.",
   in: { group: text("the name of the group") },
-  answers: { 200: json("It is online here.", ACTIVE_BODY), 503: json("It is not online here.", ACTIVE_BODY) },
+  answers: {
+    200: json("It is online here.", ACTIVE_BODY),
+    503: json("It is not online here, or does not serve.", ACTIVE_BODY),
+  },
   handle({ agent, caller, path }) {
-    const { view, server } = agent.view();
+    const status = agent.view();
+    const { view, server } = status;
     const group = view.groups.find(({ name }) => name === path.group);
     if (!group) throw new Refused(404, `there is no group ${path.group}`);
-    const active = group.status === "online";
+    const active = serves(status, group, server);
     const more = { group: group.name, server, carrier: group.carrier };
     return reply(active ? 200 : 503, { active, ...may(caller, "view") ? more : {} });
   },

@@ -143,6 +143,17 @@ export const STATUS = z.object({
     down: z.boolean().check(z.describe("true when nothing has come from there for many heartbeats")),
   })),
   checks: z.record(z.string(), z.nullable(CHECK)),
+  troubles: z.optional(z.array(z.object({
+    server: text("the server that has found it"),
+    kind: text("monitor-error, resource-down, unchecked or stray; later versions may add some"),
+    group: text("the group"),
+    name: text("the monitor or resource"),
+    unserved: z.optional(z.boolean().check(z.describe("true: it shows that the group does not serve"))),
+    optional: z.optional(z.boolean().check(z.describe("true: the group goes on without the resource"))),
+    code: z.optional(z.number().check(z.describe("the number that `baton explain` takes"))),
+    message: z.optional(text("what was seen")),
+    is: z.optional(z.object({ kind: text("unit, service, address or mount"), name: text("its name there") })),
+  }))),
   starts: z.optional(z.record(z.string(), START_OUTPUT)),
   dropIns: z.optional(z.array(DROP_IN)),
   modules: z.array(z.object({

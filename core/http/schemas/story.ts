@@ -32,7 +32,7 @@ const STORY = z.object({
   })),
   began: z.nullable(z.object({
     ms: at("the time"),
-    how: text("what it is known by: stopped, switch, agent-ended, ended or silent"),
+    how: text("what it is known by: failed, stopped, switch, agent-ended, ended or silent"),
     laterMs: z.nullable(ms("how much later it may have been, unless `from` ran on unheard; null: not known")),
     cutOffMs: ms("how much longer clients were without it that could not reach `from` either"),
   })),

@@ -1,6 +1,7 @@
 /** The words for problems of groups. */
 
 import { measured } from "../../base/durations.ts";
+import { strayRemedy } from "../service.ts";
 import { list, quoted } from "../words.ts";
 import { makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import { frozenWords } from "./frozen.ts";
@@ -14,6 +15,7 @@ type Kinds =
   | "group-stuck"
   | "no-reserve"
   | "resource-down"
+  | "resource-stray"
   | "group-frozen"
   | "group-stopped";
 
@@ -66,7 +68,13 @@ export const GROUP_WORDS: Words<Kinds> = {
     what: `${group} is online without ${name}`,
     why: `${server} could not start ${name}${failure === null ? "" : ` ${quoted(failure)}`}, or has stopped it.` +
       (optional ? "" : ` Clients of ${group} may not be served.`),
-    todo: [`repair it (baton explain ${name}), then: baton start ${group}`],
+    todo: [`repair it (baton explain ${name} on ${server}), then: baton start ${group}`],
+  }),
+  "resource-stray": ({ server, is }, { name, group = "its group" }) => ({
+    what: `${name} runs on ${server}, which does not carry ${group}`,
+    why:
+      "Baton has not started it there, and does not stop it. It may take clients, or write data, beside the carrier.",
+    todo: [strayRemedy(name, server, is)],
   }),
   "group-frozen": (facts, { name }) => frozenWords(facts, name),
   "group-stopped": ({ by }, { name }) => ({

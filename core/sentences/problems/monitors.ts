@@ -1,17 +1,39 @@
 /** The words for problems that monitors have found, or have themselves. */
+import type { Said } from "../../cluster/reasons/kinds.ts";
 import { quoted } from "../words.ts";
 import type { Words } from "./told.ts";
 
-type Kinds = "monitor-error" | "monitor-unsure" | "monitor-forced" | "recovery-loop";
+type Kinds = "monitor-error" | "group-unchecked" | "monitor-unsure" | "monitor-forced" | "recovery-loop";
+
+function said(failure: Said | null): string {
+  return failure === null || failure.message === "" ? "" : ` ${quoted(failure)}`;
+}
 
 /** The words. */
 export const MONITOR_WORDS: Words<Kinds> = {
-  "monitor-error": ({ failure, failures }, { name, group }) => ({
-    what: `the monitor ${name} is in error`,
-    why: `It failed ${failures === 1 ? "once" : `${failures} times in a row`}${
-      group === undefined ? "" : `, so clients of ${group} may not be served`
-    }. ${quoted(failure)}`,
-    todo: [`repair the cause: baton explain ${name}`],
+  "monitor-error": ({ failure, failures, server }, { name, group }) => {
+    const there = server === undefined ? "" : ` on ${server}`;
+    const failed = server !== undefined
+      ? "fails there"
+      : failures === 1
+      ? "failed once"
+      : `failed ${failures} times in a row`;
+    return {
+      what: `the monitor ${name} is in error${there}`,
+      why: `It ${failed}${group === undefined ? "" : `, so clients of ${group} may not be served`}.${said(failure)}`,
+      todo: [`repair the cause: baton explain ${name}${there}`],
+    };
+  },
+  "group-unchecked": ({ server, failure, unserved }, { name, group = "its group" }) => ({
+    what: unserved ? `${group} does not answer on ${server}` : `nobody knows whether ${group} serves on ${server}`,
+    why: `No check of it has passed for long: ${name} ${unserved ? "gets no answer" : "can't check its target"}. ` +
+      `That starts no recovery.${said(failure)}`,
+    todo: unserved
+      ? [
+        `if the service hangs: baton move ${group} SERVER; or baton stop ${group}, then baton start ${group}`,
+        `to let Baton do that: add onTimeout: recover to the recovery of ${name}`,
+      ]
+      : [`repair the check: baton explain ${name} on ${server}`],
   }),
   "monitor-unsure": ({ status, failure }, { name }) => ({
     what: status === "warning" ? `the monitor ${name} warns` : `the monitor ${name} can't check its target`,

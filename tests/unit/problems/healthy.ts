@@ -33,6 +33,7 @@ export function healthy(): Required<Seen> {
       silentMs: 20,
       down: false,
     })),
+    troubles: [],
     tieBreakers: [],
     witness: { name: "votes", reached: true, message: "" },
     fence: { type: "aws-stop", targets: [{ target: "server2", ready: "normal", code: null, message: "it runs" }] },

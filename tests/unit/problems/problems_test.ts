@@ -35,6 +35,13 @@ const CASES: Record<ProblemKind, Case> = {
   "monitor-error": ["critical", /clients of failover1 may not be served\. \(3 : refused\)/, (seen) => {
     Object.assign(monitor(seen), { status: "error", code: 3, message: "refused", failures: 2 });
   }],
+  "group-unchecked": ["critical", /failover1 does not answer on server1.*onTimeout: recover/s, (seen) => {
+    seen.troubles = [{ server: "server1", kind: "unchecked", group: "failover1", name: "tcp1", unserved: true }];
+  }],
+  "resource-stray": ["critical", /app1 runs on server2.*systemctl disable --now db/s, (seen) => {
+    const is = { kind: "unit", name: "db" } as const;
+    seen.troubles = [{ server: "server2", kind: "stray", group: "failover1", name: "app1", is }];
+  }],
   "no-reserve": ["warning", /If server1 fails, no other server can take failover1: server2 has no route/, (seen) => {
     Object.assign(seen.preflight.readiness[1]!, { ready: false, message: "server2 has no route" });
   }],

@@ -1,0 +1,171 @@
+/**
+ * Looks now and then whether a resource runs here although its group is offline here: a unit that an upgrade of its
+ * package has started, an address or a mount that somebody has added. It only reports, because it can't know who needs
+ * what it finds.
+ *
+ * It asks only this machine, and only a clear "it runs" counts, twice in a row. So a missing program or disk is no
+ * finding. The monitor of an OCF agent or `exec` program is believed once it has said "it does not run", because some
+ * say yes to everything.
+ *
+ * @module
+ */
+import { bounded } from "../base/deadline.ts";
+import { given } from "../base/given.ts";
+import { elapsed } from "../base/pause.ts";
+import type { GroupState } from "../cluster/groups/group_state.ts";
+import type { Stray, Trouble } from "../cluster/protocol/trouble.ts";
+import { error, type Reason } from "../cluster/reasons.ts";
+import type { ClusterConfig, MonitorConfig, ResourceConfig } from "../config/config.ts";
+import { lookersOf } from "../config/lookers.ts";
+import type { Contexts } from "./contexts.ts";
+
+/** The pause between two rounds, and the time for which a group must have been offline. In milliseconds. */
+const ROUND_MS = 5_000;
+const QUIET_MS = 2_000;
+/** The pause before a finding is confirmed, and the time limit of a look. In milliseconds. */
+const AGAIN_MS = 1_000;
+const LOOK_MS = 20_000;
+/** A resource is looked at in every so many rounds: by the system, or by a program of its own. */
+const SYSTEM_ROUNDS = 3;
+const PROGRAM_ROUNDS = 12;
+/** The pause after a round is at least so many times as long as its looks. */
+const REST = 20;
+
+/** The agent's side. */
+export interface StandbyProbeParts {
+  config(): Pick<ClusterConfig, "groups" | "monitors">;
+  contexts: Pick<Contexts, "server" | "os" | "of">;
+  group(name: string): Pick<GroupState, "phase" | "sinceMs"> | undefined;
+  /** Returns whether the group is frozen on this server, so that an operator may run what they like. */
+  frozenHere(group: string): boolean;
+  suspended(monitor: string): boolean;
+  /** Returns the time on the clock of the engine, in milliseconds. */
+  nowMs(): number;
+  record(reasons: readonly Reason[]): void;
+}
+
+/** The way to look at one resource. */
+interface Look {
+  /** Absent: a program of the user is asked. */
+  is?: Stray;
+  rounds: number;
+  /** Resolves with undefined if it can't tell. */
+  runs(signal: AbortSignal): Promise<boolean | undefined>;
+}
+
+/** The knowledge of a resource since its group became offline. */
+interface Known {
+  group: string;
+  dueRound: number;
+  stray?: Trouble;
+}
+
+/** The probes of one agent. */
+export class StandbyProbe {
+  readonly #known = new Map<string, Known>();
+  /** The resources whose program has said that they do not run. */
+  readonly #believed = new Set<string>();
+  #looking: { group: string; stop: AbortController } | undefined;
+  #spentMs = 0;
+
+  constructor(private readonly parts: StandbyProbeParts) {}
+
+  /** Returns the resources that run here and should not. */
+  troubles(): Trouble[] {
+    return [...this.#known.values()].flatMap(({ group, stray }) => stray && this.#isOffline(group) ? [stray] : []);
+  }
+
+  /** Follows a step of the engine: a look ends when its group begins to start. */
+  stepped(): void {
+    if (this.#looking && !this.#isOffline(this.#looking.group)) this.#looking.stop.abort();
+  }
+
+  /** Probes until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    for (let round = 0; await elapsed(Math.max(ROUND_MS, REST * this.#spentMs), signal); round++) {
+      this.#spentMs = 0;
+      const resources = this.parts.config().groups
+        .filter(({ name, servers }) => servers.includes(this.parts.contexts.server) && this.#isQuiet(name))
+        .flatMap(({ resources }) => resources);
+      const names = new Set(resources.map(({ name }) => name));
+      for (const name of this.#known.keys()) if (!names.has(name)) this.#known.delete(name);
+      for (const resource of resources) if (!signal.aborted) await this.#probe(resource, round, signal);
+    }
+  }
+
+  async #probe(resource: ResourceConfig, round: number, signal: AbortSignal): Promise<void> {
+    const { name, group } = resource;
+    const known = this.#known.get(name) ?? { group, dueRound: round };
+    this.#known.set(name, known);
+    if (round < known.dueRound) return;
+    const look = this.#lookOf(resource);
+    known.dueRound = round + (look?.rounds ?? PROGRAM_ROUNDS);
+    let runs = look && await this.#ask(group, look, signal);
+    if (runs === false) this.#believed.add(name);
+    if (!look || !runs || (look.is === undefined && !this.#believed.has(name))) return void delete known.stray;
+    if (known.stray === undefined) runs = await elapsed(AGAIN_MS, signal) && await this.#ask(group, look, signal);
+    if (!runs) return;
+    // The operator who stops it wants to see that soon.
+    known.dueRound = round + 1;
+    if (known.stray !== undefined) return;
+    const is = given({ is: look.is });
+    known.stray = { kind: "stray", group, name, ...is };
+    this.parts.record([error({ kind: "stray", group, resource: name, me: this.parts.contexts.server, ...is })]);
+  }
+
+  async #ask(group: string, look: Look, signal: AbortSignal): Promise<boolean | undefined> {
+    if (!this.#isQuiet(group)) return undefined;
+    const { stop } = this.#looking = { group, stop: new AbortController() };
+    const startedMs = this.parts.nowMs();
+    const runs = await bounded(AbortSignal.any([signal, stop.signal]), LOOK_MS, look.runs).catch(() => undefined);
+    this.#looking = undefined;
+    // A program that hangs costs no processor.
+    this.#spentMs += Math.min(AGAIN_MS, this.parts.nowMs() - startedMs);
+    return stop.signal.aborted ? undefined : runs;
+  }
+
+  #lookOf(resource: ResourceConfig): Look | undefined {
+    const { contexts } = this.parts;
+    const { type, plugin, group } = resource;
+    const options = resource.options.get(contexts.server) ?? {};
+    const asked = (subject: ResourceConfig | MonitorConfig) => async (signal: AbortSignal) => {
+      const verdict = await subject.plugin.check?.(contexts.of({ ...subject, group }, signal));
+      return verdict === undefined || verdict.status === "unknown" ? undefined : verdict.status !== "error";
+    };
+    const is = (kind: Stray["kind"], name: unknown) => ({ kind, name: String(name) });
+    switch (type) {
+      case "service": {
+        const kind = Deno.build.os === "windows" ? "service" : "unit";
+        return { is: is(kind, options.service), rounds: SYSTEM_ROUNDS, runs: asked(resource) };
+      }
+      case "filesystem":
+        return { is: is("mount", options.path), rounds: SYSTEM_ROUNDS, runs: asked(resource) };
+      case "mirror-disk":
+        return { is: is("mount", options.mountPoint), rounds: PROGRAM_ROUNDS, runs: asked(resource) };
+      case "aws-vip":
+      case "aws-secondary-ip":
+      case "bgp":
+      case "floating-ip": {
+        const runs = async (signal: AbortSignal) =>
+          (await contexts.os.nics(signal)).some(({ addresses }) => addresses.some(({ ip }) => ip === options.ip));
+        return { is: is("address", options.ip), rounds: SYSTEM_ROUNDS, runs };
+      }
+    }
+    if (plugin.remote !== undefined || (type !== "exec" && !type.startsWith("ocf:"))) return undefined;
+    const own = lookersOf(resource, this.parts.config().monitors).find((monitor) => {
+      const theirs = monitor.options.get(contexts.server) ?? {};
+      return monitor.type === type && !this.parts.suspended(monitor.name) &&
+        Object.entries(options).every(([key, value]) => JSON.stringify(theirs[key]) === JSON.stringify(value));
+    });
+    return own && { rounds: PROGRAM_ROUNDS, runs: asked(own) };
+  }
+
+  #isOffline(group: string): boolean {
+    return this.parts.group(group)?.phase === "offline";
+  }
+
+  #isQuiet(group: string): boolean {
+    const { phase, sinceMs = 0 } = this.parts.group(group) ?? {};
+    return phase === "offline" && this.parts.nowMs() - sinceMs >= QUIET_MS && !this.parts.frozenHere(group);
+  }
+}

@@ -1,0 +1,21 @@
+import type { Stray } from "../protocol/trouble.ts";
+
+/** The lines of the journal about what the checks and probes say of a service. Times are in milliseconds. */
+export interface ServiceHappenings {
+  /**
+   * The group is online and does not serve. That began between the latest check that passed (null: none has since its
+   * start) and the first one that failed.
+   */
+  "service-fails": { group: string; epoch: number; monitor: string; passedAgoMs: number | null; failedAgoMs: number };
+  /** `again`: it had failed; otherwise it has needed time after its start. */
+  "service-answers": { group: string; epoch: number; monitor: string; agoMs: number; again: boolean };
+  /** A resource runs here although its group is offline here. */
+  "stray": { group: string; resource: string; me: string; is?: Stray };
+}
+
+/** Their words for `baton explain`. */
+export const SERVICE_CODES = {
+  "service-fails": "monitor",
+  "service-answers": "monitor",
+  "stray": "leftovers",
+} as const;

@@ -1,0 +1,48 @@
+/** Problems that only one server can see, and tells the others (`core/cluster/protocol/trouble.ts`). */
+import type { Trouble } from "../cluster/protocol/trouble.ts";
+import type { GroupView } from "../cluster/view.ts";
+import { type Problem, problem } from "./problem.ts";
+import type { Seen } from "./seen.ts";
+
+/** Returns the problems that follow from the troubles of all servers, and are not in the view of this one. */
+export function troubleProblems({ view, troubles = [] }: Seen): Problem[] {
+  return troubles.flatMap((trouble): Problem[] => {
+    const { kind, server, group, name, optional = false } = trouble;
+    const failure = failureOf(trouble);
+    const resource = { kind: "resource", name, group } as const;
+    const here = view.groups.find((one) => one.name === group);
+    if (here === undefined) return [];
+    if (kind === "stray") return [problem("resource-stray", resource, { server, is: trouble.is ?? null })];
+    // Of two carriers, one is enough.
+    if (server !== here.carrier) return [];
+    switch (kind) {
+      case "unchecked": {
+        const facts = { server, failure, unserved: trouble.unserved ?? false };
+        return [problem("group-unchecked", { kind: "monitor", name, group }, facts)];
+      }
+      case "monitor-error": {
+        const own = view.monitors.find((one) => one.name === name);
+        if (server === view.me || (own?.status === "error" && !own.forcedBy)) return [];
+        const facts = { server, failure: failure ?? { message: "" }, failures: own?.of ?? 1 };
+        return [problem("monitor-error", { kind: "monitor", name, group }, facts)];
+      }
+      case "resource-down":
+        if (here.status === "online") return [];
+        return [
+          problem("resource-down", resource, { server, failure, optional }, optional ? { severity: "warning" } : {}),
+        ];
+    }
+  });
+}
+
+/** Returns whether the group is online on `server`, or on any server, and nothing shows that it does not serve there. */
+export function serves({ troubles = [] }: Pick<Seen, "troubles">, group: GroupView, server?: string): boolean {
+  return group.servers.some(({ name, status }) =>
+    status === "online" && name === (server ?? name) &&
+    !troubles.some((one) => one.unserved && one.group === group.name && one.server === name)
+  );
+}
+
+function failureOf({ code, message }: Trouble): { code?: number; message: string } | null {
+  return message === undefined ? null : code === undefined ? { message } : { code, message };
+}

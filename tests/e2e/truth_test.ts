@@ -1,0 +1,105 @@
+/** Two real agents and a service that is a file: every surface of both tells what a client has. */
+import assert from "node:assert/strict";
+import type { Alert } from "../../core/notify/alert.ts";
+import { Pair } from "./pair.ts";
+import { until } from "./waiting.ts";
+
+const SERVERS = ["server1", "server2"] as const;
+
+async function opened(recovery: string, more = ""): Promise<Pair> {
+  const pair = await Pair.open(
+    more,
+    "{ detection: 6s }",
+    (folder) =>
+      `groups:
+  orders:
+    resources:
+      app: { type: script, start: ["true"], stop: ["true"] }
+      db: { type: service, service: db }
+monitors:
+  up:
+    type: script
+    command: [sh, -c, "! test -e ${folder}/broken"]
+    interval: 500ms
+    timing: active
+    recovery: { target: app, reactivations: 0, failovers: 0, ${recovery} }`,
+  );
+  for (const server of SERVERS) {
+    await Deno.mkdir(`${pair.folder}/${server}/machine/services`, { recursive: true });
+    await Deno.writeTextFile(`${pair.folder}/${server}/machine/services/db`, "stopped");
+    pair.start(server);
+  }
+  return pair;
+}
+
+const get = (pair: Pair, server: typeof SERVERS[number], path: string) => fetch(`http://${pair.at(server)}${path}`);
+
+/** Waits until both servers give this word at `/readyz`. */
+async function ready(pair: Pair, word: string): Promise<void> {
+  for (const server of SERVERS) {
+    const says = () => get(pair, server, "/readyz").then((answer) => answer.text(), () => "");
+    await until(`${server} says ${word}`, async () => (await says()).trim() === word);
+  }
+}
+
+Deno.test("truth: both servers know of a broken service, of its outage, and of a unit on the standby", async () => {
+  const pair = await opened("finalAction: none");
+  try {
+    await ready(pair, "ready");
+    const { carrier } = await (await get(pair, "server1", "/groups/orders/active")).json();
+    const standby = SERVERS.find((server) => server !== carrier)!;
+    const active = async () => (await (await get(pair, carrier, "/groups/orders/active")).json()).active;
+    const metrics = async () => await (await get(pair, standby, "/metrics")).text();
+    await until("its check has passed", async () => /up +normal/.test((await pair.ask(carrier, "status")).text));
+
+    await Deno.writeTextFile(`${pair.folder}/broken`, "");
+    await ready(pair, "monitor-error");
+    assert.equal(await active(), false);
+    assert.match((await pair.ask(standby, "status")).text, new RegExp(`orders +failing +${carrier}`));
+    assert.match(await metrics(), /^baton_group_serving{group="orders"} 0$/m);
+
+    await Deno.remove(`${pair.folder}/broken`);
+    await ready(pair, "ready");
+    assert.equal(await active(), true);
+    await until("the standby counts it", async () => /^baton_group_outages_total\S+ 1$/m.test(await metrics()));
+    const { story } = await (await get(pair, standby, "/api/v1/why")).json();
+    assert.match(story.title, new RegExp(`^orders failed on ${carrier} and came back there`));
+
+    await Deno.writeTextFile(`${pair.folder}/${standby}/machine/services/db`, "running");
+    await ready(pair, "resource-stray");
+    assert.equal(await active(), true);
+    assert.match((await pair.ask(carrier, "status")).text, new RegExp(`CRITICAL: db runs on ${standby}`));
+  } finally {
+    await pair.close();
+  }
+});
+
+Deno.test("truth: a stopped agent is a move, and the last final action leaves before its agent ends", async () => {
+  const alerts: Alert[] = [];
+  await using hook = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
+    alerts.push(...(await request.json()).alerts);
+    return new Response();
+  });
+  const url = `http://127.0.0.1:${hook.addr.port}/`;
+  const pair = await opened(
+    "finalAction: stop-service",
+    `notify: { hook: { webhook: { url: "${url}" }, severity: notice, after: 10m } }\n`,
+  );
+  const told = () => Promise.resolve(JSON.stringify(alerts, null, 2));
+  try {
+    await ready(pair, "ready");
+    const { carrier } = await (await get(pair, "server1", "/groups/orders/active")).json();
+    const last = SERVERS.find((server) => server !== carrier)!;
+    await pair.end(carrier, "SIGTERM");
+    await until("it is told", () => alerts.length > 0, { told });
+    assert.deepEqual(alerts.map(({ what }) => what), [`orders has moved to ${last}`]);
+    await until("its check has passed", async () => /up +normal/.test((await pair.ask(last, "status")).text));
+
+    await Deno.writeTextFile(`${pair.folder}/broken`, "");
+    await until("the agent has ended", async () => (await pair.ask(last, "health")).status === 3);
+    const critical = alerts.filter(({ severity }) => severity === "critical").map(({ what }) => what);
+    assert.deepEqual(critical.slice(0, 2), [`${last} ends its agent, as a final action`, "orders is down"]);
+  } finally {
+    await pair.close();
+  }
+});

@@ -1,0 +1,132 @@
+/** Whether a group serves, by the verdicts of its monitors. The engine here makes an error of the first failure. */
+import assert from "node:assert/strict";
+import { serverNewsSchema } from "../../../core/agent/schemas.ts";
+import { ServiceWatch } from "../../../core/agent/service_watch.ts";
+import { toldTroubles } from "../../../core/cluster/protocol/trouble.ts";
+import { error } from "../../../core/cluster/reasons.ts";
+import { problemsOf, verdictOf } from "../../../core/problems/problems.ts";
+import { serves } from "../../../core/problems/troubles.ts";
+import { healthy, viewAfter } from "../problems/healthy.ts";
+
+const HANGS = { status: "unknown", timedOut: true, took: { ms: 2_000 } };
+const [PASSES, FAILS] = [{ status: "normal" }, { status: "error" }];
+
+/** `monitors`: the type of each by its name. The one called `watch` has come with its resource. */
+function watched(types: Record<string, string> = { check: "script" }) {
+  const group = { name: "g", phase: "online", epoch: 3, awaited: null as object | null };
+  const monitors = Object.keys(types).map((name) => ({ name, status: "offline", forcedBy: null, message: "" }));
+  const configs = Object.entries(types).map(([name, type]) => ({
+    name,
+    type,
+    timing: type === "port443" ? "always" : "active",
+    retries: 0,
+    companion: name === "watch",
+    recovery: { target: { kind: "group", group: "g" } },
+  }));
+  const lines: Record<string, unknown>[] = [];
+  let nowMs = 0;
+  const watch = new ServiceWatch({
+    config: () => ({ monitors: configs }),
+    state: () => ({ groups: [group], monitors }),
+    nowMs: () => nowMs,
+    record: (reasons: typeof lines) => lines.push(...reasons),
+  } as never);
+  /** Gives `times` verdicts, 3 s apart. `then`: what else the step does. */
+  const check = (verdict: { status: string }, times = 1, name = "check", then = () => {}) => {
+    for (let time = 0; time < times; time++) {
+      nowMs += 3_000;
+      watch.verdict(name, { message: "", ...verdict } as never, () => {
+        monitors.find((one) => one.name === name)!.status = verdict.status;
+        if (verdict.status === "error") {
+          watch.readLine(error({ kind: "monitor-error", monitor: name, failure: { message: "" } }));
+        }
+        then();
+        watch.stepped();
+      });
+    }
+  };
+  const troubles = () => watch.troubles().map(({ kind, unserved }) => `${kind}${unserved ? " unserved" : ""}`);
+  return { group, monitors, lines, check, troubles };
+}
+
+Deno.test("service watch: a service that has not answered for long does not serve, until it answers", () => {
+  const { check, troubles, lines } = watched({ check: "script", watch: "service" });
+  check(PASSES, 1, "watch");
+  check(PASSES);
+  check(HANGS, 3);
+  assert.deepEqual([troubles(), lines], [[], []], "8 s are not long");
+  check(HANGS, 3);
+  assert.deepEqual(troubles(), ["unchecked unserved"]);
+  check(PASSES);
+  assert.deepEqual(troubles(), []);
+  assert.deepEqual(
+    lines.map(({ kind, passedAgoMs, failedAgoMs, again }) => [kind, passedAgoMs ?? again, failedAgoMs]),
+    [
+      ["service-fails", 12_000, 11_000],
+      ["service-answers", true, undefined],
+    ],
+  );
+});
+
+Deno.test("service watch: what says nothing about the service takes no group out", () => {
+  const after = (type: string, verdict: { status: string; symptom?: string }) => {
+    const { check, troubles, lines } = watched({ check: type });
+    check(verdict, 20);
+    assert.deepEqual(lines, []);
+    return troubles();
+  };
+  assert.deepEqual(after("aws-vip", HANGS), []);
+  assert.deepEqual(after("my-drop-in", { status: "unknown", symptom: "throttled" }), []);
+  assert.deepEqual(after("script", { status: "unknown", symptom: "program-missing" }), ["unchecked"]);
+  assert.deepEqual(after("port443", HANGS), []);
+  assert.deepEqual(after("port443", FAILS), ["monitor-error"]);
+  assert.deepEqual(after("aws-instance-event", FAILS), ["monitor-error"]);
+
+  const { check, troubles } = watched({ check: "script", other: "http" });
+  check(PASSES, 1, "other");
+  check(HANGS, 20);
+  assert.deepEqual(troubles(), [], "another check passes");
+});
+
+Deno.test("service watch: an error counts although its recovery has reset the monitor; a forced one does not", () => {
+  const { check, lines, group, monitors, troubles } = watched();
+  check(PASSES);
+  check(FAILS, 1, "check", () => [group.phase, monitors[0]!.status] = ["deactivating", "offline"]);
+  Object.assign(group, { phase: "online", awaited: {} });
+  check(FAILS, 3);
+  check(PASSES, 2);
+  assert.deepEqual(lines.map(({ kind, again }) => [kind, again]), [
+    ["service-fails", undefined],
+    ["service-answers", false],
+  ]);
+  group.awaited = null;
+  Object.assign(monitors[0]!, { forcedBy: "alice" });
+  check(FAILS);
+  assert.deepEqual([lines.length, troubles()], [2, []]);
+});
+
+Deno.test("troubles: a standby is critical with its carrier, and only the carrier is taken out", () => {
+  const file = ["cluster servers=server1,server2 witness", "group failover1 servers=server2,server1"];
+  const seen = { ...healthy(), view: viewAfter(...file, "monitor tcp1 target=failover1", "start all", "run 10s") };
+  const [group] = seen.view.groups;
+  assert.deepEqual([verdictOf(problemsOf(seen)), serves(seen, group!), serves(seen, group!, "server1")], [
+    "ok",
+    true,
+    false,
+  ]);
+  for (const kind of ["monitor-error", "resource-down", "unchecked"] as const) {
+    seen.troubles = [{ server: "server2", kind, group: "failover1", name: "tcp1", unserved: true }];
+    assert.deepEqual([verdictOf(problemsOf(seen)), serves(seen, group!)], ["critical", false], kind);
+  }
+});
+
+Deno.test("troubles: a heartbeat stays small, names each group first, and is not refused for a new kind", () => {
+  const one = (group: string) => ({ kind: "monitor-error", group, name: "m", message: "x".repeat(9_000) } as const);
+  const told = toldTroubles([...Array.from({ length: 50 }, () => one("a")), one("b")]);
+  assert.deepEqual(told.slice(0, 2).map(({ group }) => group), ["a", "b"]);
+  assert.ok(JSON.stringify(told).length < 1_000);
+  const voteTransfer = { held: {}, closed: {}, unsure: [], detectionMs: 1 };
+  const news = { votes: [], voterSet: [], leaving: false, left: false, third: false, detectionMs: 1, voteTransfer };
+  const read = serverNewsSchema.parse({ ...news, troubles: [{ ...told[0], kind: "newer" }, 7, ...told] });
+  assert.deepEqual(read.troubles, told);
+});

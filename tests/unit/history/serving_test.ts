@@ -1,0 +1,56 @@
+/** An outage lasts from the last check that has passed to the next one that does. */
+import assert from "node:assert/strict";
+import { changesOf, tellStory } from "../../../core/history/story.ts";
+import { toldStory } from "../../../core/sentences/story.ts";
+
+const ONLINE = { kind: "online", tookMs: 0 };
+const STOPS = { kind: "deactivating", again: true, why: { kind: "never-active" } };
+const fails = (passedAgoMs: number | null, failedAgoMs: number) => ({
+  kind: "service-fails",
+  passedAgoMs,
+  failedAgoMs,
+});
+const answers = (again: boolean, agoMs = 0) => ({ kind: "service-answers", again, agoMs });
+
+/** Returns the latest story and all outages of one server with these lines, each at its second. */
+function told(...lines: [number, object][]) {
+  const records = [[1, ONLINE] as const, ...lines].map(([second, reason], index) => ({
+    server: "a",
+    incarnation: "life",
+    number: index + 1,
+    atMs: second * 1_000,
+    wallMs: second * 1_000,
+    event: { type: "reason", reason: { group: "g", epoch: 1, monitor: "up", ...reason } },
+  })) as never;
+  const story = toldStory(tellStory(records, "a", { nowMs: 1_000_000 }).story!);
+  return { story, outages: changesOf(records, "a", "g").slice(1).map(({ outageMs }) => outageMs) };
+}
+
+Deno.test("serving: a crash that a reactivation repairs is an outage until the service answers", () => {
+  const { story } = told([100, STOPS], [100.001, fails(3_001, 2_001)], [113, answers(false)], [113.001, ONLINE]);
+  assert.equal(story.title, "g failed on a and came back there. Clients were without it for 15.00 s to 16.00 s.");
+  assert.deepEqual(story.phases.slice(0, 2).map(({ text }) => text), [
+    "up on a found that g did not serve.",
+    "g began to answer up on a.",
+  ]);
+  assert.deepEqual(story.because.map(({ kind }) => kind), ["service-fails", "deactivating"]);
+});
+
+Deno.test("serving: a check that passes only after the group is online ends the outage then", () => {
+  assert.deepEqual(told([100, STOPS], [101, ONLINE], [113, answers(false)]).outages, [13_000]);
+});
+
+Deno.test("serving: a service that fails and comes back by itself has had an outage", () => {
+  const open = told([100, fails(2_000, 1_000)]);
+  assert.deepEqual([open.story.to, open.story.title], [null, "g has failed on a, and is not known to serve since."]);
+  const twice = told([100, fails(2_000, 1_000)], [110, answers(true, 2_000)], [200, fails(1_000, 0)], [
+    205,
+    answers(true),
+  ]);
+  assert.deepEqual(twice.outages, [10_000, 6_000]);
+});
+
+Deno.test("serving: a start after which no check passes ends no outage", () => {
+  const inVain: [number, object][] = [[101, ONLINE], [104, STOPS], [104.001, fails(null, 3_000)]];
+  assert.deepEqual(told([100, STOPS], [100, fails(1_000, 0)], ...inVain, [106, ONLINE]).outages, [7_000]);
+});
