@@ -62,7 +62,8 @@ export function addGroup(world: World, group: string): void {
         if (!("group" in target) || target.group !== first.name) return [];
         const mine = "resource" in target ? { resource: renamed(target.resource) } : {};
         const recovery = { ...monitor.recovery, target: { ...target, ...mine, group } };
-        return [{ ...monitor, name: renamed(monitor.name), recovery }];
+        const checks = monitor.checks && { checks: { group, resource: renamed(monitor.checks.resource) } };
+        return [{ ...monitor, name: renamed(monitor.name), recovery, ...checks }];
       }),
     ],
   };

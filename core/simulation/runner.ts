@@ -128,6 +128,9 @@ const ACTS: Readonly<Record<string, Act>> = {
   "service-starts": ({ world, params }) => {
     if (world.services) world.services.startMs = params.range("in");
   },
+  "service-fails-to-start": ({ world }) => {
+    if (world.services) world.services.failingStarts += 1;
+  },
   "service-crashes": ({ world, servers, group }) => {
     const name = group();
     if (name !== undefined) { for (const machine of servers()) world.services?.crash(machine, name); }

@@ -34,6 +34,8 @@ interface Service {
 export class Services {
   /** The range of the time from a start until the service answers, in milliseconds. */
   startMs: readonly [number, number] = [0, 0];
+  /** The number of the next starts after which the service never answers. */
+  failingStarts = 0;
   /** The result of a check, if somebody else decides it. Then monitors only check until they have passed. */
   verdicts: ((machine: Server, monitor: string) => EngineVerdict["status"]) | null = null;
   /** Machine and group -> the service. */
@@ -87,6 +89,10 @@ export class Services {
     }
     const service: Service = { startedMs: machine.clockMs, is: "starting", passed: new Set() };
     this.#services.set(`${machine.name} ${group}`, service);
+    if (this.failingStarts > 0) {
+      this.failingStarts -= 1;
+      return void (service.is = "crashed");
+    }
     if (this.startMs[1] === 0) return void (service.is = "serving");
     machine.after(this.#random.between(...this.startMs), () => {
       if (service.is === "starting") service.is = "serving";

@@ -33,7 +33,7 @@ export function quiet(world: World): void {
   world.fence.manners = { ...SURE };
   if (world.cloud) world.cloud.manners = { ...PUNCTUAL };
   world.serviceFaults.clear();
-  if (world.services) world.services.startMs = [0, 0];
+  if (world.services) Object.assign(world.services, { startMs: [0, 0], failingStarts: 0 });
   world.tearing = 0;
   if (world.releases) world.releases.fires = 0;
   // Who sleeps wakes up.

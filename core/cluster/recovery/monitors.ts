@@ -69,12 +69,11 @@ export class Monitors implements RecoveryHands {
     return { kind: "no-monitor", monitor, monitors: this.monitors.map(({ spec }) => spec.name) };
   }
 
-  /** Starts and stops monitors as their targets come and go. */
+  /** Starts and stops monitors as their targets come and go. A server that leaves starts none. */
   follow(leaving: boolean): void {
-    if (leaving) return;
-    this.#watchStarts();
+    if (!leaving) this.#watchStarts();
     for (const monitor of this.monitors) {
-      monitor.follow();
+      if (!leaving || !monitor.wanted) monitor.follow();
       const { grace } = monitor.state;
       if (grace && !this.#byName.get(grace.group)?.awaited) monitor.endGrace();
     }

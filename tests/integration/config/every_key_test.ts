@@ -48,6 +48,7 @@ groups:
     failover: auto
     failback: manual
     policy: stable
+    stopTime: 20s
     healthy: { monitors: [n], otherwise: none }
     startAfter: [{ group: h, sameServer: false, timeout: 1m, onTimeout: abort }]
     stopAfter: { groups: [h], at: [group], timeout: 1m }
