@@ -271,7 +271,7 @@ timer() {
   while clock && [ "$now" -lt "$by" ]; do
     ticks=$((by - now))
     nap $((ticks > 100 ? 20 : ticks > 10 ? 10 : ticks))
-    [ -n "$later" ] && [ "$ticks" -le 100 ] && [ "$ticks" -gt 20 ] || continue
+    [ -n "$later" ] && [ "$ticks" -gt 20 ] || continue
     bound 0.1
     line=$({ cat "$later" & } | $bound cat)
     if [ "\${line% *}" = $$ ] && [ "\${line#* }" -gt "$by" ]; then by=\${line#* }; fi

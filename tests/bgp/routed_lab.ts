@@ -149,7 +149,10 @@ export class RoutedLab implements AsyncDisposable {
   }
 
   startAgent(server: string): void {
-    this.#agents.set(server, this.#spawn(server, [...BATON, "run", ...this.#file(server), "--server", server]));
+    this.#agents.set(
+      server,
+      this.#spawn(server, [...BATON, "run", ...this.#file(server), "--server", server, "--no-power"]),
+    );
   }
 
   killAgent(server: string): void {

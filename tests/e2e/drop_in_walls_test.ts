@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { withMark } from "../../core/agent/groups/mark.ts";
+import { cgroupOf, inCgroup, removeEmptyCgroups } from "../../core/os/cgroups.ts";
+import { killMarked } from "../../core/os/marked_processes.ts";
 import { activateContext } from "../../core/plugin/context.ts";
 import { PluginError } from "../../core/plugin/plugin_error.ts";
 import { setEnv } from "../environment/variables.ts";
@@ -75,10 +77,12 @@ Deno.test(
       const plugin = await agent.load("starts", "resource", { allow: { run: ["sh"], env: true } });
       const file = join(agent.folder, "lives");
       const subject = { name: "app1", options: new Map([["server1", { file }]]), group: "g" };
-      const context = withMark(agent.contexts.of(subject, AbortSignal.timeout(20_000)), ":g:");
+      const mark = `:${crypto.randomUUID()}:`;
+      const context = withMark(agent.contexts.of(subject, AbortSignal.timeout(20_000)), mark, "app1");
       await plugin.activate(activateContext(context, "start", 1));
       const daemon = Number(await Deno.readTextFile(`${file}.pid`));
       try {
+        assert.equal((await inCgroup(mark)).includes(daemon), cgroupOf(mark) !== undefined, "it is a member");
         // Resolves when the process is gone, and all that ends with it.
         await agent.dropIns.close();
         await Deno.writeTextFile(file, "");
@@ -89,6 +93,8 @@ Deno.test(
         } catch {
           // It has ended, which is what the test is about.
         }
+        await killMarked(mark, AbortSignal.timeout(20_000));
+        await removeEmptyCgroups(mark);
       }
     });
   },

@@ -107,6 +107,22 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
     });
   });
 
+  Deno.test(`${shell}: a later deadline keeps the last resort off`, () => {
+    let firstMs = Infinity;
+    return afterDeath(shell, {
+      stop: ["until [ -e go ]; do sleep 0.05; done"],
+      lines({ pid, later }) {
+        Deno.writeTextFileSync(later, `${pid} ${ticks(uptimeMs() + NEVER_MS)}`);
+        return LINES.by(firstMs = uptimeMs() + 4_000);
+      },
+    }, async ({ ended, read, dir }) => {
+      await eventually("the first deadline is over", () => uptimeMs() > firstMs + 500);
+      await Deno.writeTextFile(join(dir, "go"), "");
+      await ended;
+      assert.deepEqual([await read("log"), await read("pid")], ["", "down"]);
+    });
+  });
+
   Deno.test(`${shell}: a later deadline for another switch moves nothing`, () =>
     afterDeath(shell, {
       stop: ["false"],

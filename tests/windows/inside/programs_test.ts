@@ -1,4 +1,8 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { writeCommand } from "../../../core/os/simulated_commands.ts";
+import { ticks } from "../../../core/os/switch_lines.ts";
+import { uptimeMs } from "../../../core/os/uptime.ts";
 import { startHost } from "../../../core/host/host_child.ts";
 import { Job, killProgram } from "../../../core/os/windows/jobs.ts";
 import { withProcess } from "../../../core/os/windows/processes.ts";
@@ -125,4 +129,29 @@ test("a switch on a machine too slow for its shares is late, but leaves nothing"
   armed.alive(1);
   await armed.ended;
   assert.match(await Deno.readTextFile(log) + await Deno.readTextFile(`${log}2`), /address\s+stop/);
+});
+
+test("a switch takes the last resort at its deadline, unless that has moved or its group is down", async (folder) => {
+  const [power, later, pidFile] = ["power", "later", "pid"].map((name) => `${folder}\\${name}`);
+  const ms = 30_000;
+  const times = { offMs: ms, stopMs: ms, killMs: ms, againMs: ms, hurriedMs: ms, overtimeMs: ms };
+  const lastResort = { ways: [writeCommand(power, "off")], withinMs: 1_000, later };
+  const fire = async (stop: [string, ...string[]], isMoved: boolean) => {
+    const plan = { group: "g", off: [], stop: [stop], kill: [], lastResort, pidFile, ...times };
+    const armed = await os.deadMansSwitch(plan);
+    await Deno.writeTextFile(pidFile, String(armed.pid));
+    if (isMoved) await Deno.writeTextFile(later, `${armed.pid} ${ticks(uptimeMs() + 600_000)}`);
+    armed.deadline!(3_000);
+    armed.alive(1);
+    return armed;
+  };
+  const go = `${folder}\\go`;
+  const moved = await fire(["cmd", "/c", "if", "not", "exist", go, "exit", "1"], true);
+  await new Promise((resolve) => setTimeout(resolve, 4_000));
+  await Deno.writeTextFile(go, "");
+  await moved.ended;
+  assert.deepEqual([await Deno.readTextFile(pidFile), existsSync(power)], ["down", false]);
+  const failing = await fire(["cmd", "/c", "exit", "1"], false);
+  await failing.ended;
+  assert.deepEqual([await Deno.readTextFile(pidFile), await Deno.readTextFile(power)], [String(failing.pid), "off"]);
 });
