@@ -30,8 +30,8 @@ export const EQUIVALENT: readonly Equivalent[] = [
   },
   {
     file: "core/agent/power/watchdog.ts",
-    from: "if (endMs > nowMs || nowMs + this.#timeoutMs <= endMs + resetWithinMs(this.timing)) return this.#feed();",
-    to: "if (endMs > nowMs || nowMs + this.#timeoutMs < endMs + resetWithinMs(this.timing)) return this.#feed();",
+    from: "nowMs + this.#timeoutMs <= untilMs + this.#resetWithinMs.get(group)!;",
+    to: "nowMs + this.#timeoutMs < untilMs + this.#resetWithinMs.get(group)!;",
     why: "two readings of a clock with fractions meet the bound by chance only, and both answers are in time there",
   },
   {

@@ -30,6 +30,8 @@ export interface GroupStartupParts {
   holds(): boolean;
   /** Resolves with whether the machine has booted since the agent before this one. */
   booted: Promise<boolean>;
+  /** The `stopTime` of the file. */
+  stopTimeMs?: number | undefined;
   resources: readonly Pick<ResourceConfig, "deactivateTimeoutMs">[];
   signal: AbortSignal;
   handle(event: Event): void;
@@ -67,8 +69,10 @@ export async function startUpGroup(group: string, orders: GroupOrders, parts: Gr
 async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<boolean> {
   const { switches, signal, resources } = parts;
   const startedMs = performance.now();
-  const timing = parts.timing();
-  const ownMs = timing.pauseMs + timing.stopMs + overtimeMs(timing) * (1 + resources.length) + SWITCH_MARGIN_MS;
+  // The predecessor may have had the `stopTime` that this agent has no votes for, and all of its lease left.
+  const { leaseMs = 0, stopMs, stopTimeMs = 0, ...rest } = parts.timing();
+  const timing = { ...rest, stopMs: stopMs - stopTimeMs + (parts.stopTimeMs ?? 0) };
+  const ownMs = deadlineMs(leaseMs, timing) + overtimeMs(timing) * (2 + resources.length) + SWITCH_MARGIN_MS;
   const usualMs = resources.reduce((sum, { deactivateTimeoutMs }) => sum + deactivateTimeoutMs, 0);
   let [deadlineAtMs, failsAtMs] = [startedMs, startedMs + Math.max(ownMs, usualMs)];
   for (let pid; !signal.aborted && (pid = await switches.working(group)) !== undefined;) {

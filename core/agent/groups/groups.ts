@@ -105,7 +105,8 @@ export class Groups {
     this.mirrors.run(name);
     const reportUnprepared = (group: string, failed: Unprepared) =>
       record([warning({ kind: "not-prepared", about: "started", group, ...failed })]);
-    const group = this.parts.adopts(name) ? config.groups.find((one) => one.name === name) : undefined;
+    const file = config.groups.find((one) => one.name === name);
+    const group = this.parts.adopts(name) ? file : undefined;
     const reportUnseen = (resource: string, failure: Failure) =>
       record([warning({ kind: "adoption-waits", group: name, resource, failure })]);
     const frozen = group && {
@@ -119,7 +120,8 @@ export class Groups {
         leaseLeftMs: () => contexts.leaseLeftMs(name),
         holds: () => this.parts.holds(name),
         booted: this.#booted,
-        resources: config.groups.find((each) => each.name === name)?.resources ?? [],
+        stopTimeMs: file?.stopTimeMs,
+        resources: file?.resources ?? [],
         signal,
         handle,
         reportUnprepared,

@@ -190,3 +190,18 @@ timerTest("a successor moves the deadline of a switch while votes confirm it, an
     ]]);
   }
 });
+
+timerTest("a successor without votes leaves a switch the lease and the stop time of its predecessor", async () => {
+  const endMs = performance.now() + POOLED.leaseMs + POOLED.pauseMs + POOLED.stopMs;
+  let sweptMs = 0;
+  const switches = {
+    working: () => Promise.resolve(performance.now() < endMs ? 7 : undefined),
+    outlived: (_group, ms) => sleep(ms).then(() => true),
+  };
+  const orders = { sweep: () => Promise.resolve(void (sweptMs = performance.now())), prepare() {} };
+  await startUpGroup("g", orders as never, {
+    ...{ switches, timing: () => FORCED, stopTimeMs: 20_000, leaseLeftMs: () => -Infinity, holds: () => true },
+    ...{ booted: Promise.resolve(false), resources: [], signal, handle() {} },
+  } as never);
+  assert.ok(sweptMs >= endMs);
+});
