@@ -11,6 +11,7 @@ import type { Intent } from "./protocol/message.ts";
 import type { StandingKind } from "./protocol/standing.ts";
 import type { Condition, Obscurity, Why } from "./reasons/why.ts";
 import type { MonitorStatus } from "./recovery/monitor_run.ts";
+import { uncutStopMs } from "./stopping/stop_budget.ts";
 import type { VoteRecord } from "./votes/vote_record.ts";
 import { type GroupStatus, mayBeActive } from "./groups/status.ts";
 
@@ -106,6 +107,8 @@ export interface GroupView {
   leaseLeftMs: number | null;
   /** How long the latest start and stop on the viewing server took, in milliseconds; null before the first. */
   took?: { startMs: number | null; stopMs: number | null };
+  /** How long a stop may take that an emergency would not cut off, in milliseconds. */
+  uncutStopMs?: number;
   why: Why;
   /** Why the group waits here; null if it waits for nothing. */
   waiting: Why | null;
@@ -324,6 +327,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     forMs: Math.max(0, Math.round(local.nowMs - run.sinceMs)),
     leaseLeftMs: run.leased && untilMs > local.nowMs ? Math.round(untilMs - local.nowMs) : null,
     took: run.took,
+    uncutStopMs: uncutStopMs(run.timing, local.spec.emergencyStop),
     why: run.why,
     waiting,
     voteRecord: voter.voteRecord(run.name),

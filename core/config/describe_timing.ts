@@ -19,7 +19,7 @@ import {
   pausesMs,
   survivesLoss,
 } from "./longest_outage.ts";
-import { describeGroupTimes } from "./group_times.ts";
+import { describeGroupTimes, describeRelease } from "./group_times.ts";
 import { describeRouteLoad } from "./route_load.ts";
 import { describeStopLoad } from "./stop_load.ts";
 import { describeWatchdog } from "./watchdog.ts";
@@ -93,6 +93,7 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
   const fence = fenceMs === 0 ? "" : ` + fence ${noLess(fenceMs)}`;
   return [
     describeGroupTimes(config, group),
+    ...(others && survivesLoss(config, group) ? [describeRelease(config, group)] : []),
     `group ${group.name}: activation at most ${sumOfAttempts(activationOf(group))}`,
     `group ${group.name}: deactivation at most ${sumOfAttempts(deactivationOf(group))}`,
     ...(others

@@ -6,10 +6,13 @@
  */
 import { duration, noMore } from "../base/durations.ts";
 import { FAULT_CODES } from "../base/fault.ts";
+import { runsPrograms } from "../cluster/stopping/sight.ts";
 import { groupTiming, HURRY, MAX_DETECTION_MS, ROUND_TRIP_MS, type Timing } from "../cluster/timing.ts";
+import { isReleasedBySwitch } from "../cluster/votes/switch_release.ts";
 import type { ClusterConfig, GroupConfig, ResourceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
+import { toSpec } from "./spec.ts";
 import { STOP_COMMAND_MS } from "./stop_load.ts";
 
 export const STOP_TIME_SHAPE = {
@@ -81,6 +84,21 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
     duration(stopMs)
   }, another server may take it after ` +
     `${duration(detectionMs)}; it runs through ${noMore(blipMs(times))} without any vote; ${stops}`;
+}
+
+/** Returns the line of `check` about the wait after the death of a carrier's agent. */
+export function describeRelease(config: ClusterConfig, group: GroupConfig): string {
+  const head = `group ${group.name}: if its agent dies, another server`;
+  const wait = duration(groupTiming(config, group).detectionMs);
+  if (group.mirrored) return `${head} waits ${wait}, because its data is mirrored`;
+  if (!isReleasedBySwitch(toSpec(config), group)) {
+    return `${head} waits ${wait}; with a witness or a third server, and no wait for a fence, it need not`;
+  }
+  const cloud = group.resources.find(({ plugin }) => plugin.guard === undefined);
+  if (cloud) return `${head} waits ${wait}, because the dead man's switch can't take down ${cloud.name}`;
+  const programs = group.resources.filter(({ type }) => runsPrograms(type)).map(({ name }) => name);
+  const seen = programs.length === 0 ? "" : `the processes of ${programs.join(", ")} stay in its cgroup, and `;
+  return `${head} takes it as soon as it is down, if ${seen}it has no drop-in; else after ${wait}`;
 }
 
 function gain(config: ClusterConfig, now: Timing): string {

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { GroupView } from "../cluster/view.ts";
 import { type Place, placeOf } from "../problems/place.ts";
 import type { Severity, Subject } from "../problems/problem.ts";
 import { problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
@@ -59,6 +60,8 @@ export interface GroupReport {
   /** How long the asked server may still serve the group. */
   leaseMs: number | null;
   epoch: number;
+  /** The latest stop on the asked server, if an emergency would have cut it off. */
+  slowStop?: { tookMs: number; getsMs: number };
   latestChange: ChangeReport | null;
 }
 
@@ -158,6 +161,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
         reserve: reserveOf(status, group, carrier),
         leaseMs: group.leaseLeftMs,
         epoch: group.epoch,
+        ...slowStopOf(group),
         latestChange: changeOf(group.name),
       };
     }),
@@ -200,4 +204,11 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
 
 function vote(kind: VoteReport["kind"], { name, reached, message }: Omit<VoteReport, "kind">): VoteReport {
   return { kind, name, reached, message };
+}
+
+function slowStopOf(
+  { took, uncutStopMs: getsMs = Infinity }: Pick<GroupView, "took" | "uncutStopMs">,
+): Pick<GroupReport, "slowStop"> {
+  const tookMs = took?.stopMs ?? 0;
+  return tookMs > getsMs ? { slowStop: { tookMs, getsMs } } : {};
 }

@@ -40,6 +40,7 @@ export function renderReport(report: StatusReport, style: Style, details: readon
       width,
     )),
     ...latestChange(report),
+    ...groups.flatMap(slowStopLines),
     ...problemLines(problems, style, Date.parse(at)),
     "",
     ...table(
@@ -118,6 +119,18 @@ function latestChange({ latestChange, at }: StatusReport): string[] {
   if (latestChange === null || latestChange.from === null) return [];
   const { at: changed, what } = latestChange;
   return ["", ...wrapped(`Latest change at ${sinceText(changed, Date.parse(at))}: ${what}`, "  ", "")];
+}
+
+function slowStopLines({ name, slowStop }: GroupReport): string[] {
+  if (slowStop === undefined) return [];
+  const { tookMs, getsMs } = slowStop;
+  const text =
+    `The latest stop of ${name} here took ${measured(tookMs)}. An emergency would cut it off after ${
+      measured(getsMs)
+    }. ` +
+    "To give it more, add to the group:";
+  // The next stop may be slower.
+  return ["", ...wrapped(text, "  ", ""), `  stopTime: ${Math.ceil(1.5 * tookMs / 1_000)}s`];
 }
 
 /** Heartbeats come several times a second, or every few seconds. */

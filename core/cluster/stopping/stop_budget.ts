@@ -40,7 +40,7 @@
  *
  * @module
  */
-import { EMERGENCY_STOP_SHARE } from "./emergency_stop.ts";
+import { EMERGENCY_STOP_SHARE, emergencyBudgetMs } from "./emergency_stop.ts";
 import type { ClusterSpec } from "../spec.ts";
 import type { GroupTiming } from "../timing.ts";
 
@@ -102,6 +102,17 @@ export function emergencyStopBudget(
  */
 export function emergencyStopMs(budgetMs: number, action: EmergencyStopAction, stopTimeMs = 0): number {
   return action === "stop-service" ? Math.floor((budgetMs - stopTimeMs) * HANDED_OVER) + stopTimeMs : budgetMs;
+}
+
+/** Returns how long a stop may take that an emergency would not cut off, in milliseconds. */
+export function uncutStopMs(timing: GroupTiming, action: EmergencyStopAction): number {
+  const { stopTimeMs } = timing;
+  const { addressesMs, stopsMs, againMs } = emergencyStopBudget(
+    emergencyStopMs(emergencyBudgetMs(timing), action, stopTimeMs),
+    timing,
+  );
+  // What is killed first still has to confirm that. A stop that fits there is as good as a kill.
+  return addressesMs + Math.max(stopsMs + stopTimeMs, againMs);
 }
 
 /** Returns how long an agent that leaves something up may take to end, in milliseconds. */

@@ -53,6 +53,7 @@ const GROUP = z.object({
   }),
   byHand: z.boolean().check(z.describe("true when no other server takes the group over by itself")),
   startAfter: z.array(text("a group that must be online before")),
+  uncutStopMs: z.optional(ms("how long a stop may take that an emergency would not cut off")),
   took: z.optional(z.object({
     startMs: z.nullable(ms("how long the latest start took on this server; null: there was none")),
     stopMs: z.nullable(ms("how long the latest stop took on this server; null: there was none")),

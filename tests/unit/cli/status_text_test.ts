@@ -114,3 +114,16 @@ Deno.test("table: the widest columns are cut until it fits", () => {
   assert.equal(line, `${"x".repeat(14)}…  ${"y".repeat(15)}…  z`);
   assert.equal(head, `ONE${" ".repeat(14)}TWO${" ".repeat(15)}THREE`);
 });
+
+Deno.test("status: a stop that an emergency would cut off comes with the line to add", () => {
+  const after = (group: string) => {
+    const cluster = "cluster servers=server1,server2,server3 timing=standard long-leases";
+    const view = viewAfter(cluster, group, "start all", "run 5s", "stops server1 8s", "stop failover1", "run 10s");
+    return linesOf(statusOf({ view, witness: null, fence: null, paths: [] })).join("\n");
+  };
+  assert.match(
+    after("group failover1"),
+    /stop of failover1 here took 8\.\d+ s[^]*after\s+2\.\d+\s+s[^]*\n {2}stopTime: 13s\n/,
+  );
+  assert.doesNotMatch(after("group failover1 stop-time=13s"), /stopTime/);
+});

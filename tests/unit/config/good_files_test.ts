@@ -381,6 +381,7 @@ Deno.test("config: every derived time is printed with its formula", async () => 
     "stops: 1 group on server1 with 1 stop command * 50 ms on a busy machine = 50 ms of 1.7 s (enough for 34)",
     "group g: lease 5 s, stop 3.97 s, another server may take it after 10 s; it runs through 1.9 s without any vote; " +
     "stopTime would give its stop commands their own time in an emergency, and let it run through 6.1 s",
+    "group g: if its agent dies, another server waits 10 s; with a witness or a third server, and no wait for a fence, it need not",
     "group g: activation at most 60 s * (1 + 5 retries) + 15.5 s between them = 6 min 16 s",
     "group g: deactivation at most 60 s",
     "group g: clients wait at most 7 min 18 s for a move: deactivation 60 s + votes 2.1 s + activation 6 min 16 s",

@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { groupTiming } from "../../../core/cluster/timing.ts";
+import { describeTiming } from "../../../core/config/describe_timing.ts";
+import { toSpec } from "../../../core/config/spec.ts";
+import { problemsOf, read, yaml } from "./fakes.ts";
+
+const VIP = "vip: { type: aws-vip, ip: 10.1.0.20, vpc: v, eni: eni-1 }";
+const SCRIPT = "app: { type: script, start: [a], stop: [b] }";
+const file = (resources: string, keys = "", top = "") =>
+  yaml({ top, groups: `groups: { g: { ${keys} resources: { ${resources} } } }` });
+
+async function timesOf(text: string) {
+  const spec = toSpec(await read(text));
+  const { leaseMs, stopMs, detectionMs } = groupTiming(spec, spec.groups[0]!);
+  return [leaseMs, stopMs, detectionMs];
+}
+
+Deno.test("group times: the long lease is for groups that end at once, and for those with a stop time", async () => {
+  assert.deepEqual(await timesOf(file(VIP)), [8_290, 680, 10_000]);
+  assert.deepEqual(await timesOf(file(`${VIP}, ${SCRIPT}`)), [5_000, 3_970, 10_000]);
+  assert.deepEqual(await timesOf(file(SCRIPT, "stopTime: 20s,")), [8_290, 20_680, 30_030]);
+});
+
+Deno.test("group times: a lease that the file states holds, with a stop time too", async () => {
+  const top = "timing: { detection: 10s, lease: 5s }";
+  assert.equal((await timesOf(file(VIP, "", top)))[0], 5_000);
+  assert.deepEqual(await timesOf(file(SCRIPT, "stopTime: 20s,", top)), [5_000, 23_980, 30_041]);
+});
+
+Deno.test("group times: check prints them, and refuses a wait that no voter would promise", async () => {
+  const lines = describeTiming(await read(file(SCRIPT, "stopTime: 20s,"))).join("\n");
+  assert.match(lines, /group g: lease 8\.29 s, .* after 30\.03 s; it runs through 6\.1 s .* get 20 s in an emergency/);
+  assert.match(lines, /if its server is lost: detection 30\.1 s/);
+  assert.match((await problemsOf(file(SCRIPT, "stopTime: 595s,"))).join(), /stopTime: .*write 588s or less/);
+});
