@@ -155,7 +155,7 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
   "leftovers": {
     meaning: "Processes of a group or monitor still run after the stop or the check has ended.",
-    todo: "Let the script end its processes, unless they should go on.",
+    todo: "Let the script end its processes. If those of a resource should go on, write `leftovers: keep` for it.",
   },
   "copies": {
     meaning:

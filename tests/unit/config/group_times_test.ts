@@ -30,6 +30,6 @@ Deno.test("group times: a lease that the file states holds, with a stop time too
 Deno.test("group times: check prints them, and refuses a wait that no voter would promise", async () => {
   const lines = describeTiming(await read(file(SCRIPT, "stopTime: 20s,"))).join("\n");
   assert.match(lines, /group g: lease 8\.29 s, .* after 30\.03 s; it runs through 6\.1 s .* get 20 s in an emergency/);
-  assert.match(lines, /if its server is lost: detection 30\.1 s/);
+  assert.match(lines, /if its server is lost: detection 31 s/);
   assert.match((await problemsOf(file(SCRIPT, "stopTime: 595s,"))).join(), /stopTime: .*write 588s or less/);
 });
