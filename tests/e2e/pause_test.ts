@@ -36,8 +36,8 @@ async function journal(machine: Machine, fromMs: number): Promise<{ code: string
  * The calls of a server that change anything and came after `sinceMs`; the sandbox lists each once it has answered it.
  */
 function changes(cluster: DemoCluster, { name }: Machine, sinceMs: number) {
-  return cluster.sandbox.calls.list({ server: name }).filter(({ action, at }) =>
-    MUTATING.includes(action) && at > sinceMs
+  return cluster.sandbox.calls.list({ server: name }).filter(({ action, at, params }) =>
+    MUTATING.includes(action) && params.DryRun !== "true" && at > sinceMs
   );
 }
 
