@@ -33,7 +33,7 @@ export function quiet(world: World): void {
   world.fence.manners = { ...SURE };
   if (world.cloud) world.cloud.manners = { ...PUNCTUAL };
   world.serviceFaults.clear();
-  if (world.services) Object.assign(world.services, { startMs: [0, 0], failingStarts: 0 });
+  if (world.services) world.services.startMs = [0, 0];
   world.tearing = 0;
   if (world.releases) world.releases.fires = 0;
   // Who sleeps wakes up.
@@ -79,6 +79,8 @@ export function settle(world: World): void {
     problem = unwell(world);
   }
   if (problem !== undefined) throw new Violation(`${problem} after ${boundMs} ms of quiet: ${excuses(world)}`);
+  // A start may fail until here, because a grace only runs out when no other fault comes in between.
+  if (world.services) world.services.failingStarts = 0;
   if (mayGoBack(world)) {
     // A server that was late counts as late for the detection time, and is well for as long before a group goes back to
     // it.

@@ -21,12 +21,7 @@ export function drawSlowServices(seed: number, { groups }: ClusterSpec, draft: D
     const inMs = -Math.round(random.between(0, draft.nowMs));
     draft.act("service-crashes", { server: "all", group: random.pick(groups).name }, inMs);
   }
-  if (random.chance(0.5)) {
-    // A grace only runs out if no other fault comes in between, so this one comes late.
-    const inMs = -Math.min(draft.nowMs, Math.round(random.between(1_500, 4_000)));
-    draft.act("service-fails-to-start", {}, inMs);
-    draft.act("service-crashes", { server: "all", group: random.pick(groups).name }, inMs);
-  }
+  if (random.chance(0.5)) draft.act("service-fails-to-start");
   return true;
 }
 
