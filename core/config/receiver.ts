@@ -7,7 +7,7 @@ import type { Endpoint } from "../plugin/options.ts";
 import type { Severity } from "../problems/problem.ts";
 
 /** The things that are reported once, when they have happened. Their names differ from those of problems. */
-export const EVENT_KINDS = ["failover", "move"] as const;
+export const EVENT_KINDS = ["failover", "move", "final-action"] as const;
 
 /** The place of a secret: the absolute path of a file, or its name or ARN in AWS Secrets Manager. */
 export type SecretSource = { file: string } | { aws: string };

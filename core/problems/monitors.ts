@@ -7,25 +7,30 @@ import type { Seen } from "./seen.ts";
 const LOOPS = 5;
 
 /** Returns the problems of all monitors that run on the viewing server. */
-export function monitorProblems({ view: { me, monitors }, troubles = [] }: Seen): Problem[] {
+export function monitorProblems({ view: { me, monitors, groups }, troubles = [] }: Seen): Problem[] {
   return monitors.flatMap((monitor) => {
     const { name, group, begun } = monitor;
     const subject: Subject = { kind: "monitor", name, ...(group ? { group } : {}) };
     // That is a critical problem of its own.
     const unchecked = troubles.some((one) => one.kind === "unchecked" && one.name === name && one.server === me);
+    const isHere = groups.some((one) => one.name === group && one.status !== "offline");
     return [
-      ...(unchecked ? [] : foundProblems(monitor, subject)),
+      ...(unchecked ? [] : foundProblems(monitor, subject, isHere)),
       ...((begun ?? 0) >= LOOPS ? [problem("recovery-loop", subject, { times: begun })] : []),
     ];
   });
 }
 
-function foundProblems({ status, code, message, failures, forcedBy, group }: MonitorView, subject: Subject): Problem[] {
+function foundProblems(
+  { status, code, message, failures, forcedBy }: MonitorView,
+  subject: Subject,
+  isHere: boolean,
+): Problem[] {
   if (forcedBy) return [problem("monitor-forced", subject, { by: forcedBy })];
   const failure = code === null ? { message } : { code, message };
   // An error of what clients use costs them something now. Other errors may cost a failover.
   if (status === "error") {
-    return [problem("monitor-error", subject, { failure, failures }, { severity: group ? "critical" : "warning" })];
+    return [problem("monitor-error", subject, { failure, failures }, { severity: isHere ? "critical" : "warning" })];
   }
   if (status !== "warning" && status !== "unknown") return [];
   return [problem("monitor-unsure", subject, { status, failure })];

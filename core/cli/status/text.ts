@@ -202,7 +202,7 @@ function monitorRow(
     state(status, style),
     {
       text: [failing, value].filter((part) => part !== "").join("; ") ||
-        (status === "offline" ? "runs elsewhere, or not now" : ""),
+        (status === "offline" ? "runs elsewhere, or has not passed yet" : ""),
     },
   ];
 }

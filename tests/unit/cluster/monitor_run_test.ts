@@ -24,6 +24,8 @@ function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpe
     sharedWith: () => state.shared,
     suspended: () => false,
     leaving: () => state.leaving,
+    hasStarted: () => state.active,
+    canFailOver: () => state.others,
     reactivate: () => void done.push("reactivate"),
     failOver: () => {
       if (!state.others) return [{ group: "failover1", to: undefined, why: { kind: "no-other-target" } }];
