@@ -73,8 +73,10 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
 
   await step("a program of a group that takes all memory is killed, and the agent goes on", async () => {
     const agent = await shown(guest, "baton", "MainPID");
+    // Programs have cgroups of their own. This one is put where it would be without them.
     // The unit may have little more than it has, so that the kernel looks for a victim in its cgroup, and soon.
     await guest.run(`
+      cat /run/hungry.pid >/sys/fs/cgroup/system.slice/baton.service/cgroup.procs
       now=$(systemctl show --value -p MemoryCurrent baton)
       systemctl set-property --runtime baton MemoryMax=$((now + 30000000)) && touch /run/eat`);
     await guest.up("dmesg | grep -q 'Killed process .*(tail)'");
