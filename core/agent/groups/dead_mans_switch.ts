@@ -357,7 +357,8 @@ export class GroupSwitch {
       for (const resource of reversed.filter(({ plugin }) => (plugin.address ?? false) === address)) {
         const ask: ((context: PluginContext) => Promise<Commands>) | undefined = resource.plugin[which];
         if (!ask) continue;
-        const subject = { name: resource.name, options: resource.options, group: name };
+        const { options, deactivateTimeoutMs, keepsLeftovers } = resource;
+        const subject = { name: resource.name, options, group: name, deactivateTimeoutMs, keepsLeftovers };
         const work = (within: AbortSignal) => ask.call(resource.plugin, this.contexts.of(subject, within));
         const own = await bounded(signal, resource.activateTimeoutMs, work);
         if (which === "guard" && own.length > 0) commanded.add(resource.name);

@@ -464,6 +464,8 @@ export class GroupOrders {
       options: resource.options,
       group: this.group.name,
       servers: this.group.servers,
+      deactivateTimeoutMs: resource.deactivateTimeoutMs,
+      keepsLeftovers: resource.keepsLeftovers,
     };
     const context = this.contexts.of(subject, signal);
     const { mark } = this.extras;
