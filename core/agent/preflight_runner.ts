@@ -15,7 +15,6 @@ import { bootTime } from "../preflight/boot.ts";
 import type { HeardPath, PeerAnswer, PeerNews } from "../preflight/peers.ts";
 import { readyNow } from "../preflight/ready_now.ts";
 import { type PreflightReport, type Readiness, readinessOf } from "../preflight/report.ts";
-import { runPreflight } from "../preflight/run.ts";
 import { bounded } from "../base/deadline.ts";
 import { elapsed } from "../base/pause.ts";
 import type { Contexts } from "./contexts.ts";
@@ -180,6 +179,8 @@ export class PreflightRunner {
   async #carryOut(thorough: boolean): Promise<PreflightReport> {
     const { config, server, version, os, contexts } = this.parts;
     const { signal } = this.#stop;
+    // No start waits for this code, and an agent with `preflight.interval: 0` does without it.
+    const { runPreflight } = await import("../preflight/run.ts");
     const peers = await this.#askAll();
     return await runPreflight({
       readRecord,

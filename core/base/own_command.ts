@@ -7,6 +7,8 @@ import { fileURLToPath } from "node:url";
 
 /** The hidden command of the dead man's switch on Windows. */
 export const SWITCH_COMMAND = "__deadmans-switch";
+/** Its argument in the process that only starts the switch. */
+export const SWITCH_LAUNCH = "launch";
 /** The hidden command with which a dead man's switch sends its release. */
 export const RELEASE_COMMAND = "__release";
 /** The hidden command that WinDRBD starts. */

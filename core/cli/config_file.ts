@@ -8,7 +8,7 @@ import { builtIns, families } from "../../plugins/mod.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import { pluginLoader } from "../config/context.ts";
 import { loadConfig } from "../config/load.ts";
-import { DropIns } from "../host/drop_ins.ts";
+import { type DropInHosts, DropInsOnDemand } from "../host/drop_ins_on_demand.ts";
 import { createOs } from "../os/mod.ts";
 import type { PluginLog } from "../plugin/contract.ts";
 import { dropInDirs } from "../plugin/loader.ts";
@@ -25,10 +25,10 @@ export const DEFAULT_PATHS = ["cluster.yaml", SYSTEM_FILE] as const;
  * as long as `dropIns` lives. Without `dropIns` they can't be called, and those that others could change get no
  * permissions.
  */
-export async function openConfig(path: string | undefined, dropIns?: DropIns): Promise<ClusterConfig> {
+export async function openConfig(path: string | undefined, dropIns?: DropInHosts): Promise<ClusterConfig> {
   const found = await configPath(path);
   const executable = Deno.build.standalone ? Deno.execPath() : undefined;
-  const hosts = dropIns ?? new DropIns({ log: () => SILENT });
+  const hosts = dropIns ?? new DropInsOnDemand({ log: () => SILENT });
   try {
     return await loadConfig(found, {
       plugins: pluginLoader({

@@ -19,7 +19,7 @@ import type { StatusSource } from "../http/source.ts";
 import { isLoopback } from "../base/loopback.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import { ConfigError } from "../config/problem.ts";
-import { DropIns } from "../host/drop_ins.ts";
+import { type DropInHosts, DropInsOnDemand } from "../host/drop_ins_on_demand.ts";
 import { keepOwnProgram, letGoOfOwnProgram } from "../host/own_program.ts";
 import { createOs } from "../os/mod.ts";
 import { goAhead } from "../os/priority.ts";
@@ -168,7 +168,7 @@ async function runOnce(
   stop: Stop,
   attempt: Attempt,
 ): Promise<Ended & { path: string }> {
-  const dropIns = new DropIns({ log: pluginLog, trust: trustDropIn });
+  const dropIns = new DropInsOnDemand({ log: pluginLog, trust: trustDropIn });
   try {
     return await runAgent(path, dropIns, options, stop, attempt);
   } catch (thrown) {
@@ -180,7 +180,7 @@ async function runOnce(
 
 async function runAgent(
   path: string,
-  dropIns: DropIns,
+  dropIns: DropInHosts,
   options: Options,
   stop: Stop,
   { trial, rejected }: Attempt,
@@ -200,7 +200,7 @@ async function runAgent(
   const keys = new KeyRing(await readKeys(config.keyFile), config.keyFile);
   const load = async (file: string, what?: "to run") => {
     if (what === "to run") return await openConfig(file, dropIns);
-    const hosts = new DropIns({ log: () => SILENT, trust: trustDropIn });
+    const hosts = new DropInsOnDemand({ log: () => SILENT, trust: trustDropIn });
     return await openConfig(file, hosts).finally(() => hosts.close());
   };
   const notifications = new Notifications();

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { recordsIn } from "../../core/agent/history/record_schema.ts";
-import { HISTORY_FILE, MOST_RECORDS, Store } from "../../core/agent/history/store.ts";
+import { MOST_RECORDS } from "../../core/agent/history/questions.ts";
+import { HISTORY_FILE, Store } from "../../core/agent/history/store.ts";
 import type { HistoryEvent } from "../../core/history/record.ts";
 import { toldOutage } from "../../sandbox/demo/asked_why.ts";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";

@@ -21,9 +21,9 @@ import { findStory, type FoundStory, type WantedStory } from "./find_story.ts";
 import { HistoryFile } from "./history_file.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import { LatestChanges, type LatestChangesParts } from "./latest_changes.ts";
-import { historyQuestion, inTimeOf, stayQuestion } from "./questions.ts";
+import { historyQuestion, inTimeOf, MOST_RECORDS, stayQuestion } from "./questions.ts";
 import { Recorder, type RecorderParts } from "./recorder.ts";
-import { type HistoryQuery, MOST_RECORDS } from "./store.ts";
+import type { HistoryQuery } from "./store.ts";
 
 /** The parts of a history. */
 interface AgentHistoryParts extends Omit<RecorderParts, "add"> {

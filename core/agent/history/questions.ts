@@ -8,6 +8,9 @@ import { done, type Question } from "../channel/question.ts";
 import { clockMs, count } from "../schemas.ts";
 import type { HistoryQuery } from "./store.ts";
 
+/** The most records that one server gives at once. */
+export const MOST_RECORDS = 2_000;
+
 /** A query with the time that the wall clock of the asker shows, because that of the other server may differ. */
 export interface AskedQuery extends HistoryQuery {
   nowMs: number;

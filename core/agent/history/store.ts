@@ -50,9 +50,6 @@ export interface HistoryQuery {
   limit: number;
 }
 
-/** The most records that one server gives at once. */
-export const MOST_RECORDS = 2_000;
-
 /** Why the file can't be used, or not as usual. */
 export interface StoreFault {
   /**

@@ -6,7 +6,8 @@
  */
 import type { JoinedHistory, JoinedQuery } from "../../agent/history/joined_history.ts";
 import { recordsIn } from "../../agent/history/record_schema.ts";
-import { faultOf, type HistoryQuery, MOST_RECORDS, Store } from "../../agent/history/store.ts";
+import { MOST_RECORDS } from "../../agent/history/questions.ts";
+import { faultOf, type HistoryQuery, Store } from "../../agent/history/store.ts";
 import { localTime } from "../../base/local_time.ts";
 import { plainValue } from "../../base/plain_text.ts";
 import { recordKey } from "../../history/record.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { MOST_RECORDS } from "../../agent/history/store.ts";
+import { MOST_RECORDS } from "../../agent/history/questions.ts";
 import { localTime } from "../../base/local_time.ts";
 import { reasonIn } from "../../history/serving.ts";
 import type { AgentClient } from "../agent_client.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { atMost, until } from "../../base/deadline.ts";
-import { ownCommand, SWITCH_COMMAND } from "../../base/own_command.ts";
+import { ownCommand, SWITCH_COMMAND, SWITCH_LAUNCH } from "../../base/own_command.ts";
 import { elapsed } from "../../base/pause.ts";
 import { kernel32 } from "../../win32/kernel32.ts";
 import { type CommandLine, exec } from "../exec.ts";
@@ -27,13 +27,11 @@ const [AGAIN_MS, LOOK_MS] = [200, 50];
 const MIN_POOL_MS = 100;
 /** The time of a try doubles up to this, in milliseconds. */
 const MAX_TRY_MS = 3_600_000;
-/** The argument of the process that only starts the switch. */
-export const LAUNCH = "launch";
 
 /** Runs the hidden command. Returns the exit status. */
 export async function main([role]: readonly string[]): Promise<number> {
   const { GetStdHandle, SetProcessShutdownParameters } = kernel32();
-  if (role === LAUNCH) {
+  if (role === SWITCH_LAUNCH) {
     const handles = [GetStdHandle(-10), GetStdHandle(-11), GetStdHandle(-12)] as const;
     await startWith(handles, ownCommand([SWITCH_COMMAND]), { env: Deno.env.toObject(), apart: true });
     return 0;

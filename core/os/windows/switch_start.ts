@@ -13,7 +13,7 @@
 import { until, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { given } from "../../base/given.ts";
-import { ownCommand, SWITCH_COMMAND } from "../../base/own_command.ts";
+import { ownCommand, SWITCH_COMMAND, SWITCH_LAUNCH } from "../../base/own_command.ts";
 import { systemFile } from "../../win32/library.ts";
 import { ArmedSwitch, reportedPid } from "../dead_mans_switch.ts";
 import { childEnvironment } from "../environment.ts";
@@ -23,7 +23,6 @@ import { sharesOwnJob } from "./jobs.ts";
 import { killProcess } from "./processes.ts";
 import { secondName } from "./second_name.ts";
 import { spawn } from "./spawn.ts";
-import { LAUNCH } from "./switch_main.ts";
 
 /** The time for each answer of a switch, in milliseconds. A virus scanner reads a new executable first. */
 const ANSWER_MS = 30_000;
@@ -58,7 +57,11 @@ export async function armSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
 async function launch(): Promise<Pipes> {
   const env = childEnvironment(given({ DENO_DIR: Deno.env.get("DENO_DIR") }));
   // A process keeps its folder from being removed, and its volume busy.
-  const child = await spawn(ownCommand([SWITCH_COMMAND, LAUNCH], program), { env, cwd: systemFile(""), apart: true });
+  const child = await spawn(ownCommand([SWITCH_COMMAND, SWITCH_LAUNCH], program), {
+    env,
+    cwd: systemFile(""),
+    apart: true,
+  });
   await child.stderr.cancel();
   const pipes = { pipe: child.stdin.getWriter(), output: child.stdout.getReader() };
   // A broken pipe has no reader any more; the end of the output reports it.

@@ -1,0 +1,48 @@
+/**
+ * Loads the code that hosts drop-ins when the first one is asked for. Most clusters have none, and don't pay for it.
+ *
+ * @module
+ */
+import type { Happening } from "../cluster/reasons/happening.ts";
+import type { DropInState } from "./drop_in.ts";
+import type { DropIns, DropInsParts } from "./drop_ins.ts";
+
+/** What an agent and the loader of its file need of {@linkcode DropIns}. */
+export type DropInHosts = Pick<DropIns, "load" | "report" | "watch" | "states" | "close">;
+
+/** Stands for a {@linkcode DropIns} that is made by the first `load`. */
+export class DropInsOnDemand implements DropInHosts {
+  report: (happening: Happening) => void;
+  #making: Promise<DropIns> | undefined;
+  #made: DropIns | undefined;
+  #watches = false;
+  #closed = false;
+
+  constructor(private readonly parts: DropInsParts) {
+    this.report = parts.report ?? (() => {});
+  }
+
+  readonly load: DropIns["load"] = async (...asked) => await (await (this.#making ??= this.#make())).load(...asked);
+
+  watch(): void {
+    this.#watches = true;
+    this.#made?.watch();
+  }
+
+  states(): DropInState[] {
+    return this.#made?.states() ?? [];
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    await this.#made?.close();
+  }
+
+  async #make(): Promise<DropIns> {
+    const { DropIns } = await import("./drop_ins.ts");
+    const made = this.#made = new DropIns({ ...this.parts, report: (happening) => this.report(happening) });
+    if (this.#closed) await made.close();
+    else if (this.#watches) made.watch();
+    return made;
+  }
+}
