@@ -4,13 +4,14 @@
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
+import { STANDARD } from "../e2e/times.ts";
 import { answerOf, carriesFirst, online, until } from "../e2e/waiting.ts";
 import { type Memory, memoryOf } from "./memory.ts";
 
 /** Between two looks at what is measured, in milliseconds. */
 const MEASURE_EVERY_MS = 10;
-/** How long a tie-breaker that was lost has to be reached again before it counts: the detection time of the demo. */
-const REGAIN_MS = 3_500;
+/** How long a tie-breaker that was lost has to be reached again before it counts: the detection time. */
+const REGAIN_MS = STANDARD.detectionMs + 500;
 
 /** The measurements. */
 export interface Story {
@@ -27,7 +28,7 @@ async function ready(machine: Machine, asked: Machine): Promise<boolean> {
 
 /** Tells the whole story of one topology. */
 export async function failOver(kind: "vip" | "eip", executable: string, folder: string): Promise<Story> {
-  const cluster = await DemoCluster.make(kind, folder, executable);
+  const cluster = await DemoCluster.make(kind, folder, executable, STANDARD);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const took = new Map<string, number>();
   const carriedBy = (machine: Machine) =>

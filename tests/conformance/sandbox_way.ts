@@ -14,7 +14,7 @@ const NONE = Object.assign(new Error("Could not load credentials from any provid
   name: "CredentialsProviderError",
 });
 /** How long the metadata service is waited for, in milliseconds. */
-const IMDS_MS = 1_000;
+const IMDS_MS = 30_000;
 
 /** The way of `server` to the sandbox, with `change` made to it; its credentials are those of its instance's role. */
 export function wayTo(sandbox: Sandbox, server: string, change: Partial<AwsInstead> = {}): AwsWay {

@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { STANDARD } from "./times.ts";
 import { answerOf, carriesFirst, online, until } from "./waiting.ts";
 
 for (const kind of ["vip", "eip"] as const) {
   Deno.test(`${kind}: two agent processes hand the group over, by kill -9 and in order, and never carry it both`, async () => {
     const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-    const cluster = await DemoCluster.make(kind, folder);
+    const cluster = await DemoCluster.make(kind, folder, undefined, STANDARD);
     const [server1, server2] = cluster.machines as [Machine, Machine];
     try {
       cluster.observer.start();

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { STANDARD } from "./times.ts";
 import { allReady, answerOf, carriesFirst, online, until } from "./waiting.ts";
 
 /**
@@ -20,7 +21,7 @@ async function says(machine: Machine, expected: RegExp, ...args: string[]): Prom
 
 Deno.test("maintenance: a service and both of its servers are patched, from any of them", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-maintenance-" });
-  const cluster = await DemoCluster.make("vip", folder);
+  const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
   const [one, two] = cluster.machines as [Machine, Machine];
   try {
     cluster.machines.forEach((machine) => machine.start());

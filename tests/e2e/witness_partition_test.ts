@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { STANDARD } from "./times.ts";
 import { allReady, answerOf, carriesFirst, until } from "./waiting.ts";
 
 Deno.test("witness: two servers that no longer hear each other have one carrier, none while the bucket is away, and no quarrel in the end", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const cluster = await DemoCluster.make("witness", folder);
+  const cluster = await DemoCluster.make("witness", folder, undefined, STANDARD);
   const { observer, sandbox } = cluster;
   const [server1, server2] = cluster.machines as [Machine, Machine];
   /** One carries, and the other knows that the witness has voted for it. On a slow machine it need not be the first. */

@@ -2,11 +2,12 @@
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
+import { STANDARD } from "../e2e/times.ts";
 import { allReady, carriesFirst, online, until } from "../e2e/waiting.ts";
 
 Deno.test("two agents: kill -9 of the carrier, the other one takes over, never both", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const cluster = await DemoCluster.make("vip", folder);
+  const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   try {
     cluster.observer.start();

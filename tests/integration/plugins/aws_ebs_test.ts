@@ -90,7 +90,16 @@ Deno.test("aws-ebs never forces a volume off a server that still uses it, and sa
   await using bench = await createSandboxBench(oneZone());
   const volume = volumeOf(bench);
   volume.mounted = true;
-  const context = onSandbox(bench, {}, AbortSignal.timeout(1_500));
+  // The time is up when it has looked twice since it asked, so it has seen the answer however slow this machine is.
+  const time = new AbortController();
+  const looking = setInterval(() => {
+    const actions = bench.sandbox.calls.list().map(({ action }) => action);
+    const since = actions.includes("DetachVolume") ? actions.slice(actions.indexOf("DetachVolume")) : [];
+    if (since.filter((action) => action === "DescribeVolumes").length < 2) return;
+    time.abort(new DOMException("the time is up", "TimeoutError"));
+  }, 20);
+  using _ = { [Symbol.dispose]: () => clearInterval(looking) };
+  const context = onSandbox(bench, {}, time.signal);
   await assert.rejects(resource.activate(activateContext(context, "failover", 2, "server1")), (error) => {
     assert.ok(error instanceof Fault && error.uncertain && error.symptom === "volume-elsewhere", String(error));
     assert.match(error.message, /is still on i-\w+ \(busy\)/);
