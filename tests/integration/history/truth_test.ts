@@ -40,7 +40,7 @@ Deno.test("story: no scenario had a longer outage than the one that is told, and
     assert.ok(outageMs >= reallyMs - ROUND_MS, `${name}: ${outageMs} ms are told, ${reallyMs} ms were real`);
     outages += 1;
     // The simulated switch of a killed agent takes its time, and a slow resource is on before it has started.
-    const inexact = blocks.some(({ command }) => /^(kill|slow) /.test(command));
+    const inexact = blocks.some(({ command }) => /^(quietly )?(kill|slow) /.test(command));
     if (began!.how !== "ended" || began!.laterMs === null || inexact) continue;
     const leastMs = outageMs - began!.laterMs;
     assert.ok(leastMs <= reallyMs + LATE_MS, `${name}: at least ${leastMs} ms are told, ${reallyMs} ms were real`);

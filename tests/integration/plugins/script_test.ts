@@ -16,7 +16,10 @@ Deno.test("script: the programs know what happens to what, by Baton's names and 
   const guide = ["CLP_GROUPNAME=group1", "CLP_RESOURCENAME=thing1", "CLP_SERVER_LOCAL=server1"];
   const lost = ["BATON_LOST_SERVER=server2", "CLP_SERVER_DOWN=server2", "CLP_SERVER=OTHER"];
   const home = ["BATON_LOST_SERVER=", "CLP_SERVER_DOWN=", "CLP_SERVER=HOME"];
-  const variables = async () => (await Deno.readTextFile(out)).trim().split("\n");
+  // A program also gets the variables of the agent, which here are those of the test run.
+  const inherited = Object.entries(Deno.env.toObject()).map((variable) => variable.join("="));
+  const variables = async () =>
+    (await Deno.readTextFile(out)).trim().split("\n").filter((line) => !inherited.includes(line));
   assert.deepEqual(
     new Set(await variables()),
     new Set([...common, ...guide, ...lost, "BATON_EVENT=failover", "BATON_EPOCH=12", "CLP_EVENT=FAILOVER"]),
