@@ -77,6 +77,8 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
         await eventually("the last resort", () => existsSync(power));
       } finally {
         await armed.disarm();
+        // A disarm waits only a second for its kill. This ends what the later stops have left, and outlasts that kill.
+        await killMarked(mark, signal);
       }
     }));
 
