@@ -43,7 +43,7 @@ const HEAD = [
 ];
 
 /** Types that the contract mentions but drop-ins do not use. */
-const OPAQUE = ["Volumes", "WatchdogDevice"];
+const OPAQUE = ["Cgroups", "Volumes", "WatchdogDevice"];
 
 /** Returns the lines of the file. Throws when one of the wanted types is missing. */
 export async function pluginTypes(root: string): Promise<string[]> {

@@ -55,6 +55,11 @@ export const TYPE_NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 /** Built-in types that came after the first release. A drop-in that had such a name before keeps it. */
 const LATER_TYPES: readonly string[] = ["monitor service"];
 
+/** Returns whether a drop-in may have the name of this built-in type, and is then used in its place. */
+export function yieldsToDropIn(kind: PluginKind, type: string): boolean {
+  return LATER_TYPES.includes(`${kind} ${type}`);
+}
+
 /** Loads the plugin of `type` and checks that its kind is `kind`. Throws a {@linkcode PluginError}. */
 export async function loadPlugin<Kind extends PluginKind>(
   type: string,
@@ -77,7 +82,7 @@ export async function loadPlugin<Kind extends PluginKind>(
   const files = await dropInFiles(type, sources.dropInDirs);
   const [file, second] = files;
   const builtIn = Object.hasOwn(sources.builtIns[kind], type) ? sources.builtIns[kind][type] : undefined;
-  if (builtIn !== undefined && (file === undefined || !LATER_TYPES.includes(`${kind} ${type}`))) {
+  if (builtIn !== undefined && (file === undefined || !yieldsToDropIn(kind, type))) {
     if (file === undefined) return (await builtIn()).default as PluginOf<Kind>;
     throw new PluginError(type, `${type} is a built-in ${kind} type, so ${file} is never used: rename the file`, {
       file,

@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Lateness } from "../../sandbox/demo/lateness.ts";
 import { freePorts } from "../unit/agent/helpers.ts";
+import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 
 const MAIN = fileURLToPath(new URL("../../main.ts", import.meta.url));
 const SOURCE = fileURLToPath(new URL("./slow_sync.c", import.meta.url));
@@ -146,7 +147,7 @@ export class SlowCluster {
       }
       await agent.status;
     }
-    await Deno.remove(this.folder, { recursive: true });
+    await removeFolder(this.folder);
   }
 
   async #compile(): Promise<void> {

@@ -8,6 +8,7 @@ import { ocfTypes } from "../../../plugins/ocf/family.ts";
 import { DropIns } from "../../host/drop_ins.ts";
 import type { PluginKind } from "../../plugin/contract.ts";
 import { dropInDirs } from "../../plugin/loader.ts";
+import { yieldsToDropIn } from "../../plugin/registry.ts";
 import { dropInsPath, SILENT } from "../config_file.ts";
 import { readOptions } from "../options.ts";
 import { printResult } from "../result.ts";
@@ -84,8 +85,9 @@ async function dropInTypes(configPath: string): Promise<Listed[]> {
 
 /** Returns what is wrong with the name of a drop-in, or null. */
 function nameProblem(type: string, kind: PluginKind): string | null {
-  if (Object.hasOwn(builtIns[kind], type)) return `${type} is a built-in type, so this file is never used: rename it`;
-  const other = (Object.keys(builtIns) as PluginKind[]).find((each) => Object.hasOwn(builtIns[each], type));
+  const takes = (each: PluginKind) => Object.hasOwn(builtIns[each], type) && !yieldsToDropIn(each, type);
+  if (takes(kind)) return `${type} is a built-in type, so this file is never used: rename it`;
+  const other = (Object.keys(builtIns) as PluginKind[]).find(takes);
   if (other === undefined) return null;
   return `${type} is also a built-in ${other} type, which can't be used while this file exists: rename it`;
 }

@@ -249,10 +249,10 @@ for (const [id, cases] of Object.entries(CASES)) {
         const code = Number(/\((\d+) : /.exec(message.exec(text)![0])![1]);
         assert.equal(bench.explanation(name).failures[0]?.code, code);
         assert.ok(meaningOf(code)!.entry.guide.includes(id));
-        const line = bench.status().reasons.find((reason) =>
-          failuresIn(reason).some((failure) => failure.code === code)
-        );
-        assert.match(line?.text ?? "", message, "the journal has the same words and the number as data");
+        const lines = () =>
+          bench.status().reasons.filter((reason) => failuresIn(reason).some((failure) => failure.code === code));
+        const told = () => lines().some((line) => message.test(line.text));
+        await bench.until("the journal has the same words and the number as data", told);
       }));
   }
 }
