@@ -7,7 +7,7 @@ import type { Happening } from "../cluster/reasons/happening.ts";
 import type { DropInState } from "./drop_in.ts";
 import type { DropIns, DropInsParts } from "./drop_ins.ts";
 
-/** What an agent and the loader of its file need of {@linkcode DropIns}. */
+/** The part of {@linkcode DropIns} that an agent and the loader of its file need. */
 export type DropInHosts = Pick<DropIns, "load" | "report" | "watch" | "states" | "close">;
 
 /** Stands for a {@linkcode DropIns} that is made by the first `load`. */
