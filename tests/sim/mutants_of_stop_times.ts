@@ -47,8 +47,10 @@ export const MUTANTS_OF_STOP_TIMES: readonly Mutant[] = [
     name: "a server without a lease creates a deleted record of the witness again",
     within: 1,
     file: "votes/witness.ts",
-    from: "if (lease.endedMs !== null && record === null) return undefined;",
-    to: "",
+    // The wait at the start of a sweep goes too, because it outlasts the sweep of this history.
+    from: "if (lease.endedMs !== null && record === null) return undefined;\n" +
+      '    // Most sweeps are over at once.\n    if (run.phase === "sweeping" &&',
+    to: "if (false &&",
     history: "forgetful_vote_beside_an_empty_witness.txt",
   },
 ];
