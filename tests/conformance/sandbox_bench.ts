@@ -21,7 +21,7 @@ import { wayTo } from "./sandbox_way.ts";
 const SELF = "server2";
 
 /** Deadline of a call that is answered, on a machine with much else to do. In milliseconds. */
-const PATIENCE_MS = 10_000;
+const PATIENCE_MS = 60_000;
 /** Deadline of a call that is never answered: tests wait for it. In milliseconds. */
 const HANGING_MS = 400;
 

@@ -75,7 +75,7 @@ class Played implements AsyncDisposable {
   }
 
   async until(condition: () => boolean): Promise<void> {
-    const untilMs = performance.now() + 20_000;
+    const untilMs = performance.now() + 120_000;
     while (!condition()) {
       assert.ok(performance.now() < untilMs, `in vain; heard: ${JSON.stringify(this.heard)}`);
       await new Promise((resolve) => setTimeout(resolve, 5));

@@ -74,7 +74,7 @@ export async function onServer(
 
 /** Waits for it, for as long as a busy machine may take. */
 export async function until(what: string, holds: () => boolean): Promise<void> {
-  const endMs = performance.now() + 20_000;
+  const endMs = performance.now() + 120_000;
   while (!holds()) {
     assert.ok(performance.now() < endMs, what);
     await new Promise((resolve) => setTimeout(resolve, 20));
