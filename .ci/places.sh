@@ -48,21 +48,21 @@ files_of() {
 # Prints the labs that a change of this path can affect. The first match counts, and an unknown path affects all.
 labs_for() {
   case $1 in
-    tests/*_test.ts) echo types "$(place_of "$1" | grep -v ^gate-)" ;;
+    tests/*_test.ts) place_of "$1" | grep -v ^gate- || true ;;
     README.md) echo agents independent ;;
     docs/* | examples/*) echo agents console integration independent ;;
     *.md | LICENSE | .editorconfig | .gitignore | .ci/run | tests/scenarios/*.txt) ;;
-    bench/* | tests/@(overload|quick|releases)/*) echo types ;;
+    bench/* | tests/@(overload|quick|releases)/*) ;;
 
     core/cluster/*) echo simulator explorer integration agents disk mirror namespaces demo ;;
-    core/@(simulation|whatif)/* | tests/@(sim|explore|scenarios)/*) echo types simulator explorer integration ;;
-    core/console/* | core/http/console/* | tests/console/*) echo types console ;;
-    core/win32/* | core/os/windows/* | tests/windows/*) echo types integration windows ;;
+    core/@(simulation|whatif)/* | tests/@(sim|explore|scenarios)/*) echo simulator explorer integration ;;
+    core/console/* | core/http/console/* | tests/console/*) echo console ;;
+    core/win32/* | core/os/windows/* | tests/windows/*) echo integration windows ;;
     core/@(aws|notify)/*) echo mutants integration environment agents independent demo ;;
     core/http/*) echo mutants integration agents independent console flood ;;
     core/@(host|plugin)/*) echo mutants integration environment agents build ocf windows ;;
     core/@(cli|compat|config|explain|history|preflight|problems|sentences)/*)
-      echo types mutants integration environment agents build independent console demo
+      echo mutants integration environment agents build independent console demo
       ;;
     plugins/*@(drbd|mirror)*) echo integration kernel mirror ;;
     plugins/*@(bgp|bird|route_server)*) echo integration bgp ;;
@@ -70,10 +70,10 @@ labs_for() {
     plugins/*) echo mutants integration agents independent bgp kernel namespaces ;;
     packaging/*) echo environment build kernel windows ;;
 
-    tests/@(bgp|build|disk|environment|flood|independent|ocf)/*) echo types "$(cut -d / -f 2 <<<"$1")" ;;
-    tests/kernel/*) echo types kernel mirror ;;
-    tests/mutation/*) echo types mutants ;;
-    tests/@(conformance|integration|unit)/*) echo types integration environment agents independent windows ;;
+    tests/@(bgp|build|disk|environment|flood|independent|ocf)/*) cut -d / -f 2 <<<"$1" ;;
+    tests/kernel/*) echo kernel mirror ;;
+    tests/mutation/*) echo mutants ;;
+    tests/@(conformance|integration|unit)/*) echo integration environment agents independent windows ;;
     *) echo all ;;
   esac
 }
