@@ -107,6 +107,7 @@ const OVER_AFTER_MS: Readonly<Record<string, number>> = {
   "witness.answeredMs": leaseMs,
   "witness.askedMs": leaseMs,
   "witness.dueMs": 0,
+  "witness.sentMs": leaseMs,
   "witness.sinceMs": detectionMs,
 };
 
@@ -118,6 +119,12 @@ const LENGTHS: ReadonlySet<string> = new Set([
   "leftMs",
   "tookMs",
   "theirDetectionMs",
+  // The times of a group, which its lease keeps.
+  "intervalMs",
+  "leaseMs",
+  "pauseMs",
+  "stopMs",
+  "stopTimeMs",
 ]);
 
 /** Sentences of which only matters whether they are there. */
