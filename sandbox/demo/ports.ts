@@ -5,7 +5,6 @@
  *
  * @module
  */
-import { createSocket } from "node:dgram";
 
 /**
  * Linux gives outgoing connections ports from 32768 on. A port below stays free until somebody asks for it, so an agent
@@ -19,27 +18,52 @@ const mark = reserve();
 const block = mark.addr.port;
 let given = 0;
 
-/** Returns a port that is free for UDP and TCP. */
+/** Returns a port that is free for UDP and TCP, so that it can be bound at once. */
 export async function freeInterconnectPort(): Promise<number> {
   for (;;) {
-    const port = freeTcpPort();
-    const socket = createSocket("udp4");
-    const free = await new Promise<boolean>((resolve) => {
-      socket.once("error", () => resolve(false));
-      socket.bind(port, "127.0.0.1", () => resolve(true));
-    });
-    await new Promise<void>((resolve) => socket.close(() => resolve()));
-    if (free) return port;
+    const listener = nextListener();
+    const { port } = listener.addr;
+    const free = isFreeForUdp(port);
+    listener.close();
+    if (free && !await isInherited(port)) return port;
   }
 }
 
 /** Returns a free TCP port. */
 export function freeTcpPort(): number {
+  using listener = nextListener();
+  return listener.addr.port;
+}
+
+function isFreeForUdp(port: number): boolean {
+  try {
+    Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port }).close();
+    return true;
+  } catch (error) {
+    if (error instanceof Deno.errors.AddrInUse) return false;
+    throw error;
+  }
+}
+
+/**
+ * Returns whether a listener that was closed here still accepts. A program that another thread is starting holds a copy
+ * of every socket for a moment. One that has the UDP socket has the listener too, because that was open for longer.
+ */
+async function isInherited(port: number): Promise<boolean> {
+  if (Deno.build.os === "windows") return false;
+  try {
+    (await Deno.connect({ hostname: "127.0.0.1", port })).close();
+    return true;
+  } catch (error) {
+    return !(error instanceof Deno.errors.ConnectionRefused);
+  }
+}
+
+/** Listens on the next free port of the block. */
+function nextListener(): Deno.TcpListener {
   for (let tries = 1;; tries++) {
-    const port = block + 1 + given++ % (BLOCK - 1);
     try {
-      using listener = Deno.listen({ hostname: "127.0.0.1", port });
-      return listener.addr.port;
+      return Deno.listen({ hostname: "127.0.0.1", port: block + 1 + given++ % (BLOCK - 1) });
     } catch (error) {
       if (!(error instanceof Deno.errors.AddrInUse) || tries === BLOCK) throw error;
     }

@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import { freeInterconnectPort } from "../../../sandbox/demo/ports.ts";
+
+// Test files that run at once are threads of one process, and most of them start programs.
+const STARTS_PROGRAMS = `for (;;) { await new Deno.Command("true").output(); postMessage(0); }`;
+
+Deno.test("a free port can be bound at once, also while another thread starts programs", async () => {
+  const thread = new Worker(`data:text/javascript,${encodeURIComponent(STARTS_PROGRAMS)}`, { type: "module" });
+  let started = 0;
+  thread.onmessage = () => started++;
+  const refused = [];
+  try {
+    while (started < 200) {
+      const port = await freeInterconnectPort();
+      try {
+        Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port }).close();
+        Deno.listen({ hostname: "127.0.0.1", port }).close();
+      } catch {
+        refused.push(port);
+      }
+      await new Promise((resolve) => setTimeout(resolve));
+    }
+  } finally {
+    thread.terminate();
+  }
+  assert.deepEqual(refused, []);
+});
