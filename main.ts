@@ -11,7 +11,7 @@ if (import.meta.main) {
   const [first, ...rest] = Deno.args;
   if (first === HOST_COMMAND) Deno.exit(await (await import("./core/host/main.ts")).main());
   if (first === SWITCH_COMMAND) Deno.exit(await (await import("./core/os/windows/switch_main.ts")).main(rest));
-  if (first === RELEASE_COMMAND) Deno.exit(await (await import("./core/os/send_release.ts")).main());
+  if (first === RELEASE_COMMAND) Deno.exit(await (await import("./core/os/send_release.ts")).main(rest));
   if (first === WINDRBD_COMMAND) Deno.exit(await (await import("./core/cli/mirror/windrbd.ts")).main(rest));
   if (first === WHAT_IF_COMMAND) Deno.exit(await (await import("./core/cli/what_if/hidden_command.ts")).main());
   const { main } = await import("./core/cli/main.ts");

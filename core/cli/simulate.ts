@@ -6,6 +6,7 @@
 import { given } from "../base/given.ts";
 import { basename } from "node:path";
 import type { ClusterConfig } from "../config/config.ts";
+import { describeRelease } from "../config/group_times.ts";
 import { toSpec } from "../config/spec.ts";
 import { zonesOf } from "../config/zones.ts";
 import { type Present, presentOf } from "../whatif/present.ts";
@@ -21,6 +22,7 @@ import { FAULT_FLAGS, FAULT_OPTIONS, optionalDuration, readFaults, readTimes } f
 import { renderList, renderReport, reportData, type SimulatedFile } from "./simulate_text.ts";
 import { type Style, styleFor } from "./style.ts";
 import { Waiting } from "./waiting.ts";
+import { folded } from "./wrapped.ts";
 
 /** Options with times that have no meaning without a fault. */
 const WITHOUT_FAULTS = ["at", "after", "heal", "for"] as const;
@@ -120,13 +122,21 @@ export async function simulated(
     const told = reports.map((each) => previewQuestion(reportData(each, file, trace), old));
     return { text: JSON.stringify({ file: file.label, seed: questions[0]?.seed, questions: told }, null, 2), status };
   }
+  const releases = releaseLines(config, questions).map((line) => `\n${folded(line)}`).join("");
   if (asksFaults(argv)) {
-    return { text: reports.map((each) => renderReport(each, file, style, trace)).join("\n\n"), status };
+    return { text: reports.map((each) => renderReport(each, file, style, trace)).join("\n\n") + releases, status };
   }
   const count = config.servers.length;
   const asked = askedServers(toSpec(config)).length;
   const note = `Only ${asked} of ${count} servers were simulated; name others with --crash and similar options.`;
-  return { text: renderList(reports, file, style), ...(asked < count ? { note } : {}), status };
+  return { text: renderList(reports, file, style) + releases, ...(asked < count ? { note } : {}), status };
+}
+
+/** Says which wait follows the death of an agent. The simulation can't know what a start leaves, and takes the longer. */
+function releaseLines(config: ClusterConfig, questions: readonly Question[]): string[] {
+  if (!questions.some(({ faults }) => faults.some(({ fault }) => fault.kind === "kill"))) return [];
+  const lines = config.groups.flatMap((group) => describeRelease(config, group) ?? []);
+  return lines.length === 0 ? [] : ["", "For a killed agent the simulation always takes the longer wait.", ...lines];
 }
 
 async function reportsOf(questions: readonly Question[], made: Set<string> | undefined): Promise<Report[]> {

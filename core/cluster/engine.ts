@@ -25,6 +25,7 @@ import type { ClusterSpec } from "./spec.ts";
 import { switchActedMs } from "./stopping/stop_budget.ts";
 import { type EngineStart, type EngineState, extend, forkOf, newState } from "./state.ts";
 import { type GroupTiming, groupTiming, HURRY, ROUND_TRIP_MS } from "./timing.ts";
+import { shorten } from "./votes/lease_record.ts";
 import { isReleasedBySwitch } from "./votes/switch_release.ts";
 import { type View, view } from "./view.ts";
 
@@ -234,6 +235,8 @@ export class Engine {
         if (run.phase === "emergency-stop" || run.lost || !run.leased) return;
         this.#parts.local.say(error({ kind: "switch-fired", group: run.name, epoch: run.epoch }));
         return run.emergencyStop({ kind: "switch-fired" });
+      case "unseen":
+        return run.unseen();
       case "swept":
         return run.swept(event.failure, event.seen === true);
       case "activated":
@@ -297,6 +300,7 @@ export class Engine {
       run.watchEmergencyStop(finalActions);
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;
       const untilMs = run.lease ? leases.count(run.lease) : -Infinity;
+      if (run.lease) shorten(run.lease, untilMs - local.nowMs);
       if (local.nowMs < untilMs) continue;
       const why = { kind: "lease-ended", group: run.name, why: leaseReport.explain(run.lease) } as const;
       if (run.lease) lateness.lost(run.lease, untilMs - run.timing.leaseMs);

@@ -72,6 +72,8 @@ export type Event =
   | { type: "release"; release: SwitchRelease }
   /** The dead man's switch of the group has fired, although this agent runs. */
   | { type: "switch-fired"; group: string }
+  /** A start has left a service whose processes Baton can't see, so it can't end the group at once. */
+  | { type: "unseen"; group: string }
   /**
    * A packet came from the address of `server`, or in its name, and was not understood; `message` says why. If the
    * server itself made it with a key of this cluster, it has a `moment` of that server and an `echo` of what the server

@@ -93,7 +93,7 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
   const fence = fenceMs === 0 ? "" : ` + fence ${noLess(fenceMs)}`;
   return [
     describeGroupTimes(config, group),
-    ...(others && survivesLoss(config, group) ? [describeRelease(config, group)] : []),
+    ...[describeRelease(config, group) ?? []].flat(),
     `group ${group.name}: activation at most ${sumOfAttempts(activationOf(group))}`,
     `group ${group.name}: deactivation at most ${sumOfAttempts(deactivationOf(group))}`,
     ...(others

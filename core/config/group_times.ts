@@ -12,6 +12,7 @@ import { isReleasedBySwitch } from "../cluster/votes/switch_release.ts";
 import type { ClusterConfig, GroupConfig, ResourceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
+import { survivesLoss } from "./longest_outage.ts";
 import { toSpec } from "./spec.ts";
 import { STOP_COMMAND_MS } from "./stop_load.ts";
 
@@ -32,7 +33,10 @@ const KILL_STOP = { ms: 680, share: 0.068 } as const;
 /** The part of that time that does not depend on the number of resources, in milliseconds. */
 const KILL_BASE_MS = 280;
 
-/** Returns whether Baton sees all that these resources run, and can end it at once. */
+/**
+ * Returns whether Baton can end these resources at once. The start of a unit may still show that it can't. A resource
+ * with a stop program is down only when that has succeeded, which takes the program's time, and often fails after a kill.
+ */
 export function endsAtOnce(resources: readonly ResourceConfig[]): boolean {
   return resources.every(({ address, type }) => address || type === "service");
 }
@@ -78,7 +82,8 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
   const stops = stopTimeMs > 0
     ? `its stop commands get ${duration(stopTimeMs)} in an emergency`
     : killsFirst
-    ? "in an emergency it is killed at once; stopTime would let it stop first"
+    ? "in an emergency it is killed at once (a unit that only starts a container has the times of the cluster); " +
+      "stopTime would let it stop first"
     : `stopTime would give its stop commands their own time in an emergency${gain(config, times)}`;
   return `group ${group.name}: lease ${duration(leaseMs)}, stop ${
     duration(stopMs)
@@ -86,8 +91,9 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
     `${duration(detectionMs)}; it runs through ${noMore(blipMs(times))} without any vote; ${stops}`;
 }
 
-/** Returns the line of `check` about the wait after the death of a carrier's agent. */
-export function describeRelease(config: ClusterConfig, group: GroupConfig): string {
+/** Returns the line about the wait after the death of a carrier's agent; undefined if no other server would follow. */
+export function describeRelease(config: ClusterConfig, group: GroupConfig): string | undefined {
+  if (group.servers.length < 2 || !survivesLoss(config, group)) return undefined;
   const head = `group ${group.name}: if its agent dies, another server`;
   const wait = duration(groupTiming(config, group).detectionMs);
   if (group.mirrored) return `${head} waits ${wait}, because its data is mirrored`;
@@ -96,9 +102,13 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   }
   const cloud = group.resources.find(({ plugin }) => plugin.guard === undefined);
   if (cloud) return `${head} waits ${wait}, because the dead man's switch can't take down ${cloud.name}`;
-  const programs = group.resources.filter(({ type }) => runsPrograms(type)).map(({ name }) => name);
-  const seen = programs.length === 0 ? "" : `the processes of ${programs.join(", ")} stay in its cgroup, and `;
-  return `${head} takes it as soon as it is down, if ${seen}it has no drop-in; else after ${wait}`;
+  const named = (counts: (resource: ResourceConfig) => boolean) =>
+    group.resources.filter(counts).map(({ name }) => name).join(", ");
+  const programs = named(({ type, plugin }) => (runsPrograms(type) || type === "service") && !plugin.isDown);
+  const checked = named(({ plugin }) => plugin.isDown !== undefined);
+  const seen = programs && `the processes of ${programs} stay in its cgroup (no container, no su), and `;
+  const said = checked && `the monitor action of ${checked} says "not running", and `;
+  return `${head} takes it as soon as it is down, if ${seen}${said}it has no drop-in; else after ${wait}`;
 }
 
 function gain(config: ClusterConfig, now: Timing): string {

@@ -7,6 +7,7 @@
  */
 import { Buffer } from "node:buffer";
 import { pause } from "../base/pause.ts";
+import type { CommandLine } from "./exec.ts";
 import { marked } from "./marked_processes.ts";
 
 /** One release for one path to another server. */
@@ -35,9 +36,17 @@ const LOOKS = 10;
 /** The time for everything, in milliseconds. A later release would hardly be sooner than the silence. */
 const WHOLE_MS = 5_000;
 
-/** Runs the hidden command. Returns the exit status. */
-export async function main(): Promise<number> {
-  return await sendRelease(await new Response(Deno.stdin.readable).json(), AbortSignal.timeout(WHOLE_MS)) ? 0 : 1;
+/** Runs the hidden command. Its argument lists commands that must succeed first, as JSON. Returns the exit status. */
+export async function main([checks = "[]"]: readonly string[]): Promise<number> {
+  const signal = AbortSignal.timeout(WHOLE_MS);
+  const order: ReleaseOrder = await new Response(Deno.stdin.readable).json();
+  const passed = await Promise.all((JSON.parse(checks) as CommandLine[]).map((check) => succeeds(check, signal)));
+  return passed.every(Boolean) && await sendRelease(order, signal) ? 0 : 1;
+}
+
+async function succeeds([program, ...args]: CommandLine, signal: AbortSignal): Promise<boolean> {
+  const options = { args, signal, stdin: "null", stdout: "null", stderr: "null" } as const;
+  return (await new Deno.Command(program, options).spawn().status).success;
 }
 
 /** Sends the packets, unless something of the group is left. Returns whether it did. */

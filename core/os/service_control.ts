@@ -18,6 +18,11 @@ export interface ServiceControl {
    * Returns how a service and its parts are. It is cheap while nothing changes. Absent: the state is all that is known.
    */
   serviceHealth?(service: string, signal: AbortSignal): Promise<ServiceHealth>;
+  /**
+   * Returns the processes of a service that runs, by name and number; none if it, or a part of it, has no process.
+   * Absent: Baton sees all of every service.
+   */
+  serviceMembers?(service: string, signal: AbortSignal): Promise<string[]>;
   /** Returns when the manager starts a service that nobody has asked for. Absent: it never does. */
   selfStarts?(service: string, signal: AbortSignal): Promise<SelfStarts>;
   /** Returns the services that a stop of this one stops too, and that its start does not start. Only Windows tells. */

@@ -26,9 +26,10 @@ import {
   type Unit,
   UNIT_PROPERTIES,
   vitalUnits,
+  workingUnits,
 } from "./unit_family.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
-import { isUnchanged, mainProcessOf, membersOf } from "./unit_processes.ts";
+import { isUnchanged, mainProcessOf, membersOf, named } from "./unit_processes.ts";
 import { killCommand, stopCommand } from "./unit_scripts.ts";
 
 /** Its messages are parsed, so they must not be translated. */
@@ -50,6 +51,8 @@ export class Systemd implements ServiceControl {
   readonly #well = new Map<string, { health: ServiceHealth; vital: Unit[]; untilMs: number }>();
   /** The restarts that a service had when it was started: systemd counts on if it was stopped between two of them. */
   readonly #restartsBefore = new Map<string, number>();
+  /** The family of a service whose start has just ended. The next resource need not wait for another question. */
+  readonly #justStarted = new Map<string, Unit[]>();
 
   async serviceState(service: string, signal: AbortSignal): Promise<ServiceState> {
     return parseServiceState(await checked(commands.showService(service), { env: ENGLISH, signal }));
@@ -71,6 +74,13 @@ export class Systemd implements ServiceControl {
       this.#well.set(service, { health, vital: vitalUnits(family), untilMs: performance.now() + KNOWN_MS });
     }
     return health;
+  }
+
+  async serviceMembers(service: string, signal: AbortSignal): Promise<string[]> {
+    const family = this.#justStarted.get(service) ?? await familyOf(service, signal);
+    this.#justStarted.delete(service);
+    const own = await Promise.all(workingUnits(family).map((unit) => membersOf([unit])));
+    return own.some((pids) => pids.length === 0) ? [] : await named(await membersOf(family));
   }
 
   async selfStarts(service: string, signal: AbortSignal): Promise<SelfStarts> {
@@ -112,7 +122,9 @@ export class Systemd implements ServiceControl {
           remedy: `systemctl status ${unit}`,
         });
       }
-      if (state !== "changing" && await haveBegun(vitalUnits(family), signal)) return;
+      if (state === "changing" || !await haveBegun(vitalUnits(family), signal)) continue;
+      this.#justStarted.set(service, family);
+      return;
     }
   }
 

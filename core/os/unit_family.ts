@@ -96,6 +96,11 @@ export function vitalUnits(family: readonly Unit[]): Unit[] {
   return [...vital];
 }
 
+/** Returns the services of a family that are up and have no parts. One without a process has handed its work on. */
+export function workingUnits(family: readonly Unit[]): Unit[] {
+  return family.filter((unit) => unit.Id.endsWith(".service") && !isDown(unit) && unit.ConsistsOf.length === 0);
+}
+
 /** Returns how the first unit of a family is. */
 export function healthOf(family: readonly Unit[]): ServiceHealth {
   const vital = vitalUnits(family);

@@ -17,6 +17,12 @@ export async function membersOf(units: readonly Unit[]): Promise<number[]> {
   return [...new Set((await Promise.all(folders.map(processesBelow))).flat())];
 }
 
+/** Returns those of these processes that still run, by name and number. */
+export async function named(pids: readonly number[]): Promise<string[]> {
+  const programs = await Promise.all(pids.map((pid) => programOf(String(pid))));
+  return programs.flatMap((program, at) => program === undefined ? [] : [`${program} (process ${pids[at]})`]);
+}
+
 /** Older versions of systemd forget the cgroup of a stopped service, whatever is left in it. */
 function cgroupOf({ Id, ControlGroup }: Unit): string | undefined {
   if (ControlGroup !== "") return ControlGroup;

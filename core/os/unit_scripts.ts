@@ -6,20 +6,23 @@
  * @module
  */
 import type { CommandLine } from "./exec.ts";
+import { ENGINE_CLIENTS } from "./engine_clients.ts";
 import { holdOf, SHUTDOWN } from "./unit_order.ts";
 import { CGROUP_MOUNTS } from "./unit_processes.ts";
 
 /**
  * - `look NAME...` adds the units to `units`, triggers first, their cgroups to `cgroups`, and their kin to `kin`. It sets
  *   `up` if one is not down, and `mode` if the machine shuts down: see `unit_order.ts`.
- * - `members` puts the processes of all cgroups into `pids`.
+ * - `members CGROUP...` puts their processes into `pids`.
+ * - `isSpared` is the script's own. It keeps a unit out of `cgroups` and `ours`.
  */
 const FAMILY = `set -f
 export LC_ALL=C
-service=$1 hold=$2 units= cgroups= kin= up= mode=replace
+service=$1 hold=$2 units= ours= cgroups= kin= up= mode=replace
 look() {
-  shown=$(systemctl show -p Id,LoadState,ActiveState,Job,ControlGroup,ConsistsOf,TriggeredBy,Triggers -- "$@") || exit 1
-  id= cgroup= near= triggers=
+  shown=$(systemctl show -p Id,LoadState,ActiveState,Job,ControlGroup,ConsistsOf,TriggeredBy,Triggers \\
+    -p RemainAfterExit,ControlPID -- "$@") || exit 1
+  id= cgroup= near= triggers= remains=
   while IFS= read -r line; do
     value=\${line#*=}
     case $line in
@@ -30,7 +33,9 @@ look() {
       ControlGroup=*) cgroup=$value ;;
       ConsistsOf=* | TriggeredBy=*) near="$near $value" ;;
       Triggers=*) triggers=$value ;;
-      '') note; id= cgroup= near= triggers= ;;
+      RemainAfterExit=*) remains=$value ;;
+      ControlPID=*) control=$value ;;
+      '') note; id= cgroup= near= triggers= remains= ;;
     esac
   done <<END
 $shown
@@ -57,7 +62,7 @@ note() {
       cgroup=/system.slice/system-$slice$rest.slice/$id ;;
     :*.service) cgroup=/system.slice/$id ;;
   esac
-  cgroups="$cgroups $cgroup"
+  isSpared || ours="$ours $id" cgroups="$cgroups $cgroup"
 }
 below() {
   [ -e "$1/cgroup.procs" ] || return 0
@@ -69,8 +74,8 @@ below() {
 }
 members() {
   pids=
-  for cgroup in $cgroups; do
-    for mount in ${CGROUP_MOUNTS.join(" ")}; do below "$mount$cgroup" 2>/dev/null; done
+  for one; do
+    for mount in ${CGROUP_MOUNTS.join(" ")}; do below "$mount$one" 2>/dev/null; done
   done
 }
 look "$service" "$hold" ${SHUTDOWN}
@@ -87,28 +92,45 @@ done
 [ -n "$units" ] || exit 0
 `;
 
-const STOP = `${FAMILY}
+const STOP = `isSpared() { false; }
+${FAMILY}
 if ! systemctl stop --job-mode=$mode -- $units; then
   up=
   look $units
   [ -z "$up" ] || exit 1
 fi
 [ "$3" != keep ] || exit 0
-while members; [ -n "$pids" ]; do sleep 0.02 2>/dev/null || sleep 1; done
+while members $cgroups; [ -n "$pids" ]; do sleep 0.02 2>/dev/null || sleep 1; done
 `;
 
 /**
  * The stop is queued first: without it, systemd takes the kill for a crash and may restart the unit. Its stop commands
  * are members too, and may begin only after a round. An account that may not signal the processes may ask systemd.
+ *
+ * A unit whose service runs under another manager is spared: its kill would end only the client, or the stop command,
+ * and systemd would call the unit down beside a service that lives. Only its own stop ends it. Such a unit has the
+ * client of an engine, or stays active with no process but those of its stop command, which lead a session.
  */
-const KILL = `${FAMILY}
+const KILL = `isSpared() {
+  [ "$up" = "$id" ] && [ -n "$cgroup" ] || return 1
+  members $cgroup
+  for pid in $pids; do
+    { IFS= read -r stat <"/proc/$pid/stat"; } 2>/dev/null || continue
+    program=\${stat#*(}
+    case \${program%)*} in ${ENGINE_CLIENTS.join(" | ")}) return 0 ;; esac
+    set -- \${stat##*) }
+    [ "$4" = "$control" ] || remains=
+  done
+  [ "$remains" = yes ]
+}
+${FAMILY}
 [ -z "$up" ] || systemctl stop --no-block --job-mode=$mode -- $units
 for round in 1 2 3 4 5 6 7 8; do
-  members
-  [ -n "$up$pids" ] || exit 0
-  { [ -n "$pids" ] && kill -s KILL $pids; } 2>/dev/null || systemctl kill --signal=SIGKILL -- $units 2>/dev/null
+  members $cgroups
+  [ -n "$ours" ] && [ -n "$up$pids" ] || exit 0
+  { [ -n "$pids" ] && kill -s KILL $pids; } 2>/dev/null || systemctl kill --signal=SIGKILL -- $ours 2>/dev/null
   up=
-  look $units
+  look $ours
 done
 exit 1
 `;

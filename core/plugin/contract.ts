@@ -262,6 +262,11 @@ export interface ResourcePlugin<Options = Record<string, unknown>> extends Prefl
    * failed. Programs that the agent has started for the group are killed anyway.
    */
   kill?(context: PluginContext<Options>): Promise<GuardCommands>;
+  /**
+   * Only for built-in types. Returns commands that succeed only if nothing of the resource runs. The dead man's switch
+   * releases the group only then, and needs to see no process of the resource.
+   */
+  isDown?(context: PluginContext<Options>): Promise<GuardCommands>;
   /** Returns the monitor that is added for a resource called `name`. */
   companion?(options: Options, name: string): CompanionMonitor;
   /** Only for built-in types whose data has a copy on each server. */

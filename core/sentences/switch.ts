@@ -21,6 +21,10 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
     `If the agent dies, another server takes ${group} over only after the detection time: ${
       blindnessClause(resource, blindness)
     }.`,
+  "lease-shortened": ({ group, resource, blindness }) =>
+    `Baton can't end ${group} at once, so it keeps more time to stop it, and a shorter lease: ${
+      blindnessClause(resource, blindness)
+    }. With a stopTime the group gets both.`,
   "members-awaited": ({ resource, processes }) =>
     `The stop of ${resource} has ended, and Baton waits for its processes: ${processes}. If they are meant to stay, ` +
     "write `leftovers: keep` under the resource.",
@@ -34,7 +38,6 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
 
 /** Returns why Baton can't see a resource end, and what would change that. */
 function blindnessClause(resource: string, blindness: Blindness): string {
-  const asService = "a resource of the type service would be seen";
   switch (blindness.kind) {
     case "no-command":
       return `the dead man's switch has no command that takes ${resource} down`;
@@ -43,9 +46,9 @@ function blindnessClause(resource: string, blindness: Blindness): string {
     case "no-cgroup":
       return `${resource} has no cgroup that shows all its processes; the agent needs root and cgroups of version 2`;
     case "no-member":
-      return `the start of ${resource} has left no process whose end Baton could see; ${asService}`;
+      return `the start of ${resource} has left no process whose end Baton could see`;
     case "client":
-      return `${resource} runs under another manager, of which Baton sees only ${blindness.process}; ${asService}`;
+      return `${resource} runs under another manager, of which Baton sees only ${blindness.process}`;
     case "escaped":
       return `${blindness.process} runs outside the cgroup of ${resource}, so others may too`;
     case "login":

@@ -1,6 +1,6 @@
 import { measured } from "../../core/base/durations.ts";
 import type { ExecResult } from "../../core/os/exec_result.ts";
-import type { GuardCommands, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import type { PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { broken, type Finding, fine, unclear } from "../../core/plugin/finding.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
@@ -11,11 +11,24 @@ import { couldNotLook } from "../lib/program_verdict.ts";
 import { isSecret, optionsOf, parameterOf } from "./options.ts";
 import { SealedEnvironment } from "./sealed_environment.ts";
 
+/** A monitor action without an interval is a probe, which expects nothing to run. */
+const PROBE = { OCF_RESKEY_CRM_meta_interval: "0" };
+/** Runs a probe. Only one status says that nothing runs. */
+const SAYS_NOT_RUNNING = `"$@"; [ $? -eq ${OCF.notRunning} ]`;
+
 /** Returns the resource of an agent, which runs its actions `start` and `stop`. */
 export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
   const { parameters, actions, description } = agent.metaData;
   const secrets = parameters.filter(({ name }) => isSecret(name)).map(({ name }) => parameterOf(name));
   const sealed = new SealedEnvironment();
+  /** Returns the command line of an action for the dead man's switch. */
+  const alone = async (action: "stop" | "monitor", context: PluginContext, limitMs?: number) => {
+    const env = { ...actionEnvironment(agent, action, context, limitMs), ...action === "monitor" ? PROBE : {} };
+    const command = [agent.file, action];
+    return secrets.some((name) => context.options[name] !== undefined)
+      ? await sealed.command(`${action} ${context.name}`, env, command)
+      : ["env", ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...command] as const;
+  };
   return {
     kind: "resource",
     description: `Runs the OCF agent ${agent.name}: ${description}.`,
@@ -52,18 +65,13 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
       // A resource that does not run counts as stopped. The standard requires status 0 then, but not all agents return
       // it.
       if (!ocfSucceeded(result.status) && result.status !== OCF.notRunning) throw actionFault(agent, "stop", result);
-      await sealed.remove(context.name);
+      await Promise.all(["stop", "monitor"].map((action) => sealed.remove(`${action} ${context.name}`)));
       context.log.info(`${agent.name} stopped after ${measured(result.elapsedMs)}`);
     },
 
-    async guard(context): Promise<GuardCommands> {
-      const env = actionEnvironment(agent, "stop", context, context.deactivation?.timeoutMs);
-      const stop = [agent.file, "stop"] as const;
-      if (secrets.some((name) => context.options[name] !== undefined)) {
-        return [await sealed.command(context.name, env, stop)];
-      }
-      return [["env", ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...stop]];
-    },
+    guard: async (context) => [await alone("stop", context, context.deactivation?.timeoutMs)],
+
+    isDown: async (context) => [["sh", "-c", SAYS_NOT_RUNNING, "is-down", ...await alone("monitor", context)]],
   };
 }
 

@@ -159,6 +159,12 @@ const UNITS = {
   "leaky.service":
     `[Service]\nExecStart=/bin/sh -c '(trap "" TERM; exec sleep 7001) & exec sleep infinity'\nKillMode=process`,
   "eager.service": `[Service]\n${SLEEP}\nRestart=always\nRestartSec=0\nExecStop=/bin/sleep 7002`,
+  // Another manager runs the service: one unit has only its client, the other one only commands.
+  "boxed.service": "[Service]\nExecStart=/opt/docker infinity\nExecStop=/bin/sh -c 'sleep 2; touch /run/boxed'",
+  "handed.service":
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/sh -c 'sleep 2; touch /run/handed'",
+  "old.service": "[Service]\nType=forking\nRemainAfterExit=yes\nGuessMainPID=no\nKillMode=process\n" +
+    "ExecStart=/bin/sh -c 'sleep 7004 &'\nExecStop=/bin/sleep 7005",
   "patient.service": `[Service]\n${SLEEP}\nRestart=always\nRestartSec=1h`,
   "whole.target": "[Unit]\nWants=part@a\\x2db.service",
   "part@.service":
@@ -192,6 +198,7 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
   await guest.run(`
     systemctl --no-reload unmask postgresql.service postgresql@.service
     systemctl --no-reload disable postgresql
+    cp /bin/sleep /opt/docker
     systemctl enable woken.socket real needy`);
 
   /** Makes the calls of `programs/service_calls.ts`, and compares their answers. */
@@ -208,6 +215,7 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     "Debian's postgresql: the stop and the kill reach the database, and its crash and a failed start are seen",
     ["start postgresql", done],
     ["health postgresql", /^running/],
+    ["members postgresql", /postgres \(process/],
     ["stop postgresql", done],
     ["sh pgrep -x postgres", none],
     ["start postgresql", done],
@@ -263,6 +271,24 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     ["switchKill nothing", ok],
     ["switchStop nothing", ok],
     ["stop nothing", done],
+  );
+
+  await calls(
+    "a kill spares the client and the stop command of a service that another manager runs",
+    ["start boxed", done],
+    ["members boxed", /^docker \(process \d+\)$/],
+    ["start handed", done],
+    ["members handed", /^$/],
+    ...["boxed", "handed"].flatMap((unit) => [
+      [`switchKill ${unit}`, ok],
+      [`switchKill ${unit}`, ok],
+      [`switchStop ${unit}`, ok],
+      [`sh test -e /run/${unit}`, ok],
+    ]),
+    ["start old", done],
+    ["switchKill old", ok],
+    ["switchStop old", ok],
+    ["sh pgrep -f 'sleep 700[45]'", none],
   );
 
   await calls(

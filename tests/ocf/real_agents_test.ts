@@ -57,8 +57,11 @@ async function drive(type: string, options: Record<string, unknown>, isActive: (
   }
   // The same by the dead man's switch, without the agent.
   await resource.activate(activateContext(context, "start", 2));
+  const [probe] = await resource.isDown!(context);
+  const saysDown = async () => (await os.exec(probe!, { signal: signal() })).status === 0;
+  assert.equal(await saysDown(), false);
   for (const command of guard) assert.equal((await os.exec(command, { signal: signal() })).status, 0);
-  assert.equal(await isActive(), false);
+  assert.deepEqual([await isActive(), await saysDown()], [false, true]);
 }
 
 Deno.test("every agent that is installed has meta-data that can be used", async () => {

@@ -337,6 +337,9 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   /** The dead man's switch of a group fires beside its agent: `fire server1 failover1`. */
   fire: (world, { plain: [server = "", group = ""] }) =>
     void world.machine(server).deliver({ type: "switch-fired", group }),
+  /** The agent finds that it does not see the processes of a group: `unseen server1 web`. */
+  unseen: (world, { plain: [server = "", group = ""] }) =>
+    void world.machine(server).deliver({ type: "unseen", group }),
   /** How long resources take to activate and to deactivate. */
   slow: (world, { plain }) => {
     const ms = durationOf(plain[1]);

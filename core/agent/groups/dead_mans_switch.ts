@@ -49,7 +49,7 @@ import {
   SWITCH_NEWS,
   switchBudget,
 } from "../../cluster/stopping/stop_budget.ts";
-import { type Blindness, blindnessOf, type Members, runsPrograms } from "../../cluster/stopping/sight.ts";
+import { type Blindness, blindnessOf, runsPrograms } from "../../cluster/stopping/sight.ts";
 import type { Happening } from "../../cluster/reasons/happening.ts";
 import type { DeadMansSwitch, SwitchPlan } from "../../os/os.ts";
 import { every } from "../../base/callbacks.ts";
@@ -59,7 +59,7 @@ import { atMost, bounded } from "../../base/deadline.ts";
 import { given } from "../../base/given.ts";
 import { elapsed } from "../../base/pause.ts";
 import type { Contexts } from "../contexts.ts";
-import { releaseOf, type ReleaseParts } from "./switch_release.ts";
+import { releaseOf, type ReleaseParts, withChecks } from "./switch_release.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
 
 /** The least time that is worth starting a stop command for. */
@@ -107,7 +107,7 @@ export class GroupSwitch {
   #needed = new AbortController();
   /** True once an operator was told that the switch ends with the agent's service. */
   #toldTied = false;
-  /** The times of the lease under which the switch was armed. */
+  /** The times of the lease under which the switch was armed. Its deadline follows the present ones. */
   #timing: StopTiming;
   /** The deadline that the switch was told last, on the clock of `performance.now()`. */
   #deadlineMs = -Infinity;
@@ -185,7 +185,7 @@ export class GroupSwitch {
   live(): void {
     const { pauseMs } = this.#timing;
     const [armed, leftMs, newsMs] = [this.#armed, this.contexts.leaseLeftMs(this.group.name), pauseMs * SWITCH_NEWS];
-    const ms = deadlineMs(leftMs, this.#timing);
+    const ms = deadlineMs(leftMs, this.timing());
     const isNews = leftMs > 0 && leftMs < Infinity && performance.now() + ms > this.#deadlineMs + newsMs;
     if (armed && isNews) {
       this.#deadlineMs = performance.now() + ms;
@@ -217,13 +217,12 @@ export class GroupSwitch {
   }
 
   /** True if it matters what the start of a resource leaves, because the switch might release the group. */
-  wantsMembers({ type }: ResourceConfig): boolean {
-    return this.#releases && this.#unseen.size === 0 && runsPrograms(type);
+  wantsMembers({ type, plugin }: ResourceConfig): boolean {
+    return this.#releases && this.#unseen.size === 0 && runsPrograms(type) && plugin.isDown === undefined;
   }
 
-  /** Notes what the start of a resource has left. */
-  started({ name, type }: ResourceConfig, members: Members): void {
-    const blindness = blindnessOf({ type, isDropIn: false, hasCommand: true }, members);
+  /** Notes why Baton does not see what the start of a resource has left, or that it does. */
+  started({ name }: ResourceConfig, blindness: Blindness | undefined): void {
     if (blindness) this.#unseenNow.set(name, blindness);
     else this.#unseenNow.delete(name);
   }
@@ -352,7 +351,7 @@ export class GroupSwitch {
     const reversed = resources.toReversed();
     const commanded = new Set<string>();
     const stopped: ResourceConfig[] = [];
-    const of = async (which: "guard" | "kill", address: boolean) => {
+    const of = async (which: "guard" | "kill" | "isDown", address: boolean) => {
       const commands: (readonly [string, ...string[]])[] = [];
       for (const resource of reversed.filter(({ plugin }) => (plugin.address ?? false) === address)) {
         const ask: ((context: PluginContext) => Promise<Commands>) | undefined = resource.plugin[which];
@@ -372,11 +371,11 @@ export class GroupSwitch {
     const { server } = this.contexts;
     const isDropIn = (type: string) => releases?.isDropIn(type) ?? false;
     this.#unseen = new Map(resources.flatMap(({ name, type }) => {
-      const blindness = blindnessOf({ type, isDropIn: isDropIn(type), hasCommand: commanded.has(name) });
+      const blindness = blindnessOf({ isDropIn: isDropIn(type), hasCommand: commanded.has(name) });
       return blindness ? [[name, blindness]] : [];
     }));
     const sealed = releases && mark ? releaseOf(this.group, { server, mark }, releases) : undefined;
-    const release = this.#unseen.size === 0 ? sealed : undefined;
+    const release = sealed && this.#unseen.size === 0 ? withChecks(sealed, await of("isDown", false)) : undefined;
     this.#releases = sealed !== undefined;
     this.#planned = releases?.edition(name);
     this.#stopped = stopped.map(({ name }) => name);

@@ -8,6 +8,7 @@ import type { Cause, Command, Event, Failure } from "../../cluster/events.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { emergencyStopMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
+import { blindnessAfter } from "../../cluster/stopping/sight.ts";
 import { tryPauseMs } from "../../cluster/groups/try_pause.ts";
 import { activateContext, deactivateContext } from "../../plugin/context.ts";
 import type { DeactivationReason, PluginContext } from "../../plugin/contract.ts";
@@ -76,6 +77,7 @@ export class GroupOrders {
     this.#guard = new GroupSwitch(group, contexts, timing, extras);
     this.#members = new GroupMembers(() => this.group, {
       os: contexts.os,
+      server: contexts.server,
       mark: extras.mark,
       isDropIn: (type) => extras.releases?.isDropIn(type) ?? false,
       report: (happening) => extras.report?.(happening),
@@ -292,16 +294,25 @@ export class GroupOrders {
     }
   }
 
-  /** Returns a function that tells the switch what the start of a resource has left. Neither ever rejects. */
+  /**
+   * Returns a function that tells the switch, and the engine, whether Baton sees what the start of a resource has left.
+   * Neither ever rejects.
+   */
   async #watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<void>> {
-    if (!this.#guard.wantsMembers(resource)) return () => Promise.resolve();
-    const unknown = { all: [], outside: undefined, logins: [] };
-    this.#guard.started(resource, unknown);
+    const isUnit = this.#members.isUnit(resource);
+    if (!isUnit && !this.#guard.wantsMembers(resource)) return () => Promise.resolve();
+    const unknown = { all: [], clients: [], outside: undefined, logins: [] };
+    this.#guard.started(resource, blindnessAfter(unknown));
     const look = await bounded(signal, LOOK_MS, () => this.#members.watchStart(resource, signal, isUp), 0)
       .catch(() => () => Promise.resolve(unknown));
     return async () => {
       this.#started.add(resource.name);
-      this.#guard.started(resource, await bounded(signal, LOOK_MS, look, 0).catch(() => unknown));
+      const blindness = blindnessAfter(await bounded(signal, LOOK_MS, look, 0).catch(() => unknown));
+      this.#guard.started(resource, blindness);
+      const { killsFirst, stopTimeMs } = this.timing();
+      if (!blindness || !killsFirst || stopTimeMs || signal.aborted) return;
+      this.extras.report?.({ kind: "lease-shortened", group: this.group.name, resource: resource.name, blindness });
+      this.answer({ type: "unseen", group: this.group.name });
     };
   }
 

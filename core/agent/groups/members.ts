@@ -10,6 +10,7 @@ import { elapsed } from "../../base/pause.ts";
 import type { Happening } from "../../cluster/reasons/happening.ts";
 import { type Members, runsPrograms } from "../../cluster/stopping/sight.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
+import { ENGINE_CLIENTS, REMOTE_SHELLS, running } from "../../os/engine_clients.ts";
 import { resourceMark } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import { named } from "./leftover_processes.ts";
@@ -30,7 +31,8 @@ const PROGRAM_LOGIN = /^session-c/;
 
 /** The agent's side of the members. */
 export interface MembersParts {
-  os: Pick<Os, "marked" | "killMarked" | "cgroups">;
+  os: Pick<Os, "marked" | "killMarked" | "cgroups" | "serviceMembers">;
+  server: string;
   /** The mark of the group. Absent: it has no members. */
   mark?: string | undefined;
   isDropIn(type: string): boolean;
@@ -52,23 +54,43 @@ export class GroupMembers {
     return mark === undefined ? [] : await until(this.parts.os.marked(mark, signal), signal);
   }
 
+  /** Returns whether a resource is a service whose manager may not hold all of its processes. */
+  isUnit({ type }: ResourceConfig): boolean {
+    return type === "service" && this.parts.os.serviceMembers !== undefined;
+  }
+
   /**
    * Takes a look before a resource starts. Returns a function that finds what the start has left. With `isUp`, an
    * earlier agent has started it.
    */
   async watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<Members>> {
+    if (this.isUnit(resource)) return await this.#watchUnit(resource, signal, isUp);
     const { os, mark = "" } = this.parts;
     const { cgroups } = os;
+    const clientsIn = (all: string[]) => running([...ENGINE_CLIENTS, ...REMOTE_SHELLS], all);
     if (cgroups === undefined) {
       // A job object holds all processes of the group.
       const before = isUp ? [] : await os.marked(mark, signal);
-      return async () => ({ all: without(await os.marked(mark, signal), before), outside: [], logins: [] });
+      return async () => {
+        const all = without(await os.marked(mark, signal), before);
+        return { all, clients: clientsIn(all), outside: [], logins: [] };
+      };
     }
     const before = (await cgroups.logins()).filter((login) => !isUp || !PROGRAM_LOGIN.test(login));
-    return async () => ({
-      ...await cgroups.members(resourceMark(mark, resource.name)),
-      logins: without(await cgroups.logins(), before),
-    });
+    return async () => {
+      const { all, outside } = await cgroups.members(resourceMark(mark, resource.name));
+      return { all, clients: clientsIn(all), outside, logins: without(await cgroups.logins(), before) };
+    };
+  }
+
+  async #watchUnit(resource: ResourceConfig, signal: AbortSignal, isUp: boolean): Promise<() => Promise<Members>> {
+    const { os, server } = this.parts;
+    const logins = async () => (await os.cgroups?.logins() ?? []).filter((login) => PROGRAM_LOGIN.test(login));
+    const before = isUp ? [] : await logins();
+    return async () => {
+      const all = await os.serviceMembers!(String(resource.options.get(server)?.["service"]), signal);
+      return { all, clients: running(ENGINE_CLIENTS, all), outside: [], logins: without(await logins(), before) };
+    };
   }
 
   /** Waits until the members of a resource have ended by themselves, for at most `ms`. Returns those that are left. */

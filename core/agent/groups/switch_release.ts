@@ -10,6 +10,8 @@ import type { GroupConfig } from "../../config/config.ts";
 import type { SwitchPlan } from "../../os/os.ts";
 import type { ReleaseOrder, ReleasePacket } from "../../os/send_release.ts";
 
+type Release = NonNullable<SwitchPlan["release"]>;
+
 /** The agent's side of releases. */
 export interface ReleaseParts {
   /** Returns the release of a group under its present epoch; none if the others would ignore it. */
@@ -24,7 +26,7 @@ export function releaseOf(
   { name, resources }: GroupConfig,
   { server, mark }: { server: string; mark: string },
   { seal }: ReleaseParts,
-): SwitchPlan["release"] {
+): Release | undefined {
   const packets = seal(name);
   if (packets.length === 0) return undefined;
   const addresses = resources.map(({ options }) => options.get(server)?.["ip"]).filter((ip) => typeof ip === "string");
@@ -33,4 +35,9 @@ export function releaseOf(
     env: given({ DENO_DIR: Deno.env.get("DENO_DIR") }),
     input: JSON.stringify({ addresses, mark, packets } satisfies ReleaseOrder),
   };
+}
+
+/** Returns a release that is sent only if these commands succeed. They are no part of what is sealed anew. */
+export function withChecks(release: Release, checks: readonly (readonly string[])[]): Release {
+  return checks.length === 0 ? release : { ...release, command: [...release.command, JSON.stringify(checks)] };
 }

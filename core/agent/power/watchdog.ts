@@ -177,6 +177,8 @@ export class Watchdog {
     for (const [group, knownMs] of this.#held) {
       const untilMs = this.#stopping.has(group) ? -Infinity : this.ports.leaseUntilMs(group);
       this.#held.set(group, untilMs > nowMs ? untilMs : Math.min(knownMs, nowMs));
+      // A lease may have become shorter, and its stop time longer.
+      if (untilMs > nowMs) this.#resetWithinMs.set(group, resetWithinMs(this.ports.timing?.(group) ?? this.timing));
     }
     const inTime = ([group, untilMs]: [string, number]) =>
       nowMs + this.#timeoutMs <= untilMs + this.#resetWithinMs.get(group)!;

@@ -20,7 +20,7 @@ import { EmergencyStop } from "../stopping/emergency_stop.ts";
 import type { GroupSpec, ResourceSpec } from "../spec.ts";
 import { GroupFacts, type GroupState } from "./group_state.ts";
 import type { GroupStatus } from "./status.ts";
-import type { GroupTiming } from "../timing.ts";
+import { type GroupTiming, groupTiming } from "../timing.ts";
 import type { Voter } from "../votes/voter.ts";
 
 export type { Phase } from "./phase.ts";
@@ -75,6 +75,12 @@ export class GroupRun extends GroupFacts {
   goOn(epoch: number): void {
     this.state.epoch = epoch;
     if (this.state.lease) this.state.lease.epoch = epoch;
+  }
+
+  /** Gives up a long lease that counts on a kill, because the group has turned out to need its stop time. */
+  unseen(): void {
+    const { lease } = this;
+    if (lease?.timing.killsFirst && lease.timing.stopTimeMs === 0) lease.shorter = groupTiming(this.local.spec, {});
   }
 
   /** Makes no claim for `ms`. */

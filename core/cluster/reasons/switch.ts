@@ -12,6 +12,8 @@ export interface SwitchHappenings {
   /** If the agent dies, the switch releases the group; or it does not, because it can't see a resource end. */
   "switch-sees": { group: string };
   "switch-blind": { group: string; resource: string; blindness: Blindness };
+  /** The group gives up its long lease, because a kill would not reach all of a resource. */
+  "lease-shortened": { group: string; resource: string; blindness: Blindness };
   /** The stop of a resource has ended, and its processes have not. */
   "members-awaited": { group: string; resource: string; processes: string };
   "members-ended": { group: string; resource: string; processes: string; signal: "SIGTERM" | "SIGKILL" };
@@ -26,6 +28,7 @@ export const SWITCH_CODES = {
   "switch-fired": "safeguard",
   "switch-sees": "safeguard",
   "switch-blind": "safeguard",
+  "lease-shortened": "safeguard",
   "members-awaited": "leftovers",
   "members-ended": "leftovers",
   "stop-excused": "leftovers",
@@ -33,5 +36,5 @@ export const SWITCH_CODES = {
 
 /** Returns whether a line only informs, and asks nothing of an operator. */
 export function isRoutine({ kind }: { kind: string }): boolean {
-  return ["switch-sees", "switch-blind", "members-awaited", "stop-excused"].includes(kind);
+  return ["switch-sees", "switch-blind", "lease-shortened", "members-awaited", "stop-excused"].includes(kind);
 }

@@ -2,8 +2,9 @@
  * Says whether a dead man's switch can see that a resource is down. Only then it sends its early release
  * (`votes/switch_release.ts`); otherwise the other servers wait for the detection time.
  *
- * Baton reads the state of addresses, file systems and services back from the system. A resource that is made of
- * programs only says that it has stopped. Baton vouches for it if it sees all of its processes, and so their end.
+ * Baton reads the state of addresses and file systems back from the system. A resource that is made of programs, or a
+ * unit of systemd, only says that it has stopped. Baton vouches for it if it sees all of its processes, and so their
+ * end; or if it has a check of its own that tells "does not run" from "is not well", as OCF agents have.
  *
  * @module
  */
@@ -30,6 +31,8 @@ export type Blindness = Union<{
 /** The processes that the start of a resource has left, each by name and number. */
 export interface Members {
   all: readonly string[];
+  /** Those that only ask another manager to run the service. */
+  clients: readonly string[];
   /** Those outside its cgroup or job object; undefined if it has none. */
   outside: readonly string[] | undefined;
   /** The logins that may have begun during its start. */
@@ -38,33 +41,26 @@ export interface Members {
 
 /** The facts about a resource that decide. */
 export interface Sighted {
-  type: string;
   isDropIn: boolean;
   /** False if the switch has no command that takes it down. */
   hasCommand: boolean;
 }
-
-/** Programs that only ask another manager to run a service. */
-const CLIENT =
-  /^(?:docker(?:-compose)?|podman(?:-remote)?|conmon|nerdctl|ctr|kubectl|lxc|incus|virsh|ssh|wsl)(?:\.exe)? \(/;
 
 /** Returns whether resources of a built-in type are made of the user's programs. */
 export function runsPrograms(type: string): boolean {
   return type === "script" || type === "exec" || type.startsWith("ocf:");
 }
 
-/**
- * Returns why nobody vouches for a resource; undefined if Baton does. Without `members`, it returns only what the file
- * tells: then a type that {@linkcode runsPrograms} can still turn out to be unseen.
- */
-export function blindnessOf({ type, isDropIn, hasCommand }: Sighted, members?: Members): Blindness | undefined {
+/** Returns why nobody vouches for a resource, whatever its start leaves; undefined if Baton may. */
+export function blindnessOf({ isDropIn, hasCommand }: Sighted): Blindness | undefined {
   if (!hasCommand) return { kind: "no-command" };
-  if (isDropIn) return { kind: "drop-in" };
-  if (members === undefined || !runsPrograms(type)) return undefined;
-  const { all, outside, logins: [login] } = members;
+  return isDropIn ? { kind: "drop-in" } : undefined;
+}
+
+/** Returns why these may not be all processes of a resource; undefined if they are. */
+export function blindnessAfter({ all, clients: [client], outside, logins: [login] }: Members): Blindness | undefined {
   if (outside === undefined) return { kind: "no-cgroup" };
   if (login !== undefined) return { kind: "login", login };
-  const client = all.find((process) => CLIENT.test(process));
   if (client !== undefined) return { kind: "client", process: client };
   if (outside[0] !== undefined) return { kind: "escaped", process: outside[0] };
   return all.length === 0 ? { kind: "no-member" } : undefined;

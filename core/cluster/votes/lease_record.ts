@@ -8,8 +8,10 @@ import type { GroupTiming } from "../timing.ts";
 /** The right to serve one group under one epoch, and its confirmations. */
 export interface Lease {
   readonly group: string;
-  /** Its times. They never change, because the dead man's switch has them too. */
-  readonly timing: GroupTiming;
+  /** Its times. Only {@linkcode shorten} changes them. */
+  timing: GroupTiming;
+  /** The times with a shorter lease and a stop that is longer by as much, to which it changes as soon as it can. */
+  shorter?: GroupTiming;
   /**
    * Grows if the holder goes on under a later epoch. Earlier confirmations stay valid, because the right is the same.
    */
@@ -47,6 +49,18 @@ export function newLease(group: string, epoch: number, timing: GroupTiming): Lea
     wonMs: null,
     endedMs: null,
   };
+}
+
+/**
+ * Changes to the shorter times of a lease that lasts for `leftMs`, if it would not be over under them. The stop time
+ * counts from the end of the lease, so one that had ended in the past would get time that belongs to the next carrier.
+ * The sum of lease and stop stays, so every deadline that a switch or a watchdog already has stays safe.
+ */
+export function shorten(lease: Lease, leftMs: number): void {
+  const { timing, shorter } = lease;
+  if (shorter === undefined || leftMs <= timing.leaseMs - shorter.leaseMs) return;
+  lease.timing = shorter;
+  delete lease.shorter;
 }
 
 /** Returns whether the claim is won. */

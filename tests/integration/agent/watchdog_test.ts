@@ -334,3 +334,21 @@ Deno.test("watchdog: under a long lease it is fed only while its reset would com
     assert.deepEqual([await isFedAt(25_500), await isFedAt(26_000)], [true, false]);
     watchdog.close();
   }));
+
+Deno.test("watchdog: a lease that becomes shorter does not starve it", () =>
+  inFolder(async (dir) => {
+    const fake = await FakeWatchdog.make(dir, { timeout: "4" });
+    let [nowMs, leaseMs] = [0, 8_300];
+    const watchdog = new Watchdog(CONFIG, TIMING, fake.device(), {
+      nowMs: () => nowMs,
+      leaseUntilMs: () => leaseMs,
+      timing: () => ({ ...TIMING, leaseMs, detectionMs: 10_000 }),
+      report: (happening) => assert.fail(happening.kind),
+    });
+    await watchdog.hold("g", signal);
+    const before = await fake.written();
+    [nowMs, leaseMs] = [4_000, 5_000];
+    watchdog.step();
+    assert.notEqual(await fake.written(), before);
+    watchdog.close();
+  }));

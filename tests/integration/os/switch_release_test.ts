@@ -91,22 +91,28 @@ Deno.test("a new release goes to the switch in small parts, each before a line o
   await armed.disarm();
 });
 
-Deno.test("a release is sent only if no address and no process of the group is left", async () => {
+Deno.test("a release is sent only if no address and no process of the group is left, and all checks agree", async () => {
   const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
   const [mark, signal] = [`:${crypto.randomUUID()}:`, AbortSignal.timeout(PATIENCE_MS)];
-  const send = async (text: string, addresses: string[]) => {
+  const send = async (text: string, addresses: string[], checks = [["true"]]) => {
     const { port } = socket.addr as Deno.NetAddr;
     // The first path is down.
     const packets = ["192.0.2.1", "127.0.0.1"].map((from) => ({ from, host: "127.0.0.1", port, bytes: btoa(text) }));
     const stdin = JSON.stringify({ addresses, mark, packets } satisfies ReleaseOrder);
     const env = { DENO_DIR: Deno.env.get("DENO_DIR") ?? "" };
-    return (await exec(ownCommand([RELEASE_COMMAND]), { stdin, signal, ...env.DENO_DIR ? { env } : {} })).status;
+    return (await exec(ownCommand([RELEASE_COMMAND, JSON.stringify(checks)]), {
+      stdin,
+      signal,
+      ...env.DENO_DIR ? { env } : {},
+    })).status;
   };
   try {
     assert.equal(await send("with an address", ["192.0.2.7", "127.0.0.1"]), 1);
     await exec(["sh", "-c", "sleep 120 >/dev/null 2>&1 &"], { env: { [MARK_VARIABLE]: mark }, signal });
     assert.equal(await send("with a process", []), 1);
     await killMarked(mark, signal);
+    assert.equal(await send("with a check that fails", [], [["true"], ["false"]]), 1);
+    assert.notEqual(await send("with a check that is missing", [], [["/nowhere"]]), 0);
     assert.equal(await send("with nothing", ["192.0.2.7"]), 0);
     assert.equal(new TextDecoder().decode((await socket.receive())[0]), "with nothing");
   } finally {

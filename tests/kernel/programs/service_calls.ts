@@ -22,6 +22,7 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   switchStopWithin3s: (name, signal) =>
     withDeadline(signal, 3_000, (within) => run(systemd.stopServiceCommand(name), within)),
   switchKill: (name, signal) => run(systemd.killServiceCommand(name), signal),
+  members: (name, signal) => systemd.serviceMembers(name, signal),
   boot: async (name, signal) => `by ${(await systemd.selfStarts(name, signal)).by}`,
   async health(name, signal) {
     const { state, unit, detail } = await systemd.serviceHealth(name, signal);

@@ -1,23 +1,26 @@
 import assert from "node:assert/strict";
-import { blindnessOf } from "../../../core/cluster/stopping/sight.ts";
+import { blindnessAfter, blindnessOf } from "../../../core/cluster/stopping/sight.ts";
+import { ENGINE_CLIENTS, running } from "../../../core/os/engine_clients.ts";
 
-const SCRIPT = { type: "script", isDropIn: false, hasCommand: true };
-const SEEN = { all: ["nginx (process 7)"], outside: [], logins: [] };
+const SEEN = { all: ["nginx (process 7)"], clients: [], outside: [], logins: [] };
 
 Deno.test("Baton vouches for programs only if it sees all that their start has left", () => {
-  const kindOf = (members) => blindnessOf(SCRIPT, { ...SEEN, ...members })?.kind;
+  const kindOf = (members) => blindnessAfter({ ...SEEN, ...members })?.kind;
   assert.equal(kindOf({}), undefined);
-  assert.equal(kindOf({ all: ["dockerize (process 7)"] }), undefined);
   assert.equal(kindOf({ all: [] }), "no-member");
-  assert.equal(kindOf({ all: ["sh (process 6)", "docker (process 7)"] }), "client");
+  assert.equal(kindOf({ clients: ["docker (process 7)"] }), "client");
   assert.equal(kindOf({ outside: undefined }), "no-cgroup");
   assert.equal(kindOf({ outside: SEEN.all }), "escaped");
   assert.equal(kindOf({ logins: ["session-c1.scope"] }), "login");
 });
 
-Deno.test("the file tells of drop-ins and of resources without a command, and a service needs no member", () => {
-  assert.equal(blindnessOf(SCRIPT), undefined);
-  assert.equal(blindnessOf({ ...SCRIPT, isDropIn: true })?.kind, "drop-in");
-  assert.equal(blindnessOf({ ...SCRIPT, hasCommand: false })?.kind, "no-command");
-  assert.equal(blindnessOf({ ...SCRIPT, type: "service" }, { all: [], outside: undefined, logins: [] }), undefined);
+Deno.test("the client of an engine is known by its whole name", () => {
+  const all = ["sh (process 5)", "dockerize (process 6)", "docker (process 7)", "docker.exe (process 8)"];
+  assert.deepEqual(running(ENGINE_CLIENTS, all), all.slice(2));
+});
+
+Deno.test("the file tells of drop-ins and of resources without a command", () => {
+  assert.equal(blindnessOf({ isDropIn: false, hasCommand: true }), undefined);
+  assert.equal(blindnessOf({ isDropIn: true, hasCommand: true })?.kind, "drop-in");
+  assert.equal(blindnessOf({ isDropIn: false, hasCommand: false })?.kind, "no-command");
 });

@@ -1,0 +1,56 @@
+/** Starts whose processes Baton does not see. */
+import assert from "node:assert/strict";
+import { up, withOrders } from "./group_orders_bench.ts";
+import { FakeOs, resource } from "./helpers.ts";
+
+const PACKET = { from: "127.0.0.1", host: "127.0.0.1", port: 1, bytes: "" };
+const KILLS_FIRST = { stopMs: 680, pauseMs: 1_000, killsFirst: true, stopTimeMs: 0 };
+const guard = () => Promise.resolve([["stop"]]);
+
+/** Starts a resource that leaves `members`, and returns what the engine, the switch and the journal are told. */
+async function started(one, members, timing = KILLS_FIRST) {
+  const os = Object.assign(new FakeOs(), { serviceMembers: () => Promise.resolve(members) });
+  const told = [];
+  const releases = { seal: () => [PACKET], edition: () => "", isDropIn: () => false };
+  const extras = { mark: ":m:", releases, report: ({ kind, blindness }) => told.push(`${kind} ${blindness?.kind}`) };
+  let result;
+  await withOrders(
+    [one],
+    async ({ order, orders, answers }) => {
+      await order(up(one.name));
+      orders.live();
+      const events = answers.map(({ type }) => type);
+      result = { events, releases: os.said.includes("settled"), told, release: os.plans[0].release };
+    },
+    os,
+    extras,
+    timing,
+  );
+  return result;
+}
+
+const unit = resource("db", { guard }, { type: "service" });
+
+Deno.test("a unit that holds its processes keeps the long lease, and its switch may release it", async () => {
+  const { events, releases } = await started(unit, ["postgres (process 7)", "ssh (process 8)"]);
+  assert.deepEqual([events, releases], [["activated"], true]);
+});
+
+for (const [kind, members] of [["client", ["docker (process 7)"]], ["no-member", []]]) {
+  Deno.test(`a unit under another manager (${kind}) has no early release, and gets its stop time back`, async () => {
+    const { events, releases, told } = await started(unit, members);
+    assert.deepEqual([events, releases], [["unseen", "activated"], false]);
+    assert.deepEqual(told, [`lease-shortened ${kind}`, `switch-blind ${kind}`]);
+  });
+}
+
+Deno.test("such a unit keeps the lease that its stopTime gives it", async () => {
+  const { events, releases } = await started(unit, [], { ...KILLS_FIRST, stopMs: 20_680, stopTimeMs: 20_000 });
+  assert.deepEqual([events, releases], [["activated"], false]);
+});
+
+Deno.test("a resource that can say that it is down needs no member, and its release waits for that word", async () => {
+  const ocf = resource("db", { guard, isDown: () => Promise.resolve([["probe", "db"]]) }, { type: "ocf:own:db" });
+  const { releases, release } = await started(ocf, [], { stopMs: 3_970, pauseMs: 1_000 });
+  assert.deepEqual([releases, JSON.parse(release.command.at(-1))], [true, [["probe", "db"]]]);
+});
