@@ -1,7 +1,7 @@
 import { cgroupOf, RESOURCE_ENDING } from "./cgroups.ts";
 import type { SwitchProgram } from "./dead_mans_switch.ts";
 import type { SwitchPlan } from "./os.ts";
-import { DOWN, LINE_BYTES, SWITCH_NAME, TICK_MS } from "./switch_lines.ts";
+import { DOWN, LINE_BYTES, RELEASE_MS, SWITCH_NAME, TICK_MS } from "./switch_lines.ts";
 
 /**
  * Starts the switch and exits at once. The switch then has no parent, so that ending the agent with all its descendants
@@ -325,9 +325,9 @@ until gone "$@"; do
   awaited
 done
 [ -z "$timer" ] || kill -s KILL "$timer"
-bound "$overtime"
+bound ${RELEASE_MS / 1_000}
 if [ -n "$sealed" ] && [ -n "$settled" ] && [ "$ended" -eq 1 ] && [ -n "$bound" ] && down 0 "$@"; then
-  unread=$($bound wc -c 3>&-) && [ "$unread" -eq 0 ] && printf '%s\\n' "$sealed" | each release "$overtime" "$@"
+  unread=$($bound wc -c 3>&-) && [ "$unread" -eq 0 ] && printf '%s\\n' "$sealed" | each release ${RELEASE_MS / 1_000} "$@"
 fi
 [ -z "$cgroup" ] || rmdir "$cgroup"/*/ "$cgroup" </dev/null 3>&-
 if [ -n "$own" ] && gone "$@"; then

@@ -9,6 +9,7 @@ import { Buffer } from "node:buffer";
 import { pause } from "../base/pause.ts";
 import type { CommandLine } from "./exec.ts";
 import { marked } from "./marked_processes.ts";
+import { RELEASE_MS } from "./switch_lines.ts";
 
 /** One release for one path to another server. */
 export interface ReleasePacket {
@@ -33,12 +34,10 @@ const COPIES = 3;
 const APART_MS = 20;
 /** Processes that were killed a moment ago may still be there. Looks for them. */
 const LOOKS = 10;
-/** The time for everything, in milliseconds. A later release would hardly be sooner than the silence. */
-const WHOLE_MS = 5_000;
 
 /** Runs the hidden command. Its argument lists commands that must succeed first, as JSON. Returns the exit status. */
 export async function main([checks = "[]"]: readonly string[]): Promise<number> {
-  const signal = AbortSignal.timeout(WHOLE_MS);
+  const signal = AbortSignal.timeout(RELEASE_MS);
   const order: ReleaseOrder = await new Response(Deno.stdin.readable).json();
   const passed = await Promise.all((JSON.parse(checks) as CommandLine[]).map((check) => succeeds(check, signal)));
   return passed.every(Boolean) && await sendRelease(order, signal) ? 0 : 1;

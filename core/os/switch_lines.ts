@@ -61,3 +61,9 @@ export function ticks(uptimeMs: number): number {
 function line(text: string): string {
   return `${text.padEnd(LINE_BYTES - 1)}\n`;
 }
+
+/**
+ * The time for the command that sends the release, in milliseconds. It starts a runtime, which may take longer than a
+ * short stop time. A late release does no harm, but would hardly be sooner than the silence.
+ */
+export const RELEASE_MS = 8_000;

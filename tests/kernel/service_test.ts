@@ -288,7 +288,7 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     ["start old", done],
     ["switchKill old", ok],
     ["switchStop old", ok],
-    ["sh pgrep -f 'sleep 700[45]'", none],
+    ["sh pgrep -f sleep.700[4-5]", none],
   );
 
   await calls(

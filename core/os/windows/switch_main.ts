@@ -12,7 +12,7 @@ import { type CommandLine, exec } from "../exec.ts";
 import { MARK_VARIABLE } from "../marked_processes.ts";
 import type { SwitchPlan } from "../os.ts";
 import { goAhead } from "../priority.ts";
-import { DOWN, TICK_MS } from "../switch_lines.ts";
+import { DOWN, RELEASE_MS, TICK_MS } from "../switch_lines.ts";
 import { uptimeMs } from "../uptime.ts";
 import { inJob, jobOfMark, killJob, killProgram } from "./jobs.ts";
 import { lastResortAt } from "./last_resort.ts";
@@ -54,7 +54,7 @@ export async function main([role]: readonly string[]): Promise<number> {
   const { isDown, succeeded } = await fire(plan, end);
   if (succeeded && end.mayRelease && plan.release) {
     const { command, env, input: stdin } = plan.release;
-    await exec(command, { env, stdin, signal: AbortSignal.timeout(Math.ceil(plan.overtimeMs)) }).catch(() => {});
+    await exec(command, { env, stdin, signal: AbortSignal.timeout(RELEASE_MS) }).catch(() => {});
   }
   if (isDown && plan.pidFile !== undefined) await noteDown(plan.pidFile).catch(() => {});
   return 0;

@@ -46,6 +46,14 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
     assert.deepEqual(await afterDeath(shell, SETTLED + UNSETTLED), ["stopped"]);
   });
 
+  Deno.test(`${shell}: a short stop time does not cut off the release`, () =>
+    inFolder(async (folder) => {
+      const log = join(folder, "log");
+      const release = { command: ["sh", "-c", 'sleep 0.3; cat >"$0"', log], env: {}, input: "released" };
+      await afterDeath(shell, SETTLED, { overtimeMs: 200, release });
+      assert.equal(await Deno.readTextFile(log), "released\n");
+    }));
+
   Deno.test(`${shell}: a new release replaces the old one only when it is whole`, async () => {
     const input = JSON.stringify({ mark: ":a*b:", bytes: "$x/+`y`\\==" });
     const lines = LINES.reseal(input);
