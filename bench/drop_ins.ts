@@ -68,7 +68,7 @@ async function measure(count: number, seconds: number, host: string | undefined)
 
 async function run(plugins: MonitorPlugin[], seconds: number, port: number, dropIns: DropIns): Promise<void> {
   const quiet = { debug: () => {}, info: () => {}, warn: () => {} };
-  const os = createOs();
+  const os = await createOs();
   const [heartbeats, starts, checks]: [number[], number[], number[]] = [[], [], []];
   let notNormal = 0;
   let heartbeatDueMs = performance.now() + HEARTBEAT_MS;

@@ -33,7 +33,7 @@ export async function openConfig(path: string | undefined, dropIns?: DropInHosts
     return await loadConfig(found, {
       plugins: pluginLoader({
         builtIns,
-        families: families(createOs()),
+        families: families(await createOs()),
         dropInDirs: dropInDirs(found, executable),
         load: hosts === dropIns ? hosts.load : lookingWith(hosts.load),
       }),

@@ -48,7 +48,7 @@ export async function typeHelp(type: string, configPath: string): Promise<string
 
 async function dropInPlugin(type: string, configPath: string): Promise<Plugin | undefined> {
   const [prefix = "", ...rest] = type.split(":");
-  const known = families(createOs());
+  const known = families(await createOs());
   if (rest.length > 0 && Object.hasOwn(known, prefix)) return await known[prefix]!(type, "resource");
   if (!TYPE_NAME.test(type)) return undefined;
   const dirs = dropInDirs(configPath, Deno.build.standalone ? Deno.execPath() : undefined);

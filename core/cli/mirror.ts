@@ -186,7 +186,7 @@ async function withMirror(
         : `name one of the mirrors ${names.join(", ")}`,
     );
   }
-  const os = createOs();
+  const os = await createOs();
   const signal = AbortSignal.timeout(options.boolean("follow") ? FOLLOW_MS : TASK_MS);
   const addresses = (await os.nics(signal)).flatMap((nic) => nic.addresses.map(({ ip }) => ip));
   const server = identify(config.servers, { hostname: os.hostname(), addresses }, options.string("server"));

@@ -56,7 +56,7 @@ Exit status: 0 all have accepted it, 1 not all, 2 usage error.`,
 };
 
 async function sendTest(receiver: ReceiverConfig, { cluster, aws }: ClusterConfig): Promise<Result> {
-  const os = createOs();
+  const os = await createOs();
   const { name: about, to, timeoutMs } = receiver;
   const server = os.hostname();
   const since = new Date().toISOString();

@@ -115,7 +115,7 @@ async function lookAround<Result>(
   named: string | undefined,
   work: Work<Result>,
 ): Promise<Result> {
-  const os = createOs();
+  const os = await createOs();
   const nics = await os.nics(AbortSignal.timeout(IDENTIFY_MS));
   const addresses = nics.flatMap((nic) => nic.addresses.map(({ ip }) => ip));
   const server = identify(config.servers, { hostname: os.hostname(), addresses }, named);

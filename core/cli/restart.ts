@@ -60,7 +60,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     const waitMs = Math.max(1_000, waitOf(options));
     const client = await AgentClient.find(options);
     await checkStart(options.string("config"), (await client.status()).server);
-    const os = createOs();
+    const os = await createOs();
     const signal = AbortSignal.timeout(2 * SERVICE_STOP_MS);
     if (await os.serviceState(SERVICE_NAME, signal) !== "running") {
       throw new WorkError(`the service ${SERVICE_NAME} does not run, so nothing was restarted; see baton help install`);

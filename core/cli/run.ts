@@ -193,7 +193,7 @@ async function runAgent(
     const text = await Deno.readTextFile(read.path);
     for (const line of warningLines(read.path, text, config.warnings)) printMessage(`warning: ${line}`);
   }
-  const os = createOs();
+  const os = await createOs();
   const nics = await os.nics(AbortSignal.timeout(IDENTIFY_MS));
   const addresses = nics.flatMap((nic) => nic.addresses.map(({ ip }) => ip));
   const server = identify(config.servers, { hostname: os.hostname(), addresses }, options.string("server"));

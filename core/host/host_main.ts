@@ -1,6 +1,7 @@
 import { measured } from "../base/durations.ts";
 import os from "node:os";
-import { createOs, SANDBOX_VARIABLE } from "../os/mod.ts";
+import { SANDBOX_VARIABLE } from "../os/mod.ts";
+import type { Os } from "../os/os.ts";
 import { watchPrograms } from "../os/programs.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { importsTypeScript } from "../plugin/strip_types.ts";
@@ -46,7 +47,7 @@ export class HostMain {
   #pinging: ReturnType<typeof setInterval> | undefined;
   #fallen = false;
 
-  constructor(private readonly head: Uint8Array) {
+  constructor(private readonly head: Uint8Array, private readonly machine: Os) {
     watchPrograms({
       begun: (pid) => {
         this.#pids.add(pid);
@@ -124,7 +125,7 @@ export class HostMain {
       scratch,
       typescript: importsTypeScript(),
       machine: Deno.env.get(SANDBOX_VARIABLE) ?? "",
-      hostname: createOs().hostname(),
+      hostname: this.machine.hostname(),
     };
     thread.postMessage(start, [port2]);
   }
@@ -212,7 +213,7 @@ export class HostMain {
       }
       const env = { ...this.#allowed(), ...options?.env, ...this.#environments.get(call) };
       const stdin = typeof options?.stdin === "string" ? { stdin: options.stdin } : {};
-      const value = await createOs().exec(command, { env, commonOnly: true, ...stdin, signal: abort.signal });
+      const value = await this.machine.exec(command, { env, commonOnly: true, ...stdin, signal: abort.signal });
       this.#send({ t: "ran", call, program: command[0], status: value.status, lines: value.lastLines ?? [] });
       this.#sendToThread({ t: "reply", id, value });
     } catch (error) {

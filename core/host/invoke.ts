@@ -7,7 +7,6 @@
 import { given } from "../base/given.ts";
 import type { ExecResult } from "../os/exec_result.ts";
 import type { Ec2 } from "../aws/ec2.ts";
-import { createOs, SANDBOX_VARIABLE } from "../os/mod.ts";
 import type { Nic, ServiceState } from "../os/machine_state.ts";
 import type { Os } from "../os/os.ts";
 import { activateContext, createContext, deactivateContext, fenceContext } from "../plugin/context.ts";
@@ -19,16 +18,21 @@ import { brokenRules } from "./rules.ts";
 import type { AskFor } from "./asking.ts";
 import { EC2_CALLS, INSPECTIONS } from "./ec2_calls.ts";
 import type { CallFacts, ToHost } from "./protocol.ts";
-import type { ThreadStart } from "./thread_messages.ts";
 
 type Log = (level: "debug" | "info" | "warn", text: string) => void;
 type PluginFunction = (...args: unknown[]) => unknown;
+
+/** The machine as the thread knows it. `local` only builds command lines. */
+export interface Machine {
+  local: Os;
+  hostname: string;
+}
 
 /** Calls a function of a plugin. Rejects with any value that it throws, even when it returns no promise. */
 export async function invoke(
   plugin: Plugin,
   { method, facts, args }: Extract<ToHost, { t: "call" }>,
-  start: ThreadStart,
+  machine: Machine,
   signal: AbortSignal,
   ask: AskFor,
   log: Log,
@@ -37,7 +41,7 @@ export async function invoke(
   const own = (plugin as unknown as Record<string, PluginFunction>)[method];
   if (typeof own !== "function") throw new Error(`it has no function ${method}`);
   if (facts === undefined) return await own.call(plugin, ...args);
-  return await own.call(plugin, withPreviewNames(contextOf(facts, method, start, signal, ask, log)), ...args);
+  return await own.call(plugin, withPreviewNames(contextOf(facts, method, machine, signal, ask, log)), ...args);
 }
 
 /** The memory of this thread. Its drop-ins use objects of their own as keys, so they can't collide. */
@@ -46,7 +50,7 @@ const MEMORY: PluginMemory = new Map();
 function contextOf(
   facts: CallFacts,
   method: string,
-  start: ThreadStart,
+  machine: Machine,
   signal: AbortSignal,
   ask: AskFor,
   log: Log,
@@ -70,7 +74,7 @@ function contextOf(
       info: (text) => log("info", String(text)),
       warn: (text) => log("warn", String(text)),
     },
-    os: askedOs(start, signal, ask),
+    os: askedOs(machine, signal, ask),
     ec2: () => Promise.resolve(askedEc2(ask)),
     imds: {
       instanceId: (given) => ask("imds.instanceId", [], given.signal) as Promise<string>,
@@ -111,8 +115,7 @@ function askedEc2(ask: AskFor, role: string | null = null): Ec2 {
 }
 
 /** Returns the machine. Command lines are built here; everything else is requested from the agent. */
-function askedOs({ machine, hostname }: ThreadStart, callSignal: AbortSignal, ask: AskFor): Os {
-  const local = createOs({ [SANDBOX_VARIABLE]: machine });
+function askedOs({ local, hostname }: Machine, callSignal: AbortSignal, ask: AskFor): Os {
   const refused = (what: string) => {
     throw new Fault(FAULT_CODES.internal, `a drop-in can't use ${what}`, {
       symptom: "not-allowed",

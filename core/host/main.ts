@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { createOs } from "../os/mod.ts";
 import { FrameReader, HEAD_BYTES } from "./frames.ts";
 import { HostMain } from "./host_main.ts";
 import type { ToHost } from "./protocol.ts";
@@ -22,7 +23,7 @@ export async function main(): Promise<number> {
       longer.set(value, first.length);
       first = longer;
     }
-    host = new HostMain(first.slice(0, HEAD_BYTES));
+    host = new HostMain(first.slice(0, HEAD_BYTES), await createOs());
     const frames = new FrameReader(new Uint8Array(0), () => {});
     for (let chunk: Uint8Array | undefined = first.subarray(HEAD_BYTES); chunk !== undefined;) {
       for (const message of frames.add(chunk)) host.receive(message as ToHost);

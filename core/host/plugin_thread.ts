@@ -12,7 +12,7 @@ import { Asking } from "./asking.ts";
 import { catchConsole } from "./console.ts";
 import { declarationOf } from "./declaration.ts";
 import { errorOf, failureOf } from "./failure.ts";
-import { invoke } from "./invoke.ts";
+import { invoke, type Machine } from "./invoke.ts";
 import { lockMessages, Primordials } from "./primordials.ts";
 import { MAX_ANSWER, MAX_LINE, type ToHost } from "./protocol.ts";
 import type { FromThread, ThreadStart, ToThread } from "./thread_messages.ts";
@@ -40,7 +40,7 @@ export class PluginThread {
   /** The call whose code ran last; used for reports that belong to no call. */
   #latest = 0;
 
-  constructor(private readonly start: ThreadStart) {
+  constructor(private readonly start: ThreadStart, private readonly machine: Machine) {
     this.#running = new Int32Array(start.running);
     this.#post = start.port.postMessage.bind(start.port);
     this.#asking = new Asking(this.#post);
@@ -122,7 +122,7 @@ export class PluginThread {
       const loaded = this.#plugins.get(type);
       if (!loaded) throw new Error(`the type ${type} is not loaded`);
       this.#enter(id);
-      const value = await invoke(loaded.plugin, call, this.start, controller.signal, ask, (level, text) => {
+      const value = await invoke(loaded.plugin, call, this.machine, controller.signal, ask, (level, text) => {
         this.#post({ t: "log", call: id, level, text: text.slice(0, MAX_LINE) });
       });
       const changed = this.#primordials.changed();

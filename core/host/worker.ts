@@ -5,11 +5,13 @@
  *
  * @module
  */
+import { createOs, SANDBOX_VARIABLE } from "../os/mod.ts";
 import { PluginThread } from "./plugin_thread.ts";
 import type { ThreadStart } from "./thread_messages.ts";
 
-self.addEventListener("message", (event: MessageEvent<ThreadStart>) => {
-  const thread = new PluginThread(event.data);
+self.addEventListener("message", async ({ data: start }: MessageEvent<ThreadStart>) => {
+  const local = await createOs({ [SANDBOX_VARIABLE]: start.machine });
+  const thread = new PluginThread(start, { local, hostname: start.hostname });
   // An uncaught error would end the thread without a hint about its cause.
   self.addEventListener("error", (raised) => {
     raised.preventDefault();

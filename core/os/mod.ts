@@ -7,21 +7,21 @@ import { resolve } from "node:path";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { LinuxOs } from "./linux.ts";
 import type { Os } from "./os.ts";
-import { SimulatedOs } from "./simulated.ts";
-import { WindowsOs } from "./windows/mod.ts";
 
 /** The environment variable that names the folder of a simulated machine. */
 export const SANDBOX_VARIABLE = "BATON_SANDBOX";
 
-/** Returns the simulated machine that the environment names, or else the real one. */
-export function createOs(
+/** Returns the simulated machine that the environment names, or else the real one. Linux loads no other. */
+export async function createOs(
   env: Readonly<Record<string, string | undefined>> = Deno.env.toObject(),
   platform: typeof Deno.build.os = Deno.build.os,
-): Os {
+): Promise<Os> {
   const machine = env[SANDBOX_VARIABLE];
-  if (machine !== undefined && machine !== "") return new SimulatedOs(resolve(machine));
+  if (machine !== undefined && machine !== "") {
+    return new (await import("./simulated.ts")).SimulatedOs(resolve(machine));
+  }
   if (platform === "linux") return new LinuxOs();
-  if (platform === "windows") return new WindowsOs();
+  if (platform === "windows") return new (await import("./windows/mod.ts")).WindowsOs();
   throw new Fault(FAULT_CODES.internal, `Baton does not run on ${platform}`, {
     symptom: "system-unsupported",
     remedy: `use Linux or Windows, or set ${SANDBOX_VARIABLE} to the folder of a simulated machine`,

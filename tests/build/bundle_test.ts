@@ -26,6 +26,8 @@ Deno.test("what every start loads holds neither the AWS SDK, nor the type stripp
       "the type stripper": "AGFzbQ",
       "aws-vip": "resources/aws-vip.ts\n",
       "the ip monitor": "monitors/ip.ts\n",
+      "Windows": "os/windows/mod.ts\n",
+      "the simulated machine": "os/simulated.ts\n",
     };
     for (const [what, text] of Object.entries(lazy)) {
       const holders = await holding(text);

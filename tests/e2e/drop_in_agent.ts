@@ -9,6 +9,7 @@ import { MonitorRunner } from "../../core/agent/monitors/monitor_runner.ts";
 import type { MonitorConfig } from "../../core/config/config.ts";
 import { DropIns, type DropInsParts } from "../../core/host/drop_ins.ts";
 import { createOs, SANDBOX_VARIABLE } from "../../core/os/mod.ts";
+import type { Os } from "../../core/os/os.ts";
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
 import { loadPlugin, type PluginOf } from "../../core/plugin/registry.ts";
 import type { PluginKind } from "../../core/plugin/contract.ts";
@@ -28,13 +29,12 @@ export class DropInAgent {
   readonly contexts: Contexts;
   readonly dropIns: DropIns;
 
-  private constructor(readonly folder: string, parts: Partial<DropInsParts>) {
+  private constructor(readonly folder: string, os: Os, parts: Partial<DropInsParts>) {
     this.dropIns = new DropIns({
       log: () => ({ ...QUIET, debug: (text) => void this.logged.push(text) }),
       report: (happening) => this.notes.push(happening),
       ...parts,
     });
-    const os = createOs();
     const log = { ...QUIET, info: (text: string) => void this.logged.push(text) };
     this.contexts = new Contexts("server1", os, { callTimeoutMs: 5_000 }, () => log, () => Infinity);
   }
@@ -48,7 +48,7 @@ export class DropInAgent {
     const folder = await Deno.makeTempDir({ prefix: "baton-dropins-" });
     // The hosts have the machine from their environment, as in an agent.
     const restore = setEnv({ [SANDBOX_VARIABLE]: join(folder, "machine") });
-    const agent = new DropInAgent(folder, parts);
+    const agent = new DropInAgent(folder, await createOs(), parts);
     try {
       await Deno.mkdir(join(folder, "plugins"));
       for (const [name, text] of Object.entries(files)) await agent.write(name, text);

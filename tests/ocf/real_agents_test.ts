@@ -10,7 +10,7 @@ import { createOs } from "../../core/os/mod.ts";
 import { builtIns, families } from "../../plugins/mod.ts";
 import { ocfTypes } from "../../plugins/ocf/family.ts";
 
-const os = createOs();
+const os = await createOs();
 const sources = { builtIns, dropInDirs: [], families: families(os) };
 const signal = () => AbortSignal.timeout(20_000);
 const refuse = () => Promise.reject(new Error("nobody asks AWS here"));

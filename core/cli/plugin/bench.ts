@@ -8,7 +8,7 @@ import { info } from "../../cluster/reasons.ts";
 import { join } from "node:path";
 import { Contexts } from "../../agent/contexts.ts";
 import { DropIns } from "../../host/drop_ins.ts";
-import { createOs } from "../../os/mod.ts";
+import type { Os } from "../../os/os.ts";
 import type { FenceContext, Plugin, PluginContext, PluginLog } from "../../plugin/contract.ts";
 import { parseOptions } from "../../plugin/option_values.ts";
 import { DEFAULT_SETTINGS, type PluginSettings } from "../../plugin/settings.ts";
@@ -29,13 +29,13 @@ export class PluginBench {
   readonly #contexts: Contexts;
   #folder = "";
 
-  constructor(private readonly server: string) {
+  constructor(private readonly server: string, os: Os) {
     const line = (level: string) => (text: string) => {
       if (this.logged.length < MAX_LINES) this.logged.push(`${level}${text}`);
     };
     const log: PluginLog = { debug: line(""), info: line(""), warn: line("warning: ") };
     this.#dropIns = new DropIns({ log: () => log, report: (happening) => line("note: ")(sentenceOf(info(happening))) });
-    this.#contexts = new Contexts(server, createOs(), { callTimeoutMs: CALL_TIMEOUT_MS }, () => log, () => LEASE_MS);
+    this.#contexts = new Contexts(server, os, { callTimeoutMs: CALL_TIMEOUT_MS }, () => log, () => LEASE_MS);
   }
 
   /** Loads the plugin. Its state is in a temporary folder, which is removed with the bench. */

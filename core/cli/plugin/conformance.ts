@@ -159,7 +159,7 @@ function leftOut(title: string, why: string): CaseResult {
 async function isZero(program: string): Promise<boolean> {
   const path = resolve(program);
   const signal = AbortSignal.timeout(CASE_MS);
-  return (await createOs().exec([path], { cwd: dirname(path), signal })).status === 0;
+  return (await (await createOs()).exec([path], { cwd: dirname(path), signal })).status === 0;
 }
 
 async function runHand(program: string, name: string): Promise<void> {

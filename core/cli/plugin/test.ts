@@ -11,6 +11,7 @@ import { printResult } from "../result.ts";
 import { type Style, styleFor } from "../style.ts";
 import { Waiting } from "../waiting.ts";
 import { folded } from "../wrapped.ts";
+import { createOs } from "../../os/mod.ts";
 import { PluginBench } from "./bench.ts";
 import { type CaseResult, conformance, type Hands } from "./conformance.ts";
 import { writtenOptions } from "./option_text.ts";
@@ -27,7 +28,7 @@ export async function testPlugin(argv: string[]): Promise<number> {
     list: ["option", "allow"],
     args: ["FILE"],
   });
-  const bench = new PluginBench(options.string("server") ?? "server1");
+  const bench = new PluginBench(options.string("server") ?? "server1", await createOs());
   try {
     await bench.load(options.args[0]!, allowOf(options.list("allow")));
     const { plugin } = bench;

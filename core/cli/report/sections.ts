@@ -92,7 +92,7 @@ export async function collect(options: Options): Promise<{ cluster: string; sect
       async () => (await history()).records.map((record) => JSON.stringify(record)).join("\n"),
     ],
     ["Paths between the servers", async () => pathsText(await all())],
-    ["Network of this server", () => networkText(createOs())],
+    ["Network of this server", async () => await networkText(await createOs())],
   ];
   const sections: Section[] = [];
   for (const [title, work] of works) {

@@ -57,7 +57,7 @@ Deno.test({
   name: "check leftover processes: a process that a real check has left is found by its mark",
   ignore: Deno.build.os !== "linux",
   async fn() {
-    const os = createOs();
+    const os = await createOs();
     const mark = `:${crypto.randomUUID()}:`;
     const noted: Reason[] = [];
     const leftovers = new CheckLeftovers("look1", mark, os, (reasons) => noted.push(...reasons), 0);

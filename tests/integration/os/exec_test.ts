@@ -66,11 +66,11 @@ Deno.test("exec names a program that does not exist, with what to do", async () 
   });
 });
 
-Deno.test("createOs: the sandbox first, then the platform, and a clear word about others", () => {
-  assert.equal(createOs({ BATON_SANDBOX: "/tmp/machine" }, "linux").name, "simulated");
-  assert.equal(createOs({}, "linux").name, "linux");
-  assert.equal(createOs({ BATON_SANDBOX: "" }, "windows").name, "windows");
-  assert.throws(() => createOs({}, "freebsd"), /does not run on freebsd/);
+Deno.test("createOs: the sandbox first, then the platform, and a clear word about others", async () => {
+  assert.equal((await createOs({ BATON_SANDBOX: "/tmp/machine" }, "linux")).name, "simulated");
+  assert.equal((await createOs({}, "linux")).name, "linux");
+  assert.equal((await createOs({ BATON_SANDBOX: "" }, "windows")).name, "windows");
+  await assert.rejects(createOs({}, "freebsd"), /does not run on freebsd/);
 });
 
 Deno.test("the power of a simulated machine ends the agent and leaves a note, nothing else", async () => {

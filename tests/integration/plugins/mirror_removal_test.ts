@@ -49,7 +49,7 @@ class Server implements AsyncDisposable {
     const parts: FormerMirrors = {
       folder: join(this.folder, "mirrors"),
       isNamed: (name) => named.includes(name),
-      exec: (command, signal) => createOs().exec(command, { signal }),
+      exec: async (command, signal) => await (await createOs()).exec(command, { signal }),
       record: (reasons) => {
         this.told.push(...reasons);
         if (reasons.some(({ kind }) => kind === "mirror-not-removed")) this.#stop.abort();
@@ -73,7 +73,7 @@ function contextOf(folder: string, name: string, dataPartition: string): PluginC
   const { signal } = new AbortController();
   return {
     files: filesOf(signal),
-    exec: (command: [string, ...string[]]) => createOs().exec(command, { signal }),
+    exec: async (command: [string, ...string[]]) => await (await createOs()).exec(command, { signal }),
     options: { dataPartition },
     mirror: { folder: join(folder, "mirrors", name) },
   } as unknown as PluginContext<MirrorDiskOptions>;

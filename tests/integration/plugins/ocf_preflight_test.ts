@@ -31,7 +31,7 @@ Deno.test("preflight of an OCF agent: what does not run yet is well, what it ref
   await Deno.mkdir(join(root, "resource.d", "own"), { recursive: true });
   await Deno.writeTextFile(join(root, "door.xml"), META_DATA);
   await Deno.writeTextFile(join(root, "resource.d", "own", "Door"), AGENT, { mode: 0o755 });
-  const families = { ocf: ocfFamily(createOs(), root) };
+  const families = { ocf: ocfFamily(await createOs(), root) };
   const plugin = await loadPlugin("ocf:own:Door", "resource", { builtIns, dropInDirs: [], families });
   const said = async (answer: number) => {
     const [program, validated] = await plugin.preflight!(bench.context({ answer: String(answer) }) as never);

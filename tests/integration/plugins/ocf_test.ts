@@ -55,7 +55,11 @@ async function agents(bench: { folder: string }): Promise<{ root: string; flag: 
 }
 
 async function load<Kind extends "resource" | "monitor">(kind: Kind, root: string, type = "ocf:own:Flag") {
-  return await loadPlugin(type, kind, { builtIns, dropInDirs: [], families: { ocf: ocfFamily(createOs(), root) } });
+  return await loadPlugin(type, kind, {
+    builtIns,
+    dropInDirs: [],
+    families: { ocf: ocfFamily(await createOs(), root) },
+  });
 }
 
 const touch = (path: string) => Deno.writeTextFile(path, "");

@@ -297,7 +297,7 @@ Deno.test({
       for (const [name, parameters] of Object.entries(agents)) {
         await Deno.writeTextFile(join(dir, name), agent(parameters), { mode: 0o755 });
       }
-      const loader = pluginLoader({ builtIns, dropInDirs: [], families: { ocf: ocfFamily(createOs(), root) } });
+      const loader = pluginLoader({ builtIns, dropInDirs: [], families: { ocf: ocfFamily(await createOs(), root) } });
       const ocf = (name: string, text: string) => `type: "ocf:heartbeat:${name}", ${text}`;
       const problems = await problemsOf(
         file({
