@@ -16,8 +16,6 @@ place_of() {
       integration/os/@(dead_mans_switch|marked_processes|power|slow_start|switch_plan) | \
       integration/plugins/@(aws_secondary_ip|aws_stop|aws_times|http|persist|script) | \
       integration/preflight/*) echo integration ;;
-    # This one has failed on an overloaded machine.
-    integration/agent/channel/attacks) echo integration ;;
     # These take long for what they show, or need a large tool.
     integration/cli/@(endless|output_width|progress) | integration/cluster/adopt_chain | integration/config/every_key | \
       integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|windows_volumes) | \

@@ -1,11 +1,19 @@
 /** Attacks without the key, by somebody between two servers or beside them. */
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { handler } from "../../../../core/agent/channel/question.ts";
 import { eventually } from "../../../unit/agent/helpers.ts";
-import { at, echo, echoing, overRelay, pair, sendRaw, soon } from "./helpers.ts";
+import { at, echo, echoing, overRelay, pair, type Relay, sendRaw, soon } from "./helpers.ts";
 
-/** The bodies of what passed: a byte of a head may be changed without any effect. */
-const bodyOf = (part: Uint8Array) => new TextDecoder("latin1").decode(part).indexOf("\r\n\r\n") + 4;
+/** The end of a head. Most bytes before it may be changed without any effect. */
+const BODY = "\r\n\r\n";
+
+/** Ends the connection of the next question when something of it goes this way. */
+function cutFirstQuestion(relay: Relay, way: "out" | "back"): void {
+  let cuts = 0;
+  relay.alter = (part, going, connection) =>
+    going === way && relay.stepOf(connection) === "question" && cuts++ === 0 ? undefined : part;
+}
 
 Deno.test("channel: what was changed on its way is refused, in every message and in both directions", () => {
   let handled = 0;
@@ -14,36 +22,28 @@ Deno.test("channel: what was changed on its way is refused, in every message and
     return text;
   });
   return overRelay([counting], async (one, relay) => {
+    // The hello and the ticket stand in the head of their request.
     const changes = [
-      // The hello and the ticket stand in the head of their request.
-      {
-        connection: 0,
-        way: "out",
-        offset: (part: Uint8Array) => new TextDecoder("latin1").decode(part).indexOf("ion: ") + 60,
-      },
-      { connection: 0, way: "back", offset: (part: Uint8Array) => bodyOf(part) + 20 },
-      {
-        connection: 1,
-        way: "out",
-        offset: (part: Uint8Array) => new TextDecoder("latin1").decode(part).indexOf("ion: ") + 60,
-      },
-      { connection: 1, way: "out", offset: (part: Uint8Array) => part.length - 1 },
-      { connection: 1, way: "back", offset: (part: Uint8Array) => part.length - 1 },
-    ];
-    for (const { connection, way, offset } of changes) {
-      const first = relay.passed.length;
+      { step: "hello", way: "out", after: "ion: ", bytes: 55 },
+      { step: "hello", way: "back", after: BODY, bytes: 20 },
+      { step: "question", way: "out", after: "ion: ", bytes: 55 },
+      { step: "question", way: "out", after: BODY, bytes: 20 },
+      { step: "question", way: "back", after: BODY, bytes: 20 },
+    ] as const;
+    for (const { step, way, after, bytes } of changes) {
       let changed = false;
-      relay.alter = (part, going, nth) => {
-        if (changed || going !== way || nth !== first + connection) return part;
-        // The head may come without its body.
-        const place = offset(part);
-        if (place >= part.length) return part;
+      // Each try is changed, in whatever parts it comes.
+      relay.alter = (part, going, connection) => {
+        if (going !== way || relay.stepOf(connection) !== step) return part;
+        const all = Buffer.concat(relay.passed[connection]![way]);
+        const place = all.indexOf(after) + after.length + bytes - (all.length - part.length);
+        if (!all.includes(after) || place < 0 || place >= part.length) return part;
         changed = true;
         part[place]! = part[place] === 65 ? 66 : 65;
         return part;
       };
-      await assert.rejects(one.ask("server2", echo, "x", soon()), /key|not known/, `${connection} ${way}`);
-      assert.ok(changed, `${connection} ${way}`);
+      await assert.rejects(one.ask("server2", echo, "x", soon()), /key|not known/, `${step} ${way}`);
+      assert.ok(changed, `${step} ${way}`);
     }
     assert.equal(handled, 1, "only the question whose answer was changed was handled");
   });
@@ -54,14 +54,13 @@ Deno.test("channel: what was recorded asks nothing a second time, and a question
   const counting = handler(echo, () => String(++handled));
   return overRelay([counting], async (one, relay, _two, to) => {
     assert.equal(await one.ask("server2", echo, "x", soon()), "1");
-    for (const { out } of relay.passed) {
+    for (const { out } of relay.passed.filter(({ back }) => back.length > 0)) {
       const answer = await sendRaw(to, ...out);
       assert.match(answer, /^HTTP\/1\.1 (200|409) /);
     }
     assert.equal(handled, 1);
     // The question arrives, and the connection breaks before its answer: the client sends it again.
-    const next = relay.passed.length + 1;
-    relay.alter = (part, way, connection) => way === "back" && connection === next ? undefined : part;
+    cutFirstQuestion(relay, "back");
     await assert.rejects(one.ask("server2", echo, "x", soon()), /whether it did what it was asked is not known/);
     assert.equal(handled, 2);
   });
@@ -70,8 +69,11 @@ Deno.test("channel: what was recorded asks nothing a second time, and a question
 Deno.test("channel: an answer that breaks off in its middle is none, and is not waited for", () =>
   overRelay([echoing], async (one, relay) => {
     let parts = 0;
-    // The second connection has the answer.
-    relay.alter = (part, way, connection) => way === "out" || connection !== 1 || parts++ === 0 ? part : undefined;
+    let first: number | undefined;
+    relay.alter = (part, way, connection) => {
+      if (way === "out" || relay.stepOf(connection) === "hello" || connection !== (first ??= connection)) return part;
+      return parts++ === 0 ? part : undefined;
+    };
     const large = "x".repeat(1024 * 1024);
     await assert.rejects(one.ask("server2", echo, large, soon()), /whether it did what it was asked is not known/);
     assert.equal(parts, 2);
@@ -81,7 +83,7 @@ Deno.test("channel: a question that did not arrive is sent again, and carried ou
   let handled = 0;
   const counting = handler(echo, () => String(++handled));
   return overRelay([counting], async (one, relay) => {
-    relay.alter = (part, way, connection) => way === "out" && connection === 1 ? undefined : part;
+    cutFirstQuestion(relay, "out");
     assert.equal(await one.ask("server2", echo, "x", soon()), "1");
   });
 });
@@ -89,13 +91,9 @@ Deno.test("channel: a question that did not arrive is sent again, and carried ou
 Deno.test("channel: the answer to another question is none", () =>
   overRelay([echoing], async (one, relay) => {
     assert.equal(await one.ask("server2", echo, "yes", soon()), "yes");
-    const recorded = relay.passed.map(({ back }) => back);
-    for (const connection of [0, 1]) {
-      const first = relay.passed.length;
-      relay.alter = (part, way, nth) => {
-        if (way === "out" || nth !== first + connection) return part;
-        return Uint8Array.from(recorded[connection]!.flatMap((one) => [...one]));
-      };
+    const [hello, question] = relay.passed.slice(-2).map(({ back }) => Buffer.concat(back));
+    for (const [step, recorded] of Object.entries({ hello, question })) {
+      relay.alter = (part, way, connection) => way === "back" && relay.stepOf(connection) === step ? recorded : part;
       await assert.rejects(one.ask("server2", echo, "no?", soon()), /not sealed with the key/);
     }
   }));

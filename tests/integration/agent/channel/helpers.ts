@@ -77,6 +77,14 @@ export class Relay {
     return at(this.#listener.addr.port);
   }
 
+  /**
+   * Returns the step that a connection carries. Its number does not say that: on a busy machine the client gives up a
+   * slow greeting, and says hello again.
+   */
+  stepOf(connection: number): "hello" | "question" {
+    return this.passed[connection]!.out[0]?.[0] === "P".charCodeAt(0) ? "question" : "hello";
+  }
+
   /** All bytes that passed, in any direction. */
   text(): string {
     return this.passed.flatMap(({ out, back }) => [...out, ...back]).map((part) =>
