@@ -33,6 +33,8 @@ export const FAULT_CODES = {
   mirror: 25,
   /** A virtual IP is not announced by BGP. */
   bgp: 26,
+  /** A service of the operating system does not run. */
+  service: 27,
   /** The wall clocks of two servers differ. */
   clock: 40,
   /** One path of the interconnect works in one direction only. */

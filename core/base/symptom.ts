@@ -95,6 +95,8 @@ export const SYMPTOMS = [
 
   // This server.
   "not-on-server",
+  "service-down",
+  "service-restarts",
   "not-mounted",
   "mount-failed",
   "still-used",

@@ -18,6 +18,7 @@ import { BGP } from "./codes/bgp.ts";
 import { MIRROR } from "./codes/mirror.ts";
 import { NOTIFICATION } from "./codes/notification.ts";
 import { REQUEST } from "./codes/request.ts";
+import { SERVICE } from "./codes/service.ts";
 import { IDENTITY, KEY, PORT, STATE_FOLDER, WATCHDOG } from "./codes/start.ts";
 import { TIMEOUT } from "./codes/timeout.ts";
 import type { Cause, CodeEntry, Failed } from "./entry.ts";
@@ -37,6 +38,7 @@ export const CODES: readonly CodeEntry[] = [
   FILE_SYSTEM,
   MIRROR,
   BGP,
+  SERVICE,
   CLOCK,
   PATH,
   FILTER,

@@ -157,6 +157,11 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     meaning: "Processes of a group or monitor still run after the stop or the check has ended.",
     todo: "Let the script end its processes. If those of a resource should go on, write `leftovers: keep` for it.",
   },
+  "stray": {
+    meaning:
+      "A resource runs on a server that does not carry its group. Baton has not started it, and does not stop it.",
+    todo: "Stop it there, and find what has started it: often an enabled unit, or the upgrade of a package.",
+  },
   "copies": {
     meaning:
       "The line says which servers have all data of a group with mirrored data. Only these can carry the group. " +

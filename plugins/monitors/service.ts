@@ -5,6 +5,7 @@
  */
 import { duration } from "../../core/base/durations.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
+import type { Symptom } from "../../core/base/symptom.ts";
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
 import type { PluginState } from "../../core/plugin/helpers.ts";
 import { normal, type Verdict } from "../../core/plugin/verdict.ts";
@@ -39,18 +40,19 @@ const service: MonitorPlugin<ServiceMonitorOptions> = {
     const health = await serviceHealth(context);
     const text = healthText(options.service, health);
     const restarts = await recentRestarts(context.state, health.restarts);
-    if (health.state === "down") return unwell("error", text);
+    if (health.state === "down") return unwell("error", "service-down", text);
     if (restarts > options.restarts) {
-      return unwell("error", `${text}, and was restarted ${restarts} times within ${duration(REMEMBERED_MS)}`);
+      const often = `${restarts} times within ${duration(REMEMBERED_MS)}`;
+      return unwell("error", "service-restarts", `${text}, and was restarted ${often}`);
     }
-    return health.state === "changing" ? unwell("warning", text) : normal(text);
+    return health.state === "changing" ? unwell("warning", "service-down", text) : normal(text);
   },
 };
 
 export default service;
 
-function unwell(status: "error" | "warning", message: string): Verdict {
-  return { status, code: FAULT_CODES.internal, symptom: "command-failed", message };
+function unwell(status: "error" | "warning", symptom: Symptom, message: string): Verdict {
+  return { status, code: FAULT_CODES.service, symptom, message };
 }
 
 /** Returns how many restarts were seen lately. `total` is the manager's count, which a start by Baton resets. */

@@ -48,6 +48,7 @@ export type ReasonCode =
   | "deactivated"
   | "deactivation-failed"
   | "leftovers"
+  | "stray"
   | "released"
   | "lease-lost"
   | "emergency-stopped"

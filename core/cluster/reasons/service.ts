@@ -17,5 +17,5 @@ export interface ServiceHappenings {
 export const SERVICE_CODES = {
   "service-fails": "monitor",
   "service-answers": "monitor",
-  "stray": "leftovers",
+  "stray": "stray",
 } as const;
