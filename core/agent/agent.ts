@@ -43,6 +43,8 @@ import type { Journal } from "./journal.ts";
 import { Monitors } from "./monitors/monitors.ts";
 import { watchKeys } from "./keys/key_watch.ts";
 import { MachineEnd } from "./power/machine_end.ts";
+import { inCgroup } from "../os/cgroups.ts";
+import { resourceMark } from "../os/marked_processes.ts";
 import { markOf } from "./groups/mark.ts";
 import { Operations } from "./operations.ts";
 import { Outside } from "./outside.ts";
@@ -162,7 +164,9 @@ export class Agent {
     journal.onLine((line) => services.readLine(line));
     const checked = (event: Event) =>
       event.type === "verdict" ? services.verdict(event.monitor, event.verdict, () => handle(event)) : handle(event);
-    this.#monitors = new Monitors(config.monitors, this.#contexts, checked, leftoversOf);
+    const membersOf = (group: string, resource: string) =>
+      inCgroup(resourceMark(markOf(config.stateDir, server, group), resource));
+    this.#monitors = new Monitors(config.monitors, this.#contexts, checked, leftoversOf, membersOf);
     this.#probe = new StandbyProbe({
       ...watching,
       contexts: this.#contexts,

@@ -50,7 +50,7 @@ export async function readCompanions(
   }
   const companions: MonitorConfig[] = [];
   for (const { name, resource, asked } of wanted) {
-    const companion = await readCompanion(name, resource, asked, groups, context);
+    const companion = await readCompanion(name, resource, asked, written, groups, context);
     if (companion !== undefined) companions.push(companion);
   }
   return companions;
@@ -62,6 +62,16 @@ function replaces(monitor: MonitorConfig, { type, options, yieldsBy }: Asked): b
     const theirs = monitor.options.get(server);
     return theirs && yieldsBy.every((option) => JSON.stringify(theirs[option]) === JSON.stringify(values[option]));
   });
+}
+
+/** Returns whether the companion of a resource runs the action `monitor` of the resource's own program. */
+function asksProgram({ type, plugin }: ResourceConfig): boolean {
+  return plugin.remote === undefined && (type === "exec" || type.startsWith("ocf:"));
+}
+
+/** Returns whether a monitor runs the program of a resource with the same options, on all its servers. */
+function asksTheSame(monitor: MonitorConfig, { type, options }: ResourceConfig): boolean {
+  return replaces(monitor, { type, options, yieldsBy: [...options.values()].flatMap(Object.keys) });
 }
 
 /** Returns whether the type of a resource has a companion, and the file does not turn it off. */
@@ -85,6 +95,7 @@ async function readCompanion(
   name: string,
   resource: ReadResource,
   asked: Asked | undefined,
+  written: readonly MonitorConfig[],
   groups: readonly TargetGroup[],
   context: FileContext,
 ): Promise<MonitorConfig | undefined> {
@@ -106,6 +117,8 @@ async function readCompanion(
   const { timing: _, ...times } = monitorTimes(section?.values ?? {}, plugin as MonitorPlugin);
   // An address or a mirror is in place when its activation ends. If it is not, to wait only makes the outage longer.
   const graceless = asked.grace === false || config.address || config.plugin.mirrored !== undefined;
+  const hasOwnPace = section?.values.interval !== undefined || section?.values.retries !== undefined;
+  const isWatched = !hasOwnPace && asksProgram(config) && !written.some((monitor) => asksTheSame(monitor, config));
   return {
     name,
     type: asked.type,
@@ -122,6 +135,7 @@ async function readCompanion(
     }, context),
     ...times,
     ...given({ successes: section?.values.successes, graceless: graceless || undefined }),
+    ...isWatched ? { watches: { group: config.group, resource: config.name } } : {},
     timing: asked.everywhere ? "always" : "active",
     servers: [...config.options.keys()],
     recovery,

@@ -174,6 +174,8 @@ export interface MonitorConfig extends MonitorSpec {
   companion: boolean;
   /** True for a companion that has no grace after a start. */
   graceless?: true;
+  /** The resource whose crash brings the checks of this companion forward. Absent: they keep their interval. */
+  watches?: { group: string; resource: string };
   intervalMs: number;
   timeoutMs: number;
   startDelayMs: number;

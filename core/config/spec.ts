@@ -41,6 +41,7 @@ const OF_MONITOR = [
   "options",
   "companion",
   "graceless",
+  "watches",
   "intervalMs",
   "timeoutMs",
   "scripts",

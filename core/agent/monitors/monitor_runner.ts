@@ -18,6 +18,7 @@ import { bounded, isTimeout } from "../../base/deadline.ts";
 import { elapsed } from "../../base/pause.ts";
 import type { CheckLeftovers } from "./check_leftovers.ts";
 import type { Contexts, Subject } from "../contexts.ts";
+import type { CrashWatch } from "./crash_watch.ts";
 
 /** The number of checks whose time the status has. */
 const RECENT_CHECKS = 20;
@@ -56,6 +57,7 @@ export class MonitorRunner {
     private readonly report: (monitor: string, verdict: Verdict, check: CheckTiming) => void,
     private readonly lookMs = LOOK_MS,
     private readonly leftovers?: CheckLeftovers,
+    private readonly newWatch?: () => CrashWatch | undefined,
   ) {
     const { name, options, recovery: { target } } = config;
     this.#subject = { name, options, ...("group" in target ? { group: target.group } : {}) };
@@ -84,16 +86,22 @@ export class MonitorRunner {
   async #loop(signal: AbortSignal): Promise<void> {
     const { intervalMs, startDelayMs } = this.config;
     if (!await elapsed(startDelayMs, signal)) return;
+    const watch = this.newWatch?.();
     for (let nextMs = performance.now(); !signal.aborted;) {
-      await this.#check(signal);
+      await this.#check(signal, watch);
       await this.leftovers?.look(signal);
       // The times are absolute: a slow check delays the next one, but checks never drift or pile up.
       nextMs = Math.min(Math.max(nextMs + intervalMs, performance.now()), this.#nextInGraceMs());
+      while (watch && await watch.due(nextMs, signal)) {
+        if (await this.#check(signal, watch, true)) nextMs = performance.now() + intervalMs;
+        await this.leftovers?.look(signal);
+      }
       if (!await elapsed(nextMs - performance.now(), AbortSignal.any([signal, this.#soon.signal]))) {
         this.#soon = new AbortController();
         nextMs = performance.now();
       }
     }
+    watch?.end();
   }
 
   /** Returns when a start that waits for the monitor wants the next check; Infinity if none waits. */
@@ -128,7 +136,9 @@ export class MonitorRunner {
     }
   }
 
-  async #check(signal: AbortSignal): Promise<void> {
+  /** Resolves with whether the result was reported. */
+  async #check(signal: AbortSignal, watch?: CrashWatch, isEarly = false): Promise<boolean> {
+    if (watch) await watch.begins();
     const startedMs = performance.now();
     let verdict: Verdict;
     let timedOut = false;
@@ -140,7 +150,7 @@ export class MonitorRunner {
       );
       verdict = soundVerdict(this.config.type, said);
     } catch (error) {
-      if (signal.aborted) return;
+      if (signal.aborted) return false;
       timedOut = isTimeout(error);
       verdict = error instanceof DOMException && timedOut
         ? {
@@ -151,8 +161,9 @@ export class MonitorRunner {
         }
         : unknownVerdict(error);
     }
-    if (signal.aborted) return;
+    if (signal.aborted || watch?.counts(verdict, performance.now() - startedMs, isEarly) === false) return false;
     this.#report(verdict, timedOut, startedMs);
+    return true;
   }
 
   #context(signal: AbortSignal): PluginContext {

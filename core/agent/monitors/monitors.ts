@@ -7,6 +7,7 @@ import type { Event } from "../../cluster/events.ts";
 import type { MonitorConfig } from "../../config/config.ts";
 import type { CheckLeftovers } from "./check_leftovers.ts";
 import type { Contexts } from "../contexts.ts";
+import { CrashWatch } from "./crash_watch.ts";
 import { type LatestCheck, MonitorRunner } from "./monitor_runner.ts";
 
 /** All monitors, by their names. */
@@ -14,6 +15,7 @@ export class Monitors {
   readonly #runners = new Map<string, MonitorRunner>();
   /** The monitors that the engine wants to run, and whether a start waits for them. */
   readonly #wanted = new Map<string, boolean>();
+  readonly #rationed = new Set<CrashWatch>();
 
   constructor(
     configs: readonly MonitorConfig[],
@@ -21,6 +23,8 @@ export class Monitors {
     private readonly handle: (event: Event) => void,
     /** Returns the object that looks for the leftovers of a monitor's checks. If absent, nobody looks. */
     private readonly leftoversOf?: (monitor: string) => CheckLeftovers,
+    /** Returns the processes of a resource, cheaply. None if they can't be seen so. */
+    private readonly membersOf: (group: string, resource: string) => Promise<number[]> = () => Promise.resolve([]),
   ) {
     for (const config of configs) this.#runners.set(config.name, this.#runner(config));
   }
@@ -69,12 +73,14 @@ export class Monitors {
   }
 
   #runner(config: MonitorConfig): MonitorRunner {
+    const { watches, retries } = config;
     return new MonitorRunner(
       config,
       this.contexts,
       (name, verdict, check) => this.handle({ type: "verdict", monitor: name, verdict: { ...verdict, ...check } }),
       undefined,
       this.leftoversOf?.(config.name),
+      () => watches && new CrashWatch(retries, () => this.membersOf(watches.group, watches.resource), this.#rationed),
     );
   }
 }

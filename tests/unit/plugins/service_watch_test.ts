@@ -1,16 +1,20 @@
-/** The monitor that comes with a `service`, in files that were written before it existed. */
+/** The monitor that comes with a `service` or an `exec`, in files that were written before they were watched. */
 import assert from "node:assert/strict";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { yaml } from "../config/fakes.ts";
 import { fromText } from "../config/from_text.ts";
 
-async function monitorsOf(more: string, monitors = "{}"): Promise<string[]> {
+function configOf(resource: string, monitors = "{}"): ReturnType<typeof fromText> {
   const text = yaml({
     quorum: "quorum: { nat: { type: ping, addresses: [10.0.0.9] } }",
-    groups: `groups: { g: { resources: { db: { type: service, service: pg${more} } } } }\nmonitors: ${monitors}`,
+    groups: `groups: { g: { resources: { db: { ${resource} } } } }\nmonitors: ${monitors}`,
   });
-  const config = await fromText(text, pluginLoader({ builtIns, dropInDirs: [] }));
+  return fromText(text, pluginLoader({ builtIns, dropInDirs: [] }));
+}
+
+async function monitorsOf(more: string, monitors?: string): Promise<string[]> {
+  const config = await configOf(`type: service, service: pg${more}`, monitors);
   return config.monitors.map(({ name, type, graceless }) => `${name} ${type}${graceless ? " at once" : ""}`);
 }
 
@@ -27,4 +31,17 @@ Deno.test("the watch of a service leaves its name to a monitor of the file", asy
     "dbw ip",
     "dbww service at once",
   ]);
+});
+
+Deno.test("an exec is watched by the monitor that it has, unless the file sets the pace or asks it itself", async () => {
+  const exec = "type: exec, command: [/opt/db]";
+  const watching = async (more: string, monitors?: string) =>
+    (await configOf(exec + more, monitors)).monitors.map(({ name, watches }) => watches ? `${name} watches` : name);
+  assert.deepEqual(await watching(""), ["dbw watches"]);
+  assert.deepEqual(await watching(", monitor: { timeout: 5s }"), ["dbw watches"]);
+  assert.deepEqual(await watching(", monitor: { interval: 60s }"), ["dbw"]);
+  assert.deepEqual(await watching(", monitor: { retries: 3 }"), ["dbw"]);
+  assert.deepEqual(await watching(", monitor: false"), []);
+  assert.deepEqual(await watching("", `{ own: { ${exec} } }`), ["own", "dbw"]);
+  assert.deepEqual(await watching("", "{ own: { type: exec, command: [/opt/lag] } }"), ["own", "dbw watches"]);
 });

@@ -1,0 +1,80 @@
+/**
+ * Brings the checks of an `exec` or OCF resource forward, so that a crash does not wait for the interval. It judges
+ * nothing: only the resource's own action `monitor` does. So a program that ends by design is no failure.
+ *
+ * While the resource has members, a check comes when one of them has ended, and costs nothing otherwise. Without
+ * members a check comes every second. Checks that find nothing new are rationed, because they start a user's program.
+ *
+ * Failures are hurried only after a pass, and only until the recovery begins. A service that is still starting, and
+ * the later steps of a recovery, have the whole interval.
+ *
+ * @module
+ */
+import { elapsed } from "../../base/pause.ts";
+import type { Verdict } from "../../plugin/verdict.ts";
+
+/** The pause between two looks at the members, and before a failure is checked again. In milliseconds. */
+const LOOK_MS = 500;
+/** The shortest pause after a check that has found nothing new, in milliseconds. */
+const REST_MS = 1_000;
+/** That pause is so many times as long as the check, for each watch that shares the ration: 5 % of a processor. */
+const REST = 20;
+
+/** The watch of one monitor, from its start to its stop. */
+export class CrashWatch {
+  #members: readonly number[] = [];
+  #hasLost = false;
+  /** The failures that still come early. Zero before the first pass, and once the recovery has begun. */
+  #left = 0;
+  #isFailing = false;
+  #checkedMs = 0;
+  #tookMs = 0;
+
+  constructor(
+    private readonly retries: number,
+    private readonly members: () => Promise<readonly number[]>,
+    /** The watches of this server that want a check now. */
+    private readonly rationed: Set<CrashWatch>,
+  ) {}
+
+  /** Resolves with true when a check should come early; with false at `untilMs` or when `signal` aborts. */
+  async due(untilMs: number, signal: AbortSignal): Promise<boolean> {
+    while (performance.now() + LOOK_MS < untilMs && await elapsed(LOOK_MS, signal)) {
+      const before = this.#members;
+      const members = this.#members = await this.members();
+      const known = new Set(members);
+      this.#hasLost ||= before.some((pid) => !known.has(pid));
+      if (this.#left > 0 && (this.#isFailing || (before.length > 0 && members.length === 0))) return true;
+      if (this.#left > 0 && members.length > 0 && !this.#hasLost) {
+        this.rationed.delete(this);
+        continue;
+      }
+      this.rationed.add(this);
+      const restMs = Math.max(REST_MS, REST * this.rationed.size * this.#tookMs);
+      if (performance.now() - this.#checkedMs >= restMs) return true;
+    }
+    return false;
+  }
+
+  /** Notes that a check begins. It can't speak for a member that ends from now on. */
+  async begins(): Promise<void> {
+    this.#members = await this.members();
+    this.#hasLost = false;
+  }
+
+  /** Notes the result of a check. Returns whether it counts: an early one may have been a mere search for a pass. */
+  counts({ status }: Verdict, tookMs: number, isEarly: boolean): boolean {
+    const passes = status === "normal" || status === "warning";
+    const counts = passes || !isEarly || this.#left > 0;
+    this.#checkedMs = performance.now();
+    this.#tookMs = tookMs;
+    this.#isFailing = status === "error";
+    this.#left = passes ? this.retries + 1 : this.#isFailing ? Math.max(0, this.#left - 1) : 0;
+    return counts;
+  }
+
+  /** Leaves the ration to the others. */
+  end(): void {
+    this.rationed.delete(this);
+  }
+}

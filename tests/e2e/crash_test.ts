@@ -1,0 +1,57 @@
+/** Real daemons of an `exec` program and of OCF agents crash, and run again long before their monitors' intervals. */
+import { Pair } from "./pair.ts";
+import { until } from "./waiting.ts";
+
+/** It notes each start. A zombie has no command line. */
+const PROGRAM = `cd "$(dirname "$0")"
+case $1 in
+  start) setsid sleep 600 >/dev/null 2>&1 & echo $! >pid; echo >>starts ;;
+  stop) [ ! -e pid ] || kill "$(cat pid)"; rm -f pid ;;
+  monitor) grep -q sleep "/proc/$(cat pid)/cmdline" ;;
+esac
+`;
+
+/** Breaks the resource once its monitor has passed, and waits until `isBack`. */
+async function crashes(
+  resource: (folder: string) => string,
+  crash: (folder: string) => Promise<void>,
+  isBack: (folder: string) => Promise<boolean>,
+): Promise<void> {
+  const pair = await Pair.open(
+    "",
+    "{ detection: 6s }",
+    (folder) => `groups: { orders: { servers: [server1], resources: { app: { ${resource(folder)} } } } }`,
+  );
+  const status = async () => (await pair.ask("server1", "status")).text;
+  try {
+    await Deno.writeTextFile(`${pair.folder}/program`, PROGRAM);
+    pair.start("server1");
+    pair.start("server2");
+    await until("it has passed", async () => /appw +normal/.test(await status()), {
+      told: status,
+    });
+    await crash(pair.folder);
+    // Two failures at the interval of `exec` take longer.
+    const tookMs = await until("it runs again", () => isBack(pair.folder), { withinMs: 55_000, told: status });
+    console.log(`it runs again after ${Math.round(tookMs)} ms`);
+  } finally {
+    await pair.end("server1", "SIGTERM");
+    await pair.close();
+  }
+}
+
+const textOf = (path: string) => Deno.readTextFile(path).catch(() => "");
+
+Deno.test("crash: the daemon of an exec program is killed", () =>
+  crashes(
+    (folder) => `type: exec, command: [sh, ${folder}/program]`,
+    async (folder) => Deno.kill(Number(await textOf(`${folder}/pid`)), "SIGKILL"),
+    async (folder) => await textOf(`${folder}/starts`) === "\n\n",
+  ));
+
+Deno.test("crash: the resource of an OCF agent, which has no process, vanishes", () =>
+  crashes(
+    (folder) => `type: "ocf:heartbeat:Dummy", state: ${folder}/dummy`,
+    (folder) => Deno.remove(`${folder}/dummy`),
+    (folder) => Deno.stat(`${folder}/dummy`).then(() => true, () => false),
+  ));
