@@ -39,6 +39,18 @@ const TYPED: readonly (readonly [string, string, string])[] = [
   ["json explain NAME[]", "core/explain/explanation.ts", "Explanation"],
   ["json check --here.reports[]", "core/preflight/report.ts", "PreflightReport"],
   ["json check --here.readiness[]", "core/preflight/report.ts", "Readiness"],
+  ...UNDECLARED ? [] : [
+    ["json health", "core/cli/health.ts", "Health"],
+    ["json drill", "core/cli/drill/drill_text.ts", "DrillVerdict"],
+    ["json drill", "core/cli/drill/rehearsal.ts", "Rehearsed"],
+    ["json debug.lateness", "core/agent/histogram.ts", "HistogramView"],
+    ["json debug.lateBy[]", "core/agent/lateness.ts", "LateBy"],
+    ["json mirror status", "plugins/lib/drbd/judgement.ts", "Judgement"],
+    ["json mirror status.sides[]", "core/cli/mirror/sides.ts", "Side"],
+    ["json mirror status.drbd", "plugins/lib/drbd/state.ts", "MirrorState"],
+    ["json plugin test.results[]", "core/cli/plugin/conformance.ts", "CaseResult"],
+    ["json plugin test.tried[]", "core/cli/plugin/try.ts", "Tried"],
+  ] as const,
   ...has("core/compat/status.ts")
     ? [
       ["answer GET /status 200", "core/compat/status.ts", "PreviewStatus"],
@@ -51,6 +63,7 @@ const TYPED: readonly (readonly [string, string, string])[] = [
 
 /** The file of the samples. It is the same for all releases, so the same fields are filled. */
 const FILE = `cluster: c
+state: state
 servers: { server1: { interconnect: ["10.0.1.1:7710"] }, server2: { interconnect: ["10.0.2.1:7710"] } }
 quorum: { gateway: { type: ping, addresses: [10.0.0.1] } }
 groups: { g: { resources: { app: { type: script, start: [/bin/true], stop: [/bin/true] } } } }
@@ -76,8 +89,28 @@ const SAMPLED: Readonly<Record<string, string>> = {
     "plugin new": "plugin new mine",
     "plugin types": "plugin types",
     "version": "version",
+    "notify": "notify test -c notify.yaml",
+    "token": "token view",
+    "witness": "witness --bucket votes",
   },
 };
+
+/**
+ * Commands that need an agent, a mirror or a cloud, and their files. The names of the outer fields are read from the
+ * objects that they print; `TYPED` has the rest. `apply` also prints the fields of `diff` and of its route.
+ */
+const PRINTING: Readonly<Record<string, string>> = UNDECLARED ? {} : {
+  "apply": "core/cli/apply.ts",
+  "debug": "core/cli/debug.ts",
+  "drill": "core/cli/drill.ts",
+  "health": "core/cli/health.ts",
+  "init": "core/cli/init.ts",
+  "mirror": "core/cli/mirror.ts",
+  "mirror status": "core/cli/mirror/status.ts",
+  "plugin test": "core/cli/plugin/test.ts",
+  "report": "core/cli/report/report.ts",
+};
+const PRINTED_OBJECT = /(?:print(?:Result|Whole)\(\s*options,\s*|\b(?:show|done)\(|const data = )\{([^{}]*)\}/g;
 
 /** The files that give variables to programs of users. */
 const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
@@ -202,6 +235,18 @@ async function addVariables(): Promise<void> {
   }
 }
 
+async function addPrintedFields(): Promise<void> {
+  for (const [command, file] of Object.entries(PRINTING)) {
+    const objects = [...(await Deno.readTextFile(new URL(file, root))).matchAll(PRINTED_OBJECT)];
+    if (objects.length === 0) throw new Error(`${file} prints no object`);
+    for (
+      const [name] of objects.flatMap(([, fields]) => [...fields!.matchAll(/(?<=(?:^|,)\s*)\w+(?=\s*(?:[,:]|$))/g)])
+    ) {
+      if (!surface.has(`json ${command}.${name}`)) surface.add(`json ${command}.${name}`, ANY);
+    }
+  }
+}
+
 function addTypes(types: DeclaredTypes): void {
   const contract = new URL(CONTRACT, root);
   const names = types.exported(contract);
@@ -228,6 +273,9 @@ try {
   Deno.chdir(folder);
   await Deno.writeTextFile(join(folder, "cluster.yaml"), FILE);
   await Deno.writeTextFile(join(folder, "other.yaml"), FILE.replace("port: 80", "port: 81"));
+  const receiver = "notify: { n: { command: [/bin/true] } }\n";
+  await Deno.writeTextFile(join(folder, "notify.yaml"), FILE + receiver);
+  await Deno.mkdir(join(folder, "state"), { mode: 0o700 });
   await addCommands();
   await addRoutes();
   await addMetrics();
@@ -244,6 +292,9 @@ try {
     addSample(surface, `json ${name}`, await printed(`${command} --json`), /\.(?:reasons|options)$/);
   }
   addTypes(await declared);
+  // The commands keep these two to themselves.
+  for (const path of surface.keys()) if (/^json (?:health\.exit|drill\.told)\b/.test(path)) surface.delete(path);
+  await addPrintedFields();
 } finally {
   Deno.chdir(root);
   await Deno.remove(folder, { recursive: true });
