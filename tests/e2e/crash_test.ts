@@ -1,4 +1,4 @@
-/** Real daemons of an `exec` program and of OCF agents crash, and run again long before their monitors' intervals. */
+/** Resources without a monitor in the file crash under real agents, and soon run again. */
 import { Pair } from "./pair.ts";
 import { until } from "./waiting.ts";
 
@@ -10,6 +10,8 @@ case $1 in
   monitor) grep -q sleep "/proc/$(cat pid)/cmdline" ;;
 esac
 `;
+
+const SERVICES = "server1/machine/services";
 
 /** Breaks the resource once its monitor has passed, and waits until `isBack`. */
 async function crashes(
@@ -25,6 +27,8 @@ async function crashes(
   const status = async () => (await pair.ask("server1", "status")).text;
   try {
     await Deno.writeTextFile(`${pair.folder}/program`, PROGRAM);
+    await Deno.mkdir(`${pair.folder}/${SERVICES}`, { recursive: true });
+    await Deno.writeTextFile(`${pair.folder}/${SERVICES}/db`, "stopped");
     pair.start("server1");
     pair.start("server2");
     await until("it has passed", async () => /appw +normal/.test(await status()), {
@@ -54,4 +58,11 @@ Deno.test("crash: the resource of an OCF agent, which has no process, vanishes",
     (folder) => `type: "ocf:heartbeat:Dummy", state: ${folder}/dummy`,
     (folder) => Deno.remove(`${folder}/dummy`),
     (folder) => Deno.stat(`${folder}/dummy`).then(() => true, () => false),
+  ));
+
+Deno.test("crash: a service fails", () =>
+  crashes(
+    () => "type: service, service: db",
+    (folder) => Deno.writeTextFile(`${folder}/${SERVICES}/db`, "failed"),
+    async (folder) => (await textOf(`${folder}/${SERVICES}/db`)).trim() === "running",
   ));

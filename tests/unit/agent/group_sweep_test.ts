@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { GroupOrders } from "../../../core/agent/groups/group_orders.ts";
 import { hasBooted } from "../../../core/agent/groups/last_boot.ts";
-import { Fault } from "../../../core/base/fault.ts";
+import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { recording, withOrders } from "./group_orders_bench.ts";
 import { contextsOn, FakeOs, group, inFolder, resource } from "./helpers.ts";
 
@@ -82,6 +82,17 @@ Deno.test("a stop command that fails counts only if the group may be up, or some
   await withOrders([resource("web", fails, { type: "aws-eip" })], async ({ orders }) => {
     assert.deepEqual(await orders.sweep(signal, false), { failure });
   });
+});
+
+Deno.test("a stop program on the group's own disk is no fault of a server that does not have the group", async () => {
+  const { signal } = new AbortController();
+  const missing = new Fault(FAULT_CODES.internal, "/data/stop does not exist", { symptom: "program-missing" });
+  for (const type of ["script", "exec", "ocf:heartbeat:pgsql"]) {
+    await withOrders([resource("db", { deactivate: () => Promise.reject(missing) }, { type })], async ({ orders }) => {
+      assert.equal(await orders.sweep(signal, false), undefined, type);
+      assert.ok(await orders.sweep(signal, true), type);
+    });
+  }
 });
 
 Deno.test("an agent knows whether the machine has booted since the one before it", () =>
