@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { STANDARD } from "./times.ts";
 import { answerOf, carriesFirst, online, until } from "./waiting.ts";
 
 /** Somebody starts the instance again, as an operator does in the console. */
@@ -37,7 +38,8 @@ for (const [votes, edit] of Object.entries(VOTES)) {
 
 async function failover(edit: (yaml: string) => string): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const cluster = await DemoCluster.make("vip", folder);
+  // At shorter times a busy machine loses leases, and a server is fenced before its turn.
+  const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const instanceOf = (name: string) => cluster.topology.servers.find((server) => server.name === name)!.instanceId;
   const stateOf = (name: string) => cluster.sandbox.region.instances.find(({ id }) => id === instanceOf(name))!.state;
