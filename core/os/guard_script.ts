@@ -325,11 +325,10 @@ until gone "$@"; do
   awaited
 done
 [ -z "$timer" ] || kill -s KILL "$timer"
-bound ${RELEASE_MS / 1_000}
+limit=${RELEASE_MS / 1_000}
+bound "$limit"
 if [ -n "$sealed" ] && [ -n "$settled" ] && [ "$ended" -eq 1 ] && [ -n "$bound" ] && down 0 "$@"; then
-  unread=$($bound wc -c 3>&-) && [ "$unread" -eq 0 ] && printf '%s\\n' "$sealed" | each release ${
-  RELEASE_MS / 1_000
-} "$@"
+  unread=$($bound wc -c 3>&-) && [ "$unread" -eq 0 ] && printf '%s\\n' "$sealed" | each release "$limit" "$@"
 fi
 [ -z "$cgroup" ] || rmdir "$cgroup"/*/ "$cgroup" </dev/null 3>&-
 if [ -n "$own" ] && gone "$@"; then
