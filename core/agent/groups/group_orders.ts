@@ -59,6 +59,9 @@ export class GroupOrders {
   #ticket = 0;
   /** True while all resources are up, and no order has been given since. */
   #up = false;
+  /** True if the latest activation brought the group up before its switch fired, so that the switch has met all of it. */
+  #wasGuarded = false;
+  #fired = false;
   #current = new AbortController();
   #idle: Promise<unknown> = Promise.resolve();
   /** The disarming after an emergency stop, for which the answer does not wait. */
@@ -74,7 +77,11 @@ export class GroupOrders {
     private readonly answer: (event: Event) => void,
     private readonly extras: GroupOrdersExtras = {},
   ) {
-    this.#guard = new GroupSwitch(group, contexts, timing, extras);
+    const fired = () => {
+      this.#fired = true;
+      extras.fired?.();
+    };
+    this.#guard = new GroupSwitch(group, contexts, timing, { ...extras, fired });
     this.#members = new GroupMembers(() => this.group, {
       os: contexts.os,
       server: contexts.server,
@@ -117,6 +124,7 @@ export class GroupOrders {
   async carryOut(order: GroupOrder, ticket: number): Promise<void> {
     if (ticket !== this.#ticket) return;
     const startedMs = performance.now();
+    if (order.do === "activate") this.#wasGuarded = false;
     const later = new DOMException("a later order has come", "AbortError");
     if (order.do !== "deactivate") this.#stops.clear(later);
     else if (order.confirmed) {
@@ -138,7 +146,10 @@ export class GroupOrders {
       const event = await this.#run(order, startedMs, before, current.signal);
       if (ticket !== this.#ticket) return;
       this.#up = event.type === "activated" && !event.failure && event.resource === this.group.resources.at(-1)?.name;
-      if (this.#up) this.#guard.tellSight();
+      if (this.#up) {
+        this.#wasGuarded = !this.#fired;
+        this.#guard.tellSight();
+      }
       this.answer(event);
     } finally {
       done();
@@ -249,6 +260,7 @@ export class GroupOrders {
 
   /** Disarms the dead man's switch, and the watchdog, of a group that is down or frozen. */
   disarm(): Promise<void> {
+    this.#wasGuarded = this.#fired = false;
     this.extras.watchdog?.release(this.group.name);
     return this.#guard.disarm();
   }
@@ -384,6 +396,7 @@ export class GroupOrders {
     signal: AbortSignal,
   ): Promise<Failure | undefined> {
     const timing = this.timing();
+    const switchTookAllDown = this.#switchTookAllDown(signal).catch(() => false);
     const left = await emergencyStop(
       {
         resources: this.#addressesFirst(),
@@ -402,10 +415,32 @@ export class GroupOrders {
       timing,
     );
     if (signal.aborted) return failureOf(signal.reason);
-    if (left.length > 0) return { code: FAULT_CODES.internal, message: left.join("; ") };
+    if (left.length > 0) {
+      // The look has no time of its own, because a disk may hang.
+      const isDown = await Promise.race([switchTookAllDown, false]);
+      if (!isDown) return { code: FAULT_CODES.internal, message: left.join("; ") };
+      this.#stops.clear(new DOMException("the group is down", "AbortError"));
+    }
     const rest = [this.disarm(), this.extras.frozen?.forget(this.group), this.#noteAll(true), this.#members.tidy()];
     this.#disarming = Promise.all(rest).then(() => {}, () => {});
     return undefined;
+  }
+
+  /**
+   * Returns whether the switch has seen the whole group down while the agent stood still. Stop commands that are too
+   * slow to say it again must not end the machine then.
+   */
+  async #switchTookAllDown(signal: AbortSignal): Promise<boolean> {
+    const { switches, releases } = this.extras;
+    if (!this.#wasGuarded || !this.#inFlight.isEmpty) return false;
+    if (!await switches?.outlived(this.group.name, 0, signal)) return false;
+    for (const resource of this.group.resources) {
+      const { plugin, type } = resource;
+      if (!plugin.guard || plugin.cloudOnly || releases?.isDropIn(type)) return false;
+      // Every other address has a command, and would start a program to name it.
+      if (!plugin.address && (await plugin.guard(this.#context(resource, signal))).length === 0) return false;
+    }
+    return true;
   }
 
   /** Ends by force the resources that a stop did not end, and every process of the group that still runs. */

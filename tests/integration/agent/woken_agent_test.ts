@@ -1,0 +1,54 @@
+/** The emergency stop of an agent that has stood still while its dead man's switch was at work. */
+import assert from "node:assert/strict";
+import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
+import type { ResourceConfig } from "../../../core/config/config.ts";
+import { DOWN } from "../../../core/os/switch_lines.ts";
+import { emergencyStop, recording, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
+import { FakeOs, inFolder } from "../../unit/agent/helpers.ts";
+
+/** Returns whether an emergency stop succeeds whose stop commands never end, after these steps. */
+async function succeeds(
+  steps: readonly ("start" | "fire" | "down")[],
+  more: Partial<ResourceConfig["plugin"]> = {},
+): Promise<boolean> {
+  const resources = recording([], ["app"], {
+    deactivate: ({ signal }) =>
+      new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason), { once: true })),
+  });
+  let succeeded = false;
+  await inFolder(async (folder) => {
+    const [os, switches, fired] = [new FakeOs(), new SwitchPidFiles(folder), Promise.withResolvers<void>()];
+    await withOrders(
+      [...recording([], ["ip"], more), ...resources],
+      async ({ order, answers }) => {
+        await order(up("ip"));
+        for (const step of steps) {
+          if (step === "start") await order(up("app"));
+          if (step === "down") await Deno.writeTextFile(switches.filesOf("g").pidFile, DOWN);
+          if (step !== "fire") continue;
+          os.fire();
+          await fired.promise;
+        }
+        await order(emergencyStop(1_000));
+        succeeded = !("failure" in answers.at(-1)!);
+      },
+      os,
+      { switches, fired: fired.resolve },
+    );
+  });
+  return succeeded;
+}
+
+Deno.test("woken agent: a group that its switch has seen down is down, however slow its stop commands are", async () => {
+  assert.equal(await succeeds(["start", "fire", "down"]), true);
+});
+
+Deno.test("woken agent: not if the switch is not done, or can't have stopped everything", async () => {
+  const all = await Promise.all([
+    succeeds(["start", "fire"]),
+    succeeds(["fire", "start", "down"]),
+    succeeds(["start", "fire", "down"], { guard: () => Promise.resolve([]), cloudOnly: true }),
+    succeeds(["start", "fire", "down"], { guard: () => Promise.resolve([]), address: false }),
+  ]);
+  assert.deepEqual(all, [false, false, false, false]);
+});
