@@ -52,24 +52,26 @@ labs_for() {
     *.md | LICENSE | .editorconfig | .gitignore | .ci/run | tests/scenarios/*.txt) ;;
     bench/* | tests/@(overload|quick|releases)/*) ;;
 
-    core/cluster/*) echo simulator explorer integration agents disk mirror namespaces demo ;;
+    core/cluster/*) echo simulator explorer integration agents disk mirror namespaces demo services ;;
     core/@(simulation|whatif)/* | tests/@(sim|explore|scenarios)/*) echo simulator explorer integration ;;
     core/console/* | core/http/console/* | tests/console/*) echo console ;;
     core/win32/* | core/os/windows/* | tests/windows/*) echo integration windows ;;
     core/@(aws|notify)/*) echo mutants integration environment agents independent demo ;;
     core/http/*) echo mutants integration agents independent console flood ;;
-    core/@(host|plugin)/*) echo mutants integration environment agents build ocf windows ;;
-    core/@(cli|compat|config|explain|history|preflight|problems|sentences)/*)
+    core/@(host|plugin)/*) echo mutants integration environment agents build ocf windows services ;;
+    core/history/*) echo mutants integration environment agents build independent console demo services ;;
+    core/@(cli|compat|config|explain|preflight|problems|sentences)/*)
       echo mutants integration environment agents build independent console demo
       ;;
     plugins/*@(drbd|mirror)*) echo integration kernel mirror ;;
     plugins/*@(bgp|bird|route_server)*) echo integration bgp ;;
     plugins/ocf/*) echo integration ocf ;;
-    plugins/*) echo mutants integration agents independent bgp kernel namespaces ;;
+    plugins/*) echo mutants integration agents independent bgp kernel namespaces services ;;
     packaging/*) echo environment build kernel windows ;;
 
     tests/@(bgp|build|disk|environment|flood|independent|ocf)/*) cut -d / -f 2 <<<"$1" ;;
-    tests/kernel/*) echo kernel mirror ;;
+    tests/kernel/services/*) echo services ;;
+    tests/kernel/*) echo kernel mirror services ;;
     tests/mutation/*) echo mutants ;;
     tests/@(conformance|integration|unit)/*) echo integration environment agents independent windows ;;
     *) echo all ;;

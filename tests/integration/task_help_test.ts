@@ -10,6 +10,7 @@ const PROGRAMS = {
   "task explore": "tests/explore/main.ts",
   "task lab": "tests/lab/main.ts",
   "task lab:kernel": "tests/kernel/main.ts",
+  "task lab:services": "tests/kernel/services/main.ts",
   "task flood": "tests/flood/main.ts",
   "task demo": "sandbox/demo/main.ts",
   "run -A tests/overload/main.ts": "tests/overload/main.ts",

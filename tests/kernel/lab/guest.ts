@@ -137,6 +137,13 @@ export class Guest {
     await this.run(`mkdir -p "$(dirname ${path})" && echo ${coded} | base64 -d >${path} && chmod ${mode} ${path}`);
   }
 
+  /** Starts units, now and at each boot. It does not wait for them, and does without the slow reloads of `enable`. */
+  async enable(units: string): Promise<void> {
+    await this.run(
+      `systemctl -q --no-reload add-wants multi-user.target ${units} && systemctl start --no-block ${units} && sync`,
+    );
+  }
+
   /** Changes with each boot. */
   async bootId(): Promise<string> {
     return (await this.run("cat /proc/sys/kernel/random/boot_id")).trim();

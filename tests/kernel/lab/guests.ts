@@ -5,7 +5,7 @@
  */
 import type { Tools } from "../../lab/tools.ts";
 import { Guest, type Init } from "./guest.ts";
-import { rootImage } from "./image.ts";
+import { type Recipe, rootImage } from "./image.ts";
 import { GuestNetwork } from "./network.ts";
 
 /** The programs that guests need on this machine. */
@@ -27,6 +27,8 @@ export interface Wanted {
   memoryMb?: number;
   /** The sizes of the empty disks of each, in megabytes; default none. */
   disksMb?: readonly number[];
+  /** Default: that of the small image. */
+  recipe?: Recipe;
 }
 
 /** Guests that run. */
@@ -39,8 +41,8 @@ export class Guests {
   ) {}
 
   /** Starts guests and waits until they are up. */
-  static async start({ guests = 1, init = "script", memoryMb = 512, disksMb = [] }: Wanted): Promise<Guests> {
-    const image = await rootImage();
+  static async start({ guests = 1, init = "script", memoryMb = 512, disksMb = [], recipe }: Wanted): Promise<Guests> {
+    const image = await rootImage(recipe);
     const numbers = Array.from({ length: guests }, (_, index) => index + 1);
     const network = await GuestNetwork.make(numbers);
     const folder = await Deno.makeTempDir({ prefix: "guests-" });

@@ -1,0 +1,74 @@
+/**
+ * Baton on both servers, under its own unit, with `timing: standard` and a witness.
+ *
+ * @module
+ */
+import type { GroupView } from "../../../core/cluster/view.ts";
+import type { WhyAnswer } from "../../../core/http/routes/why.ts";
+import type { Etcd } from "../../independent/etcd.ts";
+import { clusterFile, install } from "../lab/baton.ts";
+import type { Guest } from "../lab/guest.ts";
+import type { Guests } from "../lab/guests.ts";
+import { addressOf } from "../lab/network.ts";
+import { DETECTION_MS, logToHost, type Manager } from "./manager.ts";
+import { ADDRESS, type Service } from "./services.ts";
+
+/** This port leads to the status endpoint, which tells stories only to its own machine. */
+const STATUS_PORT = 2224;
+const UNITS = "/etc/systemd/system";
+
+/** The probe for the address is the shortest, because its time is neither that of Baton nor of the service. */
+function restOfFile({ resource, group = "", file = "" }: Service, etcd: Etcd): string {
+  return `quorum: { third: { type: etcd, endpoints: ["${etcd.url}"] } }
+groups:
+  main:
+    ${group}
+    resources:
+      ${resource === undefined ? "" : `app: { ${resource} }`}
+      vip: { type: floating-ip, ip: ${ADDRESS}, nic: vec0, probe: 50ms }
+${file}
+`;
+}
+
+/** Returns the answer of an agent to `GET /api/v1/PATH`. The command line would take seconds of the guest. */
+async function read<Answer>({ number }: Guest, path: string): Promise<Answer> {
+  const url = `http://${addressOf(number, "shell")}:${STATUS_PORT}/api/v1/${path}`;
+  const response = await fetch(url, { signal: AbortSignal.timeout(DETECTION_MS), headers: { Connection: "close" } });
+  if (!response.ok) throw new Error(`${url}: ${await response.text()}`);
+  return await response.json();
+}
+
+/** Installs and starts Baton. */
+export async function startBaton(guests: Guests, service: Service, etcd: Etcd): Promise<Manager> {
+  const yaml = clusterFile(guests.all, restOfFile(service, etcd), `${DETECTION_MS}ms`);
+  await Promise.all(guests.all.map(async (guest) => {
+    await guest.write(`${UNITS}/baton.service.d/log.conf`, logToHost(guest));
+    await guest.write(`${UNITS}/status.socket`, `[Socket]\nListenStream=${STATUS_PORT}\n`);
+    await guest.write(
+      `${UNITS}/status.service`,
+      "[Service]\nExecStart=/lib/systemd/systemd-socket-proxyd 127.0.0.1:7711\n",
+    );
+    await install(guests, guest, yaml);
+    await guest.enable("status.socket baton");
+  }));
+  const isReady = async (guest: Guest) => {
+    const { servers } = (await read<{ view: { groups: GroupView[] } }>(guest, "status")).view.groups[0]!;
+    return servers.some(({ status }) => status === "online") &&
+      servers.every(({ status, ready }) => status === "online" || status === "offline" && (ready || service.elects));
+  };
+  return {
+    thirdPort: etcd.port,
+    signal: (name) => `systemctl kill --kill-whom=main --signal=${name} baton`,
+    async move(to) {
+      await to.run(`baton move main ${to.name} --wait 180`, 200_000);
+    },
+    isReady: () => Promise.all(guests.all.map(isReady)).then((all) => all.every(Boolean), () => false),
+    async toldMs(fromMs, cutsClient) {
+      const { story, earlier } = await read<WhyAnswer>(guests.guest(1), "why");
+      if (story === null || (story.servedMs ?? Infinity) < fromMs) return 0;
+      // Where it tells two figures, the longer one is that of clients who were cut off too.
+      const latestMs = (story.outageMs ?? 0) + (cutsClient ? story.began?.cutOffMs ?? 0 : 0);
+      return Math.max(latestMs, ...earlier.map(({ ms, outageMs }) => ms! + outageMs! > fromMs ? outageMs ?? 0 : 0));
+    },
+  };
+}

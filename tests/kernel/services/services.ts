@@ -1,0 +1,205 @@
+/**
+ * The services of the lab: Debian's packages, with only the settings that a user would have to make.
+ *
+ * @module
+ */
+import type { Guest } from "../lab/guest.ts";
+import type { Recipe } from "../lab/image.ts";
+import { addressOf } from "../lab/network.ts";
+import { HTTP, type Protocol, SMB, SQL } from "./protocols.ts";
+
+/** The image that has them all, and Pacemaker. */
+export const RECIPE: Recipe = {
+  packages: [
+    ...["libpam-systemd", "postgresql-15", "nginx", "samba", "podman", "crun", "busybox-static"],
+    ...["patroni", "python3-etcd", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents"],
+  ],
+  masked: ["man-db.timer", "podman-auto-update.timer"],
+  disabled: [
+    ...["postgresql", "nginx", "smbd", "nmbd", "samba-ad-dc", "patroni", "corosync", "pacemaker"],
+    ...["podman", "podman.socket", "podman-restart", "podman-auto-update"],
+  ],
+};
+
+/** The address that moves. */
+export const ADDRESS = "10.77.0.100";
+/** The interval of every check, in milliseconds. */
+export const CHECK_MS = 1_000;
+
+/** A service, and how Baton is told to run it. */
+export interface Service {
+  protocol: Protocol;
+  /** Matches the command lines of its processes. */
+  processes: RegExp;
+  /** Sets a server up. `etcd` is the host and port of a store. */
+  prepare?(guest: Guest, etcd: string): Promise<unknown>;
+  /** The keys of its resource, which comes before the address. */
+  resource?: string;
+  /** Further keys of the group, and of the file. */
+  group?: string;
+  file?: string;
+  /** True if the group has the long lease, and so has to run through every blip. */
+  ridesOutBlips: boolean;
+  /** If Baton sees all of it: the commands that take the service's own times. */
+  byHand?: { start: string; stop: string } | undefined;
+  /** If it runs on both servers and chooses a leader by itself: commands for the standby. */
+  elects?: { isReady: string; takeOver: string };
+}
+
+export const POSTGRES = {
+  bin: "/usr/lib/postgresql/15/bin",
+  data: "/var/lib/postgresql/15/main",
+  settings: "/etc/postgresql/15/main",
+} as const;
+
+const UNITS = "/etc/systemd/system";
+const PAGE = "mkdir -p /srv/web && echo '<html></html>' >/srv/web/index.html";
+
+function check({ port }: Protocol): string {
+  return `check: { type: tcp, port: ${port}, interval: ${CHECK_MS}ms }`;
+}
+
+function unit(name: string, protocol: Protocol, parts = ""): Omit<Service, "processes"> {
+  return {
+    protocol,
+    resource: `type: service, service: ${name}, ${check(protocol)}`,
+    ridesOutBlips: true,
+    byHand: { start: `systemctl start ${name}`, stop: `systemctl stop ${name} ${parts}` },
+  };
+}
+
+function script(start: string, stop: string, protocol: Protocol): Pick<Service, "protocol" | "resource"> {
+  return { protocol, resource: `type: script, start: [${start}], stop: [${stop}], ${check(protocol)}` };
+}
+
+const postgresql = {
+  ...unit("postgresql", SQL, "postgresql@15-main"),
+  processes: /^(\S+\/postgres -D|postgres: )/,
+  prepare: (guest: Guest) =>
+    guest.run(`cd ${POSTGRES.settings} && echo "listen_addresses = '*'" >conf.d/lab.conf &&
+      echo 'host all all 10.77.0.0/24 trust' >>pg_hba.conf`),
+} satisfies Service;
+
+function asPostgres(command: string): string {
+  const line = command.replaceAll("pg_ctl", `${POSTGRES.bin}/pg_ctl -D ${POSTGRES.settings}`);
+  return `su, "-", postgres, -c, "${line}"`;
+}
+
+/** A web server with namespaces and a cgroup of its own. Podman would take over a minute to start it in a guest. */
+async function makeContainer(guest: Guest): Promise<void> {
+  const mayBind = ["CAP_NET_BIND_SERVICE"];
+  const bundle = {
+    ociVersion: "1.0.0",
+    root: { path: "/srv", readonly: true },
+    process: {
+      args: ["/busybox", "httpd", "-f", "-h", "/web"],
+      cwd: "/",
+      user: { uid: 0, gid: 0 },
+      capabilities: { bounding: mayBind, effective: mayBind, permitted: mayBind },
+    },
+    mounts: [{ destination: "/proc", type: "proc", source: "proc" }, { destination: "/dev", type: "tmpfs" }],
+    linux: { cgroupsPath: "/containers/web", namespaces: ["pid", "ipc", "uts", "mount"].map((type) => ({ type })) },
+  };
+  await guest.write("/opt/web/config.json", JSON.stringify(bundle));
+  await guest.run(`${PAGE} && cp /bin/busybox /srv`);
+}
+
+const REMOVE_CONTAINER = "! crun state web || crun delete --force web";
+const IN_CONTAINER = /^\/busybox /;
+
+/** The first server starts with the database of the package, because `initdb` is slow in a guest. */
+async function startPatroni(guest: Guest, etcd: string): Promise<void> {
+  const data = "/var/lib/postgresql/patroni";
+  await guest.write(
+    "/etc/patroni/config.yml",
+    `scope: lab
+name: ${guest.name}
+etcd3: { host: "${etcd}" }
+restapi: { listen: "0.0.0.0:8008", connect_address: "${guest.ip}:8008" }
+bootstrap: { dcs: { postgresql: { use_pg_rewind: true } } }
+postgresql:
+  listen: 0.0.0.0:5432
+  connect_address: ${guest.ip}:5432
+  bin_dir: ${POSTGRES.bin}
+  data_dir: ${data}
+  authentication: { superuser: { username: postgres }, replication: { username: postgres } }
+  basebackup: { checkpoint: fast }
+  pg_hba: [local all all trust, host all all all trust, host replication all all trust]
+`,
+  );
+  if (guest.number === 1) {
+    await guest.run(`cp -a ${POSTGRES.data} ${data} && install -o postgres /dev/null ${data}/postgresql.conf`);
+  } else {
+    await guest.up(patroniSays("primary", addressOf(1)), 300_000);
+  }
+  await guest.enable("patroni");
+  await guest.up(patroniSays(guest.number === 1 ? "primary" : "replica"), 300_000);
+}
+
+function patroniSays(role: string, host = "127.0.0.1"): string {
+  return `busybox wget -qO- http://${host}:8008/${role}`;
+}
+
+/** All services by their names, those that take longest first. */
+export const SERVICES: Readonly<Record<string, Service>> = {
+  "slow-start": {
+    ...unit("slow", HTTP),
+    processes: /^(sleep 60|busybox httpd)/,
+    async prepare(guest) {
+      const start = "sh -c 'sleep 60; exec busybox httpd -f -h /srv/web'";
+      await guest.write(`${UNITS}/slow.service`, `[Service]\nExecStart=${start}\n`);
+      await guest.run(PAGE);
+    },
+  },
+  "patroni": {
+    protocol: SQL,
+    processes: postgresql.processes,
+    prepare: startPatroni,
+    group: "healthy: { monitors: [leader] }",
+    file: `monitors:
+  leader:
+    type: http
+    url: http://127.0.0.1:8008/primary
+    interval: ${CHECK_MS}ms
+    recovery: { target: main, reactivations: 0 }`,
+    ridesOutBlips: true,
+    elects: {
+      isReady: `${patroniSays("replica")} && pgrep -f "^postgres: .*walreceiver"`,
+      takeOver: "patronictl -c /etc/patroni/config.yml switchover --force --candidate $HOSTNAME",
+    },
+  },
+  "postgresql-slow-stop": {
+    ...postgresql,
+    group: "stopTime: 25s",
+    async prepare(guest) {
+      await postgresql.prepare(guest);
+      const stop = (await guest.run("grep ^ExecStop= /lib/systemd/system/postgresql@.service")).trim();
+      const slow = `[Service]\nExecStop=\nExecStop=sleep 20\n${stop}\n`;
+      await guest.write(`${UNITS}/postgresql@.service.d/slow.conf`, slow);
+    },
+  },
+  postgresql,
+  "postgresql-su": {
+    ...script(
+      asPostgres("pg_ctl -l /var/log/postgresql/su.log start"),
+      asPostgres("pg_ctl stop || ! pg_ctl status"),
+      SQL,
+    ),
+    processes: postgresql.processes,
+    prepare: postgresql.prepare,
+    ridesOutBlips: false,
+  },
+  "container": {
+    ...unit("web", HTTP),
+    byHand: undefined,
+    group: "stopTime: 10s",
+    processes: IN_CONTAINER,
+    async prepare(guest) {
+      await makeContainer(guest);
+      const commands = `ExecStart=crun run -b /opt/web web\nExecStopPost=sh -c '${REMOVE_CONTAINER}'`;
+      await guest.write(`${UNITS}/web.service`, `[Service]\n${commands}\n`);
+    },
+  },
+  "samba": { ...unit("smbd", SMB), processes: /^(\/usr\/sbin\/smbd|smbd: )/ },
+  "nginx": { ...unit("nginx", HTTP), processes: /^nginx: / },
+};
