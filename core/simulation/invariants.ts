@@ -204,7 +204,7 @@ export class Invariants {
     for (const { name } of this.world.spec.groups) {
       let carrier: Server | null = null;
       for (const machine of this.world.machines) {
-        if (!machine.active(name)) continue;
+        if (!machine.active(name) && !machine.lingers(name)) continue;
         if (carrier) {
           this.#broken = true;
           return this.#break(`${name} is active on ${carrier.name} and ${machine.name} at once`, "two-carriers");

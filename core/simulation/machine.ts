@@ -143,6 +143,10 @@ export class Machine implements Server {
     return (this.on.get(group)?.size ?? 0) > 0;
   }
 
+  lingers(group: string): boolean {
+    return this.#work.lingers(group);
+  }
+
   carries(group: string, resource: string): boolean {
     return this.on.get(group)?.has(resource) ?? false;
   }
@@ -195,13 +199,13 @@ export class Machine implements Server {
     for (const { name } of this.file.groups) if (!before.some((group) => group.name === name)) this.#work.sweep(name);
   }
 
-  /** Kills the agent at once (kill -9). The dead man's switch takes the groups down within the stop time. */
+  /** Kills the agent at once (kill -9). The dead man's switch takes the groups down before another server may begin. */
   kill(): void {
     if (!this.engine) return;
-    const deadlines = this.#work.deadlines();
+    this.#work.live();
     this.#die();
     this.#loseWrite();
-    this.#work.deadMansSwitch(deadlines);
+    this.#work.deadMansSwitch();
   }
 
   /** Turns the power of the machine off, so that nothing on it goes on. */
@@ -283,7 +287,8 @@ export class Machine implements Server {
     if (!this.engine) return undefined;
     const output = this.engine.step(event, this.clockMs);
     this.#spinCheck.stepped(this.name, output, this.clockMs);
-    this.world.observe(this, output);
+    this.world.observe(this, event, output);
+    this.#work.live();
     const life = this.#life;
     const { persist } = output;
     // The power may fail during the write. Everything that did not wait for the disk is out by then.

@@ -1,3 +1,9 @@
+/** Baton sees the processes of a service, or does not for a reason of `sight.ts`. It can't kill what it does not see. */
+export const SIGHTS = ["seen", "no-member", "no-cgroup", "client", "escaped", "login"] as const;
+
+/** One of {@linkcode SIGHTS}. */
+export type Sight = typeof SIGHTS[number];
+
 /** The duration of the work on resources, and how often it fails. Both are drawn for each order. */
 export interface Manners {
   activateMs: [number, number];
@@ -7,12 +13,18 @@ export interface Manners {
   /** The largest share of its budget that an emergency stop takes; above 1 it never ends in time. */
   emergencyStopShare: [number, number];
   /**
-   * The time that the service needs from the first request to stop, however often it is asked. Baton can't see or
-   * kill it, so only the end of the machine is faster. Left out: it stops as the other manners say.
+   * The time that the service needs from the first request to stop, however often it is asked. Left out: it stops as
+   * the other manners say.
    */
   stopsMs?: number;
+  /** True if the stop command of such a service returns at once. */
+  returnsEarly?: boolean;
+  /** The way in which Baton finds its processes. Left out: `no-member`. */
+  sight?: Sight;
   /** The only group that is so slow. Left out: all are. */
   slowGroup?: string | undefined;
+  /** The additional time of each sweep. Left out: none. */
+  sweepMs?: number;
 }
 
 /** Nothing fails, and everything is fast. */

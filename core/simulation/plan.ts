@@ -47,11 +47,16 @@ export interface Plan {
   timed?: boolean;
   /** True if services take time to answer, may crash, and have monitors with a grace. Left out: no. */
   services?: boolean;
+  /** True if a promise is tried at the end, with one more fault. It needs `services`. Left out: no. */
+  trial?: boolean;
   /** When all faults stop. */
   quietMs: number;
   /** The actions in the order of time. */
   actions: readonly Action[];
 }
+
+/** The words that a plan has on a line of their own, or not at all. */
+const FLAGS = ["cloud", "grey", "maintained", "mirrored", "surprises", "timed", "services", "trial"] as const;
 
 /** Rounds a time to the precision in which it is written: tenths of a millisecond. */
 export function tenths(ms: number): number {
@@ -60,18 +65,12 @@ export function tenths(ms: number): number {
 
 /** Writes a plan. */
 export function formatPlan(plan: Plan): string {
-  const { seed, kind, groups, cloud, grey, maintained, mirrored, surprises, timed, services, quietMs, actions } = plan;
+  const { seed, kind, groups, quietMs, actions } = plan;
   return [
     `seed ${seed}`,
     `kind ${kind}`,
     `groups ${groups}`,
-    ...(cloud ? ["cloud"] : []),
-    ...(grey ? ["grey"] : []),
-    ...(maintained ? ["maintained"] : []),
-    ...(mirrored ? ["mirrored"] : []),
-    ...(surprises ? ["surprises"] : []),
-    ...(timed ? ["timed"] : []),
-    ...(services ? ["services"] : []),
+    ...FLAGS.filter((flag) => plan[flag]),
     `quiet ${seconds(quietMs)}`,
     ...actions.map(formatAction),
   ].join("\n") + "\n";
@@ -89,27 +88,22 @@ export function formatAction({ atMs, what, params }: Action): string {
 /** Reads a plan. It ignores empty lines and lines that begin with `#`. */
 export function parsePlan(text: string): Plan {
   const plan = { seed: 0, kind: "", groups: 1, cloud: false, quietMs: NaN, actions: [] as Action[] };
-  const ends: Pick<Plan, "grey" | "maintained" | "mirrored" | "surprises" | "timed" | "services"> = {};
+  const ends: { [Flag in typeof FLAGS[number]]?: boolean } = {};
   text.split("\n").forEach((line, index) => {
     const words = line.trim().split(/\s+/);
     const [first = "", second = ""] = words;
     if (first === "" || first.startsWith("#")) return;
+    const flag = FLAGS.find((one) => one === first);
     if (/^\d/.test(first)) plan.actions.push(actionOf(words, index + 1));
     else if (first === "seed") plan.seed = numberOf(second, index + 1);
     else if (first === "kind") plan.kind = second;
     else if (first === "groups") plan.groups = numberOf(second, index + 1);
-    else if (first === "cloud") plan.cloud = true;
-    else if (first === "services") ends.services = true;
-    else if (
-      first === "grey" || first === "maintained" || first === "mirrored" || first === "surprises" || first === "timed"
-    ) {
-      ends[first] = true;
-    } else if (first === "quiet") plan.quietMs = milliseconds(second, index + 1);
-    else {throw new Error(
-        `line ${
-          index + 1
-        }: a plan has seed, kind, groups, cloud, grey, maintained, mirrored, surprises, timed, services, quiet and actions; not ${first}`,
-      );}
+    else if (flag) ends[flag] = true;
+    else if (first === "quiet") plan.quietMs = milliseconds(second, index + 1);
+    else {
+      const words = ["seed", "kind", "groups", ...FLAGS, "quiet"].join(", ");
+      throw new Error(`line ${index + 1}: a plan has ${words} and actions; not ${first}`);
+    }
   });
   if (plan.kind === "" || Number.isNaN(plan.quietMs)) throw new Error("a plan needs a line `kind` and a line `quiet`");
   plan.actions.sort((a, b) => a.atMs - b.atMs);

@@ -19,7 +19,7 @@ import { addGroup, grow, shrink, takeFile } from "./rolling.ts";
 import { SURE } from "./fence.ts";
 import { PROMPT } from "./witness_store.ts";
 import { PUNCTUAL } from "./cloud.ts";
-import { CALM } from "./manners.ts";
+import { CALM, SIGHTS } from "./manners.ts";
 import type { World } from "./world.ts";
 
 /** The surroundings of an action. */
@@ -134,6 +134,13 @@ const ACTS: Readonly<Record<string, Act>> = {
   "service-crashes": ({ world, servers, group }) => {
     const name = group();
     if (name !== undefined) { for (const machine of servers()) world.services?.crash(machine, name); }
+  },
+  "service-flaps": ({ world, params }) => {
+    world.services?.flapsUntilMs.set(params.text("group"), world.nowMs + params.number("for"));
+  },
+  /** Sets how long the monitors of a server take for their first verdict. */
+  "first-verdict": ({ world, params }) => {
+    if (world.services) world.services.firstVerdictMs = params.range("in");
   },
   clock: ({ params, servers }) => {
     for (const machine of servers()) {
@@ -301,9 +308,21 @@ const ACTS: Readonly<Record<string, Act>> = {
       };
     }
   },
-  /** Sets how long the services of a server need to stop. They belong to another manager, so nothing kills them. */
+  /** Sets how long the services of a server need to stop, whether their stop command returns `early`, and `sight`. */
   "slow-stop": ({ params, servers }) => {
-    for (const machine of servers()) machine.manners = { ...machine.manners, stopsMs: params.number("for") };
+    const word = params.has("sight") ? params.text("sight") : "no-member";
+    const sight = SIGHTS.find((one) => one === word);
+    if (!sight) throw new Error(`slow-stop: sight=${word}; it is one of ${SIGHTS.join(", ")}`);
+    for (const machine of servers()) {
+      machine.manners = { ...machine.manners, stopsMs: params.number("for"), returnsEarly: params.has("early"), sight };
+    }
+  },
+  /** Sets how much longer the sweeps of a server take from now on, and how many of the next ones fail for each group. */
+  sweeps: ({ world, params, servers }) => {
+    for (const machine of servers()) {
+      machine.manners = { ...machine.manners, sweepMs: params.number("for", 0) };
+      for (const { name } of world.spec.groups) machine.trouble.sweep.set(name, params.number("fails", 0));
+    }
   },
   /** Sends the request of an operator. */
   ask: (scene) => {

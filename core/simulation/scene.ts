@@ -44,7 +44,11 @@ export interface Server {
   readonly rate: number;
   /** True if the whole machine stands still, and not only its agent. */
   readonly asleep: boolean;
+  /** True if its agent is started with `--no-power`. */
+  readonly noPower: boolean;
   active(group: string): boolean;
+  /** Returns whether processes of the group have outlived its stop here. */
+  lingers(group: string): boolean;
   /** Returns whether the resource is up here. */
   carries(group: string, resource: string): boolean;
   /** Returns whether the group has a dead man's switch, if it is up. */

@@ -1,16 +1,18 @@
 /**
  * The services of the groups, and the monitors that ask them. A service answers some time after its start command has
- * returned, and may crash. Two invariants hold, judged by the service:
+ * returned, and may crash or flap. Two invariants hold, judged by the service:
  *
  * - A group is called online, and a resource behind a check is started, only when the monitors have passed since the
  *   start, or their time is over.
  * - A service that is only slow to start is not recovered.
  *
+ * `passes.ts` has those that are judged by the verdicts.
+ *
  * @module
  */
-import type { Command, EngineVerdict } from "../cluster/events.ts";
-import type { Reason } from "../cluster/reasons.ts";
+import type { Command, EngineVerdict, Event, Output } from "../cluster/events.ts";
 import type { MonitorSpec } from "../cluster/spec.ts";
+import { Passes } from "./passes.ts";
 import type { Random } from "./random.ts";
 import type { Scene, Server } from "./scene.ts";
 import { Violation } from "./trace.ts";
@@ -28,6 +30,8 @@ interface Service {
   is: "starting" | "serving" | "crashed";
   /** The monitors that have passed since. */
   passed: Set<string>;
+  /** The number of its checks while it flapped. */
+  flaps: number;
 }
 
 /** The services of one world. */
@@ -36,6 +40,10 @@ export class Services {
   startMs: readonly [number, number] = [0, 0];
   /** The number of the next starts after which the service never answers. */
   failingStarts = 0;
+  /** The range of the time until a monitor of a server gives its first verdict, in milliseconds. */
+  firstVerdictMs: readonly [number, number] = [0, 0];
+  /** Group -> until when every other check of its service fails, wherever it runs; in true time. */
+  readonly flapsUntilMs = new Map<string, number>();
   /** The result of a check, if somebody else decides it. Then monitors only check until they have passed. */
   verdicts: ((machine: Server, monitor: string) => EngineVerdict["status"]) | null = null;
   /** Machine and group -> the service. */
@@ -43,9 +51,11 @@ export class Services {
   /** Machine and monitor -> the run of its checks. */
   readonly #runs = new Map<string, { grace: boolean }>();
   readonly #random: Random;
+  readonly #passes: Passes;
 
   constructor(private readonly world: Scene) {
     this.#random = world.streams("services");
+    this.#passes = new Passes(world);
   }
 
   /** Follows a command of an engine, before the machine carries it out. */
@@ -67,13 +77,15 @@ export class Services {
   }
 
   /** Checks the invariants after a step of an engine. */
-  said(machine: Server, reasons: readonly Reason[]): void {
+  stepped(machine: Server, event: Event, output: Output): void {
     if (this.verdicts) return;
-    for (const reason of reasons) {
+    this.#passes.stepped(machine, event, output);
+    for (const reason of output.reasons) {
       if (reason.kind === "online") this.#expectPassed(machine, reason.group, "is called online");
       if (reason.kind !== "recovery" && reason.kind !== "grace-over") continue;
       const group = groupOf(machine.spec.monitors.find(({ name }) => name === reason.monitor));
-      if (group !== undefined && this.#of(machine, group)?.is !== "crashed") {
+      const service = group === undefined ? undefined : this.#of(machine, group);
+      if (group !== undefined && service?.is !== "crashed" && !service?.flaps) {
         this.#break(`${reason.monitor} gives up on ${group} on ${machine.name}, which was only slow to start`);
       }
     }
@@ -87,7 +99,7 @@ export class Services {
       const waits = ({ checks }: MonitorSpec) => checks !== undefined && before.includes(checks.resource);
       return this.verdicts ? undefined : this.#expectPassed(machine, group, "gets its address", waits);
     }
-    const service: Service = { startedMs: machine.clockMs, is: "starting", passed: new Set() };
+    const service: Service = { startedMs: machine.clockMs, is: "starting", passed: new Set(), flaps: 0 };
     this.#services.set(`${machine.name} ${group}`, service);
     if (this.failingStarts > 0) {
       this.failingStarts -= 1;
@@ -109,13 +121,18 @@ export class Services {
     if (group === undefined && !machine.spec.groups.some(({ healthy }) => healthy?.monitors.includes(name))) return;
     const run = { grace: grace ?? false }, { life } = machine;
     this.#runs.set(key, run);
+    const isLate = () => group === undefined && this.firstVerdictMs[1] > 0;
+    const firstMs = isLate() ? this.world.nowMs + this.#random.between(...this.firstVerdictMs) : -Infinity;
     let passes = 0;
     const look = (): void => {
       if (life !== machine.life || this.#runs.get(key) !== run) return;
-      const status = machine.paused ? undefined : this.#check(machine, name, group);
+      const waits = machine.paused || (isLate() && this.world.nowMs < firstMs);
+      const status = waits ? undefined : this.#check(machine, name, group);
       if (status === "normal") passes += 1;
       const proves = status === "normal" && passes < (monitor.successes ?? 1);
-      if (run.grace || proves || !this.verdicts) machine.after(run.grace ? GRACE_LOOK_MS : LOOK_MS, look);
+      // Nothing makes a monitor of a server fail that has passed.
+      const goesOn = !this.verdicts && (group !== undefined || waits);
+      if (run.grace || proves || goesOn) machine.after(run.grace ? GRACE_LOOK_MS : LOOK_MS, look);
     };
     machine.after(0, look);
   }
@@ -125,7 +142,9 @@ export class Services {
     if (group !== undefined && !this.verdicts && machine.engine?.glance.status(group) === "online") {
       this.#expectPassed(machine, group, "is called online");
     }
-    const status = this.verdicts?.(machine, monitor) ?? (service && service.is !== "serving" ? "error" : "normal");
+    const flaps = service?.is === "serving" && this.world.nowMs < (this.flapsUntilMs.get(group!) ?? -Infinity);
+    const fails = flaps ? ++service.flaps % 2 === 0 : service && service.is !== "serving";
+    const status = this.verdicts?.(machine, monitor) ?? (fails ? "error" : "normal");
     if (status === "normal") service?.passed.add(monitor);
     const verdict = status === "normal"
       ? { status, message: "the service answers" }

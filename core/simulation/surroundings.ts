@@ -1,4 +1,4 @@
-import type { Output } from "../cluster/events.ts";
+import type { Event, Output } from "../cluster/events.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Fence } from "./fence.ts";
 import type { Server } from "./scene.ts";
@@ -18,5 +18,5 @@ export interface Surroundings extends WorkScene {
   /** Returns the seed for the engine of one life. */
   seedFor(life: string): number;
   broadcast(from: Server, heartbeat: Heartbeat): void;
-  observe(machine: Server, output: Output): void;
+  observe(machine: Server, event: Event, output: Output): void;
 }

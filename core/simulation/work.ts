@@ -6,12 +6,15 @@
  * @module
  */
 import type { Command, Event, Failure } from "../cluster/events.ts";
+import { emergencyStopBudget, emergencyStopMs } from "../cluster/stopping/stop_budget.ts";
 import { type GroupTiming, groupTiming } from "../cluster/timing.ts";
 import type { Cloud } from "./cloud.ts";
 import type { Invariants } from "./invariants.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Random } from "./random.ts";
 import type { Server } from "./scene.ts";
+import { SlowStops } from "./slow_stops.ts";
+import { SlowSwitches } from "./slow_switches.ts";
 import { type ReleaseScene, SwitchReleases } from "./switch_release.ts";
 import { drawTermination, type TerminationScene } from "./terminations.ts";
 
@@ -72,15 +75,17 @@ export class Work {
   readonly #orders = new Map<string, number>();
   /** Group -> when the emergency stop that is in flight began, in true time. */
   readonly #stopSinceMs = new Map<string, number>();
-  /** Group -> when its slow service will be down, since somebody has asked it to stop; in true time. */
-  readonly #downMs = new Map<string, number>();
   /** Group -> the times of its dead man's switch. */
   readonly #timing = new Map<string, GroupTiming>();
   readonly #releases: SwitchReleases;
+  readonly #stops: SlowStops;
+  readonly #switches: SlowSwitches;
   #orderCount = 0;
 
   constructor(private readonly machine: Server, private readonly world: WorkScene, private readonly random: Random) {
     this.#releases = new SwitchReleases(machine, world, (group) => this.switchOff(group, 0));
+    this.#stops = new SlowStops(machine, world);
+    this.#switches = new SlowSwitches(machine, world, this.#stops);
   }
 
   /** Cancels all orders. */
@@ -96,7 +101,8 @@ export class Work {
     this.#releases.clear();
     this.#unguarded.clear();
     this.#stopSinceMs.clear();
-    this.#downMs.clear();
+    this.#stops.clear();
+    this.#switches.clear();
     drawTermination(this.machine, this.world);
   }
 
@@ -159,9 +165,13 @@ export class Work {
     if (this.machine.engine) this.#timing.set(group, this.machine.engine.timing(group));
   }
 
-  /** Removes what an earlier process may have left of the group. */
+  /** Removes what an earlier process may have left of the group, after the switch of that process. */
   sweep(group: string): void {
-    this.#sweep(group, this.random.between(1, 120) + this.#stoppingMs(group));
+    const { life, manners: { sweepMs = 0 } } = this.machine;
+    const workMs = this.random.between(1, 120) + sweepMs;
+    this.#switches.outlive(group, () => {
+      if (life === this.machine.life) this.#sweep(group, workMs + this.#stops.ask(group));
+    });
   }
 
   #sweep(group: string, inMs: number): void {
@@ -170,7 +180,8 @@ export class Work {
       if (life !== this.machine.life || !this.machine.engine) return;
       if (fails(this.trouble.sweep, group)) {
         this.#sweep(group, SWEEP_AGAIN_MS);
-        this.machine.deliver({ type: "swept", group, failure: { code: 5, message: "the address is still there" } });
+        const failure = { code: 5, message: "the address is still there" };
+        this.machine.deliver({ type: "swept", group, failure, ...(this.machine.active(group) ? { seen: true } : {}) });
         return;
       }
       // What is left of a frozen group that is not whole any more is removed.
@@ -188,17 +199,8 @@ export class Work {
     this.#unguarded.delete(group);
     this.#guarding.delete(group);
     this.#stopSinceMs.delete(group);
-    this.#downMs.delete(group);
-  }
-
-  /** Asks a slow service to stop, in `inMs`. Returns how long it needs from then; 0 if the service is not slow. */
-  #stoppingMs(group: string, inMs = 0): number {
-    const { stopsMs, slowGroup = group } = this.machine.manners;
-    if (stopsMs === undefined || slowGroup !== group || !this.machine.active(group)) return 0;
-    const askedMs = this.world.nowMs + inMs;
-    const downMs = Math.min(this.#downMs.get(group) ?? Infinity, askedMs + stopsMs);
-    this.#downMs.set(group, downMs);
-    return Math.max(0, downMs - askedMs);
+    this.#stops.stoppedByAgent(group);
+    this.#switches.disarm(group);
   }
 
   /** Returns the times with which the switch of a group was armed. */
@@ -206,23 +208,15 @@ export class Work {
     return this.#timing.get(group) ?? groupTiming(this.machine.spec, {});
   }
 
-  /** Returns the time until another server may begin with a group, less a margin, by the lease of the agent. */
-  #leftMs(group: string): number {
-    const { engine, clockMs, rate } = this.machine;
-    const { pauseMs, stopMs } = this.#timingOf(group);
-    return ((engine?.leaseUntilMs(group) ?? -Infinity) - clockMs + pauseMs + HURRIED_SHARE * stopMs) / rate;
+  /** Returns whether processes of the group have outlived its stop. */
+  lingers(group: string): boolean {
+    return this.#stops.lingers(group);
   }
 
-  /** The last resort of a switch: the machine ends after `inMs` if the group is up, and no agent has moved that. */
-  #endMachine(group: string, resources: ReadonlySet<string>, inMs: number): void {
-    this.machine.after(Math.max(0, inMs), () => {
-      if (resources.size === 0 || this.on.get(group) !== resources) return;
-      const moreMs = this.machine.paused ? 0 : this.#leftMs(group);
-      if (moreMs > LOOK_AGAIN_MS) return this.#endMachine(group, resources, Math.min(moreMs, SWEEP_AGAIN_MS));
-      this.world.note(this.machine, `The dead man's switch of ${group} ends the machine.`);
-      this.machine.crash();
-      this.world.restartLater(this.machine);
-    });
+  /** Tells the switches how long the leases last. Only those of slow services come near their deadlines. */
+  live(): void {
+    if (this.machine.manners.stopsMs === undefined) return;
+    for (const [group, resources] of this.on) if (resources.size > 0) this.#switches.tell(group);
   }
 
   /** Returns whether the dead man's switch of the group is armed while it is up. */
@@ -233,43 +227,51 @@ export class Work {
   /** Lets the dead man's switches notice that the agent does not run for `ms`. */
   unattended(ms: number): void {
     const { engine, clockMs, rate, spec: { groups, timing } } = this.machine;
+    this.live();
     for (const { name } of groups) {
       const untilMs = engine?.leaseUntilMs(name) ?? Infinity;
       if (!this.machine.active(name) || untilMs === Infinity) continue;
       const inMs = Math.max(0, untilMs - clockMs + timing.pauseMs) / rate;
-      if (inMs < ms) this.switchOff(name, inMs, undefined, this.#leftMs(name));
+      if (inMs < ms) this.switchOff(name, inMs);
     }
   }
 
-  /** Returns the deadlines that the switches have from the agent: group -> the time that is left. */
-  deadlines(): Map<string, number> {
-    return new Map([...this.on.keys()].map((group) => [group, this.#leftMs(group)]));
-  }
-
-  /** Fires the dead man's switch of each group, which takes the group down within the stop time. */
-  deadMansSwitch(deadlines: ReadonlyMap<string, number>): void {
-    for (const group of this.on.keys()) this.switchOff(group, 0, this.#releases.died(group), deadlines.get(group));
+  /** Fires the dead man's switch of each group. */
+  deadMansSwitch(): void {
+    for (const group of this.on.keys()) {
+      const release = this.#releases.died(group);
+      this.switchOff(group, 0, this.#stops.isVouchedFor(group) ? release : undefined);
+    }
   }
 
   /**
    * Fires the dead man's switch of `group` after `inMs`. It takes down the resources that were up when it was last
-   * told. `down` follows if the switch itself has done that. A service that needs more than `deadlineMs` ends with the machine.
+   * told, within the stop time unless their service is slow. `then` follows if the switch itself has done that.
    */
-  switchOff(group: string, inMs: number, down = () => {}, deadlineMs = this.#leftMs(group)): void {
+  switchOff(group: string, inMs: number, then = () => {}): void {
     const resources = this.on.get(group);
     if (!resources || resources.size === 0 || this.#unguarded.has(group)) return;
-    const { stopMs } = this.#timingOf(group);
+    const timing = this.#timingOf(group);
+    const { stopMs } = timing;
     // A switch that fires during the agent's emergency stop knows that the stop time already runs, and hurries.
     const leftMs = (this.#stopSinceMs.get(group) ?? Infinity) + HURRIED_SHARE * stopMs - this.world.nowMs - inMs;
-    const workMs = Math.min(this.random.between(...SWITCH_SHARE) * stopMs, Math.max(0, leftMs));
-    const slowMs = this.#stoppingMs(group, inMs);
-    if (slowMs > 0) this.#endMachine(group, resources, deadlineMs);
-    this.machine.after(inMs + Math.max(workMs, slowMs), () => {
+    const share = this.random.between(...SWITCH_SHARE);
+    const down = () => {
       if (resources.size === 0) return;
       this.world.note(this.machine, `The dead man's switch takes down ${group}.`);
       resources.clear();
-      down();
-    });
+      then();
+    };
+    if (!this.#stops.isSlow(group)) {
+      return this.machine.after(inMs + Math.min(share * stopMs, Math.max(0, leftMs)), down);
+    }
+    const fire = () => {
+      if (resources.size === 0 || this.on.get(group) !== resources) return;
+      this.#switches.fire({ group, timing, hurries: this.#stopSinceMs.has(group), share, down });
+    };
+    // A successor that starts at once finds it at work.
+    if (inMs === 0) fire();
+    else this.machine.after(inMs, fire);
   }
 
   activate(command: Extract<Command, { do: "activate" }>): void {
@@ -278,7 +280,7 @@ export class Work {
     const resources = this.on.get(group) ?? new Set();
     this.on.set(group, resources);
     if (resources.size === 0) this.#unguarded.delete(group);
-    this.#downMs.delete(group);
+    this.#stops.started(group);
     this.#arm(group);
     if (resources.size === 0 && command.attempt === 1) {
       this.world.invariants.begins(this.machine, group, command.cause);
@@ -330,11 +332,18 @@ export class Work {
     const { group, resource, epoch } = command;
     this.world.invariants.stops(this.machine, group);
     const failure = this.#failure(this.trouble.deactivate, resource, this.machine.manners.deactivateFails);
-    if (command.confirmed) this.#stopSinceMs.delete(group);
+    if (command.confirmed && this.#stopSinceMs.delete(group)) {
+      this.#switches.disarm(group);
+      this.live();
+    }
     const [from, to] = this.machine.manners.deactivateMs;
-    const slowMs = this.#stoppingMs(group);
+    const slowMs = this.#stops.ask(group);
     this.#later(group, [from + slowMs, to + slowMs], () => {
-      if (!failure) this.on.get(group)?.delete(resource);
+      if (!failure) {
+        this.on.get(group)?.delete(resource);
+        this.#stops.stoppedByAgent(group);
+        if (!this.machine.active(group)) this.#switches.disarm(group);
+      }
       this.#answer({ type: "deactivated", group, resource, epoch }, failure);
     });
   }
@@ -344,11 +353,21 @@ export class Work {
     this.world.invariants.stops(this.machine, group);
     const [from, to] = this.machine.manners.emergencyStopShare;
     this.#stopSinceMs.set(group, this.world.nowMs);
-    const slowMs = this.#stoppingMs(group);
+    const slowMs = Math.min(this.#stops.ask(group), this.#killMs(group, budgetMs));
     this.#later(group, [Math.max(from * budgetMs, slowMs), Math.max(to * budgetMs, slowMs)], () => {
+      this.#stops.kill(group);
       this.#clear(group);
       this.#answer({ type: "emergency-stopped", group, epoch });
     });
+  }
+
+  /** Returns the time until an emergency stop has killed a slow service; Infinity if it does not see it. */
+  #killMs(group: string, budgetMs: number): number {
+    if (!this.#stops.areSeen) return Infinity;
+    const timing = this.#timingOf(group);
+    const ownMs = emergencyStopMs(budgetMs, this.machine.spec.emergencyStop, timing.stopTimeMs);
+    const { addressesMs, stopsMs, killMs } = emergencyStopBudget(ownMs, timing);
+    return addressesMs + stopsMs + timing.stopTimeMs + killMs;
   }
 
   /** Runs a script of a monitor's recovery. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { acquainted } from "../cluster/votes/durable.ts";
-import type { Output } from "../cluster/events.ts";
+import type { Event, Output } from "../cluster/events.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
 import type { ServiceFault } from "./service_fault.ts";
@@ -15,6 +15,7 @@ import { Held } from "./held.ts";
 import { Machine } from "./machine.ts";
 import { Mirror } from "./mirror.ts";
 import { Network, type Weather } from "./network.ts";
+import { Patience } from "./patience.ts";
 import { type Random, seedOf, type Streams, streamsOf } from "./random.ts";
 import { Schedule } from "./schedule.ts";
 import { Services } from "./services.ts";
@@ -64,6 +65,7 @@ export class World implements Surroundings {
   readonly trace: Line[] = [];
   keepTrace = false;
   readonly #schedule = new Schedule();
+  readonly #patience: Patience = new Patience(this);
   readonly #downs: Random;
 
   /**
@@ -226,11 +228,12 @@ export class World implements Surroundings {
     this.after(this.#downs.between(...this.downMs), () => machine.start());
   }
 
-  observe(machine: Server, output: Output): void {
+  observe(machine: Server, event: Event, output: Output): void {
     this.invariants.said(machine, output.reasons);
     this.invariants.versions(machine, output);
     this.invariants.heard(machine, output);
-    this.services?.said(machine, output.reasons);
+    this.#patience.stepped(machine, output);
+    this.services?.stepped(machine, event, output);
     if (!this.keepTrace) return;
     for (const reason of output.reasons) this.trace.push({ ms: this.nowMs, server: machine.name, reason });
   }

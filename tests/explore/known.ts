@@ -330,6 +330,7 @@ export const BEYOND: Readonly<Record<string, string>> = {
   key_changed_on_one_that_took_over_behind_a_cut: "all understand each other",
   later_epoch_that_was_over_before_the_promise: "it takes four servers",
   link_cut_while_both_reach_the_tie_breaker: "there is no mend; explore_test.ts finds it",
+  link_that_is_cut_one_way_and_stalls_the_other: "there is no mend",
   lost_disk_right_after_a_vote: "a second rule holds without its mend",
   machine_that_ends_in_the_step_that_wins_a_group: "it takes two groups",
   other_times_of_a_peer_out_of_sight: "all have the same file",

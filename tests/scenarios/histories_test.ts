@@ -18,7 +18,7 @@ for (const file of files) {
     const { violation, world } = play(kept.plan, { keepTrace: true, tolerant });
     assert.equal(violation, undefined, file);
     assert.equal((world.tolerated ?? []).length > 0, tolerant, "two carriers only where that is what it is about");
-    if (tolerant) {
+    if (kept.promise === "two carriers that are found, and all runs in the end") {
       const told = new Set(
         world.trace.filter(({ reason }) => reason.code === "dual-active").map(({ server }) => server),
       );

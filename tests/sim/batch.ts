@@ -28,6 +28,7 @@ export interface Order {
   seeds: number;
   kind?: Kind;
   mirrored?: boolean;
+  services?: boolean;
 }
 
 /** Figures of no history. */
@@ -36,11 +37,11 @@ export function nothing(): Figures {
 }
 
 /** Runs `seeds` histories, one after the other. */
-export function runBatch({ first, seeds, kind, mirrored }: Order): Figures {
+export function runBatch({ first, seeds, kind, mirrored, services }: Order): Figures {
   const startedMs = performance.now();
   const figures = nothing();
   for (let seed = first; seed < first + seeds; seed++) {
-    const { plan, simulatedMs, heartbeats, violation } = history(seed, { kind, mirrored });
+    const { plan, simulatedMs, heartbeats, violation } = history(seed, { kind, mirrored, services });
     figures.seeds += 1;
     figures.simulatedMs += simulatedMs;
     figures.heartbeats += heartbeats;

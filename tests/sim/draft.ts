@@ -36,6 +36,11 @@ export class Draft {
     return brief(this.random.between(from, to));
   }
 
+  /** Returns whether an action so far has this parameter. */
+  uses(key: string): boolean {
+    return this.#actions.some(({ params }) => key in params);
+  }
+
   plan(head: Omit<Plan, "quietMs" | "actions">): Plan {
     // Stable: what is planned for the same moment happens in the order in which it was drawn.
     const actions = [...this.#actions].sort((a, b) => a.atMs - b.atMs);

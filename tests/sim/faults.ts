@@ -49,10 +49,12 @@ export interface Wish {
   kind?: Kind | undefined;
   /** Only histories with mirrored data. */
   mirrored?: boolean | undefined;
+  /** Only histories whose services are slow to start and to stop. */
+  services?: boolean | undefined;
 }
 
 /** Draws the plan of a seed. */
-export function planOf(seed: number, { kind: only, mirrored }: Wish = {}): Plan {
+export function planOf(seed: number, { kind: only, mirrored, services: wished = false }: Wish = {}): Plan {
   const random = new Random(seed ^ 0x9e3779b9);
   const drawn = random.pick(KINDS);
   const kind = only ?? drawn;
@@ -75,8 +77,8 @@ export function planOf(seed: number, { kind: only, mirrored }: Wish = {}): Plan 
   const maintained = drawMaintenance(seed, spec, draft) ? { maintained: true } : {};
   const slow = new Random(seed ^ 0x51f15e5d);
   new SlowFaults(spec, slow, draft.drawnFrom(slow)).overlay(faults.steady);
-  const services = drawSlowServices(seed, spec, draft) ? { services: true } : {};
-  const timed = drawSlowStops(seed, spec.servers, draft) ? { timed: true } : {};
+  const services = drawSlowServices(seed, spec, draft, wished);
+  const timed = drawSlowStops(seed, spec.servers, draft, services.services ?? false) ? { timed: true } : {};
   const head = { seed, kind, groups, cloud, ...timed, ...services, ...faults.steady ? {} : { surprises: true } };
   const plan = draft.plan({ ...head, ...(slow.chance(GREY) ? { grey: true } : {}), ...maintained });
   if (!isMirrored(mirrored ? null : seed, plan.actions)) return plan;

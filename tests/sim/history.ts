@@ -11,6 +11,7 @@ import { grey } from "./grey.ts";
 import { maintain } from "./maintenance.ts";
 import { quiet, settle } from "./quiet.ts";
 import { withSlowServices } from "./slow_services.ts";
+import { tryPromise } from "./trials.ts";
 
 /** The result of a history. */
 export interface HistoryResult {
@@ -69,6 +70,10 @@ export function play(plan: Plan, { keepTrace = false, tolerant = false, look }: 
     }
     if (plan.maintained) {
       maintain(world);
+      settle(world);
+    }
+    if (plan.trial) {
+      tryPromise(world);
       settle(world);
     }
   } catch (thrown) {

@@ -18,7 +18,7 @@ const ENOUGH = 20;
 
 const USAGE = folded(
   `deno task sim [--seeds N] [--first SEED] [--kind KIND] [--mirrored]
-              [--jobs J] [--json]
+              [--services] [--jobs J] [--json]
 deno task sim --trace SEED | --plan FILE | --shrink SEED|FILE [--all]
 
 Runs many random histories of the real engine in virtual time.
@@ -27,6 +27,7 @@ Runs many random histories of the real engine in virtual time.
   --first SEED   the first seed; default 1
   --kind KIND    only this kind of cluster: ${KINDS.join(", ")}
   --mirrored     only histories in which the data of the groups is mirrored
+  --services     only histories whose services are slow to start and to stop
   --jobs J       how many processes; default 1
   --json         print the figures as JSON
   --trace SEED   print the history of a seed
@@ -48,6 +49,7 @@ const args = taskOptions(USAGE, {
   plan: { type: "string" },
   jobs: { type: "string" },
   mirrored: { type: "boolean", default: false },
+  services: { type: "boolean", default: false },
   json: { type: "boolean", default: false },
   all: { type: "boolean", default: false },
 });
@@ -69,7 +71,7 @@ const kind: Kind | undefined = args.kind === undefined
   ? args.kind
   : wrong(`--kind ${args.kind}: the kinds are ${KINDS.join(", ")}`);
 
-const wish = { kind, mirrored: args.mirrored };
+const wish = { kind, mirrored: args.mirrored, services: args.services };
 
 /** Plays a plan and tells it. Returns the exit status. */
 function show(plan: Plan): number {
@@ -101,6 +103,7 @@ const figures = await search({
   jobs,
   enough: ENOUGH,
   mirrored: args.mirrored,
+  services: args.services,
   ...(kind ? { kind } : {}),
   onFigures: ({ failures }) => {
     if (args.json) return;
@@ -115,8 +118,10 @@ else {
       `${report.violations} violations; ${report.seedsPerSecond} seeds/s, ${report.fasterThanLife} times faster than life`,
   );
   const [worst] = figures.failures;
-  const kindArgument = `${kind ? ` --kind ${kind}` : ""}${args.mirrored ? " --mirrored" : ""}`;
-  if (worst) console.log(`make the first one short: deno task sim --shrink ${worst.seed}${kindArgument}`);
+  const wished = [kind && ` --kind ${kind}`, args.mirrored && " --mirrored", args.services && " --services"];
+  if (worst) {
+    console.log(`make the first one short: deno task sim --shrink ${worst.seed}${wished.filter(Boolean).join("")}`);
+  }
 }
 Deno.exit(figures.failures.length === 0 ? 0 : 1);
 

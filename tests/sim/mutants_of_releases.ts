@@ -15,8 +15,8 @@ export const MUTANTS_OF_RELEASES: readonly Mutant[] = [
     within: 500,
     kind: "three",
     file: "../simulation/work.ts",
-    from: "    this.machine.after(inMs + Math.max(workMs, slowMs), () => {\n",
-    to: "    down();\n    this.machine.after(inMs + Math.max(workMs, slowMs), () => {\n",
+    from: "    const down = () => {\n",
+    to: "    then();\n    const down = () => {\n",
   },
   {
     name: "the release of one group counts for all groups of its server",

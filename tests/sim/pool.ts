@@ -14,6 +14,7 @@ export interface Search {
   jobs: number;
   kind?: Kind;
   mirrored?: boolean;
+  services?: boolean;
   /** No further seeds are handed out after so many violations. */
   enough: number;
   /** Hears of figures as they come in. */
@@ -22,14 +23,20 @@ export interface Search {
 
 /** Runs all seeds; returns the sum. */
 export async function search(
-  { first, seeds, jobs, kind, mirrored = false, enough, onFigures }: Search,
+  { first, seeds, jobs, kind, mirrored = false, services = false, enough, onFigures }: Search,
 ): Promise<Figures> {
   const sum = nothing();
   let next = first;
   const end = first + seeds;
   async function work(run: (order: Order) => Figures | Promise<Figures>): Promise<void> {
     while (next < end && sum.failures.length < enough) {
-      const order: Order = { first: next, seeds: Math.min(CHUNK, end - next), mirrored, ...(kind ? { kind } : {}) };
+      const order: Order = {
+        first: next,
+        seeds: Math.min(CHUNK, end - next),
+        mirrored,
+        services,
+        ...(kind ? { kind } : {}),
+      };
       next += order.seeds;
       const figures = await run(order);
       add(sum, figures);

@@ -33,13 +33,17 @@ export function quiet(world: World): void {
   world.fence.manners = { ...SURE };
   if (world.cloud) world.cloud.manners = { ...PUNCTUAL };
   world.serviceFaults.clear();
-  if (world.services) world.services.startMs = [0, 0];
+  if (world.services) {
+    world.services.startMs = world.services.firstVerdictMs = [0, 0];
+    world.services.flapsUntilMs.clear();
+  }
   world.tearing = 0;
   if (world.releases) world.releases.fires = 0;
   // Who sleeps wakes up.
   world.runUntil(Math.max(world.nowMs, ...world.machines.map(({ pausedUntilMs }) => pausedUntilMs)));
   for (const machine of world.machines) {
     machine.manners = { ...CALM };
+    machine.trouble.sweep.clear();
     machine.stepMs = 0;
     machine.relieve();
     // All have one key again.

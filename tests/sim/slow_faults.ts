@@ -96,7 +96,10 @@ export class SlowFaults {
   #link(): void {
     const { random, draft } = this;
     const server = random.pick(this.spec.servers);
-    const most = draft.between(1, LATEST_MS);
+    // Beside a link that is cut in the other direction, a gap of a lease is a partition whose sides both reach the
+    // tie-breaker. Lost heartbeats and pauses add to it.
+    const isWeak = !this.spec.fence && draft.uses("or-all-if-acquainted");
+    const most = draft.between(1, isWeak ? this.spec.timing.leaseMs / 2 : LATEST_MS);
     draft.act("link", { server, late: [random.chance(0.5) ? most : 0, most] });
     draft.act("link", { server }, draft.between(200, LONGEST_SPAN_MS));
   }

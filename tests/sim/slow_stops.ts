@@ -1,4 +1,5 @@
-/** Services that take their time to stop and can't be killed, and groups with times of their own. */
+/** Services that take their time to stop, sweeps that are slow or fail, and groups with times of their own. */
+import { SIGHTS } from "../../core/simulation/manners.ts";
 import { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
 
@@ -6,14 +7,29 @@ import type { Draft } from "./draft.ts";
 const TIMED = 0.2;
 const SLOW = { timed: 0.7, other: 0.1 };
 
-/** Adds slow services to a plan. Returns whether its groups have times of their own. */
-export function drawSlowStops(seed: number, servers: readonly string[], draft: Draft): boolean {
+/** Shares of the slow services that Baton sees, and of those whose stop command returns early. */
+const SEEN = 0.5;
+const EARLY = 0.5;
+/** Share of the histories with slow services in which sweeps are slow or fail. */
+const SWEEPS = 0.4;
+
+/** Adds slow services to a plan; `always`: for certain. Returns whether its groups have times of their own. */
+export function drawSlowStops(seed: number, servers: readonly string[], draft: Draft, always: boolean): boolean {
   const random = new Random(seed ^ 0x1b873593);
   const timed = random.chance(TIMED);
-  if (!random.chance(timed ? SLOW.timed : SLOW.other)) return timed;
+  if (!random.chance(timed ? SLOW.timed : SLOW.other) && !always) return timed;
+  const sight = random.chance(SEEN) ? "seen" : random.pick(SIGHTS.filter((one) => one !== "seen"));
+  const early = random.chance(EARLY) || undefined;
+  const sweeps = random.chance(SWEEPS);
+  const since = (share: number) => -Math.round(random.between(share, 1) * draft.nowMs);
   for (const server of servers) {
     const ms = Math.round(random.between(1_000, random.chance(0.7) ? 4_000 : 9_000));
-    draft.act("slow-stop", { server, for: ms }, -Math.round(random.between(0.5, 1) * draft.nowMs));
+    draft.act("slow-stop", { server, for: ms, early, sight }, since(0.5));
+    if (!sweeps || random.chance(0.3)) continue;
+    const trouble = random.chance(0.5)
+      ? { for: Math.round(random.between(100, 5_000)) }
+      : { fails: Math.ceil(random.between(0, 8)) };
+    draft.act("sweeps", { server, ...trouble }, since(0.2));
   }
   return timed;
 }

@@ -15,12 +15,13 @@ import { parsePlan, type Plan } from "../../../core/simulation/plan.ts";
 import { type Line, textOf } from "../../../core/simulation/trace.ts";
 
 /** The result that a history must have. */
-export type Promise = "one carrier, and all runs in the end" | "two carriers that are found, and all runs in the end";
+export type Promise = typeof PROMISES[number];
 
-const PROMISES: readonly Promise[] = [
+const PROMISES = [
   "one carrier, and all runs in the end",
   "two carriers that are found, and all runs in the end",
-];
+  "two carriers until a stop ends, and all runs in the end",
+] as const;
 
 /** A history that was kept. */
 export interface Kept {

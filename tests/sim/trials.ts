@@ -1,0 +1,125 @@
+/**
+ * A cluster that has come to rest gets one more fault, of a kind for which Baton promises more than one carrier. So the
+ * promise is tried on whatever the history has left in the engines.
+ */
+import type { OperatorRequest } from "../../core/cluster/events.ts";
+import type { GroupSpec } from "../../core/cluster/spec.ts";
+import { emergencyBudgetMs } from "../../core/cluster/stopping/emergency_stop.ts";
+import { groupTiming, worstConfirmationMs } from "../../core/cluster/timing.ts";
+import type { Machine } from "../../core/simulation/machine.ts";
+import { CALM } from "../../core/simulation/manners.ts";
+import { failService } from "../../core/simulation/service_fault.ts";
+import { Violation } from "../../core/simulation/trace.ts";
+import type { World } from "../../core/simulation/world.ts";
+import { LEADER_MONITOR } from "./slow_services.ts";
+
+/** Between two looks, in milliseconds. No emergency stop is over sooner. */
+const LOOK_MS = 10;
+/** The share of a long lease that a blip may last: 6 s of 8 s. */
+const BLIP_SHARE = 0.75;
+/** The time that a slow service needs to stop, in milliseconds. It is more than any emergency gives it. */
+const STOPS_MS = 7_000;
+/** The time for a request to reach all servers, or for the steps of a recovery, in milliseconds. */
+const MOMENT_MS = 1_500;
+/** The time in which a server becomes fit, and gets the group, in milliseconds. A copy may have to catch up first. */
+const FAILOVER_MS = 30_000;
+
+type Trial = (world: World, carrier: Machine, group: GroupSpec) => void;
+
+/** Tries one promise. */
+export function tryPromise(world: World): void {
+  const random = world.streams("trial");
+  // A group that may go back by itself does not stay where it is.
+  const groups = world.spec.groups.filter(({ failback }) => failback === "manual");
+  if (groups.length === 0 || world.machines.length < 2) return;
+  // A fence ends a server that is cut off, as it is meant to.
+  const trial = random.pick([restart, ...world.spec.fence ? [] : [blip, confirmedStop], failoverAtLast]);
+  const group = trial === failoverAtLast ? world.spec.groups[0]! : random.pick(groups);
+  if (groups.includes(group)) trial(world, world.machine(world.online(group.name)[0]!), group);
+}
+
+/** The carrier has no vote for as long as its lease allows. The group stays untouched. */
+const blip: Trial = (world, carrier, group) => {
+  // The voters may have been unable to promise a stop time when the group was claimed.
+  const { leaseMs, killsFirst } = groupTiming(world.spec, group, carrier.engine!.timing(group.name).stopTimeMs > 0);
+  const forMs = killsFirst ? BLIP_SHARE * leaseMs : leaseMs - worstConfirmationMs(world.spec.timing);
+  const untouched = () => {
+    if (isOnline(carrier, group)) return false;
+    throw new Violation(`${carrier.name} gives ${group.name} up in a blip of ${forMs} ms`);
+  };
+  world.tell(`trial: a blip of ${forMs} ms at ${carrier.name}`);
+  isolate(world, carrier);
+  runUntil(world, forMs, untouched);
+  world.heal();
+  runUntil(world, leaseMs, untouched);
+};
+
+/** The carrier is back right after its lease has ended, and its service is slow to stop. The machine stays on. */
+const confirmedStop: Trial = (world, carrier, group) => {
+  const timing = carrier.engine!.timing(group.name);
+  if (emergencyBudgetMs(timing) < worstConfirmationMs(timing)) return;
+  world.tell(`trial: ${carrier.name} is cut off until its lease of ${group.name} has ended`);
+  expectPatience(world, carrier, group, () => {
+    isolate(world, carrier);
+    runUntil(world, timing.detectionMs, () => !isOnline(carrier, group));
+    world.heal();
+  });
+};
+
+/** The agent is killed and comes back at once, and its service is slow to stop. The machine stays on. */
+const restart: Trial = (world, carrier, group) => {
+  world.tell(`trial: the agent of ${carrier.name} is killed, and restarts`);
+  expectPatience(world, carrier, group, () => {
+    carrier.kill();
+    carrier.start();
+  });
+};
+
+/** The service fails while all other servers are drained. When that is over, the group fails over after all. */
+const failoverAtLast: Trial = (world, carrier, { name: group }) => {
+  const others = world.machines.filter((machine) => machine !== carrier).map(({ name }) => name);
+  const ask = (request: OperatorRequest) => carrier.deliver({ type: "operator", request });
+  world.tell(`trial: ${group} fails on ${carrier.name} while it has nowhere to go`);
+  // A server that cools down takes no group.
+  ask({ op: "reset", group, by: "operator" });
+  for (const server of others) ask({ op: "drain", server, force: false, by: "operator" });
+  world.run(MOMENT_MS);
+  failService(world, carrier, { monitor: LEADER_MONITOR, status: "error", times: 1_000 });
+  world.run(MOMENT_MS);
+  for (const server of others) ask({ op: "undrain", server, by: "operator" });
+  if (!runUntil(world, FAILOVER_MS, () => world.online(group).some((server) => server !== carrier.name))) {
+    throw new Violation(`${group} fails on ${carrier.name}, and stays there although another server is fit again`);
+  }
+  world.serviceFaults.clear();
+};
+
+function expectPatience(world: World, carrier: Machine, { name }: GroupSpec, fault: () => void): void {
+  carrier.manners = { ...CALM, stopsMs: STOPS_MS, slowGroup: name };
+  fault();
+  const { life } = carrier;
+  runUntil(world, 2 * STOPS_MS, () => !carrier.active(name));
+  if (carrier.life !== life) throw new Violation(`${carrier.name} ends although no other server could have ${name}`);
+  carrier.manners = { ...CALM };
+}
+
+function isOnline({ engine }: Machine, { name }: GroupSpec): boolean {
+  return engine?.glance.status(name) === "online";
+}
+
+function isolate(world: World, { name }: Machine): void {
+  for (const other of world.machines) {
+    world.cut(name, other.name);
+    world.cut(other.name, name);
+  }
+  world.tieBreakerReach(name, false);
+  world.witness.reach(name, false);
+}
+
+/** Lets time pass until a condition is met, for at most `mostMs`. Returns whether it is met. */
+function runUntil(world: World, mostMs: number, met: () => boolean): boolean {
+  for (let leftMs = mostMs; leftMs > 0; leftMs -= LOOK_MS) {
+    world.run(Math.min(LOOK_MS, leftMs));
+    if (met()) return true;
+  }
+  return false;
+}
