@@ -4,10 +4,13 @@
  * Everything happens at whole intervals, except that what goes down does so in between. So each server notices the end
  * of a lease as late as it may, and is down as late as it may: nothing is left of the inequality of `timing.ts`.
  */
-import type { ClusterSpec } from "../../core/cluster/spec.ts";
+import type { ClusterSpec, MonitorSpec } from "../../core/cluster/spec.ts";
 import type { Timing } from "../../core/cluster/timing.ts";
 
-/** The servers, with what may decide besides them. `mirrored`: two servers with a copy of the data each. */
+/**
+ * The servers, with what may decide besides them. `mirrored`: two servers with a copy of the data each. `service`: the
+ * group has a `stopTime` and a `check`, on two servers unless it says `three`.
+ */
 export type Small = typeof SMALL[number];
 
 /** All of them. */
@@ -20,11 +23,19 @@ export const SMALL = [
   "mirrored-and-tie-breaker",
   "mirrored-and-witness",
   "mirrored-and-fence",
+  "service-and-tie-breaker",
+  "service-and-witness",
+  "service-on-three",
 ] as const;
 
 /** Whether the group of a cluster has data with a copy on each server. */
 export function isMirrored(small: Small): boolean {
   return small.startsWith("mirrored");
+}
+
+/** Whether the group of a cluster has a `stopTime` and a `check`. */
+export function hasService(small: Small): boolean {
+  return small.startsWith("service");
 }
 
 /** Whether nothing is promised when both sides of a partition reach the tie-breaker. */
@@ -48,10 +59,31 @@ export const SMALL_TIMING: Timing = {
 /** The one group, and its one resource. */
 export const GROUP = "failover1";
 export const RESOURCE = "app1";
+/** The check of that resource. */
+export const CHECK = "answers1";
+
+/** With these the lease lasts 4.6 s, an emergency stop has 2.125 s, and another server may begin at 8 s. */
+const KILL_STOP_MS = 167;
+const STOP_TIME_MS = 2_000;
+
+const CHECK_SPEC: MonitorSpec = {
+  name: CHECK,
+  timing: "active",
+  retries: 0,
+  graceMs: 5_000,
+  checks: { group: GROUP, resource: RESOURCE },
+  recovery: {
+    target: { kind: "resource", group: GROUP, resource: RESOURCE },
+    maxReactivations: 1,
+    maxFailovers: 1,
+    finalAction: "none",
+    onUnknown: "warn",
+  },
+};
 
 /** The file of a cluster. */
 export function smallCluster(small: Small): ClusterSpec {
-  const servers = small === "three" ? ["server1", "server2", "server3"] : ["server1", "server2"];
+  const servers = small.endsWith("three") ? ["server1", "server2", "server3"] : ["server1", "server2"];
   return {
     servers,
     tieBreaker: small.includes("tie-breaker"),
@@ -59,7 +91,8 @@ export function smallCluster(small: Small): ClusterSpec {
     ...(small.endsWith("fence") ? { fence: { wait: "auto" } } : {}),
     timing: SMALL_TIMING,
     emergencyStop: "shutdown",
-    monitors: [],
+    ...(hasService(small) ? { killStopMs: KILL_STOP_MS } : {}),
+    monitors: hasService(small) ? [CHECK_SPEC] : [],
     groups: [{
       name: GROUP,
       servers,
@@ -67,6 +100,7 @@ export function smallCluster(small: Small): ClusterSpec {
       failover: "auto",
       failback: "manual",
       ...(isMirrored(small) ? { mirrored: true } : {}),
+      ...(hasService(small) ? { stopTimeMs: STOP_TIME_MS } : {}),
       resources: [{
         name: RESOURCE,
         address: true,

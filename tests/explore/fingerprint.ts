@@ -6,9 +6,11 @@
 import type { GroupPins } from "../../core/cluster/freeze/pin.ts";
 import type { EngineState } from "../../core/cluster/state.ts";
 import { BOOT_GRACE_MS } from "../../core/cluster/stopping/fencing.ts";
+import { groupTiming } from "../../core/cluster/timing.ts";
 import { GROUP, SMALL_TIMING } from "./clusters.ts";
 import type { Server } from "./server.ts";
 import { type SmallMirror, volumesOf } from "./small_mirror.ts";
+import { keyOf } from "./small_service.ts";
 import { PAGE } from "./small_witness.ts";
 import { bootsOf, type SmallWorld } from "./small_world.ts";
 import { type Branch, BRANCHES_IGNORED, branchOf, type Rule, ruleOf, word } from "./state_rules.ts";
@@ -44,6 +46,8 @@ export class Fingerprints {
   readonly #pinned = new Map<string, number[]>();
   #nowMs = 0;
   #isFenced = false;
+  /** The time by which the `stopTime` of the group makes each wait longer. */
+  #longerMs = 0;
   readonly #lives = new Map<string, number>();
   /** Words in the place of numbers, to see what differs. */
   words: string[] | null = null;
@@ -82,6 +86,7 @@ export class Fingerprints {
     this.#pinned.clear();
     this.#nowMs = world.nowMs;
     this.#isFenced = world.spec.fence !== undefined;
+    this.#longerMs = groupTiming(world.spec, world.spec.groups[0]!).detectionMs - SMALL_TIMING.detectionMs;
     for (const { name, life, boots } of world.servers) {
       this.#lives.set(name, life);
       this.#lives.set(bootsOf(name), boots);
@@ -140,6 +145,8 @@ export class Fingerprints {
     this.#add(server.hanging === null ? 0 : server.hanging === true ? 1 : 2);
     this.#add((server.powered ? 1 : 0) + (server.guarded ? 2 : 0));
     this.#add(word(`${server.fenceFault} ${server.fenced?.stopped}`));
+    if (server.slow) this.#add(word(server.slow.key(this.#nowMs)));
+    if (world.spec.monitors.length > 0) this.#add(word(keyOf(server.service, this.#nowMs)));
     for (const event of server.waiting ?? []) {
       if (event.type === "heartbeat") this.#value(PEERS, event.heartbeat, undefined);
       else if (event.type === "copy") this.#value(COPIES, event.copy, undefined);
@@ -308,7 +315,7 @@ export class Fingerprints {
   #time(ms: number, overMs: number): void {
     if (ms === Infinity) return this.#add(NEVER);
     const agoMs = Math.round(this.#nowMs - ms);
-    this.#add(agoMs >= overMs ? OLD : agoMs);
+    this.#add(agoMs >= overMs + (overMs >= leaseMs ? this.#longerMs : 0) ? OLD : agoMs);
   }
 
   /** The name of one life of a server counts from its latest. */

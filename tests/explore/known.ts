@@ -288,6 +288,31 @@ export const KNOWN: readonly Known[] = [
       repairs: ["start"],
     },
   },
+  {
+    history: "slow_stop_on_a_server_that_is_cut_off",
+    fault: mutant("a voter does not wait for the stop time"),
+    bounds: { small: "service-on-three", only: ["slow-stop", "partition"], budget: 2, haste: AT_REST },
+  },
+  {
+    history: "slow_stop_that_only_the_witness_waits_for",
+    fault: mutant("the record of the witness does not have the stop time"),
+    bounds: { small: "service-and-witness", only: ["slow-stop", "partition"], budget: 3, haste: AT_REST },
+  },
+  {
+    history: "slow_stop_when_the_tie_breaker_changes_sides",
+    fault: mutant("the unbroken run of the tie-breaker does not last for the stop time"),
+    bounds: { small: "service-and-tie-breaker", only: ["slow-stop", "partition"], budget: 3, haste: AT_REST },
+  },
+  {
+    history: "stop_that_outlasts_its_stop_time",
+    fault: mutant("a group gets a long lease, and keeps its long stop"),
+    bounds: { small: "service-on-three", only: ["slow-stop", "hang"], budget: 2, haste: AT_REST },
+  },
+  {
+    history: "confirmed_stop_that_is_cut_off_again",
+    fault: mutant("a stop that became an ordinary one needs no lease"),
+    bounds: { small: "service-on-three", only: ["stuck server=server1", WITHOUT_1], budget: 5, haste: 1 },
+  },
 ];
 
 /** Kept histories that do not fit, and why. */
@@ -296,11 +321,9 @@ export const BEYOND: Readonly<Record<string, string>> = {
   blank_copy_of_a_server_that_is_silent: "no copy is replaced there while only it has everything",
   carrier_that_counts_on_a_longer_wait: "no answers are late there",
   carrier_that_nobody_listened_to: "a stop would have to take longer than a heartbeat interval",
-  confirmed_stop_that_is_cut_off_again: "no service stops slowly there",
-  slow_stop_on_a_server_that_is_cut_off: "no group has a stop time there",
-  slow_stop_that_only_the_witness_waits_for: "no group has a stop time there",
-  slow_stop_when_the_tie_breaker_changes_sides: "no group has a stop time there",
-  stop_that_outlasts_its_stop_time: "no group has a stop time there",
+  dead_agent_whose_service_does_not_stop: "no moment is shorter than an interval",
+  unseen_service_that_outlives_its_switch: "its mend is in the dead man's switch, which is made up here",
+  slow_sweep_beside_an_empty_witness: "no record is deleted there",
   freeze_that_only_its_own_server_remembers: "it was found by the simulator, and nobody has looked for it there yet",
   copy_that_lacked_something_and_a_blank_one: "no copy is replaced there while only it has everything",
   disk_that_fails_before_its_record_arrives: "disks are not slow there",

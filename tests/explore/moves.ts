@@ -3,8 +3,9 @@
  * line of a history.
  */
 import type { OperatorRequest } from "../../core/cluster/events.ts";
-import { GROUP, isMirrored, isWeak, type Small, smallCluster } from "./clusters.ts";
+import { GROUP, hasService, isMirrored, isWeak, type Small, smallCluster } from "./clusters.ts";
 import type { Server } from "./server.ts";
+import { STOP_MANNERS } from "./slow_stop.ts";
 import type { SmallWorld } from "./small_world.ts";
 
 /** The kinds of moves, by which a search is told what may happen: all that must lead to no violation. */
@@ -25,6 +26,7 @@ export const THEMES = [
   "disk",
   "stuck",
   "witness",
+  "service",
 ] as const;
 
 /** A kind of move. `both-sides`: a tie-breaker that both sides of a partition reach, which nothing is promised for. */
@@ -84,8 +86,9 @@ export function movesOf(small: Small): Move[] {
     ...of(
       "kill",
       "kill-and-release",
-      ({ engine, active, guarded, downAtMs }) =>
-        active && guarded && downAtMs === Infinity && !!engine?.switchRelease(GROUP),
+      ({ engine, active, guarded, downAtMs, slow }) =>
+        active && guarded && downAtMs === Infinity && (!slow || (slow.isIdle && slow.manner === "members")) &&
+        !!engine?.switchRelease(GROUP),
       killAndRelease,
     ),
     ...of("lose-disk", "lose-disk", ({ disk }) => disk !== null, (server, world) => {
@@ -122,11 +125,12 @@ export function movesOf(small: Small): Move[] {
     ...of("disk", "disk-hangs", ({ engine, hanging }) => engine !== null && hanging === null, (server) => {
       server.hanging = true;
     }),
-    ...of("stuck", "stuck", ({ engine, stuck, downAtMs }) =>
+    ...of("stuck", "stuck", ({ engine, stuck, downAtMs, slow }) =>
       // A stop that is in flight has been ordered with its time already.
-      engine !== null && !stuck && downAtMs === Infinity, (server) => {
+      engine !== null && !stuck && !slow && downAtMs === Infinity, (server) => {
       server.stuck = true;
     }),
+    ...serviceMoves(small, of),
     {
       text: "arrive",
       theme: "repair",
@@ -152,6 +156,7 @@ function killAndRelease(server: Server, world: SmallWorld): void {
   const release = server.engine!.switchRelease(GROUP)!;
   world.kill(server);
   Object.assign(server, { active: false, downAtMs: Infinity });
+  server.slow?.end();
   const reached = world.servers.filter(({ name }) => !world.cut.includes(`${server.name}>${name}`));
   for (const to of reached) world.deliver(to, { type: "release", release });
   world.settle();
@@ -160,6 +165,28 @@ function killAndRelease(server: Server, world: SmallWorld): void {
 /** An operator wants the group to be frozen, as far as this server knows. */
 function isFrozen({ engine }: Server): boolean {
   return engine?.glance.intent(GROUP)?.frozen !== undefined;
+}
+
+/** Any service may be slow to stop. One with a check may also be slow to start, and crash. */
+function serviceMoves(small: Small, of: Of): Move[] {
+  const isQuick = ({ engine, waiting, stuck, slow, downAtMs }: Server) =>
+    engine !== null && waiting === null && !stuck && !slow && downAtMs === Infinity;
+  const stops = STOP_MANNERS.filter((manner) => manner !== "too-long" || hasService(small)).flatMap((manner) =>
+    of("service", `slow-stop ${manner}`, isQuick, (server, world) => world.slowDown(server, manner))
+  );
+  if (!hasService(small)) return stops;
+  return [
+    ...stops,
+    ...of("service", "slow-start", ({ powered, service }) => powered && !service.startsSlowly, (server) => {
+      server.service = { ...server.service, startsSlowly: true };
+    }),
+    ...of(
+      "service",
+      "service-crashes",
+      ({ active, service }) => active && service.answered && service.servesMs !== Infinity,
+      (server) => void (server.service = { ...server.service, servesMs: Infinity }),
+    ),
+  ];
 }
 
 function fenceMoves(of: Of): Move[] {

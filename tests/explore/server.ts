@@ -5,6 +5,8 @@
 import { Engine } from "../../core/cluster/engine.ts";
 import type { Event } from "../../core/cluster/events.ts";
 import type { DurableState, Write } from "../../core/cluster/votes/durable.ts";
+import type { SlowStop } from "./slow_stop.ts";
+import { NEW_SERVICE, type SmallService } from "./small_service.ts";
 
 /**
  * `lost`: nobody is stopped, which takes time to find out. `late`: the other server is stopped, and the answer comes
@@ -36,6 +38,9 @@ export class Server {
   hanging: Write | true | null = null;
   /** True if nothing can be stopped here before the machine ends. */
   stuck = false;
+  /** The stop of a service that is slow until the machine ends; null: it is quick. Each copy has its own. */
+  slow: SlowStop | null = null;
+  service: SmallService = NEW_SERVICE;
   /** False while the machine is off. */
   powered = true;
   /** Counts the boots of the machine. */
@@ -58,6 +63,7 @@ export class Server {
   fork(): Server {
     const copy: Server = Object.assign(Object.create(Server.prototype), this);
     if (this.engine) copy.shared = this.shared = true;
+    copy.slow = this.slow?.fork() ?? null;
     return copy;
   }
 
@@ -70,6 +76,8 @@ export class Server {
     this.sweeping = false;
     this.hanging = null;
     this.fenced = null;
+    if (this.slow) this.slow.answer = null;
+    if (this.service.checked) this.service = { ...this.service, checked: false };
   }
 
   /** Returns what the fence says of an order at once; null: it says it later. */

@@ -14,7 +14,9 @@ import type { Copy } from "../../core/cluster/copies/copy.ts";
 import { GROUP, RESOURCE } from "./clusters.ts";
 import { Freezes } from "./freezes.ts";
 import { Server } from "./server.ts";
+import { SlowStop, type StopManner } from "./slow_stop.ts";
 import { type MirrorWorld, SmallMirror } from "./small_mirror.ts";
+import { check, judge, NEW_SERVICE, started } from "./small_service.ts";
 import { answerOf, type Page } from "./small_witness.ts";
 
 /**
@@ -109,7 +111,10 @@ export class SmallWorld implements MirrorWorld {
   /** The agent dies. What is up goes down as late as the dead man's switch may take. */
   kill(server: Server): void {
     server.end();
-    if (server.active && server.guarded) server.downAtMs = Math.min(server.downAtMs, this.nowMs + STOP_MS);
+    if (server.active && server.guarded) {
+      if (server.slow) server.slow.fire(this.nowMs);
+      else server.downAtMs = Math.min(server.downAtMs, this.nowMs + STOP_MS);
+    }
     this.say(server, "The agent ends.");
   }
 
@@ -119,6 +124,8 @@ export class SmallWorld implements MirrorWorld {
     server.active = false;
     server.downAtMs = Infinity;
     server.stuck = false;
+    server.slow = null;
+    server.service = NEW_SERVICE;
     server.powered = false;
     server.guarded = true;
   }
@@ -127,9 +134,16 @@ export class SmallWorld implements MirrorWorld {
   hang(server: Server): void {
     server.waiting = [];
     const untilMs = server.engine?.leaseUntilMs(GROUP) ?? -Infinity;
-    if (server.active && server.guarded && server.downAtMs === Infinity) {
-      server.downAtMs = Math.max(this.nowMs, untilMs + this.spec.timing.pauseMs) + STOP_MS;
-    }
+    if (!server.active || !server.guarded || server.downAtMs !== Infinity) return;
+    const firesMs = Math.max(this.nowMs, untilMs + this.spec.timing.pauseMs);
+    if (server.slow) server.slow.fireAt(firesMs);
+    else server.downAtMs = firesMs + STOP_MS;
+  }
+
+  /** From now on the service of a server is slow to stop. */
+  slowDown(server: Server, manner: StopManner): void {
+    server.slow = new SlowStop(manner);
+    this.#tell(server);
   }
 
   /** It goes on, with the clock or with what has waited. */
@@ -137,6 +151,7 @@ export class SmallWorld implements MirrorWorld {
     const waiting = server.waiting ?? [];
     server.waiting = null;
     // The switch has been told in time that the lease goes on.
+    server.slow?.fireAt(Infinity);
     if (server.active && server.stopping === null && server.downAtMs > this.nowMs + STOP_MS) server.downAtMs = Infinity;
     if (!eventsFirst) this.deliver(server, { type: "tick" });
     for (const event of waiting) this.deliver(server, event);
@@ -181,9 +196,11 @@ export class SmallWorld implements MirrorWorld {
   pass(): void {
     const nextMs = this.nowMs + this.spec.timing.intervalMs;
     for (const server of this.servers) if (server.downAtMs < nextMs) this.#goDown(server);
+    this.#goOnStopping(nextMs);
     this.nowMs = nextMs;
     this.mirror?.pass(this);
     for (const server of this.servers) this.deliver(server, { type: "tick" });
+    for (const server of this.servers) this.#check(server);
     this.settle();
     if (this.spec.tieBreaker) {
       for (const server of this.servers) {
@@ -203,6 +220,8 @@ export class SmallWorld implements MirrorWorld {
     const output = engine.step(event, this.nowMs);
     if (this.told) { for (const reason of output.reasons) this.say(server, sentenceOf(reason)); }
     this.freezes.heard(server, output.reasons);
+    if (this.spec.monitors.length > 0) judge(server.name, server.service, output.reasons);
+    this.#tell(server);
     if (output.reasons.some(({ kind }) => kind === "operator-discards")) this.mirror?.giveUp();
     const write = output.persist;
     // One that only tries the disk has nothing to say that could be lost.
@@ -266,7 +285,9 @@ export class SmallWorld implements MirrorWorld {
     server.sweeping = server.active;
     if (!server.active) return this.deliver(server, { type: "swept", group: GROUP });
     this.freezes.stops(server);
-    server.downAtMs = Math.min(server.downAtMs, this.nowMs + STOP_MS);
+    const slow = this.#awaited(server);
+    if (slow) slow.ask(this.nowMs, { type: "swept", group: GROUP });
+    else server.downAtMs = Math.min(server.downAtMs, this.nowMs + STOP_MS);
   }
 
   #send(from: Server, heartbeat: Heartbeat): void {
@@ -283,17 +304,12 @@ export class SmallWorld implements MirrorWorld {
       case "activate":
         return this.#activate(server, command);
       case "deactivate":
-        this.freezes.stops(server);
-        if (server.stuck) return;
-        server.active = false;
-        this.mirror?.demote(this);
-        this.#queue.push([server, { type: "deactivated", group: GROUP, resource: RESOURCE, epoch: command.epoch }]);
-        return;
+        return this.#deactivate(server, command);
       case "emergency-stop":
-        this.freezes.stops(server);
-        server.stopping = command.epoch;
-        server.downAtMs = Math.min(server.downAtMs, this.nowMs + (server.stuck ? command.budgetMs : STOP_MS));
-        return;
+        return this.#emergencyStop(server, command);
+      case "monitor":
+        server.service = { ...server.service, checked: command.run };
+        return command.grace ? this.#check(server) : undefined;
       case "witness-read":
       case "witness-write":
         return this.#ask(server, command);
@@ -323,6 +339,8 @@ export class SmallWorld implements MirrorWorld {
     server.active = true;
     server.downAtMs = Infinity;
     server.raising = epoch;
+    if (this.spec.monitors.length > 0) server.service = started(server.service, this.nowMs);
+    this.#tell(server);
     this.freezes.starts(server);
     this.#judge(server, epoch);
     if (!this.mirror) return this.promoted(server);
@@ -330,6 +348,69 @@ export class SmallWorld implements MirrorWorld {
     if (problem === undefined) return;
     const failure = { code: 5, message: problem };
     this.#queue.push([server, { type: "activated", group: GROUP, resource: RESOURCE, epoch, failure }]);
+  }
+
+  #deactivate(server: Server, { epoch, confirmed }: Extract<Command, { do: "deactivate" }>): void {
+    this.freezes.stops(server);
+    if (server.stuck && server.active) return;
+    const answer = { type: "deactivated", group: GROUP, resource: RESOURCE, epoch } as const;
+    const slow = this.#awaited(server);
+    if (confirmed) slow?.rearm();
+    if (slow) return slow.ask(this.nowMs, answer);
+    server.active = false;
+    server.slow?.end();
+    this.mirror?.demote(this);
+    this.#queue.push([server, answer]);
+  }
+
+  #emergencyStop(server: Server, { epoch, budgetMs }: Extract<Command, { do: "emergency-stop" }>): void {
+    this.freezes.stops(server);
+    const slow = this.#awaited(server);
+    if (slow) return slow.hurry(this.nowMs, budgetMs, { type: "emergency-stopped", group: GROUP, epoch });
+    server.stopping = epoch;
+    server.downAtMs = Math.min(server.downAtMs, this.nowMs + (server.stuck ? budgetMs : STOP_MS));
+  }
+
+  /** Returns the slow stop for which an agent would have to wait; null if there is none. */
+  #awaited({ active, slow }: Server): SlowStop | null {
+    return active && slow?.manner !== "early" ? slow : null;
+  }
+
+  /** Tells the switch of a slow service how long the lease lasts. */
+  #tell({ active, slow, engine }: Server): void {
+    if (active && slow && engine) slow.tell(engine.leaseUntilMs(GROUP), engine.timing(GROUP));
+  }
+
+  /** Lets all happen to slow stops that is due before `untilMs`, in its order. */
+  #goOnStopping(untilMs: number): void {
+    for (;;) {
+      const [server] = this.servers.filter(({ slow }) => slow && slow.next.atMs < untilMs)
+        .sort((a, b) => a.slow!.next.atMs - b.slow!.next.atMs);
+      if (!server?.slow) return;
+      const { slow } = server, { answer, next: { what, atMs } } = slow;
+      this.nowMs = Math.max(this.nowMs, atMs);
+      if (what === "fires") slow.fire(this.nowMs);
+      else if (what === "last-resort") this.powerOff(server);
+      else if (what === "over") {
+        slow.over();
+        this.deliver(server, { type: "tick" });
+      } else {
+        slow.end();
+        server.active = false;
+        if (answer?.type === "swept") server.sweeping = false;
+        if (answer?.type === "deactivated") this.mirror?.demote(this);
+        if (answer) this.deliver(server, answer);
+      }
+      this.settle();
+    }
+  }
+
+  /** Lets the check of a server ask its service, if it runs. */
+  #check(server: Server): void {
+    if (!server.service.checked || server.waiting) return;
+    const { service, event } = check(server.service, this.nowMs);
+    server.service = service;
+    this.#queue.push([server, event]);
   }
 
   /** Stops another server, and says so at once unless something is wrong with the fence. */
@@ -349,6 +430,7 @@ export class SmallWorld implements MirrorWorld {
       return this.deliver(server, { type: "tick" });
     }
     server.active = false;
+    server.slow?.end();
     server.stopping = null;
     server.sweeping = false;
     if (sweeping) this.deliver(server, { type: "swept", group: GROUP });
@@ -388,7 +470,9 @@ export class SmallWorld implements MirrorWorld {
         const { run, frozen } = disk?.intents[GROUP] ?? {};
         return engine && !waiting && hanging === null && fenced === null && run !== false && frozen === undefined;
       });
-    this.idle = well && !this.servers.some(({ active }) => active) ? this.idle + 1 : 0;
+    // A service that can't be stopped can't be recovered either.
+    const serves = ({ active, stuck, service }: Server) => active && (stuck || service.servesMs !== Infinity);
+    this.idle = well && !this.servers.some(serves) ? this.idle + 1 : 0;
     if (this.idle > MOST_IDLE) throw new Violation(`nobody carries ${GROUP}, and nothing is wrong`);
   }
 }

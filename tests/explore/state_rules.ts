@@ -2,6 +2,7 @@
  * The role of each field of an engine's state in the comparison of two (`fingerprint.ts`). Whatever is not named here
  * counts as it is. So a new field can only make equal worlds look different, which costs time and nothing else.
  */
+import { patienceMs } from "../../core/cluster/stopping/last_resort.ts";
 import { SMALL_TIMING } from "./clusters.ts";
 
 const { intervalMs, leaseMs, detectionMs } = SMALL_TIMING;
@@ -83,6 +84,7 @@ const OVER_AFTER_MS: Readonly<Record<string, number>> = {
   "groups.endedMs": 0,
   "groups.nextClaimMs": 0,
   "groups.promisingMs": leaseMs,
+  "groups.relaxedMs": patienceMs({ stopTimeMs: 0 }),
   "groups.sinceMs": 0,
   "heartbeats.nextMs": 0,
   "lateness.latestMs": detectionMs,
@@ -125,6 +127,10 @@ const LENGTHS: ReadonlySet<string> = new Set([
   "pauseMs",
   "stopMs",
   "stopTimeMs",
+  // The waits that are named and promised for it.
+  "needsMs",
+  "waitsMs",
+  "wantedWaitMs",
 ]);
 
 /** Sentences of which only matters whether they are there. */
@@ -185,7 +191,7 @@ function newRule(branch: Branch, field: string): Rule {
     ? "ignored"
     : field.endsWith("Ms") && !LENGTHS.has(field)
     ? "time"
-    : field === "tries" || path === "fencing.failures"
+    : field === "tries" || path === "fencing.failures" || path === "monitors.failures"
     ? "few"
     : EPOCHS.has(field)
     ? "epoch"

@@ -1,0 +1,122 @@
+/**
+ * A service of a small world that needs more than two intervals to stop. A kill, and the end of its machine, come as
+ * late as the budget allows (`stop_budget.ts`), so a dead man's switch gives it the rest of the lease.
+ */
+import type { Event } from "../../core/cluster/events.ts";
+import { deadlineMs, powerMs } from "../../core/cluster/stopping/stop_budget.ts";
+import type { GroupTiming } from "../../core/cluster/timing.ts";
+
+/**
+ * `unseen`: its stop command takes the time, and nothing can kill it. `members`: the command returns at once, and Baton
+ * waits for the processes or kills them. `early`: the command returns at once, and Baton sees no process. Then a living
+ * agent has only the word of the command, and after a switch the service ends by itself before the others may begin.
+ * `too-long`: as `unseen`, but it outlasts a `stopTime`.
+ */
+export const STOP_MANNERS = ["unseen", "members", "early", "too-long"] as const;
+
+/** One of {@linkcode STOP_MANNERS}. */
+export type StopManner = typeof STOP_MANNERS[number];
+
+/** The time from the first request to stop until the service is down, in milliseconds. It just fits a `stopTime`. */
+const STOPS_MS = 2_100;
+const TOO_LONG_MS = 4_100;
+
+/** The times of a stop; Infinity: it is not due. */
+const NOTHING_DUE = {
+  /** The service ends, by itself or by a kill. */
+  endsMs: Infinity,
+  /** The time of the agent's emergency stop is over. */
+  overMs: Infinity,
+  /** The switch fires, because the agent hangs. */
+  firesMs: Infinity,
+};
+
+/** The next thing that happens to a slow stop. */
+export type StopEvent = "ends" | "over" | "fires" | "last-resort";
+
+/** The stop of the service on one server. */
+export class SlowStop {
+  #due = NOTHING_DUE;
+  /** When the last resort of the switch has ended the machine, by what the agents have told it. */
+  #offMs = -Infinity;
+  #fired = false;
+  /** The event for the agent when the service is down; null if it waits for none. */
+  answer: Event | null = null;
+
+  constructor(readonly manner: StopManner) {}
+
+  /** Returns a copy that can go another way. */
+  fork(): SlowStop {
+    const copy = new SlowStop(this.manner);
+    [copy.#due, copy.#offMs, copy.#fired, copy.answer] = [this.#due, this.#offMs, this.#fired, this.answer];
+    return copy;
+  }
+
+  /** True while nobody has asked the service to stop. */
+  get isIdle(): boolean {
+    return this.#due.endsMs === Infinity && this.#due.firesMs === Infinity;
+  }
+
+  /** Tells the switch the end of a lease. */
+  tell(untilMs: number, timing: GroupTiming): void {
+    this.#offMs = Math.max(this.#offMs, deadlineMs(untilMs, timing) + powerMs(timing.stopMs, timing.stopTimeMs));
+  }
+
+  /** Begins an ordinary stop, which ends the time of an emergency stop. */
+  ask(nowMs: number, answer: Event | null): void {
+    const stopsMs = this.manner === "too-long" ? TOO_LONG_MS : STOPS_MS;
+    this.#due = { ...this.#due, endsMs: Math.min(this.#due.endsMs, nowMs + stopsMs), overMs: Infinity };
+    this.answer = answer;
+  }
+
+  /** Begins an emergency stop. */
+  hurry(nowMs: number, budgetMs: number, answer: Event): void {
+    this.ask(nowMs, answer);
+    this.#due = { ...this.#due, overMs: nowMs + budgetMs };
+  }
+
+  /** Lets the switch fire at a time, or never. */
+  fireAt(firesMs: number): void {
+    if (!this.#fired) this.#due = { ...this.#due, firesMs };
+  }
+
+  /** Fires the switch. */
+  fire(nowMs: number): void {
+    this.ask(nowMs, this.answer);
+    this.#due = { ...this.#due, firesMs: Infinity };
+    this.#fired = true;
+  }
+
+  /** Replaces a switch that has fired by a new one. */
+  rearm(): void {
+    this.#fired = false;
+  }
+
+  /** Notes that the service is down. */
+  end(): void {
+    [this.#due, this.#offMs, this.#fired, this.answer] = [NOTHING_DUE, -Infinity, false, null];
+  }
+
+  /** Returns what happens next, and when. */
+  get next(): { what: StopEvent; atMs: number } {
+    const { endsMs, overMs, firesMs } = this.#due;
+    const offMs = this.#fired ? this.#offMs : Infinity;
+    const atMs = Math.min(endsMs, overMs, firesMs, offMs);
+    if (atMs === endsMs) return { what: "ends", atMs };
+    if (atMs === firesMs) return { what: "fires", atMs };
+    // A kill is done just in time.
+    if (atMs === overMs) return this.manner === "members" ? { what: "ends", atMs: atMs - 1 } : { what: "over", atMs };
+    return { what: this.manner === "members" || this.manner === "early" ? "ends" : "last-resort", atMs };
+  }
+
+  /** Notes that the time of an emergency stop is over. */
+  over(): void {
+    this.#due = { ...this.#due, overMs: Infinity };
+  }
+
+  /** Returns the facts on which the future depends. */
+  key(nowMs: number): string {
+    const times = [...Object.values(this.#due), this.#offMs].map((ms) => Math.max(0, ms - nowMs));
+    return `${this.manner} ${times.join()} ${this.#fired} ${this.answer?.type}`;
+  }
+}
