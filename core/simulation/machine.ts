@@ -147,6 +147,10 @@ export class Machine implements Server {
     return this.#work.lingers(group);
   }
 
+  holdsVerdict(monitor: string): boolean {
+    return this.#processor.holds(monitor);
+  }
+
   carries(group: string, resource: string): boolean {
     return this.on.get(group)?.has(resource) ?? false;
   }

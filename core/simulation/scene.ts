@@ -49,6 +49,8 @@ export interface Server {
   active(group: string): boolean;
   /** Returns whether processes of the group have outlived its stop here. */
   lingers(group: string): boolean;
+  /** Returns whether a verdict of the monitor waits for the agent. Its next check begins only afterwards. */
+  holdsVerdict(monitor: string): boolean;
   /** Returns whether the resource is up here. */
   carries(group: string, resource: string): boolean;
   /** Returns whether the group has a dead man's switch, if it is up. */

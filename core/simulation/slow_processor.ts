@@ -44,6 +44,11 @@ export class SlowProcessor {
     return true;
   }
 
+  /** Returns whether a verdict of the monitor waits. */
+  holds(monitor: string): boolean {
+    return this.#row.some((event) => event.type === "verdict" && event.monitor === monitor);
+  }
+
   /** Drops everything, because the process has ended. */
   abandon(): void {
     this.#row = [];

@@ -8,18 +8,19 @@
  *
  * @module
  */
-import { blindnessOf, type Members } from "../cluster/stopping/sight.ts";
+import { blindnessAfter, type Members } from "../cluster/stopping/sight.ts";
 import type { Sight } from "./manners.ts";
 import type { Scene, Server } from "./scene.ts";
 
 /** The processes that an agent finds after the start of a service. */
+const SEEN: Members = { all: ["app (100)"], clients: [], outside: [], logins: [] };
 const MEMBERS: Readonly<Record<Sight, Members>> = {
-  seen: { all: ["app (100)"], outside: [], logins: [] },
-  "no-member": { all: [], outside: [], logins: [] },
-  "no-cgroup": { all: ["app (100)"], outside: undefined, logins: [] },
-  client: { all: ["docker (100)"], outside: [], logins: [] },
-  escaped: { all: ["app (100)", "app (101)"], outside: ["app (101)"], logins: [] },
-  login: { all: ["su (100)"], outside: [], logins: ["session-c1.scope"] },
+  seen: SEEN,
+  "no-member": { ...SEEN, all: [] },
+  "no-cgroup": { ...SEEN, outside: undefined },
+  client: { ...SEEN, clients: SEEN.all },
+  escaped: { ...SEEN, outside: SEEN.all },
+  login: { ...SEEN, logins: ["session-c1.scope"] },
 };
 
 /** The slow services of a machine. */
@@ -41,10 +42,10 @@ export class SlowStops {
     return this.machine.manners.sight === "seen";
   }
 
-  /** Returns whether the agent lets the switch of a group release it. */
+  /** Returns whether the agent believes that it sees all processes of a group. */
   isVouchedFor(group: string): boolean {
     const members = MEMBERS[this.isSlow(group) ? this.machine.manners.sight ?? "no-member" : "seen"];
-    return blindnessOf({ type: "script", isDropIn: false, hasCommand: true }, members) === undefined;
+    return blindnessAfter(members) === undefined;
   }
 
   /** Asks a service to stop. Returns the time until Baton finds it down without a kill; 0 if it is not slow. */

@@ -40,12 +40,12 @@ export class SlowSwitches {
   constructor(private readonly machine: Server, private readonly world: Scene, private readonly stops: SlowStops) {}
 
   /** Lets the agent tell the switch of a group the deadline that follows from its lease. */
-  tell(group: string): void {
+  tell(group: string, timing: GroupTiming): void {
     const { engine, clockMs, rate } = this.machine;
     const leftMs = (engine?.leaseUntilMs(group) ?? -Infinity) - clockMs;
     // Each lease was told while it lasted, also before the service became slow.
     if (!engine || (leftMs <= 0 && this.#deadlinesMs.has(group))) return;
-    const atMs = this.world.nowMs + deadlineMs(leftMs, engine.timing(group)) / rate;
+    const atMs = this.world.nowMs + deadlineMs(leftMs, timing) / rate;
     this.#deadlinesMs.set(group, Math.max(atMs, this.#deadlinesMs.get(group) ?? -Infinity));
   }
 

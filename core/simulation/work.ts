@@ -77,6 +77,8 @@ export class Work {
   readonly #stopSinceMs = new Map<string, number>();
   /** Group -> the times of its dead man's switch. */
   readonly #timing = new Map<string, GroupTiming>();
+  /** The groups whose switches this agent has armed. */
+  readonly #armed = new Set<string>();
   readonly #releases: SwitchReleases;
   readonly #stops: SlowStops;
   readonly #switches: SlowSwitches;
@@ -92,6 +94,7 @@ export class Work {
   abandon(): void {
     this.#orders.clear();
     this.#guarding.clear();
+    this.#armed.clear();
   }
 
   /** Turns everything off at once. */
@@ -163,6 +166,7 @@ export class Work {
 
   #arm(group: string): void {
     if (this.machine.engine) this.#timing.set(group, this.machine.engine.timing(group));
+    this.#armed.add(group);
   }
 
   /** Removes what an earlier process may have left of the group, after the switch of that process. */
@@ -215,8 +219,13 @@ export class Work {
 
   /** Tells the switches how long the leases last. Only those of slow services come near their deadlines. */
   live(): void {
-    if (this.machine.manners.stopsMs === undefined) return;
-    for (const [group, resources] of this.on) if (resources.size > 0) this.#switches.tell(group);
+    const { engine, manners } = this.machine;
+    if (!engine || manners.stopsMs === undefined) return;
+    for (const [group, resources] of this.on) {
+      if (resources.size > 0) {
+        this.#switches.tell(group, this.#armed.has(group) ? this.#timingOf(group) : engine.timing(group));
+      }
+    }
   }
 
   /** Returns whether the dead man's switch of the group is armed while it is up. */
@@ -281,7 +290,7 @@ export class Work {
     this.on.set(group, resources);
     if (resources.size === 0) this.#unguarded.delete(group);
     this.#stops.started(group);
-    this.#arm(group);
+    if (resources.size === 0) this.#arm(group);
     if (resources.size === 0 && command.attempt === 1) {
       this.world.invariants.begins(this.machine, group, command.cause);
     }
@@ -291,6 +300,7 @@ export class Work {
     const failure = this.#failure(this.trouble.activate, resource, this.machine.manners.activateFails);
     const answer = (problem?: Failure) => {
       if (!problem && !this.#missing(group)) this.#releases.settle(group);
+      if (!problem && !address && !this.#stops.isVouchedFor(group)) this.machine.deliver({ type: "unseen", group });
       this.#answer({ type: "activated", group, resource, epoch }, problem);
     };
     const { cloud } = this.world;

@@ -18,6 +18,8 @@ export interface Mutant extends Fault {
   kind?: Kind;
   /** True to draw only histories with mirrored data. */
   mirrored?: true;
+  /** True to draw only histories whose services are slow to start and to stop. */
+  services?: true;
   /**
    * A kept history (`tests/scenarios/histories`) that is played in the place of drawn ones, which would be too many.
    */

@@ -1,6 +1,6 @@
 /**
- * Runs histories until one breaks an invariant; for the engine with a fault in it. Arguments: `drawn` or
- * `mirrored`, how many seeds, the kind of cluster or `any`, and the seed to begin with; or `plan` and one. Then `shrink`
+ * Runs histories until one breaks an invariant; for the engine with a fault in it. Arguments: `drawn`, `mirrored` or
+ * `services`, how many seeds, the kind of cluster or `any`, and the seed to begin with; or `plan` and one. Then `shrink`
  * to make the history short. Prints one line of JSON.
  */
 import { formatPlan, parsePlan } from "../../core/simulation/plan.ts";
@@ -15,7 +15,7 @@ const shrinking = more.at(-1) === "shrink";
 function* histories(): Generator<HistoryResult> {
   const [first = "", kind = "", likely = ""] = more;
   if (what === "plan") return yield play(parsePlan(first));
-  const wish = { kind: isKind(kind) ? kind : undefined, mirrored: what === "mirrored" };
+  const wish = { kind: isKind(kind) ? kind : undefined, mirrored: what === "mirrored", services: what === "services" };
   const seeds = Array.from({ length: Number(first) }, (_, index) => (Number(likely) - 1 + index) % Number(first) + 1);
   for (const seed of seeds) yield history(seed, wish);
 }

@@ -321,6 +321,10 @@ export const MUTANTS: readonly Mutant[] = [
 /** Faults that no history shows, and why. */
 export const HARMLESS: readonly { name: string; why: string }[] = [
   {
+    name: "a holder that restarts writes to the witness from the first moment of its sweep",
+    why: "the wait only saves a write. The law itself is in tests/unit/cluster/witness_sweep_test.ts",
+  },
+  {
     name: "what an operator has given up once is given up for ever",
     why: "the request also ends when its server could not win the group any more, and only then another one goes on",
   },

@@ -47,10 +47,8 @@ export const MUTANTS_OF_STOP_TIMES: readonly Mutant[] = [
     name: "a server without a lease creates a deleted record of the witness again",
     within: 1,
     file: "votes/witness.ts",
-    // The wait at the start of a sweep goes too, because it outlasts the sweep of this history.
-    from: "if (lease.endedMs !== null && record === null) return undefined;\n" +
-      '    // Most sweeps are over at once.\n    if (run.phase === "sweeping" &&',
-    to: "if (false &&",
-    history: "forgetful_vote_beside_an_empty_witness.txt",
+    from: "if (lease.endedMs !== null && record === null) return undefined;",
+    to: "",
+    history: "slow_sweep_beside_an_empty_witness.txt",
   },
 ];

@@ -5,7 +5,7 @@
 import type { OperatorRequest } from "../../core/cluster/events.ts";
 import type { GroupSpec } from "../../core/cluster/spec.ts";
 import { emergencyBudgetMs } from "../../core/cluster/stopping/emergency_stop.ts";
-import { groupTiming, worstConfirmationMs } from "../../core/cluster/timing.ts";
+import { worstConfirmationMs } from "../../core/cluster/timing.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { CALM } from "../../core/simulation/manners.ts";
 import { failService } from "../../core/simulation/service_fault.ts";
@@ -29,19 +29,19 @@ type Trial = (world: World, carrier: Machine, group: GroupSpec) => void;
 /** Tries one promise. */
 export function tryPromise(world: World): void {
   const random = world.streams("trial");
+  if (world.machines.length < 2) return;
+  if (world.spec.groups[0]!.healthy) return failback(world, world.spec.groups[0]!);
   // A group that may go back by itself does not stay where it is.
   const groups = world.spec.groups.filter(({ failback }) => failback === "manual");
-  if (groups.length === 0 || world.machines.length < 2) return;
   // A fence ends a server that is cut off, as it is meant to.
   const trial = random.pick([restart, ...world.spec.fence ? [] : [blip, confirmedStop], failoverAtLast]);
   const group = trial === failoverAtLast ? world.spec.groups[0]! : random.pick(groups);
-  if (groups.includes(group)) trial(world, world.machine(world.online(group.name)[0]!), group);
+  trial(world, world.machine(world.online(group.name)[0]!), group);
 }
 
 /** The carrier has no vote for as long as its lease allows. The group stays untouched. */
 const blip: Trial = (world, carrier, group) => {
-  // The voters may have been unable to promise a stop time when the group was claimed.
-  const { leaseMs, killsFirst } = groupTiming(world.spec, group, carrier.engine!.timing(group.name).stopTimeMs > 0);
+  const { leaseMs, killsFirst } = carrier.engine!.timing(group.name);
   const forMs = killsFirst ? BLIP_SHARE * leaseMs : leaseMs - worstConfirmationMs(world.spec.timing);
   const untouched = () => {
     if (isOnline(carrier, group)) return false;
@@ -92,6 +92,25 @@ const failoverAtLast: Trial = (world, carrier, { name: group }) => {
   }
   world.serviceFaults.clear();
 };
+
+/** The group is moved away, and its first server restarts with slow checks. It gets the group back after those. */
+function failback(world: World, { name: group, servers: [first, to] }: GroupSpec): void {
+  const preferred = world.machine(first!);
+  const lateMs = 3 * world.spec.timing.detectionMs;
+  world.tell(`trial: ${group} is moved to ${to}, and ${first} restarts`);
+  // A server with errors gets no group back.
+  preferred.deliver({ type: "operator", request: { op: "reset", group, by: "operator" } });
+  preferred.deliver({ type: "operator", request: { op: "move", group, to: to!, by: "operator" } });
+  world.run(MOMENT_MS);
+  world.openServices().firstVerdictMs = [lateMs, lateMs];
+  preferred.crash();
+  preferred.start();
+  world.run(lateMs);
+  world.openServices().firstVerdictMs = [0, 0];
+  if (!runUntil(world, FAILOVER_MS, () => world.online(group).includes(preferred.name))) {
+    throw new Violation(`${group} does not go back to ${first}, whose checks have passed`);
+  }
+}
 
 function expectPatience(world: World, carrier: Machine, { name }: GroupSpec, fault: () => void): void {
   carrier.manners = { ...CALM, stopsMs: STOPS_MS, slowGroup: name };

@@ -1,0 +1,26 @@
+/** A holder that restarts asks the witness for confirmations only if its sweep takes long. */
+import assert from "node:assert/strict";
+import { World } from "../../../core/simulation/world.ts";
+import { clusterOf } from "../../sim/kinds.ts";
+
+/** Returns whether the next agent of the carrier has written to the witness after `ms` of a long sweep. */
+function hasWritten(ms: number): boolean {
+  const world = new World(clusterOf("two-and-witness", 1), 1);
+  world.startAll();
+  world.run(5_000);
+  const [carrier, before] = [world.machine("server1"), world.witness.record("failover1")];
+  world.machine("server2").crash();
+  carrier.kill();
+  carrier.manners.sweepMs = 5_000;
+  carrier.start();
+  world.run(ms);
+  return world.witness.record("failover1") !== before;
+}
+
+Deno.test("the first interval of a sweep costs no write to the witness", () => {
+  assert.equal(hasWritten(190), false);
+});
+
+Deno.test("a longer sweep is confirmed by the witness", () => {
+  assert.equal(hasWritten(500), true);
+});
