@@ -306,7 +306,7 @@ export const KNOWN: readonly Known[] = [
   {
     history: "stop_that_outlasts_its_stop_time",
     fault: mutant("a group gets a long lease, and keeps its long stop"),
-    bounds: { small: "service-on-three", only: ["slow-stop", "hang"], budget: 2, haste: AT_REST },
+    bounds: inTurn("service-on-three", ["slow-stop too-long", "move to=server2", "hang"]),
   },
   {
     history: "confirmed_stop_that_is_cut_off_again",
@@ -333,6 +333,7 @@ export const BEYOND: Readonly<Record<string, string>> = {
   forgotten_failure_beside_a_replaced_volume: "no copy is replaced there while only it has everything",
   group_between_two_drained_servers: "nobody drains a server there",
   pin_that_only_the_witness_tells: "no server loses its disk twice there",
+  slow_carrier_whose_stop_is_confirmed_again_and_again: "processors are not slow",
   servers_that_call_each_other_late: "processors are not slow",
   epoch_won_just_before_a_loss_of_power: "no write is torn there",
   vote_used_for_a_group_that_its_server_does_not_know: "all have the same file",

@@ -82,6 +82,7 @@ export function movesOf(small: Small): Move[] {
       possible: ({ late }) => late === null,
       act: (world) => void (world.late = { from, to, heartbeat: null }),
     })),
+    ...serviceMoves(small, of),
     ...of("kill", "kill", ({ engine }) => engine !== null, (server, world) => world.kill(server)),
     ...of(
       "kill",
@@ -130,7 +131,6 @@ export function movesOf(small: Small): Move[] {
       engine !== null && !stuck && !slow && downAtMs === Infinity, (server) => {
       server.stuck = true;
     }),
-    ...serviceMoves(small, of),
     {
       text: "arrive",
       theme: "repair",

@@ -2,7 +2,7 @@
  * The role of each field of an engine's state in the comparison of two (`fingerprint.ts`). Whatever is not named here
  * counts as it is. So a new field can only make equal worlds look different, which costs time and nothing else.
  */
-import { patienceMs } from "../../core/cluster/stopping/last_resort.ts";
+import { MOST_RELAXATIONS, patienceMs } from "../../core/cluster/stopping/last_resort.ts";
 import { SMALL_TIMING } from "./clusters.ts";
 
 const { intervalMs, leaseMs, detectionMs } = SMALL_TIMING;
@@ -156,7 +156,7 @@ export interface Branch {
 }
 
 /** From here on one more try makes no difference (`last_resort.ts`, and the longest pause of `fencing.ts`). */
-const FEW: Readonly<Record<string, number>> = { tries: 3, failures: 5 };
+const FEW: Readonly<Record<string, number>> = { tries: 3, relaxations: MOST_RELAXATIONS, failures: 5 };
 const WORDS = new Map<string, number>();
 /** Returns a number for a word, the same in every process. */
 export function word(text: string): number {
@@ -191,7 +191,7 @@ function newRule(branch: Branch, field: string): Rule {
     ? "ignored"
     : field.endsWith("Ms") && !LENGTHS.has(field)
     ? "time"
-    : field === "tries" || path === "fencing.failures" || path === "monitors.failures"
+    : field === "tries" || field === "relaxations" || path === "fencing.failures" || path === "monitors.failures"
     ? "few"
     : EPOCHS.has(field)
     ? "epoch"

@@ -104,8 +104,16 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     within: 200,
     services: true,
     file: "recovery/final_actions.ts",
-    from: "if (nowMs < this.alternatives.backing(run).confirmedUntilMs) run.relax();",
+    from: "if (mayRelax(nowMs, run.relaxations, this.alternatives.backing(run))) run.relax();",
     to: "",
+  },
+  {
+    name: "patience: a stop becomes an ordinary one however often it has lost its lease",
+    within: 1,
+    history: "slow_carrier_whose_stop_is_confirmed_again_and_again.txt",
+    file: "stopping/last_resort.ts",
+    from: "(relaxations < MOST_RELAXATIONS || !othersReady)",
+    to: "true",
   },
   {
     name: "patience: a restarted agent asks for no votes while its service stops",

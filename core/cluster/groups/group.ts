@@ -265,6 +265,7 @@ export class GroupRun extends GroupFacts {
   relax(): void {
     const { emergency } = this.state;
     emergency.relaxedMs = Math.min(emergency.relaxedMs, this.local.nowMs);
+    emergency.relaxations += 1;
     this.local.say(info({ kind: "emergency-stop-relaxed", group: this.name, epoch: this.epoch }));
     this.#down(0, "emergency-stop", false, this.why);
   }
@@ -313,6 +314,7 @@ export class GroupRun extends GroupFacts {
     this.state.lost = false;
     this.state.lease = null;
     this.state.emergency.relaxedMs = Infinity;
+    this.state.emergency.relaxations = 0;
     this.#enter("offline", why);
     const epoch = this.voter.release(this.name);
     if (epoch === undefined) return;

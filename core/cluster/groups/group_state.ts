@@ -187,6 +187,10 @@ export class GroupFacts {
     return this.state.emergency.relaxedMs;
   }
 
+  get relaxations(): number {
+    return this.state.emergency.relaxations;
+  }
+
   get sentAway(): boolean {
     return this.state.sentAway;
   }

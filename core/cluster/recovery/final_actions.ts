@@ -19,7 +19,7 @@
 import type { Alternatives } from "./alternatives.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import { emergencyStopAgain, isCurable, patienceMs } from "../stopping/last_resort.ts";
+import { emergencyStopAgain, isCurable, mayRelax, patienceMs } from "../stopping/last_resort.ts";
 import type { Leave } from "../groups/leave.ts";
 import type { Local } from "../local.ts";
 import type { GroupHooks } from "../groups/phase.ts";
@@ -113,7 +113,7 @@ export class FinalActions implements GroupHooks {
     const { leftover, relaxedMs } = run;
     if (leftover !== null) return this.#watchLeftovers(run, leftover === "seen");
     if (run.phase === "emergency-stop" && isCurable(run.why) && !this.leave.power) {
-      if (nowMs < this.alternatives.backing(run).confirmedUntilMs) run.relax();
+      if (mayRelax(nowMs, run.relaxations, this.alternatives.backing(run))) run.relax();
     } else if (run.phase === "deactivating" && nowMs - relaxedMs >= patienceMs(run.timing)) {
       if (this.alternatives.backing(run).othersReady) run.insist(Math.round(nowMs - relaxedMs));
     }

@@ -38,6 +38,8 @@ export interface EmergencyStopState {
   withheld: boolean;
   /** When the emergency stop first became an ordinary one (`last_resort.ts`); Infinity if it has not. */
   relaxedMs: number;
+  /** How often it has become one since the group was last down. */
+  relaxations: number;
 }
 
 /** Returns the state before the first emergency stop. */
@@ -49,6 +51,7 @@ export function newEmergencyStop(): EmergencyStopState {
     failure: undefined,
     withheld: false,
     relaxedMs: Infinity,
+    relaxations: 0,
   };
 }
 

@@ -36,6 +36,9 @@
  * - **It does not keep the group from a server that is ready** for longer than {@linkcode patienceMs}. Then an
  *   emergency stop follows that stays one, and its second failure ends the machine. If no other server could have the
  *   group, this one goes on trying for as long as a majority confirms it.
+ * - **The same holds for a stop that has lost its lease {@linkcode MOST_RELAXATIONS} times.** Each change between the
+ *   two kinds replaces the order in flight, so on a server that is slow enough none would ever be answered. An emergency
+ *   stop that stays one only ends sooner, so 3 holds for it.
  *
  * ## Leftovers at a start
  *
@@ -59,6 +62,9 @@ import type { GroupTiming } from "../timing.ts";
 /** Emergency stops that may fail while another server waits for the group, before the machine ends. */
 const TRIES_BEFORE_OTHERS = 2;
 
+/** An emergency stop becomes an ordinary one so often while another server waits for the group. */
+export const MOST_RELAXATIONS = 3;
+
 /** A stop gets at least this time while another server is ready, in milliseconds. */
 const LEAST_PATIENCE_MS = 30_000;
 
@@ -81,6 +87,11 @@ export function patienceMs({ stopTimeMs }: Pick<GroupTiming, "stopTimeMs">): num
 /** Returns whether an emergency stop for this reason becomes an ordinary one when the server is confirmed. */
 export function isCurable({ kind }: Why): boolean {
   return CURABLE.includes(kind);
+}
+
+/** Returns whether an emergency stop becomes an ordinary one now, after it has done so `relaxations` times. */
+export function mayRelax(nowMs: number, relaxations: number, { confirmedUntilMs, othersReady }: Backing): boolean {
+  return nowMs < confirmedUntilMs && (relaxations < MOST_RELAXATIONS || !othersReady);
 }
 
 /** Returns why the group gets another emergency stop after `tries`. Undefined if the machine has to end. */
