@@ -145,6 +145,11 @@ export class GroupSwitch {
     return this.#armed !== null;
   }
 
+  /** True if the latest switch is known to have fired. */
+  get hasFired(): boolean {
+    return this.#fired !== null && this.#fired === (this.#armed ?? this.#fired);
+  }
+
   /** Changes the options with which the next switch stops the group. Only while none is armed. */
   change(group: GroupConfig): void {
     this.group = group;
@@ -179,6 +184,15 @@ export class GroupSwitch {
     this.#needed.abort();
     this.#needed = new AbortController();
     if (plan.off.length + plan.stop.length > 0) await this.#set(plan);
+  }
+
+  /**
+   * Returns whether the switch has fired and found the whole group down. It writes that into its file, which the arming
+   * of the next one replaces. Never rejects, but waits for the disk.
+   */
+  async hasStopped(signal: AbortSignal): Promise<boolean> {
+    const { group: { name, mirrored }, extras: { switches } } = this;
+    return switches !== undefined && this.#unseen.size === 0 && !mirrored && await switches.outlived(name, 0, signal);
   }
 
   /** Tells the switch how long the lease lasts now. */

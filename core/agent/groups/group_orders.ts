@@ -59,9 +59,8 @@ export class GroupOrders {
   #ticket = 0;
   /** True while all resources are up, and no order has been given since. */
   #up = false;
-  /** True if the latest activation brought the group up before its switch fired, so that the switch has met all of it. */
-  #wasGuarded = false;
-  #fired = false;
+  /** True if the group came up while its lease lasted, and so before its switch could fire; until the next start. */
+  #upInTime = false;
   #current = new AbortController();
   #idle: Promise<unknown> = Promise.resolve();
   /** The disarming after an emergency stop, for which the answer does not wait. */
@@ -77,11 +76,7 @@ export class GroupOrders {
     private readonly answer: (event: Event) => void,
     private readonly extras: GroupOrdersExtras = {},
   ) {
-    const fired = () => {
-      this.#fired = true;
-      extras.fired?.();
-    };
-    this.#guard = new GroupSwitch(group, contexts, timing, { ...extras, fired });
+    this.#guard = new GroupSwitch(group, contexts, timing, extras);
     this.#members = new GroupMembers(() => this.group, {
       os: contexts.os,
       server: contexts.server,
@@ -124,8 +119,8 @@ export class GroupOrders {
   async carryOut(order: GroupOrder, ticket: number): Promise<void> {
     if (ticket !== this.#ticket) return;
     const startedMs = performance.now();
-    if (order.do === "activate") this.#wasGuarded = false;
     const later = new DOMException("a later order has come", "AbortError");
+    if (order.do === "activate") this.#upInTime = false;
     if (order.do !== "deactivate") this.#stops.clear(later);
     else if (order.confirmed) {
       this.#stops.spare();
@@ -146,10 +141,7 @@ export class GroupOrders {
       const event = await this.#run(order, startedMs, before, current.signal);
       if (ticket !== this.#ticket) return;
       this.#up = event.type === "activated" && !event.failure && event.resource === this.group.resources.at(-1)?.name;
-      if (this.#up) {
-        this.#wasGuarded = !this.#fired;
-        this.#guard.tellSight();
-      }
+      if (this.#up) this.#cameUp();
       this.answer(event);
     } finally {
       done();
@@ -180,6 +172,12 @@ export class GroupOrders {
     this.#lookForLeftovers(AbortSignal.any([signal, this.#current.signal]));
     await this.extras.frozen?.forget(this.group);
     return undefined;
+  }
+
+  #cameUp(): void {
+    const isLeased = this.contexts.leaseLeftMs(this.group.name) > 0;
+    this.#upInTime = isLeased && this.#inFlight.isEmpty && !this.#guard.hasFired;
+    this.#guard.tellSight();
   }
 
   async #noteAll(isDown: boolean): Promise<void> {
@@ -242,7 +240,7 @@ export class GroupOrders {
     }
     if (!failure && !signal.aborted) {
       this.#up = true;
-      this.#guard.tellSight();
+      this.#cameUp();
     }
     // If the agent dies from now on, the switch stops what runs.
     const forgotten = failure ? undefined : this.extras.frozen?.forget(this.group);
@@ -260,7 +258,6 @@ export class GroupOrders {
 
   /** Disarms the dead man's switch, and the watchdog, of a group that is down or frozen. */
   disarm(): Promise<void> {
-    this.#wasGuarded = this.#fired = false;
     this.extras.watchdog?.release(this.group.name);
     return this.#guard.disarm();
   }
@@ -276,7 +273,7 @@ export class GroupOrders {
       if (order.again) this.extras.watchdog?.confirmed(group);
       else this.extras.watchdog?.emergencyStop(group);
       const letGo = this.#guard.hold();
-      const failure = await this.#emergencyStop(order.budgetMs, startedMs, before, signal).finally(letGo);
+      const failure = await this.#emergencyStop(order, startedMs, before, signal).finally(letGo);
       return { type: "emergency-stopped", group, epoch, ...(failure ? { failure } : {}) };
     }
     const { resource } = order;
@@ -389,15 +386,18 @@ export class GroupOrders {
     });
   }
 
+  /**
+   * An agent that has hung finds its group stopped by the switch. It says so at once, because a machine on which agents
+   * hang may be too slow to repeat the stop in time. The stop still runs, so that each type tidies up.
+   */
   async #emergencyStop(
-    budgetMs: number,
+    { group, epoch, budgetMs }: Extract<GroupOrder, { do: "emergency-stop" }>,
     startedMs: number,
     before: Promise<unknown>,
     signal: AbortSignal,
   ): Promise<Failure | undefined> {
     const timing = this.timing();
-    const switchTookAllDown = this.#switchTookAllDown(signal).catch(() => false);
-    const left = await emergencyStop(
+    const stopping = emergencyStop(
       {
         resources: this.#addressesFirst(),
         before,
@@ -414,33 +414,14 @@ export class GroupOrders {
       startedMs,
       timing,
     );
+    const isDown = this.#upInTime && await Promise.race([this.#guard.hasStopped(signal), stopping.then(() => false)]);
+    if (isDown && !signal.aborted) this.answer({ type: "emergency-stopped", group, epoch });
+    const left = await stopping;
     if (signal.aborted) return failureOf(signal.reason);
-    if (left.length > 0) {
-      // The look has no time of its own, because a disk may hang.
-      const isDown = await Promise.race([switchTookAllDown, false]);
-      if (!isDown) return { code: FAULT_CODES.internal, message: left.join("; ") };
-      this.#stops.clear(new DOMException("the group is down", "AbortError"));
-    }
+    if (left.length > 0 && !isDown) return { code: FAULT_CODES.internal, message: left.join("; ") };
     const rest = [this.disarm(), this.extras.frozen?.forget(this.group), this.#noteAll(true), this.#members.tidy()];
     this.#disarming = Promise.all(rest).then(() => {}, () => {});
     return undefined;
-  }
-
-  /**
-   * Returns whether the switch has seen the whole group down while the agent stood still. Stop commands that are too
-   * slow to say it again must not end the machine then.
-   */
-  async #switchTookAllDown(signal: AbortSignal): Promise<boolean> {
-    const { switches, releases } = this.extras;
-    if (!this.#wasGuarded || !this.#inFlight.isEmpty) return false;
-    if (!await switches?.outlived(this.group.name, 0, signal)) return false;
-    for (const resource of this.group.resources) {
-      const { plugin, type } = resource;
-      if (!plugin.guard || plugin.cloudOnly || releases?.isDropIn(type)) return false;
-      // Every other address has a command, and would start a program to name it.
-      if (!plugin.address && (await plugin.guard(this.#context(resource, signal))).length === 0) return false;
-    }
-    return true;
   }
 
   /** Ends by force the resources that a stop did not end, and every process of the group that still runs. */
