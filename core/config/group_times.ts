@@ -33,6 +33,9 @@ const KILL_STOP = { ms: 680, share: 0.068 } as const;
 /** The part of that time that does not depend on the number of resources, in milliseconds. */
 const KILL_BASE_MS = 280;
 
+/** The types for which the dead man's switch has no command. */
+const IN_THE_CLOUD: readonly string[] = ["aws-dns", "aws-ebs", "aws-eip"];
+
 /**
  * Returns whether Baton can end these resources at once. The start of a unit may still show that it can't. A resource
  * with a stop program is down only when that has succeeded, which takes the program's time, and often fails after a kill.
@@ -100,7 +103,7 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   if (!isReleasedBySwitch(toSpec(config), group)) {
     return `${head} waits ${wait}; with a witness or a third server, and no wait for a fence, it need not`;
   }
-  const cloud = group.resources.find(({ plugin }) => plugin.guard === undefined);
+  const cloud = group.resources.find(({ type, plugin }) => plugin.guard === undefined || IN_THE_CLOUD.includes(type));
   if (cloud) return `${head} waits ${wait}, because the dead man's switch can't take down ${cloud.name}`;
   const named = (counts: (resource: ResourceConfig) => boolean) =>
     group.resources.filter(counts).map(({ name }) => name).join(", ");

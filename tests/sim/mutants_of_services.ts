@@ -132,6 +132,14 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     to: "return confirmedMs + this.local.spec.timing.leaseMs -",
   },
   {
+    name: "members: a lease becomes shorter although it would be over by then",
+    within: 1,
+    history: "unseen_service_starts_during_a_cut.txt",
+    file: "votes/lease_record.ts",
+    from: "leftMs <= timing.leaseMs - shorter.leaseMs",
+    to: "leftMs <= 0",
+  },
+  {
     name: "members: a switch vouches for a service that has left no member",
     within: 1,
     history: "unseen_service_that_outlives_its_switch.txt",

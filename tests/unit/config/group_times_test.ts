@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { groupTiming } from "../../../core/cluster/timing.ts";
 import { describeTiming } from "../../../core/config/describe_timing.ts";
+import { describeRelease } from "../../../core/config/group_times.ts";
 import { toSpec } from "../../../core/config/spec.ts";
 import { problemsOf, read, yaml } from "./fakes.ts";
 
@@ -32,4 +33,16 @@ Deno.test("group times: check prints them, and refuses a wait that no voter woul
   assert.match(lines, /group g: lease 8\.29 s, .* after 30\.03 s; it runs through 6\.1 s .* get 20 s in an emergency/);
   assert.match(lines, /if its server is lost: detection 31 s/);
   assert.match((await problemsOf(file(SCRIPT, "stopTime: 595s,"))).join(), /stopTime: .*write 588s or less/);
+});
+
+Deno.test("group times: check promises no early release for what exists only in a cloud", async () => {
+  const config = await read(file(VIP));
+  const [group] = config.groups;
+  const servers = [...config.servers, { ...config.servers[0], name: "server3" }];
+  const said = (type) => {
+    const resources = [{ ...group.resources[0], type, plugin: { guard: () => Promise.resolve([]) } }];
+    return describeRelease({ ...config, servers, quorum: [] }, { ...group, resources });
+  };
+  assert.match(said("aws-vip"), /takes it as soon as it is down/);
+  for (const type of ["aws-eip", "aws-dns", "aws-ebs"]) assert.match(said(type), /waits 10 s, .* can't take down vip/);
 });
