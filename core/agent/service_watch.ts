@@ -26,6 +26,7 @@ const LONG_MS = 10_000;
 const WAITED_MS = 500;
 /** The types of monitors that look at the surroundings of a service. */
 const SURROUNDINGS = /^(?:aws-.*|bgp|floating-ip|ip|mirror-disk)$/;
+const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[?::1\]?)$/;
 /** The symptoms of a check that has asked AWS in vain. */
 const AWS_SILENT = /^(?:no-credentials|credentials-.*|throttled|metadata-silent|endpoint-silent|aws-failed)$/;
 
@@ -33,7 +34,7 @@ type Group = Pick<GroupState, "name" | "phase" | "epoch" | "awaited">;
 
 /** The agent's side. Times are in milliseconds, on the clock of the engine. */
 export interface ServiceWatchParts {
-  config(): Pick<ClusterConfig, "monitors">;
+  config(): Pick<ClusterConfig, "groups" | "monitors">;
   state(): {
     groups: readonly Group[];
     monitors: readonly Pick<MonitorState, "name" | "running" | "status" | "forcedBy" | "code" | "message">[];
@@ -85,8 +86,9 @@ export class ServiceWatch {
 
   /** Takes a verdict, and lets `judge` hand it to the engine. */
   verdict(name: string, verdict: EngineVerdict, judge: () => void): void {
-    const monitor = this.parts.config().monitors.find((one) => one.name === name);
-    const state = this.#group(monitor && serviceOf(monitor));
+    const { groups, monitors } = this.parts.config();
+    const monitor = monitors.find((one) => one.name === name);
+    const state = this.#group(monitor && serviceOf(monitor, groups));
     if (!monitor || !state || !isUp(state)) return judge();
     const { name: group, epoch } = state;
     const online = isOnline(state);
@@ -197,10 +199,20 @@ export class ServiceWatch {
 
 /**
  * Returns the group whose service the monitor checks; undefined if it checks something else. One that runs on standbys
- * too must pass without the service.
+ * too must pass without the service, unless the group follows a service that chooses its server by itself: then the
+ * monitor is under `healthy`, and asks a port of this machine.
  */
-function serviceOf({ type, timing, recovery: { target } }: MonitorConfig): string | undefined {
-  return "group" in target && timing === "active" && !SURROUNDINGS.test(type) ? target.group : undefined;
+function serviceOf(monitor: MonitorConfig, groups: ClusterConfig["groups"]): string | undefined {
+  const { name, type, timing, recovery: { target } } = monitor;
+  if (!("group" in target) || SURROUNDINGS.test(type)) return undefined;
+  if (timing === "active") return target.group;
+  const places = groups.find((one) => one.name === target.group)?.healthy?.monitors.includes(name);
+  return places && asksThisMachine(monitor) ? target.group : undefined;
+}
+
+function asksThisMachine({ type, options }: MonitorConfig): boolean {
+  return (type === "http" || type === "tcp") &&
+    [...options.values()].every(({ url, host }) => LOOPBACK.test(URL.parse(String(url))?.hostname ?? String(host)));
 }
 
 function isUp({ phase }: Group): boolean {

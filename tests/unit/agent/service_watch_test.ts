@@ -12,7 +12,7 @@ const HANGS = { status: "unknown", timedOut: true, took: { ms: 2_000 } };
 const [PASSES, FAILS] = [{ status: "normal" }, { status: "error" }];
 
 /** `monitors`: the type of each by its name. The one called `watch` has come with its resource. */
-function watched(types: Record<string, string> = { check: "script" }) {
+function watched(types: Record<string, string> = { check: "script" }, more: object = {}, healthy: string[] = []) {
   const group = { name: "g", phase: "online", epoch: 3, awaited: null as object | null };
   const monitors = Object.keys(types).map((name) => ({ name, status: "offline", forcedBy: null, message: "" }));
   const configs = Object.entries(types).map(([name, type]) => ({
@@ -22,11 +22,12 @@ function watched(types: Record<string, string> = { check: "script" }) {
     retries: 0,
     companion: name === "watch",
     recovery: { target: { kind: "group", group: "g" } },
+    ...more,
   }));
   const lines: Record<string, unknown>[] = [];
   let nowMs = 0;
   const watch = new ServiceWatch({
-    config: () => ({ monitors: configs }),
+    config: () => ({ monitors: configs, groups: [{ name: "g", healthy: { monitors: healthy } }] }),
     state: () => ({ groups: [group], monitors }),
     nowMs: () => nowMs,
     record: (reasons: typeof lines) => lines.push(...reasons),
@@ -66,6 +67,19 @@ Deno.test("service watch: a service that has not answered for long does not serv
       ["service-answers", true, undefined],
     ],
   );
+});
+
+Deno.test("service watch: a group that follows a leader on this machine does not serve once that check fails", () => {
+  const told = (url: string, healthy: string[]) => {
+    const more = { timing: "always", options: new Map([["server1", { url }]]) };
+    const { check, lines } = watched({ check: "http" }, more, healthy);
+    check(PASSES);
+    check(FAILS);
+    return lines.map(({ kind }) => kind);
+  };
+  assert.deepEqual(told("http://127.0.0.1:8008/primary", ["check"]), ["service-fails"]);
+  assert.deepEqual(told("http://127.0.0.1:8008/primary", []), []);
+  assert.deepEqual(told("http://upstream.example.com/", ["check"]), []);
 });
 
 Deno.test("service watch: what says nothing about the service takes no group out", () => {
