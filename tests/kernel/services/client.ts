@@ -12,8 +12,6 @@ import type { Protocol } from "./protocols.ts";
 const PAUSE_MS = 100;
 /** The patience for a new connection or a later answer: the address may have moved. In milliseconds. */
 const PROMPT_MS = 300;
-/** The patience for the first answer of a connection, in milliseconds. */
-const FIRST_MS = 3_000;
 
 /** The client. */
 export class Client implements AsyncDisposable {
@@ -49,10 +47,10 @@ export class Client implements AsyncDisposable {
 
   /** Throws when the service stops serving this connection. */
   async #talk(): Promise<void> {
-    const { port, request, served, refused } = this.protocol;
+    const { port, firstMs, request, served, refused } = this.protocol;
     using connection = await Deno.connect({ hostname: this.address, port, signal: AbortSignal.timeout(PROMPT_MS) });
     for (let count = 0; !this.#ended; count++) {
-      const answer = await ask(connection, request(count), [served, refused], count === 0 ? FIRST_MS : PROMPT_MS);
+      const answer = await ask(connection, request(count), [served, refused], count === 0 ? firstMs : PROMPT_MS);
       if (!served.test(answer)) throw new Error("refused");
       this.#servedMs.push(nowMs());
       await sleep(PAUSE_MS);

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { sleep } from "../../lab/commands.ts";
+import { sleep, until } from "../../lab/commands.ts";
 import { OUTSIDE } from "../lab/network.ts";
 import { DETECTION_MS } from "./manager.ts";
 import type { Roles, Site } from "./site.ts";
@@ -62,7 +62,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       const { address } = site.observers.get(carrier)!;
       const had = address.times.length;
       await carrier.run(site.manager.signal("KILL"));
-      await site.until("the address has gone", () => !address.isThere || address.times.length > had);
+      // Systemd may bring Pacemaker back before anything has moved.
+      await until(3 * DETECTION_MS, () => !address.isThere || address.times.length > had);
       await site.served(carrier, standby);
     },
   },

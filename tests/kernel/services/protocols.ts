@@ -8,6 +8,8 @@ import { Buffer } from "node:buffer";
 /** A dialogue over one connection. */
 export interface Protocol {
   port: number;
+  /** The patience for the first answer, in milliseconds. A client that gives up too soon makes the service start anew. */
+  firstMs: number;
   /** Returns request number `count` of a connection, from 0. */
   request(count: number): Uint8Array;
   /** Matches a good answer, read as Latin-1. */
@@ -30,6 +32,7 @@ function message(type: string, body: string): Buffer {
 /** A login and queries, which a replica answers with no row. */
 export const SQL: Protocol = {
   port: 5432,
+  firstMs: 10_000,
   request: (count) =>
     Buffer.concat([
       ...count === 0 ? [message("", "\0\x03\0\0user\0postgres\0\0")] : [],
@@ -42,6 +45,7 @@ export const SQL: Protocol = {
 /** Requests for the first page. */
 export const HTTP: Protocol = {
   port: 80,
+  firstMs: 2_000,
   request: () => Buffer.from("GET / HTTP/1.1\r\nHost: lab\r\n\r\n"),
   served: /^HTTP\/1.. 200 .*<\/html>\n$/s,
   refused: /^HTTP\/1.. [^2]/,
@@ -50,6 +54,7 @@ export const HTTP: Protocol = {
 /** NEGOTIATE for SMB 2.1, then ECHO. */
 export const SMB: Protocol = {
   port: 445,
+  firstMs: 5_000,
   request(count) {
     const packet = Buffer.alloc(count === 0 ? 102 : 68);
     packet.write("\xfeSMB\x40", "latin1");

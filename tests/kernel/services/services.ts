@@ -196,7 +196,8 @@ export const SERVICES: Readonly<Record<string, Service>> = {
     processes: IN_CONTAINER,
     async prepare(guest) {
       await makeContainer(guest);
-      const commands = `ExecStart=crun run -b /opt/web web\nExecStopPost=sh -c '${REMOVE_CONTAINER}'`;
+      const commands =
+        `ExecStart=crun run -b /opt/web web\nExecStop=-crun kill web KILL\nExecStopPost=sh -c '${REMOVE_CONTAINER}'`;
       await guest.write(`${UNITS}/web.service`, `[Service]\n${commands}\n`);
     },
   },
