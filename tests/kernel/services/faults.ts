@@ -96,7 +96,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   "reboot": {
     endsMachine: true,
     async strike(site, { carrier, standby }) {
-      await carrier.run("systemctl reboot --no-block");
+      // The shutdown may end the shell before it answers.
+      await carrier.run("systemctl reboot --no-block").catch(() => {});
       await site.served(standby);
       await site.until("the carrier has shut down", () => !carrier.isOn);
     },
