@@ -11,13 +11,12 @@ import { HTTP, type Protocol, SMB, SQL } from "./protocols.ts";
 /** The image that has them all, and Pacemaker. */
 export const RECIPE: Recipe = {
   packages: [
-    ...["libpam-systemd", "postgresql-15", "nginx", "samba", "podman", "crun", "busybox-static"],
+    ...["libpam-systemd", "postgresql-15", "nginx", "samba", "crun", "busybox-static"],
     ...["patroni", "python3-etcd", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents"],
   ],
-  masked: ["man-db.timer", "podman-auto-update.timer"],
+  masked: ["man-db.timer"],
   disabled: [
     ...["postgresql", "nginx", "smbd", "nmbd", "samba-ad-dc", "patroni", "corosync", "pacemaker"],
-    ...["podman", "podman.socket", "podman-restart", "podman-auto-update"],
   ],
 };
 
