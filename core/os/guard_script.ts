@@ -44,7 +44,7 @@ fi
  * - `timer` runs beside the commands, so that none of them holds up the last resort. It reads the file with a later
  *   deadline through a pipe, because a disk may hang. Until it acts, what has failed is tried again, each time for
  *   twice as long. A switch that has lost more than half of its shares before it fires has stood still with its
- *   machine; like an agent that wakes up, it counts from now.
+ *   machine; like an agent that wakes up, it counts its stop time from now.
  * - It says "fired" first, so that an agent that is still there gives the group up.
  * - `release` runs only if the pipe has ended (status 1; a timeout has another, except in BusyBox), and nothing is left
  *   in it. So the agent is dead, and its last word was that nothing is in flight.
@@ -74,6 +74,8 @@ mark=$1 off=$2 stop=$3 kill=$4 again=$5 hurried=$6 overtime=$7 sealed=$8 hurry= 
 shift 8
 cgroup=$1 share=$2 pool=$3 shares=$4 first=$5 way=$6 later=$7 own=$8 by= excused=0 timer= left= ways=power
 shift 8
+late=$1
+shift
 bound() { bound=; }
 if command -v timeout >/dev/null; then
   if timeout -s KILL 0.9 true 3>&-; then
@@ -281,8 +283,10 @@ timer() {
   [ "$status" -ne 0 ] || kill -s KILL $$
 }
 if clock; then
-  if [ -z "$by" ] || { [ "$way" -gt 0 ] && [ -z "$hurry" ] && [ $((by - now)) -lt $((shares / 2)) ]; }; then
+  if [ -z "$by" ]; then
     by=$((now + shares + pool))
+  elif [ "$way" -gt 0 ] && [ -z "$hurry" ] && [ $((by - now)) -lt $((shares / 2)) ]; then
+    by=$((now + shares + late))
   fi
   [ $((by - now - shares)) -ge "$pool" ] || pool=$((by - now - shares))
   [ "$pool" -lt 10 ] || polite=1
@@ -358,6 +362,7 @@ export function posixGuard(plan: SwitchPlan, shell: GuardShell = bestShell()): S
     ticks(lastResort && power.length > 0 ? Math.max(1, lastResort.withinMs / power.length) : 0),
     lastResort?.later ?? "",
     plan.pidFile ?? "",
+    ticks(plan.stopTimeMs),
   ];
   return {
     command: [shell, "-c", LAUNCH, shell, `${SWITCH_NAME} ${plan.group}`],

@@ -120,6 +120,8 @@ export interface SwitchPlan {
    */
   poolMs?: number;
   sharesMs?: number;
+  /** The part of `poolMs` that is no rest of a lease. A switch that fires too late for its deadline has only this. */
+  stopTimeMs?: number;
   /** Without such time, it acts as after {@linkcode DeadMansSwitch.hurry}. */
   killsFirst?: boolean;
   /** Kills, each within `killMs`; then everything that belongs to `mark` is killed. */

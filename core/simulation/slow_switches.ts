@@ -58,7 +58,7 @@ export class SlowSwitches {
     const budget = switchBudget(timing, machine.spec.emergencyStop, { stops: 1, kills: 1 });
     // It takes itself for one that has stood still with its machine.
     if (!hurries && this.#leftMs(group) < budget.sharesMs / 2) {
-      this.#deadlinesMs.set(group, world.nowMs + budget.sharesMs + budget.poolMs);
+      this.#deadlinesMs.set(group, world.nowMs + budget.sharesMs + budget.stopTimeMs);
     }
     const poolMs = Math.min(budget.poolMs, this.#leftMs(group) - budget.sharesMs);
     const askedMs = poolMs >= LEAST_POOL_MS

@@ -140,7 +140,7 @@ export function overtimeMs({ stopMs, pauseMs, killsFirst }: StopTiming): number 
 
 /** The times of a dead man's switch, in milliseconds. `SwitchPlan` explains them. */
 export type SwitchBudget = Record<
-  "offMs" | "stopMs" | "killMs" | "againMs" | "hurriedMs" | "overtimeMs" | "poolMs" | "sharesMs",
+  "offMs" | "stopMs" | "killMs" | "againMs" | "hurriedMs" | "overtimeMs" | "poolMs" | "sharesMs" | "stopTimeMs",
   number
 >;
 
@@ -156,6 +156,7 @@ export function switchBudget(
   const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(sharesMs, { killsFirst });
   const common = {
     sharesMs,
+    stopTimeMs,
     poolMs: stopTimeMs + (leaseMs > 0 ? leaseMs + pauseMs : 0),
     overtimeMs: overtimeMs(timing),
   };

@@ -111,7 +111,7 @@ async function watch(
 /** Takes the group down. `succeeded`: so has each command that takes something down, in the end. */
 async function fire(plan: SwitchPlan, told: Told): Promise<{ isDown: boolean; succeeded: boolean }> {
   const { mark, lastResort, sharesMs = 0, poolMs: wholePoolMs = 0 } = plan;
-  const wholeMs = sharesMs + wholePoolMs;
+  const wholeMs = sharesMs + (told.deadlineMs === 0 ? wholePoolMs : plan.stopTimeMs ?? 0);
   const stoodStill = lastResort && !told.hurried && told.deadlineMs - uptimeMs() < sharesMs / 2;
   const deadlineMs = told.deadlineMs === 0 || stoodStill ? uptimeMs() + wholeMs : told.deadlineMs;
   const poolMs = Math.min(wholePoolMs, deadlineMs - uptimeMs() - sharesMs);

@@ -187,6 +187,7 @@ timerTest("the plan has the order and the shares of a fence, and each command it
       mark: ":m:",
       owners: ["", ""],
       poolMs: 0,
+      stopTimeMs: 0,
       sharesMs: emergencyStop === "shutdown" ? 1_117 : 745,
       ...times,
     });

@@ -52,6 +52,14 @@ function afterDeath(shell, { stop, lines = () => "", ways = ["echo power >>log"]
 }
 
 for (const shell of ["/bin/bash", "/bin/sh"]) {
+  Deno.test(`${shell}: a switch that fires late gets its stop time from now, and no lease`, () =>
+    afterDeath(shell, {
+      stop: ["until [ -e off ] || [ ! -e pid ]; do sleep 0.05; done; exit 1"],
+      lines: () => within(100),
+      ways: ["echo power >>log; touch off"],
+      ...{ sharesMs: 1_000, poolMs: NEVER_MS, stopTimeMs: 200 },
+    }, ({ read }) => eventually("the last resort", async () => await read("log") === "power\n", 30_000)));
+
   Deno.test(`${shell}: a stop that hangs does not hold up the last resort, whose ways follow each other`, () =>
     afterDeath(shell, {
       stop: ["until [ -e off ] || [ ! -e pid ]; do sleep 0.05; done; exit 1"],
