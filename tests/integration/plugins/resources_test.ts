@@ -69,7 +69,7 @@ monitorSuite("service", watch, async () => {
     context: (options, signal) => bench.context(options, signal === undefined ? {} : { signal }),
     breakIt: () => Deno.writeTextFile(file, "failed"),
     hideIt: () => Deno.remove(file).then(() => Deno.mkdir(file)),
-    errorCode: FAULT_CODES.internal,
+    errorCode: FAULT_CODES.service,
     [Symbol.asyncDispose]: () => bench[Symbol.asyncDispose](),
   };
 }, ["hang"]);
