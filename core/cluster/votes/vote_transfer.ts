@@ -178,7 +178,8 @@ export class VoteTransfer {
     // A number is written down here before it is said anywhere. So this memory is new, or older, and the vote is not
     // here.
     if (away > state.serial && state.given === null) {
-      const to = held[me] === away ? from : give?.to ?? from;
+      // A vote that is on its way to its own server is asked for at its giver, as with a memory.
+      const to = held[me] === away || give === undefined || give.to === me ? from : give.to;
       state.serial = away;
       state.given = { to, serial: away, votes: { [me]: away } };
       this.local.remember();
