@@ -5,8 +5,8 @@
  */
 import { activateContext } from "../../core/plugin/context.ts";
 import type { ResourcePlugin } from "../../core/plugin/contract.ts";
-import awsEip from "../../plugins/resources/aws-eip.ts";
-import awsVip from "../../plugins/resources/aws-vip.ts";
+import awsEip from "../../plugins/aws-eip/resource.ts";
+import awsVip from "../../plugins/aws-vip/resource.ts";
 import { eipTopology, type Region, type Topology, vipTopology } from "../../sandbox/mod.ts";
 import { createSandboxBench } from "../../tests/conformance/sandbox_bench.ts";
 import { until } from "../../tests/lab/commands.ts";

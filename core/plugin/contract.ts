@@ -2,7 +2,7 @@
  * The contract of plugins, the same for built-in types and drop-ins.
  *
  * A type name in `cluster.yaml` is the name of a module whose default export is a plugin:
- * `plugins/resources/aws-vip.ts` is the type `aws-vip`; `plugins/port443.ts` beside `cluster.yaml` is the type
+ * `plugins/aws-vip/resource.ts` is the type `aws-vip`; `plugins/port443.ts` beside `cluster.yaml` is the type
  * `port443`.
  *
  * The conformance suites check these rules:

@@ -8,7 +8,7 @@ import type { InspectedInterface, InspectedTable, TrialCall } from "../../core/a
 import type { PreflightContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { broken, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
-import { hasItsMac, whereabouts } from "../resources/own_eni.ts";
+import { hasItsMac, whereabouts } from "./own_eni.ts";
 
 /**
  * Returns the finding for a thrown value. Missing permissions and credentials are errors, because a preflight looks for

@@ -1,6 +1,6 @@
 import { withDeadline } from "../../core/base/deadline.ts";
 import type { DeactivateContext } from "../../core/plugin/contract.ts";
-import { persist } from "./persist.ts";
+import { persist } from "./retry.ts";
 
 /** The time for EC2 to answer in a deactivation that the successor does not depend on, in milliseconds. */
 const QUICK_MS = 5_000;

@@ -9,8 +9,8 @@ import { Ec2Sdk } from "../../core/aws/ec2_sdk.ts";
 import { SimulatedOs } from "../../core/os/simulated.ts";
 import { createContext, fenceContext } from "../../core/plugin/context.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import awsStop from "../../plugins/fence/aws-stop.ts";
-import type { AwsStopOptions } from "../../plugins/fence/aws_instances.ts";
+import awsStop from "../../plugins/aws-stop/fence.ts";
+import type { AwsStopOptions } from "../../plugins/aws-stop/instances.ts";
 import type { Conversation } from "./conversation.ts";
 import type { Network } from "./network.ts";
 

@@ -1,8 +1,8 @@
 /** Baton's files and its reading of metadata, against the programs of DRBD 9. No kernel takes part. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { metadataIn, newCopyId } from "../../plugins/lib/drbd/metadata.ts";
-import { resourceFile } from "../../plugins/lib/drbd/resource_file.ts";
+import { metadataIn, newCopyId } from "../../plugins/mirror-disk/metadata.ts";
+import { resourceFile } from "../../plugins/mirror-disk/resource_file.ts";
 import { lacks, succeeds } from "../needs.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
 import { Played } from "../unit/plugins/drbd/played.ts";

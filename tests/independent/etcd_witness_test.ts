@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Fault } from "../../core/base/fault.ts";
-import etcd, { type EtcdOptions } from "../../plugins/quorum/etcd.ts";
+import etcd, { type EtcdOptions } from "../../plugins/etcd/witness.ts";
 import { createBench } from "../conformance/bench.ts";
 import { endsPromptly } from "../conformance/prompt.ts";
 import { Relay } from "../conformance/relay.ts";

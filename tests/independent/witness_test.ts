@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { CreateTableCommand, DynamoDBClient } from "@aws-sdk/client-dynamodb";
 import { CreateBucketCommand, S3Client } from "@aws-sdk/client-s3";
-import dynamodb from "../../plugins/quorum/dynamodb.ts";
-import etcd from "../../plugins/quorum/etcd.ts";
-import s3, { type S3Options } from "../../plugins/quorum/s3.ts";
+import dynamodb from "../../plugins/dynamodb.ts";
+import etcd from "../../plugins/etcd/witness.ts";
+import s3, { type S3Options } from "../../plugins/s3.ts";
 import { probeConditions } from "../../plugins/lib/witness_probe.ts";
 import { createBench } from "../conformance/bench.ts";
 import { Relay } from "../conformance/relay.ts";

@@ -7,11 +7,11 @@ import type { DeactivationReason, PluginContext } from "../../core/plugin/contra
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import type { MirrorHome } from "../../core/plugin/mirrored.ts";
 import { parseOptions } from "../../core/plugin/option_values.ts";
-import { readState } from "../../plugins/lib/drbd/commands.ts";
-import { constructCopy, joinCopies } from "../../plugins/lib/drbd/construct.ts";
-import type { MirrorDiskOptions } from "../../plugins/lib/drbd/options.ts";
-import { MIRROR_TASKS } from "../../plugins/lib/drbd/tasks.ts";
-import mirrorDisk from "../../plugins/resources/mirror-disk.ts";
+import { readState } from "../../plugins/mirror-disk/commands.ts";
+import { constructCopy, joinCopies } from "../../plugins/mirror-disk/create.ts";
+import type { MirrorDiskOptions } from "../../plugins/mirror-disk/options.ts";
+import { MIRROR_TASKS } from "../../plugins/mirror-disk/tasks.ts";
+import mirrorDisk from "../../plugins/mirror-disk/resource.ts";
 import { until } from "../lab/commands.ts";
 import { failDisk, mendDisk } from "./lab/drbd.ts";
 import { type Guest, pauseIn } from "./lab/guest.ts";

@@ -23,7 +23,7 @@ export const EQUIVALENT: readonly Equivalent[] = [
       "what is divided there or not differs by nothing that anybody was promised",
   },
   {
-    file: "plugins/lib/etcd_request.ts",
+    file: "plugins/etcd/request.ts",
     from: 'response.on("error", reject);',
     to: "",
     why: "every error is followed by `close`, which rejects as well; the listener keeps Node from ending the process",
@@ -47,7 +47,7 @@ export const EQUIVALENT: readonly Equivalent[] = [
     why: "two readings of a clock meet the bound by chance only, and one more copy of a heartbeat does no harm",
   },
   {
-    file: "plugins/lib/drbd/commands.ts",
+    file: "plugins/mirror-disk/commands.ts",
     from: "return latest && performance.now() - latest.atMs <= ageMs ? latest.state : await readState(running);",
     to: "return latest && performance.now() - latest.atMs < ageMs ? latest.state : await readState(running);",
     why: "two readings of a clock meet the bound by chance only, and then the state is read once more",

@@ -7,9 +7,9 @@ import type { Ec2 } from "../../aws/ec2.ts";
 import { volumeIdOf } from "../../aws/volume_path.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
-import type { MirrorDiskOptions } from "../../../plugins/lib/drbd/options.ts";
-import { eachVolume } from "../../../plugins/lib/drbd/system.ts";
-import { systemOf } from "../../../plugins/lib/drbd/system_of.ts";
+import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
+import { eachVolume } from "../../../plugins/mirror-disk/system.ts";
+import { systemOf } from "../../../plugins/mirror-disk/system_of.ts";
 import { WorkError } from "../command.ts";
 
 type Context = PluginContext<MirrorDiskOptions>;

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { areApart } from "../../../plugins/lib/drbd/bring_up.ts";
-import { readState } from "../../../plugins/lib/drbd/commands.ts";
-import { judge } from "../../../plugins/lib/drbd/judgement.ts";
-import type { MirrorDiskOptions } from "../../../plugins/lib/drbd/options.ts";
-import { follow } from "../../../plugins/lib/drbd/progress.ts";
-import { isCopying } from "../../../plugins/lib/drbd/state.ts";
+import { areApart } from "../../../plugins/mirror-disk/bring_up.ts";
+import { readState } from "../../../plugins/mirror-disk/commands.ts";
+import { judge } from "../../../plugins/mirror-disk/judgement.ts";
+import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
+import { follow } from "../../../plugins/mirror-disk/progress.ts";
+import { isCopying } from "../../../plugins/mirror-disk/state.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import type { Options } from "../options.ts";
 import { printResult } from "../result.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { basename } from "node:path";
-import { help, type HelperParts } from "../../../plugins/lib/drbd/windows/helper.ts";
+import { help, type HelperParts } from "../../../plugins/mirror-disk/windows/helper.ts";
 import { commonEnvironment } from "../../os/environment.ts";
 import { exec } from "../../os/exec.ts";
 import { programOf } from "../../os/windows/processes.ts";

@@ -5,7 +5,7 @@
  * ## Why a read is proof here
  *
  * A read of EC2 may be old. But `terminated` is final, so an old one is still true. `stopped` is not final, and is no
- * proof (`plugins/fence/aws_fence.ts`). What remains is to be sure whose instance it was:
+ * proof (`plugins/aws-stop/stopping.ts`). What remains is to be sure whose instance it was:
  *
  * 1. The server has named the instance itself, in the latest heartbeat that was admitted here. An incarnation runs on one
  *    instance, so that incarnation has ended. The word is ignored once another incarnation has been heard, or knocks.

@@ -6,7 +6,7 @@ import { markOf } from "../../../core/agent/groups/mark.ts";
 import { leftoversOf } from "../../../core/agent/groups/leftover_processes.ts";
 import { SimulatedOs } from "../../../core/os/simulated.ts";
 import type { ResourcePlugin } from "../../../core/plugin/contract.ts";
-import script from "../../../plugins/resources/script.ts";
+import script from "../../../plugins/script/resource.ts";
 import { endLeftovers, running } from "../os/leftover_processes.ts";
 import { down, up } from "../../unit/agent/group_orders_bench.ts";
 import { contextsOn, eventually, FakeOs, group, inFolder, resource, sleep } from "../../unit/agent/helpers.ts";

@@ -7,7 +7,7 @@ import type { Happening } from "../../../core/cluster/reasons/happening.ts";
 import { cgroupOf, logins, removeEmptyCgroups } from "../../../core/os/cgroups.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { CGROUPS, killMarked, marked, resourceMark } from "../../../core/os/marked_processes.ts";
-import script from "../../../plugins/resources/script.ts";
+import script from "../../../plugins/script/resource.ts";
 import { lacks } from "../../needs.ts";
 import { down, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { eventually, FakeOs, inFolder, resource } from "../../unit/agent/helpers.ts";

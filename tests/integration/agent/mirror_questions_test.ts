@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Questions } from "../../../core/agent/mirror/questions.ts";
-import { HANDLER } from "../../../plugins/lib/drbd/linux/handler.ts";
-import { LEAVING_FILE } from "../../../plugins/lib/drbd/marks.ts";
+import { HANDLER } from "../../../plugins/mirror-disk/linux/handler.ts";
+import { LEAVING_FILE } from "../../../plugins/mirror-disk/marks.ts";
 
 const { signal } = new AbortController();
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { S3Objects } from "../../../core/aws/s3_client.ts";
-import monitor from "../../../plugins/monitors/aws-az.ts";
+import monitor from "../../../plugins/aws-az.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
 import { wayTo } from "../../conformance/sandbox_way.ts";

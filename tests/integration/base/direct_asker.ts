@@ -5,8 +5,8 @@ import { askImds } from "../../../core/aws/imds_request.ts";
 import { directFetch } from "../../../core/base/direct_fetch.ts";
 import { askAgent } from "../../../core/cli/agent_request.ts";
 import { requestHttp } from "../../../core/plugin/http.ts";
-import { postJson } from "../../../plugins/lib/etcd_request.ts";
-import { askHttp } from "../../../plugins/lib/http_request.ts";
+import { postJson } from "../../../plugins/etcd/request.ts";
+import { askHttp } from "../../../plugins/http/request.ts";
 import { askDirectly } from "../../../sandbox/demo/ask_directly.ts";
 
 const [url = "", secure = ""] = Deno.args;

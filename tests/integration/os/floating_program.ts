@@ -6,8 +6,8 @@ import { LinuxOs } from "../../../core/os/linux.ts";
 import { activateContext, createContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import monitor from "../../../plugins/monitors/floating-ip.ts";
-import resource from "../../../plugins/resources/floating-ip.ts";
+import monitor from "../../../plugins/floating-ip/monitor.ts";
+import resource from "../../../plugins/floating-ip/resource.ts";
 
 const signal = AbortSignal.timeout(50_000);
 const os = new LinuxOs();

@@ -7,9 +7,9 @@ import { SimulatedOs } from "../../../core/os/simulated.ts";
 import { LinuxVolumes } from "../../../core/os/linux_volumes.ts";
 import { activateContext, createContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
-import monitor from "../../../plugins/monitors/filesystem.ts";
+import monitor from "../../../plugins/filesystem/monitor.ts";
 import { mountMute } from "./mute_file_system.ts";
-import resource, { type FilesystemOptions } from "../../../plugins/resources/filesystem.ts";
+import resource, { type FilesystemOptions } from "../../../plugins/filesystem/resource.ts";
 
 const [folder = ""] = Deno.args;
 const signal = AbortSignal.timeout(60_000);

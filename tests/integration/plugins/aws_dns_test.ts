@@ -5,8 +5,8 @@ import { activateContext, deactivateContext } from "../../../core/plugin/context
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { parseOptions } from "../../../core/plugin/option_values.ts";
-import monitor from "../../../plugins/monitors/aws-dns.ts";
-import resource from "../../../plugins/resources/aws-dns.ts";
+import monitor from "../../../plugins/aws-dns/monitor.ts";
+import resource from "../../../plugins/aws-dns/resource.ts";
 import { type HostedZone, vipTopology } from "../../../sandbox/mod.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { resourceSuite } from "../../conformance/resource_suite.ts";

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import monitor from "../../../plugins/monitors/aws-eip.ts";
-import awsEip from "../../../plugins/resources/aws-eip.ts";
+import monitor from "../../../plugins/aws-eip/monitor.ts";
+import awsEip from "../../../plugins/aws-eip/resource.ts";
 import { createBench, EIP, ENI, PEER_ENI, type TestBench } from "../../conformance/bench.ts";
 
 const OPTIONS = { allocation: EIP, eni: ENI };

@@ -1,7 +1,7 @@
 /** `aws-instance-event` against the metadata service of the sandbox, with the examples of the EC2 User Guide. */
 import assert from "node:assert/strict";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
-import monitor from "../../../plugins/monitors/aws-instance-event.ts";
+import monitor from "../../../plugins/aws-instance-event.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { createSandboxBench } from "../../conformance/sandbox_bench.ts";

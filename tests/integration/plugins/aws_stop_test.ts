@@ -7,9 +7,9 @@ import type { InstanceState, InstanceStateName, StopAnswer } from "../../../core
 import { createEc2 } from "../../../core/aws/ec2_client.ts";
 import { Ec2Sdk } from "../../../core/aws/ec2_sdk.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import awsStop from "../../../plugins/fence/aws-stop.ts";
-import type { AwsStopOptions } from "../../../plugins/fence/aws_instances.ts";
-import { AwsFence } from "../../../plugins/fence/aws_fence.ts";
+import awsStop from "../../../plugins/aws-stop/fence.ts";
+import type { AwsStopOptions } from "../../../plugins/aws-stop/instances.ts";
+import { AwsFence } from "../../../plugins/aws-stop/stopping.ts";
 import type { SandboxOptions } from "../../../sandbox/mod.ts";
 import { FakeEc2 } from "../../conformance/fake_ec2.ts";
 import { createFenceBench, type FenceBench, FENCER } from "../../conformance/fence_bench.ts";

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import awsEip from "../../../plugins/resources/aws-eip.ts";
-import awsVip from "../../../plugins/resources/aws-vip.ts";
+import awsEip from "../../../plugins/aws-eip/resource.ts";
+import awsVip from "../../../plugins/aws-vip/resource.ts";
 import { createBench, EIP, ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 

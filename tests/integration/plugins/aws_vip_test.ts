@@ -3,8 +3,8 @@ import { join } from "node:path";
 import type { NetworkInterface } from "../../../core/aws/ec2.ts";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import awsVip from "../../../plugins/resources/aws-vip.ts";
-import { switchOffCheck } from "../../../plugins/resources/source_dest_check.ts";
+import awsVip from "../../../plugins/aws-vip/resource.ts";
+import { switchOffCheck } from "../../../plugins/lib/source_dest_check.ts";
 import { createBench, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
 
 const OPTIONS = { ip: VIP, vpc: VPC, eni: ENI };

@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { Fault } from "../../../core/base/fault.ts";
-import { EtcdClient } from "../../../plugins/lib/etcd_client.ts";
+import { EtcdClient } from "../../../plugins/etcd/client.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { certificates } from "./certificates.ts";
 

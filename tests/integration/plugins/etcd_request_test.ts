@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { postJson } from "../../../plugins/lib/etcd_request.ts";
+import { postJson } from "../../../plugins/etcd/request.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 
 /** A member of etcd that answers in its own way. */

@@ -6,9 +6,9 @@ import type { Reason } from "../../../core/cluster/reasons.ts";
 import { createOs } from "../../../core/os/mod.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
 import { filesOf } from "../../../core/plugin/files.ts";
-import type { MirrorDiskOptions } from "../../../plugins/lib/drbd/options.ts";
-import { WRITTEN_BY_BATON } from "../../../plugins/lib/drbd/resource_file.ts";
-import { REMOVAL, REMOVAL_FILE, RESOURCE_FOLDER, writeRemoval } from "../../../plugins/lib/drbd/linux/removal.ts";
+import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
+import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts";
+import { REMOVAL, REMOVAL_FILE, RESOURCE_FOLDER, writeRemoval } from "../../../plugins/mirror-disk/linux/removal.ts";
 
 /** A server with mirrors in its state folder, and what its DRBD was told. */
 class Server implements AsyncDisposable {

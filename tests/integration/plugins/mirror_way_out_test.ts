@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
-import { wayOut } from "../../../plugins/lib/drbd/linux/way_out.ts";
+import { wayOut } from "../../../plugins/mirror-disk/linux/demote.ts";
 
 /** A server that uses the data of a mirror. */
 class Server implements AsyncDisposable {

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { ResourcePlugin } from "../../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import { persist, persistUntilSeen } from "../../../plugins/lib/persist.ts";
-import eip from "../../../plugins/resources/aws-eip.ts";
-import secondary from "../../../plugins/resources/aws-secondary-ip.ts";
-import vip from "../../../plugins/resources/aws-vip.ts";
+import { persist, persistUntilSeen } from "../../../plugins/lib/retry.ts";
+import eip from "../../../plugins/aws-eip/resource.ts";
+import secondary from "../../../plugins/aws-secondary-ip/resource.ts";
+import vip from "../../../plugins/aws-vip/resource.ts";
 import { createBench, EIP, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
 import type { Call } from "../../conformance/fake_ec2.ts";
 

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
-import watch from "../../../plugins/monitors/service.ts";
-import awsEip from "../../../plugins/resources/aws-eip.ts";
-import awsVip from "../../../plugins/resources/aws-vip.ts";
-import script from "../../../plugins/resources/script.ts";
-import service from "../../../plugins/resources/service.ts";
+import watch from "../../../plugins/service/monitor.ts";
+import awsEip from "../../../plugins/aws-eip/resource.ts";
+import awsVip from "../../../plugins/aws-vip/resource.ts";
+import script from "../../../plugins/script/resource.ts";
+import service from "../../../plugins/service/resource.ts";
 import { createBench, EIP, ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { type ResourceSubject, resourceSuite } from "../../conformance/resource_suite.ts";

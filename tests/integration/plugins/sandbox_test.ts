@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { activateContext } from "../../../core/plugin/context.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import awsAz from "../../../plugins/monitors/aws-az.ts";
-import awsEipMonitor from "../../../plugins/monitors/aws-eip.ts";
-import awsVipMonitor from "../../../plugins/monitors/aws-vip.ts";
-import awsEip from "../../../plugins/resources/aws-eip.ts";
-import awsVip from "../../../plugins/resources/aws-vip.ts";
+import awsAz from "../../../plugins/aws-az.ts";
+import awsEipMonitor from "../../../plugins/aws-eip/monitor.ts";
+import awsVipMonitor from "../../../plugins/aws-vip/monitor.ts";
+import awsEip from "../../../plugins/aws-eip/resource.ts";
+import awsVip from "../../../plugins/aws-vip/resource.ts";
 import { eipTopology, vipTopology } from "../../../sandbox/mod.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { resourceSuite } from "../../conformance/resource_suite.ts";

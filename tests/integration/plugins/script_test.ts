@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import scriptMonitor from "../../../plugins/monitors/script.ts";
-import script from "../../../plugins/resources/script.ts";
+import scriptMonitor from "../../../plugins/script/monitor.ts";
+import script from "../../../plugins/script/resource.ts";
 import { createBench } from "../../conformance/bench.ts";
 
 Deno.test("script: the programs know what happens to what, by Baton's names and the guide's", async () => {

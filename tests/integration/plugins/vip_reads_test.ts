@@ -2,12 +2,12 @@
  * The effect of reads of route tables on a failover: one that fails ends none, and what was seen decides what is
  * written.
  */
-import type { AwsVipOptions } from "../../../plugins/resources/aws_options.ts";
+import type { AwsVipOptions } from "../../../plugins/lib/aws_options.ts";
 import assert from "node:assert/strict";
 import { activateContext } from "../../../core/plugin/context.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import awsVip from "../../../plugins/resources/aws-vip.ts";
-import { readVipTables, rememberedTables } from "../../../plugins/resources/vip_tables.ts";
+import awsVip from "../../../plugins/aws-vip/resource.ts";
+import { readVipTables, rememberedTables } from "../../../plugins/aws-vip/tables.ts";
 import { createBench, ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
 
 const OPTIONS: AwsVipOptions = { ip: VIP, vpc: VPC, eni: ENI };

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { Questions } from "../../../core/agent/mirror/questions.ts";
 import { filesOf } from "../../../core/plugin/files.ts";
-import { WRITTEN_BY_BATON } from "../../../plugins/lib/drbd/resource_file.ts";
-import { GO_ON } from "../../../plugins/lib/drbd/windows/batch.ts";
-import { help, type HelperParts } from "../../../plugins/lib/drbd/windows/helper.ts";
+import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts";
+import { GO_ON } from "../../../plugins/mirror-disk/windows/batch.ts";
+import { help, type HelperParts } from "../../../plugins/mirror-disk/windows/helper.ts";
 import { until } from "../../lab/commands.ts";
 import { Played } from "../../unit/plugins/drbd/played.ts";
 

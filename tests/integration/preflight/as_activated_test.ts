@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { exec } from "../../../core/os/exec.ts";
 import { activateContext } from "../../../core/plugin/context.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import vip from "../../../plugins/resources/aws-vip.ts";
+import vip from "../../../plugins/aws-vip/resource.ts";
 import type { Region } from "../../../sandbox/ec2/model.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { createSandboxBench } from "../../conformance/sandbox_bench.ts";

@@ -1,7 +1,7 @@
 /** The sandbox's S3 is what a witness takes it for: the suite that real stores pass, and S3's own words and codes. */
 import { GetObjectCommand, PutObjectCommand } from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
-import s3 from "../../../plugins/quorum/s3.ts";
+import s3 from "../../../plugins/s3.ts";
 import { startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import { S3_ANSWERS, s3Client, s3Code, s3Conversation } from "../../conformance/s3_conversation.ts";
 import { s3InSandbox } from "../../conformance/sandbox_store.ts";

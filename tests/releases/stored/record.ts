@@ -182,7 +182,7 @@ ${groups}`;
 function recordMirror(release: Release): Promise<void> {
   return inFolder(async (source) => {
     await unpack(release, source);
-    await Deno.copyFile(join(HERE, "mirror_stand_in.ts"), join(source, "plugins/resources/mirror-disk.ts"));
+    await Deno.copyFile(join(HERE, "mirror_stand_in.ts"), join(source, "plugins/mirror-disk/resource.ts"));
     const baton = [Deno.execPath(), "run", "-A", "--config", join(source, "deno.json"), join(source, "main.ts")];
     await record(`${release.name}-mirror`, baton, MIRROR, async (one) => {
       await one.stores("state.json", /"current":\{[^}]*volume-of-server2/);

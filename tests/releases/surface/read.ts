@@ -45,9 +45,9 @@ const TYPED: readonly (readonly [string, string, string])[] = [
     ["json drill", "core/cli/drill/rehearsal.ts", "Rehearsed"],
     ["json debug.lateness", "core/agent/histogram.ts", "HistogramView"],
     ["json debug.lateBy[]", "core/agent/lateness.ts", "LateBy"],
-    ["json mirror status", "plugins/lib/drbd/judgement.ts", "Judgement"],
+    ["json mirror status", "plugins/mirror-disk/judgement.ts", "Judgement"],
     ["json mirror status.sides[]", "core/cli/mirror/sides.ts", "Side"],
-    ["json mirror status.drbd", "plugins/lib/drbd/state.ts", "MirrorState"],
+    ["json mirror status.drbd", "plugins/mirror-disk/state.ts", "MirrorState"],
     ["json plugin test.results[]", "core/cli/plugin/conformance.ts", "CaseResult"],
     ["json plugin test.tried[]", "core/cli/plugin/try.ts", "Tried"],
   ] as const,
@@ -114,10 +114,10 @@ const PRINTED_OBJECT = /(?:print(?:Result|Whole)\(\s*options,\s*|\b(?:show|done)
 
 /** The files that give variables to programs of users. */
 const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
-  resource: ["plugins/resources/script_events.ts"],
-  monitor: ["plugins/monitors/script.ts"],
-  exec: ["plugins/lib/exec_program.ts", "plugins/exec_program.ts", "plugins/monitors/exec.ts"],
-  fence: ["plugins/fence/script.ts"],
+  resource: ["plugins/script/environment.ts"],
+  monitor: ["plugins/script/monitor.ts"],
+  exec: ["plugins/exec/program.ts", "plugins/exec_program.ts", "plugins/exec/monitor.ts"],
+  fence: ["plugins/script/fence.ts"],
   recovery: ["core/agent/monitors/recovery_scripts.ts", "core/agent/recovery_scripts.ts"],
   notify: ["core/notify/senders/command.ts"],
 };

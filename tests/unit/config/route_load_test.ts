@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describeRouteLoad } from "../../../core/config/route_load.ts";
-import awsVip from "../../../plugins/resources/aws-vip.ts";
-import script from "../../../plugins/resources/script.ts";
+import awsVip from "../../../plugins/aws-vip/resource.ts";
+import script from "../../../plugins/script/resource.ts";
 
 /** Returns the lines for `count` groups with a script, and a VIP in `tables`. */
 function linesFor(count: number, tables?: string[]): string[] {

@@ -6,10 +6,10 @@ import { PluginError } from "../../../core/plugin/plugin_error.ts";
 import { loadPlugin, type PluginTable } from "../../../core/plugin/registry.ts";
 
 const builtIns: PluginTable = {
-  resource: { "aws-vip": () => import("../../../plugins/resources/aws-vip.ts") },
+  resource: { "aws-vip": () => import("../../../plugins/aws-vip/resource.ts") },
   monitor: {
-    "tcp": () => import("../../../plugins/monitors/tcp.ts"),
-    "service": () => import("../../../plugins/monitors/service.ts"),
+    "tcp": () => import("../../../plugins/tcp/monitor.ts"),
+    "service": () => import("../../../plugins/service/monitor.ts"),
   },
   quorum: {},
   fence: {},

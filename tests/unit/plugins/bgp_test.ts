@@ -1,8 +1,8 @@
 /** The type `bgp` before answers in the form of BIRD 2. `tests/bgp` has the real one. */
 import assert from "node:assert/strict";
-import { filesOf } from "../../../plugins/lib/bird/config.ts";
-import { addressProblems, type BgpOptions } from "../../../plugins/lib/bird/options.ts";
-import monitor from "../../../plugins/monitors/bgp.ts";
+import { filesOf } from "../../../plugins/bgp/bird_config.ts";
+import { addressProblems, type BgpOptions } from "../../../plugins/bgp/options.ts";
+import monitor from "../../../plugins/bgp/monitor.ts";
 
 const OPTIONS: BgpOptions = {
   ...{ ip: "10.1.0.20", peers: ["10.0.0.253", "10.0.0.254"], socket: "/run/bird/bird.ctl", folder: "/etc/bird-baton" },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../core/plugin/option_values.ts";
-import { noAnswer, notSent, refusal } from "../../../plugins/lib/etcd_fault.ts";
-import etcd, { type EtcdOptions } from "../../../plugins/quorum/etcd.ts";
+import { noAnswer, notSent, refusal } from "../../../plugins/etcd/fault.ts";
+import etcd, { type EtcdOptions } from "../../../plugins/etcd/witness.ts";
 
 const WHERE = "http://etcd1:2379";
 

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import type { MonitorPlugin } from "../../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import eip from "../../../plugins/monitors/aws-eip.ts";
-import secondary from "../../../plugins/monitors/aws-secondary-ip.ts";
-import vip from "../../../plugins/monitors/aws-vip.ts";
+import eip from "../../../plugins/aws-eip/monitor.ts";
+import secondary from "../../../plugins/aws-secondary-ip/monitor.ts";
+import vip from "../../../plugins/aws-vip/monitor.ts";
 import { createBench, EIP, ENI, VIP, VPC } from "../../conformance/bench.ts";
 
 const { signal } = new AbortController();

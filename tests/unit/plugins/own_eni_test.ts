@@ -4,12 +4,12 @@ import { activateContext, deactivateContext } from "../../../core/plugin/context
 import type { MonitorPlugin, PluginContext, ResourcePlugin } from "../../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { ownershipAndNicFinding, ownershipFinding } from "../../../plugins/lib/aws_findings.ts";
-import eipMonitor from "../../../plugins/monitors/aws-eip.ts";
-import secondaryMonitor from "../../../plugins/monitors/aws-secondary-ip.ts";
-import vipMonitor from "../../../plugins/monitors/aws-vip.ts";
-import eip from "../../../plugins/resources/aws-eip.ts";
-import secondary from "../../../plugins/resources/aws-secondary-ip.ts";
-import vip from "../../../plugins/resources/aws-vip.ts";
+import eipMonitor from "../../../plugins/aws-eip/monitor.ts";
+import secondaryMonitor from "../../../plugins/aws-secondary-ip/monitor.ts";
+import vipMonitor from "../../../plugins/aws-vip/monitor.ts";
+import eip from "../../../plugins/aws-eip/resource.ts";
+import secondary from "../../../plugins/aws-secondary-ip/resource.ts";
+import vip from "../../../plugins/aws-vip/resource.ts";
 import { createBench, EIP, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
 
 const signal = new AbortController().signal;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Fault } from "../../../core/base/fault.ts";
-import ip from "../../../plugins/monitors/ip.ts";
-import type { PingNeed } from "../../../plugins/lib/ping_any.ts";
+import ip from "../../../plugins/ping/monitor.ts";
+import type { PingNeed } from "../../../plugins/ping/probe.ts";
 import { createBench } from "../../conformance/bench.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { PreflightContext } from "../../../core/plugin/contract.ts";
 import { memoryState } from "../../../core/plugin/state.ts";
-import watch from "../../../plugins/monitors/service.ts";
-import service from "../../../plugins/resources/service.ts";
+import watch from "../../../plugins/service/monitor.ts";
+import service from "../../../plugins/service/resource.ts";
 
 /** The findings of a preflight about a stopped unit of systemd, of which `systemctl is-enabled` prints `enabled`. */
 async function said(enabled: string, os = {}, above: unknown[] = []): Promise<string> {

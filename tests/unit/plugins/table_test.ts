@@ -6,7 +6,7 @@ import type { MonitorPlugin, PluginKind } from "../../../core/plugin/contract.ts
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { loadPlugin } from "../../../core/plugin/registry.ts";
 import { checkShape } from "../../../core/plugin/shape.ts";
-import awsAz from "../../../plugins/monitors/aws-az.ts";
+import awsAz from "../../../plugins/aws-az.ts";
 import port443 from "../../../examples/plugins/port443.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { createBench, ZONE } from "../../conformance/bench.ts";

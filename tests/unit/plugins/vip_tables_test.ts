@@ -1,10 +1,10 @@
 /** Which tables a VIP has, and what is done about those without a route; the source/destination check. */
-import type { AwsVipOptions } from "../../../plugins/resources/aws_options.ts";
+import type { AwsVipOptions } from "../../../plugins/lib/aws_options.ts";
 import assert from "node:assert/strict";
 import { activateContext } from "../../../core/plugin/context.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import awsVipMonitor from "../../../plugins/monitors/aws-vip.ts";
-import awsVip from "../../../plugins/resources/aws-vip.ts";
+import awsVipMonitor from "../../../plugins/aws-vip/monitor.ts";
+import awsVip from "../../../plugins/aws-vip/resource.ts";
 import { createBench, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
 import { FakeEc2 } from "../../conformance/fake_ec2.ts";
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Questions } from "../../../core/agent/mirror/questions.ts";
 import { ownCommand, WINDRBD_COMMAND } from "../../../core/base/own_command.ts";
-import { handlerBatch, handlerIn, removalBatch } from "../../../plugins/lib/drbd/windows/batch.ts";
+import { handlerBatch, handlerIn, removalBatch } from "../../../plugins/mirror-disk/windows/batch.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";
 
 const env = { DENO_DIR: Deno.env.get("DENO_DIR")! };

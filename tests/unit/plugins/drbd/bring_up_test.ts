@@ -1,6 +1,6 @@
 /** The start of a mirror, and lets its writes go on. */
 import assert from "node:assert/strict";
-import { bringUp, look, outdate, resumeWrites } from "../../../../plugins/lib/drbd/bring_up.ts";
+import { bringUp, look, outdate, resumeWrites } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { FOLDER, Played } from "./played.ts";
 
 Deno.test("drbd: an order to let writes go on is for one loss, so it has one try", async () => {

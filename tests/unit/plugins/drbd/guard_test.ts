@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { look } from "../../../../plugins/lib/drbd/bring_up.ts";
-import { MIRROR_TASKS } from "../../../../plugins/lib/drbd/tasks.ts";
+import { look } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
 import { FOLDER, Played } from "./played.ts";
 
 const USED = "8f3a11c2d4e5f600";

@@ -1,9 +1,9 @@
 /** The monitor of a mirror, and the progress of a copy. */
 import assert from "node:assert/strict";
-import { look } from "../../../../plugins/lib/drbd/bring_up.ts";
-import { readState } from "../../../../plugins/lib/drbd/commands.ts";
-import { stalledMs } from "../../../../plugins/lib/drbd/progress.ts";
-import monitor from "../../../../plugins/monitors/mirror-disk.ts";
+import { look } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { readState } from "../../../../plugins/mirror-disk/commands.ts";
+import { stalledMs } from "../../../../plugins/mirror-disk/progress.ts";
+import monitor from "../../../../plugins/mirror-disk/monitor.ts";
 import { FOLDER, Played, type PlayedState } from "./played.ts";
 
 const COPYING = { replication: "SyncSource", peerDisk: "Inconsistent", differingKiB: 65_516 };

@@ -10,7 +10,7 @@ import { createContext } from "../../../../core/plugin/context.ts";
 import type { PluginContext } from "../../../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../../../core/plugin/helpers.ts";
 import { parseOptions } from "../../../../core/plugin/option_values.ts";
-import { MIRROR_DISK_OPTIONS, type MirrorDiskOptions } from "../../../../plugins/lib/drbd/options.ts";
+import { MIRROR_DISK_OPTIONS, type MirrorDiskOptions } from "../../../../plugins/mirror-disk/options.ts";
 
 /** The folder of the mirror. */
 export const FOLDER = "/var/lib/baton/mirrors/md";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Fault, FAULT_CODES } from "../../../../core/base/fault.ts";
 import type { PreflightContext } from "../../../../core/plugin/contract.ts";
-import type { MirrorDiskOptions } from "../../../../plugins/lib/drbd/options.ts";
-import { mirrorPreflight } from "../../../../plugins/lib/drbd/preflight.ts";
-import { volumeOf } from "../../../../plugins/lib/drbd/volume.ts";
+import type { MirrorDiskOptions } from "../../../../plugins/mirror-disk/options.ts";
+import { mirrorPreflight } from "../../../../plugins/mirror-disk/preflight.ts";
+import { volumeOf } from "../../../../plugins/mirror-disk/copy_name.ts";
 import { Played } from "./played.ts";
 
 Deno.test("drbd: a module that does not start drbdadm is found before it is needed", async () => {

@@ -1,8 +1,8 @@
 /** Which copy a server may use, and what happens to a search for the other server before that. */
 import assert from "node:assert/strict";
 import { activateContext } from "../../../../core/plugin/context.ts";
-import { bringUp } from "../../../../plugins/lib/drbd/bring_up.ts";
-import { promote } from "../../../../plugins/lib/drbd/promote.ts";
+import { bringUp } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { promote } from "../../../../plugins/mirror-disk/promote.ts";
 import { Played, type PlayedState } from "./played.ts";
 
 const CUT = "drbdadm disconnect --force md";

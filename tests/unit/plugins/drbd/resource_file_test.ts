@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { TIMING_PRESETS, timingFor } from "../../../../core/cluster/timing.ts";
 import { parseOptions } from "../../../../core/plugin/option_values.ts";
-import { handlerIn } from "../../../../plugins/lib/drbd/linux/handler.ts";
-import { MIRROR_DISK_OPTIONS } from "../../../../plugins/lib/drbd/options.ts";
-import { isOurs, resourceFile } from "../../../../plugins/lib/drbd/resource_file.ts";
-import { describeTimes, drbdTimes } from "../../../../plugins/lib/drbd/times.ts";
+import { handlerIn } from "../../../../plugins/mirror-disk/linux/handler.ts";
+import { MIRROR_DISK_OPTIONS } from "../../../../plugins/mirror-disk/options.ts";
+import { isOurs, resourceFile } from "../../../../plugins/mirror-disk/resource_file.ts";
+import { describeTimes, drbdTimes } from "../../../../plugins/mirror-disk/times.ts";
 
 function file(version: 8 | 9, written: Record<string, unknown> = {}, folder = "/var/lib/baton/mirrors/md"): string {
   const raw = { dataPartition: "/dev/vdb", mountPoint: "/data", ...written };

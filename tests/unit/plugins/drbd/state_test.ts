@@ -1,8 +1,8 @@
 /** The output of DRBD 8.4 in a lab of real kernels, and what follows from it. */
 import assert from "node:assert/strict";
-import { isNew } from "../../../../plugins/lib/drbd/construct.ts";
-import { judge } from "../../../../plugins/lib/drbd/judgement.ts";
-import { isTogether, parseState } from "../../../../plugins/lib/drbd/state.ts";
+import { isNew } from "../../../../plugins/mirror-disk/create.ts";
+import { judge } from "../../../../plugins/mirror-disk/judgement.ts";
+import { isTogether, parseState } from "../../../../plugins/mirror-disk/state.ts";
 
 /** The output of `drbdsetup events2 --now --statistics` for these states. */
 function said(

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { stuckMs } from "../../../../plugins/lib/drbd/stuck_write.ts";
-import monitor from "../../../../plugins/monitors/mirror-disk.ts";
+import { stuckMs } from "../../../../plugins/mirror-disk/stuck_write.ts";
+import monitor from "../../../../plugins/mirror-disk/monitor.ts";
 import { Played } from "./played.ts";
 
 /**

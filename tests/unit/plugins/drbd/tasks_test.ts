@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { CopyLook } from "../../../../core/plugin/mirrored.ts";
-import { look, writeFiles } from "../../../../plugins/lib/drbd/bring_up.ts";
-import { mount } from "../../../../plugins/lib/drbd/linux/file_system.ts";
-import { discard, MIRROR_TASKS } from "../../../../plugins/lib/drbd/tasks.ts";
+import { look, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { mount } from "../../../../plugins/mirror-disk/linux/file_system.ts";
+import { discard, MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
 import { FOLDER, Played } from "./played.ts";
 
 /** A server with an empty partition. */

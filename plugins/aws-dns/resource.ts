@@ -1,0 +1,191 @@
+/**
+ * A record of Amazon Route 53 that points to the active server. Slower than an address: name servers take up to a
+ * minute to learn a change, and clients cache the old answer for its TTL.
+ *
+ * @module
+ */
+import { duration } from "../../core/base/durations.ts";
+import type { DnsRecord, Route53Records } from "../../core/aws/route53_client.ts";
+import type { ActivateContext, DeactivateContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import { withDeadline } from "../../core/base/deadline.ts";
+import { pause } from "../../core/base/pause.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { doubtful, fine } from "../../core/plugin/finding.ts";
+import { look } from "../lib/aws_findings.ts";
+import { persist } from "../lib/retry.ts";
+import { dnsPermissions } from "./permissions.ts";
+import {
+  DNS_RECORD_OPTIONS,
+  type DnsRecordOptions,
+  dnsRecordProblems,
+  recordsOf,
+  says,
+  wantedRecord,
+} from "./record.ts";
+
+/** Options of `aws-dns`. */
+export interface AwsDnsOptions extends DnsRecordOptions {
+  /** In milliseconds. */
+  sync: number;
+  delete: boolean;
+}
+
+/** The first and the longest pause between two questions whether all name servers have the change, in milliseconds. */
+const FIRST_PAUSE_MS = 250;
+const LONGEST_PAUSE_MS = 4_000;
+/** Most questions; the time limit comes long before. */
+const MAX_LOOKS = 1_000;
+/** The time for Route 53 to answer in a deactivation that no operator asked for, in milliseconds. */
+const QUICK_MS = 5_000;
+
+const awsDns: ResourcePlugin<AwsDnsOptions> = {
+  kind: "resource",
+  description: "A DNS record in Route 53 with the value of the active server.",
+  claims: [{ what: "DNS record", options: ["name", "zone", "record"], within: "cluster" }],
+  options: {
+    ...DNS_RECORD_OPTIONS,
+    sync: {
+      type: "duration",
+      default: "60s",
+      min: 0,
+      max: 600_000,
+      description:
+        "how long the activation waits until all name servers of the zone have the record; then it goes on with " +
+        "a warning",
+    },
+    delete: {
+      type: "boolean",
+      default: false,
+      description: "delete the record when the group is stopped, if it still is the record of this server",
+    },
+  },
+  defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 30_000, activateRetries: 3 },
+
+  validate: dnsRecordProblems,
+
+  async prepare(context) {
+    const { name, type } = wantedRecord(context.options);
+    const records = recordsOf(context);
+    await records.prepare(context.signal);
+    // Checks that the zone exists, long before a failover needs it.
+    refusePolicy(await records.find(name, type, context.signal), name);
+  },
+
+  preflight: (context) =>
+    look(context.name, async () => {
+      const wanted = wantedRecord(context.options);
+      const found = await recordsOf(context).find(wanted.name, wanted.type, context.signal);
+      refusePolicy(found, wanted.name);
+      const own = [...context.everywhere.values()].map(wantedRecord);
+      if (found === null || own.some((each) => says(found, each))) {
+        const said = found === null ? "does not exist yet" : `is ${found.values.join(", ")}`;
+        return [fine(context.name, `${wanted.type} ${wanted.name} ${said}`)];
+      }
+      return [doubtful(
+        context.name,
+        FAULT_CODES.foreign,
+        `${wanted.type} ${wanted.name} is ${found.values.join(", ")}, which belongs to no server of this cluster`,
+        "check whether something else uses the name; the next activation overwrites it",
+      )];
+    }),
+
+  permissions: (options) => dnsPermissions(options.zone, true),
+
+  async activate(context) {
+    const { options, signal, log } = context;
+    const wanted = wantedRecord(options);
+    const records = recordsOf(context);
+    // Each attempt first reads the record, so that a change whose answer was lost is not made twice.
+    const changeId = await persist(`${wanted.type} ${wanted.name}`, context, async () => {
+      const found = await records.find(wanted.name, wanted.type, signal);
+      refusePolicy(found, wanted.name);
+      if (found !== null && says(found, wanted) && found.ttlSeconds === wanted.ttlSeconds) {
+        log.info(`${wanted.type} ${wanted.name} is already ${wanted.values[0]}`);
+        return undefined;
+      }
+      const id = await records.upsert(wanted, context);
+      log.info(
+        `${wanted.type} ${wanted.name} is now ${wanted.values[0]}; before it ` +
+          `${found === null ? "did not exist" : `was ${found.values.join(", ")}`}`,
+      );
+      return id;
+    });
+    if (changeId !== undefined) await awaitSync(context, records, changeId);
+  },
+
+  async deactivate(context) {
+    const { options, signal, log, reason } = context;
+    // The successor replaces the record anyway. Without one in between, clients would cache that the name does not
+    // exist.
+    if (!options.delete || (reason !== "stop" && reason !== "sweep")) return;
+    const wanted = wantedRecord(options);
+    if (reason === "stop") {
+      return await persist(`${wanted.type} ${wanted.name}`, context, () => takeAway(context, wanted, signal));
+    }
+    try {
+      await withDeadline(signal, QUICK_MS, (both) => takeAway(context, wanted, both));
+    } catch (error) {
+      signal.throwIfAborted();
+      const said = error instanceof Error ? error.message : String(error);
+      log.warn(`${wanted.type} ${wanted.name} could not be deleted: ${said}`);
+    }
+  },
+
+  /** No commands: the next carrier changes the record. */
+  guard: () => Promise.resolve([]),
+
+  companion: ({ sync: _, delete: __, ...options }) => ({ type: "aws-dns", options }),
+};
+
+export default awsDns;
+
+/** An alias or a set of weighted records was made on purpose. Overwriting it would be wrong, and could even succeed. */
+function refusePolicy(found: { policy?: string } | null, name: string): void {
+  if (found?.policy === undefined) return;
+  throw new Fault(FAULT_CODES.requestFailed, `the record ${name} is ${found.policy}, which Baton does not write over`, {
+    symptom: "record-not-writable",
+    remedy: "choose another name, or replace it by a plain record",
+  });
+}
+
+async function awaitSync(context: ActivateContext<AwsDnsOptions>, records: Route53Records, id: string): Promise<void> {
+  const { options, signal, log } = context;
+  if (options.sync === 0) return;
+  try {
+    await withDeadline(signal, options.sync, async (both) => {
+      for (let look = 0; look < MAX_LOOKS; look++) {
+        await pause(Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(look, 8)), both);
+        try {
+          if (await records.isInSync(id, both)) return log.info(`all name servers of ${options.zone} have the record`);
+        } catch (error) {
+          // The record is written. A throttled or lost question is no reason to give it up.
+          if (both.aborted || !(error instanceof Fault && error.uncertain)) throw error;
+        }
+      }
+    });
+  } catch (error) {
+    signal.throwIfAborted();
+    const overdue = error instanceof Fault ? error.uncertain : true;
+    if (!overdue) throw error;
+    log.warn(`after ${duration(options.sync)} not all name servers of ${options.zone} were known to have the record`);
+  }
+}
+
+/** Deletes the record if it is exactly ours. Route 53 compares it too, so the record of a successor is safe. */
+async function takeAway(
+  context: DeactivateContext<AwsDnsOptions>,
+  wanted: DnsRecord,
+  signal: AbortSignal,
+): Promise<void> {
+  const records = recordsOf(context);
+  const found = await records.find(wanted.name, wanted.type, signal);
+  if (found === null || !says(found, wanted)) {
+    return context.log.info(`${wanted.type} ${wanted.name} is not ${wanted.values[0]}, so it is left as it is`);
+  }
+  // With the values and the TTL that were read, because Route 53 deletes only an exactly matching record.
+  const { policy: _, ...record } = found;
+  const gone = await records.remove(record, signal);
+  context.log.info(
+    `${wanted.type} ${wanted.name} ${gone ? "was deleted" : "has changed meanwhile, so it is left as it is"}`,
+  );
+}

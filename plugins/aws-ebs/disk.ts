@@ -1,0 +1,70 @@
+/**
+ * Finds the disk of an EBS volume on this server, and checks that the volume can be here at all.
+ *
+ * @module
+ */
+import type { EbsVolume } from "../../core/aws/ec2.ts";
+import { withDeadline } from "../../core/base/deadline.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import type { BlockDevice } from "../../core/os/volumes.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import { volumesOf } from "../lib/mounted.ts";
+import type { AwsEbsOptions } from "../lib/aws_options.ts";
+
+/** The time limit for the metadata service to identify this instance, in milliseconds. */
+const IDENTITY_MS = 2_000;
+
+/**
+ * Returns the disk, or null when it is not here. On Nitro instances its serial number is the id of the volume. On Xen
+ * it has the name that EC2 was given, or `xvd` in place of `sd`.
+ */
+export async function diskOf(context: PluginContext<AwsEbsOptions>): Promise<BlockDevice | null> {
+  const { options: { volume, device }, signal } = context;
+  for (const name of [volume, device, device.replace("/dev/sd", "/dev/xvd")]) {
+    try {
+      const found = await volumesOf(context).find(name, signal);
+      // On Nitro only the serial number counts: the name may be a link to another volume.
+      if (found !== null && (name === volume || !found.name.startsWith("/dev/nvme"))) return found;
+    } catch (error) {
+      if (!(error instanceof Fault && error.symptom === "not-on-server")) throw error;
+    }
+  }
+  return null;
+}
+
+/** Throws a `Fault` when the volume can never be attached to this server, or `instance` is that of another one. */
+export async function refuseElsewhere(
+  { options: { volume, instance }, imds, signal, server }: PluginContext<AwsEbsOptions>,
+  { availabilityZone }: EbsVolume,
+): Promise<void> {
+  const [id, zone] = await withDeadline(
+    signal,
+    IDENTITY_MS,
+    (within) => Promise.all([imds.instanceId({ signal: within }), imds.availabilityZone({ signal: within })]),
+  );
+  if (id !== instance) {
+    throw new Fault(FAULT_CODES.requestFailed, `instance is ${instance}, but ${server} runs on ${id}`, {
+      symptom: "volume-elsewhere",
+      remedy: `set instance of ${server} to ${id}, under individually`,
+    });
+  }
+  if (zone !== availabilityZone) {
+    throw new Fault(
+      FAULT_CODES.requestFailed,
+      `${volume} is in ${availabilityZone} and ${server} in ${zone}: EC2 attaches a volume only in its own zone`,
+      {
+        symptom: "other-zone",
+        remedy:
+          `put all servers of the group into ${availabilityZone}, or use storage that all zones reach, such as EFS`,
+      },
+    );
+  }
+}
+
+/** Returns the fault of a volume that should be here. */
+export function goneFault({ volume, instance }: AwsEbsOptions): Fault {
+  return new Fault(FAULT_CODES.requestFailed, `${volume} is no disk of ${instance}`, {
+    symptom: "volume-elsewhere",
+    remedy: "find out who has detached it",
+  });
+}

@@ -1,0 +1,117 @@
+/**
+ * Checks whether this server could take an EBS volume.
+ *
+ * @module
+ */
+import type { EbsVolume } from "../../core/aws/ec2.ts";
+import { withDeadline } from "../../core/base/deadline.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import type { PluginContext, PreflightContext } from "../../core/plugin/contract.ts";
+import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
+import { attemptFinding, look } from "../lib/aws_findings.ts";
+import type { AwsEbsOptions } from "../lib/aws_options.ts";
+import { refuseElsewhere } from "./disk.ts";
+
+/** `changes` is true for the resource, which needs the permission to move the volume, and false for a monitor. */
+export function ebsPreflight(
+  context: PreflightContext<AwsEbsOptions>,
+  changes: boolean,
+): Promise<Finding[]> {
+  const { name, options, signal, everywhere: all } = context;
+  const { volume: volumeId, instance: instanceId, device, snapshot } = options;
+  return look(name, async () => {
+    const volume = await (await context.ec2()).volume(volumeId, { signal });
+    await refuseElsewhere(context, volume);
+    const findings = [fine(name, `${volumeId} is in ${volume.availabilityZone}, as this server is`)];
+    const servers = new Set([...all.values()].map(({ instance }) => instance));
+    const stranger = volume.attachments.find((one) => !servers.has(one.instanceId));
+    if (stranger !== undefined) {
+      findings.push(broken(
+        name,
+        FAULT_CODES.foreign,
+        `${volumeId} is on ${stranger.instanceId}, which belongs to no server of this cluster`,
+        "check whether another cluster or instance uses the volume, and choose one that nothing else has",
+      ));
+    }
+    if (!changes) return findings;
+    if (volume.key !== undefined) findings.push(await keyFinding(context, volume.id, volume.key));
+    findings.push(await attemptFinding(context, { action: "AttachVolume", volumeId, instanceId, device }));
+    findings.push(await attemptFinding(context, { action: "DetachVolume", volumeId, instanceId }));
+    if (snapshot === "failover") findings.push(await attemptFinding(context, { action: "CreateSnapshot", volumeId }));
+    return findings;
+  });
+}
+
+/** KMS may not hold up a failover for longer. In milliseconds. */
+const KMS_MS = 3_000;
+
+/** A denial is only a warning: a policy may let the role use the key through EC2 alone. */
+async function keyFinding(context: PreflightContext<AwsEbsOptions>, volume: string, arn: string): Promise<Finding> {
+  const key = await keyOf(context, arn);
+  try {
+    const { state, isOfAws } = await key.describe(context.signal);
+    if (state !== "Enabled") return findingOfThrown(context.name, unusable(volume, arn, state), true);
+    if (!isOfAws) await key.tryUse(context.signal);
+    return fine(context.name, `this server may use the key of ${volume}`);
+  } catch (thrown) {
+    context.signal.throwIfAborted();
+    return doubtful(
+      context.name,
+      FAULT_CODES.requestFailed,
+      `this server may be unable to attach ${volume}, which is encrypted: ${(thrown as Error).message}`,
+      `if ${arn} is a key of your own, name it in aws.kmsKeys; then give the role what baton iam-policy prints`,
+    );
+  }
+}
+
+/** Throws a `Fault` if KMS says that nobody can use the key. The server that has the volume now can still read it. */
+export async function refuseUnusableKey(context: PluginContext<AwsEbsOptions>, { id, key }: EbsVolume): Promise<void> {
+  if (key === undefined) return;
+  const asked = withDeadline(
+    context.signal,
+    KMS_MS,
+    async (within) => await (await keyOf(context, key)).describe(within),
+  );
+  const { state = "Enabled" } = await asked.catch(() => undefined) ?? {};
+  if (state !== "Enabled" && state !== "Updating") throw unusable(id, key, state);
+}
+
+async function keyOf({ imds, way }: PluginContext<AwsEbsOptions>, arn: string) {
+  const { KmsKey } = await import("../../core/aws/kms_client.ts");
+  return new KmsKey(arn, { imds, way });
+}
+
+function unusable(volume: string, key: string, state: string): Fault {
+  return new Fault(FAULT_CODES.requestFailed, `${volume} can't be attached, because its key is ${state}: ${key}`, {
+    symptom: "aws-refuses",
+    remedy: "enable the key in KMS, or cancel its deletion",
+  });
+}
+
+/** The permission for reading. */
+export const EBS_READS: readonly Permission[] = [everywhere("ec2:DescribeVolumes", "reading the EBS volume")];
+
+/**
+ * Returns the permissions for moving the volume. Those of all servers together name all instances that it may be on, so
+ * EC2 refuses to take it from any other.
+ */
+export function ebsChanges({ volume, instance, snapshot }: AwsEbsOptions): Permission[] {
+  const resources = [ec2Arn(`volume/${volume}`), ec2Arn(`instance/${instance}`)];
+  const moves = [
+    ...["ec2:AttachVolume", "ec2:DetachVolume"].map((action) => ({
+      action,
+      resources,
+      purpose: "moving the EBS volume",
+    })),
+    everywhere("kms:DescribeKey", "whether the key of the EBS volume is usable"),
+  ];
+  if (snapshot !== "failover") return moves;
+  // Snapshots have no account in their ARN.
+  const snapshots = "arn:{partition}:ec2:{region}::snapshot/*";
+  return [...moves, {
+    action: "ec2:CreateSnapshot",
+    resources: [ec2Arn(`volume/${volume}`), snapshots],
+    purpose: "a snapshot before a failover",
+  }];
+}

@@ -1,0 +1,182 @@
+/**
+ * An EBS volume that is attached to the active server. All servers have to be in the availability zone of the volume.
+ *
+ * A volume is only asked back from another server, never forced off it. When this server holds the lease, the former
+ * carrier has unmounted the volume or is off, and then EC2 detaches it. If EC2 does not, somebody still writes to it.
+ *
+ * @module
+ */
+import type { Ec2 } from "../../core/aws/ec2.ts";
+import { isHopeless } from "../../core/aws/failure.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import type { ActivateContext, DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import { normal } from "../../core/plugin/verdict.ts";
+import { faultVerdict } from "../../core/plugin/fault_verdict.ts";
+import { releaseInCloud } from "../lib/cloud_release.ts";
+import { volumesOf } from "../lib/mounted.ts";
+import { growingPause } from "../lib/retry.ts";
+import { type AwsEbsOptions, EBS_OPTIONS } from "../lib/aws_options.ts";
+import { EBS_READS, ebsChanges, ebsPreflight, refuseUnusableKey } from "./preflight.ts";
+import { diskOf, goneFault, refuseElsewhere } from "./disk.ts";
+
+const awsEbs: ResourcePlugin<AwsEbsOptions> = {
+  kind: "resource",
+  description: "An EBS volume that moves with the group between servers of one availability zone.",
+  claims: [
+    { what: "EBS volume", options: ["volume"], within: "cluster" },
+    { what: "device name of EC2", options: ["device"], within: "server" },
+  ],
+  options: {
+    ...EBS_OPTIONS,
+    snapshot: {
+      type: "string",
+      default: "never",
+      oneOf: ["never", "failover"],
+      description: "take a snapshot of the volume before this server uses it after the loss of another one",
+    },
+  },
+  defaults: { activateTimeoutMs: 180_000, deactivateTimeoutMs: 60_000, activateRetries: 1 },
+
+  async prepare(context) {
+    const ec2 = await context.ec2();
+    await refuseElsewhere(context, await ec2.volume(context.options.volume, { signal: context.signal }));
+  },
+
+  async activate(context) {
+    const { options: { volume, instance }, log } = context;
+    const ec2 = await context.ec2();
+    let secured = context.options.snapshot !== "failover" || context.lostServer === undefined;
+    const secureOnce = async () => {
+      if (!secured) await secure(ec2, context);
+      secured = true;
+    };
+    await reached(context, () => attached(ec2, context, secureOnce));
+    await reached(context, async () => {
+      const disk = await diskOf(context);
+      if (disk === null) {
+        return notYet(`EC2 has attached ${volume} to ${instance}, but this server has no such disk yet`);
+      }
+      log.info(`${volume} is here as ${disk.name}`);
+    });
+  },
+
+  async deactivate(context) {
+    const { volume, instance } = context.options;
+    await refuseMounted(context);
+    // Nothing of it is mounted here any more, so the successor gets it from EC2.
+    await releaseInCloud(volume, instance, context, (signal) => release(context, signal));
+  },
+
+  check: async (context) => {
+    const disk = await diskOf(context);
+    return disk === null
+      ? faultVerdict(goneFault(context.options))
+      : normal(`${context.options.volume} is ${disk.name}`);
+  },
+
+  /** No commands: without the agent there is no EC2 client, and the next carrier takes the volume from here. */
+  guard: () => Promise.resolve([]),
+
+  preflight: (context) => ebsPreflight(context, true),
+
+  permissions: (options) => [...EBS_READS, ...ebsChanges(options)],
+
+  companion: ({ volume, instance, device }) => ({ type: "aws-ebs", options: { volume, instance, device } }),
+};
+
+export default awsEbs;
+
+/** Repeats a step until it no longer throws an uncertain fault. At the deadline, throws the last one before it. */
+async function reached({ signal, log }: Pick<PluginContext, "signal" | "log">, step: () => Promise<void>) {
+  let last: Fault | undefined;
+  for (let round = 1;; round++) {
+    try {
+      return await step();
+    } catch (error) {
+      if (signal.aborted) throw last ?? error;
+      if (isHopeless(error)) throw error;
+      const fault = error as Fault;
+      if (fault.message !== last?.message) log.info(fault.message);
+      last = fault;
+    }
+    await growingPause(round, signal).catch(() => {});
+    if (signal.aborted) throw last;
+  }
+}
+
+function notYet(message: string, remedy = ""): never {
+  throw new Fault(FAULT_CODES.requestFailed, message, { symptom: "volume-elsewhere", uncertain: true, remedy });
+}
+
+/** Takes the next step towards the attachment. Throws an uncertain fault until EC2 reports it. */
+async function attached(
+  ec2: Ec2,
+  context: ActivateContext<AwsEbsOptions>,
+  secureOnce: () => Promise<void>,
+): Promise<void> {
+  const { options: { volume: volumeId, instance, device }, signal } = context;
+  const found = await ec2.volume(volumeId, { signal });
+  await refuseElsewhere(context, found);
+  const own = found.attachments.find(({ instanceId }) => instanceId === instance);
+  if (own?.state === "attached") return;
+  if (own !== undefined) notYet(`${volumeId} is ${own.state} on ${instance}`);
+  const [holder] = found.attachments;
+  if (holder !== undefined) {
+    const { instanceId, state } = holder;
+    if (state === "attached") {
+      await refuseUnusableKey(context, found);
+      await ec2.detachVolume({ volumeId, instanceId, heir: { instanceId: instance, device } }, { signal });
+    }
+    notYet(
+      `${volumeId} is still on ${instanceId} (${state})`,
+      `unmount it there, or stop ${instanceId}, as a fence does; Baton never forces a volume off an instance, because ` +
+        "that instance may still write to it",
+    );
+  }
+  if (found.state === "available") {
+    await secureOnce();
+    await ec2.attachVolume({ volumeId, instanceId: instance, device }, { signal });
+  }
+  notYet(`${volumeId} is ${found.state}`);
+}
+
+/** Takes the snapshot. The group does not stay down because there is none. */
+async function secure(ec2: Ec2, context: ActivateContext<AwsEbsOptions>): Promise<void> {
+  const { options: { volume }, group, lostServer, epoch, signal, log } = context;
+  try {
+    const about = `Baton: ${group ?? "a group"} after the loss of ${lostServer}, epoch ${epoch}`;
+    log.info(`${await ec2.createSnapshot(volume, about, { signal })} is a snapshot of ${volume}`);
+  } catch (error) {
+    signal.throwIfAborted();
+    log.warn(`there is no snapshot of ${volume}: ${error instanceof Error ? error.message : error}`);
+  }
+}
+
+/** A volume that is taken away under a mounted file system loses what was not written yet. */
+async function refuseMounted(context: DeactivateContext<AwsEbsOptions>): Promise<void> {
+  const disk = await diskOf(context);
+  if (disk === null) return;
+  const { volume } = context.options;
+  const volumes = volumesOf(context);
+  const users = await volumes.copies(disk, context.signal);
+  const [mount] = await volumes.mountsOf(disk, context.signal);
+  if (mount === undefined && users.length === 0) return;
+  const how = mount === undefined ? `used by ${users.join(", ")}` : `mounted at ${mount.path}`;
+  throw new Fault(FAULT_CODES.fileSystem, `${volume} is still ${how}`, {
+    symptom: "still-used",
+    remedy: "unmount it; a filesystem below the aws-ebs in the group does that by itself",
+  });
+}
+
+/** Detaches the volume from this server, and waits until EC2 reports it. */
+async function release(context: DeactivateContext<AwsEbsOptions>, signal: AbortSignal): Promise<void> {
+  const { options: { volume: volumeId, instance: instanceId }, log } = context;
+  const ec2 = await context.ec2();
+  for (let round = 1;; round++) {
+    const { attachments } = await ec2.volume(volumeId, { signal });
+    const own = attachments.find((one) => one.instanceId === instanceId);
+    if (own === undefined) return log.info(`${volumeId} is not on ${instanceId}`);
+    if (own.state !== "detaching") await ec2.releaseVolume({ volumeId, instanceId }, { signal });
+    await growingPause(round, signal);
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * Checks an AWS elastic IP: its association with this server's network interface.
+ *
+ * @module
+ */
+import type { ElasticIp } from "../../core/aws/ec2.ts";
+import type { Nic } from "../../core/os/machine_state.ts";
+import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
+import { normal } from "../../core/plugin/verdict.ts";
+import { together } from "../../core/base/together.ts";
+import { Kept } from "../lib/client_cache.ts";
+import { localAddress } from "../lib/local_address.ts";
+import { EIP_READS, eipPreflight } from "./preflight.ts";
+import { placeVerdict } from "../lib/own_eni.ts";
+import { type AwsEipOptions, EIP_OPTIONS } from "../lib/aws_options.ts";
+import { isInPlace } from "./resource.ts";
+
+/** The allocation of an EIP -> the private address that it leads to, if the latest check found it on this server. */
+const LEADS_TO = new Kept<Map<string, string>>();
+
+const awsEip: MonitorPlugin<AwsEipOptions> = {
+  kind: "monitor",
+  description: "Checks that the Elastic IP is associated with this server's network interface.",
+  options: EIP_OPTIONS,
+  // Shorter than the guide's 60 s and 180 s, for the reason given in aws-vip.ts.
+  defaults: { intervalMs: 30_000, timeoutMs: 20_000, retries: 1, startDelayMs: 0, timing: "active" },
+
+  preflight: (context) => eipPreflight(context, false),
+
+  permissions: () => EIP_READS,
+
+  /** With its network interface, this server loses the private address that the EIP leads to. */
+  look(context) {
+    const ip = leadsTo(context).get(context.options.allocation);
+    return ip === undefined
+      ? Promise.resolve(normal("no private address is known yet"))
+      : localAddress({ ...context, options: { ip } });
+  },
+
+  async check({ options, signal, ...context }) {
+    let eip: ElasticIp;
+    let nics: Nic[];
+    try {
+      const ec2 = await context.ec2();
+      const asking = { options, signal, ...context };
+      const listed = context.os.nics(signal);
+      const place = placeVerdict(ec2, asking, listed);
+      const [here, found] = await together([place, ec2.elasticIp(options.allocation, { signal })]);
+      if (here.status !== "normal") return here;
+      [eip, nics] = [found, await listed];
+    } catch (error) {
+      signal.throwIfAborted();
+      return unknownVerdict(error);
+    }
+    const { privateIp } = eip;
+    const isHere = nics.some(({ addresses }) => addresses.some(({ ip }) => ip === privateIp));
+    if (privateIp !== undefined && isHere) leadsTo(context).set(options.allocation, privateIp);
+    else leadsTo(context).delete(options.allocation);
+    if (isInPlace(eip, options)) return normal(`${eip.publicIp} is associated with ${options.eni}`);
+    return {
+      status: "error",
+      code: FAULT_CODES.address,
+      symptom: "elastic-ip-elsewhere",
+      message: `the EIP ${eip.publicIp} is not on ${placeOf(options.eni, options.privateIp)} but on ` +
+        `${placeOf(eip.eniId, eip.eniId === options.eni ? eip.privateIp : undefined)}; ` +
+        `check whether another cluster uses ${options.allocation}`,
+    };
+  },
+};
+
+export default awsEip;
+
+function leadsTo({ memory }: Pick<PluginContext, "memory">): Map<string, string> {
+  return LEADS_TO.of(memory, null, () => new Map());
+}
+
+function placeOf(eni: string | undefined, privateIp: string | undefined): string {
+  if (eni === undefined) return "no network interface";
+  return privateIp === undefined ? eni : `${privateIp} of ${eni}`;
+}

@@ -1,0 +1,152 @@
+/**
+ * Checks whether this server could take an Elastic IP: everything in chapters 5 and 7 of the guide.
+ *
+ * @module
+ */
+import type { AwsEipOptions } from "../lib/aws_options.ts";
+import type { ElasticIp } from "../../core/aws/ec2.ts";
+import type { InspectedInterface } from "../../core/aws/inspection.ts";
+import type { PreflightContext } from "../../core/plugin/contract.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import { canonicalIp, cidrContains } from "../../core/base/ip_address.ts";
+import { broken, type Finding, fine } from "../../core/plugin/finding.ts";
+import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
+import { attemptFinding, inspectEni, look, ownershipFinding, tableOf, wayOutFinding } from "../lib/aws_findings.ts";
+import { targetOf } from "./plan.ts";
+
+/** The private addresses of RFC 1918, and the shared ones of RFC 6598, which a VPC may have too. */
+const PRIVATE_BLOCKS = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10"];
+
+/** `changes` is true for the resource, which needs the permission to move the address, and false for a monitor. */
+export async function eipPreflight(
+  context: PreflightContext<AwsEipOptions>,
+  changes: boolean,
+): Promise<Finding[]> {
+  const { name, options, signal } = context;
+  const [addresses, interfaces] = await Promise.all([
+    look(name, async () => {
+      const eip = await (await context.ec2()).elasticIp(options.allocation, { signal });
+      const findings = [holderFinding(context, eip)];
+      if (changes && eip.associationId !== undefined) {
+        const { associationId } = eip;
+        findings.push(await attemptFinding(context, { action: "DisassociateAddress", associationId }));
+      }
+      return findings;
+    }),
+    look(name, async () => {
+      const eni = await inspectEni(context, options.eni);
+      const tables = await (await context.inspect()).tables(eni.vpcId, { signal });
+      const out = tableOf(tables, eni.subnetId)?.routes.find(({ destination }) => destination === "0.0.0.0/0");
+      const findings = [
+        await ownershipFinding(context, eni),
+        wayOutFinding(name, tables, eni),
+        ...placeFindings(context, eni),
+      ];
+      if (out?.target.startsWith("igw-")) findings.push(await publicFinding(context, eni));
+      return findings;
+    }),
+  ]);
+  const found = [...addresses, ...interfaces];
+  // An id that does not exist is already reported, and more clearly than by a call with both ids.
+  if (!changes || found.some(({ code, status }) => status === "error" && code === FAULT_CODES.requestFailed)) {
+    return found;
+  }
+  const target = targetOf(options);
+  // EC2 does not know an address that comes with the group yet.
+  const { privateIp: _, ...interfaceOnly } = target;
+  const tried = comesWithGroup(context) ? interfaceOnly : target;
+  return [...found, await attemptFinding(context, { action: "AssociateAddress", ...tried })];
+}
+
+/** Checks the private address for the Elastic IP, and the Elastic IP that it has now. */
+function placeFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedInterface): Finding[] {
+  const { name, options: { allocation, privateIp }, server } = context;
+  const place = privateIp ?? eni.privateIps[0];
+  if (privateIp !== undefined && !eni.privateIps.includes(privateIp)) {
+    if (comesWithGroup(context)) {
+      return [fine(name, `an aws-secondary-ip of the group brings ${privateIp} to ${eni.id}`)];
+    }
+    return [broken(
+      name,
+      FAULT_CODES.requestFailed,
+      `privateIp ${privateIp} is not an address of ${eni.id}, which has ${eni.privateIps.join(", ")}: EC2 will ` +
+        "refuse it",
+      `correct privateIp of ${server}, or add an aws-secondary-ip for it before this resource in the group`,
+    )];
+  }
+  const own = eni.associations.find((one) =>
+    one.privateIp === place && one.allocationId !== undefined && one.allocationId !== allocation
+  );
+  if (own === undefined) return [];
+  return [broken(
+    name,
+    FAULT_CODES.wayOut,
+    `${own.publicIp} (${own.allocationId}), an Elastic IP that ${place} of ${eni.id} has now, will be displaced by ` +
+      `${allocation} and not come back`,
+    "put one of the two on another private address (privateIp), or give this server a public address that is not " +
+      "an Elastic IP",
+  )];
+}
+
+/** Returns true when a resource that is activated before this one adds the private address to the interface. */
+function comesWithGroup({ options: { privateIp }, below = [] }: PreflightContext<AwsEipOptions>): boolean {
+  return privateIp !== undefined &&
+    below.some(({ type, options }) => type === "aws-secondary-ip" && options.ip === privateIp);
+}
+
+function holderFinding({ name, options, everywhere }: PreflightContext<AwsEipOptions>, eip: ElasticIp): Finding {
+  const own = [...everywhere.values()].some(({ eni }) => eni === eip.eniId);
+  if (eip.eniId === undefined) return fine(name, `${options.allocation} (${eip.publicIp}) is free`);
+  if (own) return fine(name, `${options.allocation} (${eip.publicIp}) is on ${eip.eniId}`);
+  return broken(
+    name,
+    FAULT_CODES.foreign,
+    `${options.allocation} (${eip.publicIp}) is on ${eip.eniId}, which belongs to no server of this cluster`,
+    `find out what uses ${options.allocation}: another cluster, whose groups need one of their own, or a NAT ` +
+      "gateway or a load balancer, which never give it back",
+  );
+}
+
+/**
+ * Behind an internet gateway, traffic needs a public address. While the Elastic IP is elsewhere, this server needs
+ * another one or an endpoint in the VPC, or it can't ask EC2 for the Elastic IP in a failover.
+ */
+async function publicFinding(context: PreflightContext<AwsEipOptions>, eni: InspectedInterface): Promise<Finding> {
+  const { name, options } = context;
+  if (eni.allocationId === options.allocation) {
+    return fine(name, `${eni.id} reaches EC2 by the Elastic IP; standby servers are checked when it is elsewhere`);
+  }
+  if (eni.publicIp !== undefined) return fine(name, `${eni.id} reaches EC2 by its own ${eni.publicIp}`);
+  const inside = await privateEndpoint(context);
+  if (inside !== undefined) return fine(name, `${eni.id} reaches EC2 by the endpoint ${inside} in the VPC`);
+  return broken(
+    name,
+    FAULT_CODES.wayOut,
+    `${eni.id} has no public address of its own behind the internet gateway: without ${options.allocation} this ` +
+      "server can't reach EC2",
+    "give the instance a public address, route its subnet through a NAT, or add an EC2 endpoint to the VPC",
+  );
+}
+
+/** Returns the private address that the name of EC2 has here, as with an interface endpoint; undefined without one. */
+async function privateEndpoint({ inspect, dns, signal }: PreflightContext<AwsEipOptions>): Promise<string | undefined> {
+  const { host } = await (await inspect()).endpoint({ signal });
+  const addresses = canonicalIp(host) ? [host] : await dns.resolve(host).catch(() => []);
+  return addresses.find((ip) => PRIVATE_BLOCKS.some((block) => cidrContains(block, ip)));
+}
+
+/** The permissions for reading. */
+export const EIP_READS: readonly Permission[] = [
+  everywhere("ec2:DescribeAddresses", "reading the Elastic IP"),
+  everywhere("ec2:DescribeNetworkInterfaces", "reading the ENI"),
+  everywhere("ec2:DescribeRouteTables", "reading the default route of its subnet"),
+];
+
+/** Returns the permissions for moving the Elastic IP. Both actions need the address and the interface as resources. */
+export function eipChanges({ allocation, eni }: AwsEipOptions): Permission[] {
+  const resources = [ec2Arn(`elastic-ip/${allocation}`), ec2Arn(`network-interface/${eni}`)];
+  return [
+    { action: "ec2:AssociateAddress", resources, purpose: "moving the Elastic IP" },
+    { action: "ec2:DisassociateAddress", resources, purpose: "disassociating it at a stop" },
+  ];
+}

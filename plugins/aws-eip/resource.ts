@@ -1,0 +1,157 @@
+/**
+ * The AWS elastic IP: a public address that is associated with the ENI of the active server.
+ *
+ * @module
+ */
+import type { Ec2, ElasticIp } from "../../core/aws/ec2.ts";
+import { isHopeless } from "../../core/aws/failure.ts";
+import { Kept } from "../lib/client_cache.ts";
+import type { DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { releaseInCloud } from "../lib/cloud_release.ts";
+import { persist, persistUntilSeen } from "../lib/retry.ts";
+import { type AwsEipOptions, EIP_OPTIONS } from "../lib/aws_options.ts";
+import { targetOf } from "./plan.ts";
+import { ownInterface, placeOf } from "../lib/own_eni.ts";
+import { EIP_READS, eipChanges, eipPreflight } from "./preflight.ts";
+
+/** The latest association by allocation id: the one to remove when EC2 can't be read. */
+const MADE = new Kept<Map<string, string>>();
+
+const awsEip: ResourcePlugin<AwsEipOptions> = {
+  kind: "resource",
+  description:
+    "An Elastic IP that moves with the group: Baton associates it with the active server's network interface.",
+  address: true,
+  cloudOnly: true,
+  claims: [
+    { what: "Elastic IP", options: ["allocation"], within: "cluster" },
+    // Each address of an interface can have one Elastic IP; without privateIp that is the primary address.
+    { what: "place for an Elastic IP", options: ["eni", "privateIp"], within: "cluster" },
+  ],
+  options: EIP_OPTIONS,
+  defaults: { activateTimeoutMs: 60_000, deactivateTimeoutMs: 30_000, activateRetries: 3 },
+
+  validate: ({ privateIp }) =>
+    privateIp?.includes(":") ? [`privateIp is ${privateIp}: an Elastic IP needs an IPv4 address`] : [],
+
+  async prepare(context) {
+    const { options, signal } = context;
+    const ec2 = await context.ec2();
+    // Checks that both ids exist long before a failover needs them, and opens the connection to EC2.
+    await Promise.all([
+      ownInterface(ec2, context, context.os.nics(signal)),
+      ec2.elasticIp(options.allocation, { signal }),
+    ]);
+  },
+
+  async activate(context) {
+    const { options, signal, log } = context;
+    const ec2 = await context.ec2();
+    await persist(`${options.allocation} on ${options.eni}`, context, async () => {
+      await ownInterface(ec2, context, context.os.nics(signal));
+    });
+    await persistUntilSeen(
+      `${options.allocation} on ${options.eni}`,
+      context,
+      async () => {
+        const associationId = await ec2.associateAddress(targetOf(options), { signal });
+        madeBy(context).set(options.allocation, associationId);
+      },
+      async () => {
+        const eip = await ec2.elasticIp(options.allocation, { signal });
+        if (!isInPlace(eip, options)) return false;
+        // Also recorded after a call whose answer was lost.
+        if (eip.associationId !== undefined) madeBy(context).set(options.allocation, eip.associationId);
+        log.info(`${eip.publicIp} is associated with ${options.eni} (${eip.associationId})`);
+        return true;
+      },
+    );
+  },
+
+  async deactivate(context) {
+    const { allocation, eni } = context.options;
+    // The call may cut this server's own way to EC2. An address that leads to no service is no reason to end a machine.
+    await releaseInCloud(allocation, eni, context, (signal) => release(context, signal), true);
+  },
+
+  /**
+   * No commands: without the agent there is no EC2 client, and the next carrier's association takes the address from
+   * here.
+   */
+  guard: () => Promise.resolve([]),
+
+  preflight: (context) => eipPreflight(context, true),
+
+  permissions: (options) => [...EIP_READS, ...eipChanges(options)],
+
+  companion: (options) => ({ type: "aws-eip", options: { ...options } }),
+};
+
+export default awsEip;
+
+/** Returns true when the EIP is where the options want it. */
+export function isInPlace(eip: ElasticIp, { eni, privateIp }: AwsEipOptions): boolean {
+  return eip.eniId === eni && (privateIp === undefined || eip.privateIp === privateIp);
+}
+
+function madeBy({ memory }: Pick<PluginContext, "memory">): Map<string, string> {
+  return MADE.of(memory, null, () => new Map());
+}
+
+/**
+ * Removes the association of the EIP with our ENI, and no other. The call names the association id, which is never
+ * reused, so an association that a successor makes meanwhile is safe.
+ */
+async function release(context: DeactivateContext<AwsEipOptions>, signal: AbortSignal): Promise<void> {
+  const { options, log } = context;
+  const ec2 = await context.ec2();
+  const made = madeBy(context).get(options.allocation);
+  if (made === undefined) {
+    const { here, said } = await placeOf(ec2, { ...context, signal }, context.os.nics(signal));
+    // An association with the ENI of another server belongs to that server.
+    if (here === false) return log.warn(`${options.allocation} is not changed: ${said}`);
+  }
+  const associationId = await ownAssociation(ec2, options, made, signal);
+  if (associationId === undefined) return log.info(`${options.allocation} is not on ${options.eni}`);
+  await ec2.disassociateAddress(associationId, { signal });
+  madeBy(context).delete(options.allocation);
+  await refuseAnother(ec2, options, associationId, signal);
+  log.info(`${options.allocation} is off ${options.eni}`);
+}
+
+/**
+ * A late call of ours may have associated it again. An association that EC2 has removed is gone, whether or not a read
+ * shows it.
+ */
+async function refuseAnother(ec2: Ec2, { allocation, eni }: AwsEipOptions, gone: string, signal: AbortSignal) {
+  let eip: ElasticIp;
+  try {
+    eip = await ec2.elasticIp(allocation, { signal });
+  } catch (error) {
+    signal.throwIfAborted();
+    if (isHopeless(error)) throw error;
+    return;
+  }
+  if (eip.eniId !== eni || eip.associationId === gone) return;
+  throw new Fault(FAULT_CODES.requestFailed, `${allocation} is on ${eni} again, by another call`, {
+    symptom: "taken",
+    uncertain: true,
+  });
+}
+
+async function ownAssociation(
+  ec2: Ec2,
+  options: AwsEipOptions,
+  made: string | undefined,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  try {
+    const eip = await ec2.elasticIp(options.allocation, { signal });
+    // EC2 may still show the state before our own association. The id that we created is ours wherever it is.
+    return eip.eniId === options.eni ? eip.associationId : made;
+  } catch (error) {
+    if (made === undefined || signal.aborted) throw error;
+    return made;
+  }
+}

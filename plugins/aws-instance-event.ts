@@ -1,0 +1,105 @@
+/**
+ * Checks whether AWS has announced the end of this instance, so that its groups can move before that. The paths and
+ * formats are those of the EC2 User Guide: "Spot Instance interruption notices", "EC2 instance rebalance
+ * recommendations", "View scheduled events", and Auto Scaling's "Retrieve the target lifecycle state".
+ *
+ * @module
+ */
+import { duration } from "../core/base/durations.ts";
+import { Fault, FAULT_CODES } from "../core/base/fault.ts";
+import { plainText } from "../core/base/plain_text.ts";
+import type { MonitorPlugin } from "../core/plugin/contract.ts";
+import { unknownVerdict } from "../core/plugin/fault_verdict.ts";
+import { normal, type Verdict } from "../core/plugin/verdict.ts";
+
+/** Options of `aws-instance-event`. */
+export interface InstanceEventOptions {
+  /** In milliseconds. */
+  ahead: number;
+  rebalance: "error" | "warning";
+}
+
+/** Returns the announcements in the text at a path of the metadata. Throws if it can't be read. */
+type Reader = (text: string, options: InstanceEventOptions) => Verdict[];
+
+/** The states of Auto Scaling in which an instance does not run. */
+const ENDS = /^(?:Terminated|Warmed:(?:Stopped|Hibernated|Terminated))$/;
+
+const READERS: Readonly<Record<string, Reader>> = {
+  "spot/instance-action"(text) {
+    const { action, time } = JSON.parse(text);
+    return [notice("error", `AWS will ${action} this Spot Instance at ${time}`)];
+  },
+  "autoscaling/target-lifecycle-state": (state) =>
+    ENDS.test(state) ? [notice("error", `Auto Scaling takes this instance to the state ${state}`)] : [],
+  "events/recommendations/rebalance": (_, { rebalance }) => [
+    notice(rebalance, "AWS expects to interrupt this Spot Instance soon"),
+  ],
+  "events/maintenance/scheduled": (text, { ahead }) =>
+    (JSON.parse(text) as { Code: string; State: string; NotBefore: string }[])
+      .filter(({ State }) => State !== "completed" && State !== "canceled")
+      .map(({ Code, NotBefore }) => {
+        const message = `AWS has scheduled ${Code} of this instance for ${NotBefore}`;
+        // A time that can't be read counts as near.
+        return Date.parse(NotBefore) - Date.now() > ahead
+          ? notice("warning", `${message}; this becomes an error ${duration(ahead)} before`)
+          : notice("error", message);
+      }),
+};
+
+const awsInstanceEvent: MonitorPlugin<InstanceEventOptions> = {
+  kind: "monitor",
+  description: "Checks that AWS has not announced the end of this instance: Spot, maintenance or Auto Scaling.",
+  options: {
+    ahead: {
+      type: "duration",
+      default: "1h",
+      min: 0,
+      max: 14 * 24 * 3_600_000,
+      description: "how long before a scheduled event the warning becomes an error",
+    },
+    rebalance: {
+      type: "string",
+      oneOf: ["error", "warning"],
+      default: "error",
+      description: "what a recommendation to rebalance a Spot Instance counts as",
+    },
+  },
+  // A Spot Instance has two minutes after its notice. A notice is no glitch, so it needs no second look.
+  defaults: { intervalMs: 2_000, timeoutMs: 5_000, retries: 0, startDelayMs: 0, timing: "always" },
+
+  async check({ options, imds, signal }) {
+    const results = await Promise.allSettled(
+      Object.entries(READERS).map(async ([path, read]) => {
+        const text = await imds.optional!(path, { signal });
+        return text === null ? [] : noticesIn(path, () => read(text, options));
+      }),
+    );
+    signal.throwIfAborted();
+    const notices = results.flatMap((result) => result.status === "fulfilled" ? result.value : []);
+    // One path that fails does not hide the end that another one announces.
+    const grave = notices.find(({ status }) => status === "error");
+    const failed = results.find((result) => result.status === "rejected");
+    if (!grave && failed) return unknownVerdict(failed.reason);
+    return grave ?? notices[0] ?? normal("AWS has announced nothing for this instance");
+  },
+};
+
+export default awsInstanceEvent;
+
+function noticesIn(path: string, read: () => Verdict[]): Verdict[] {
+  try {
+    return read();
+  } catch (cause) {
+    throw new Fault(FAULT_CODES.requestFailed, `the instance metadata at ${path} can't be read`, {
+      symptom: "answer-strange",
+      remedy: "check that nothing but AWS answers at the address of the metadata service",
+      uncertain: true,
+      cause,
+    });
+  }
+}
+
+function notice(status: "error" | "warning", message: string): Verdict {
+  return { status, code: FAULT_CODES.requestFailed, symptom: "instance-ends", message: plainText(message, 400) };
+}

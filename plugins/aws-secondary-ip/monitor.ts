@@ -1,0 +1,59 @@
+/**
+ * Checks a secondary private address: on this server, and on its ENI.
+ *
+ * @module
+ */
+import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
+import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { localAddress } from "../lib/local_address.ts";
+import { placeVerdict } from "../lib/own_eni.ts";
+import { together } from "../../core/base/together.ts";
+import { type AwsSecondaryIpOptions, ENI, NIC, SECONDARY_IP } from "../lib/aws_options.ts";
+import { hasAddress } from "./resource.ts";
+import { SECONDARY_IP_READS, secondaryIpPreflight } from "./preflight.ts";
+
+const awsSecondaryIp: MonitorPlugin<AwsSecondaryIpOptions> = {
+  kind: "monitor",
+  description: "Checks that the secondary private address is on this server and assigned to its network interface.",
+  options: { ip: SECONDARY_IP, eni: ENI, nic: NIC },
+  defaults: { intervalMs: 30_000, timeoutMs: 20_000, retries: 1, startDelayMs: 0, timing: "active" },
+
+  preflight: (context) => secondaryIpPreflight(context),
+
+  permissions: () => SECONDARY_IP_READS,
+
+  look: localAddress,
+
+  async check(context) {
+    // In parallel. The local result comes first in the verdict, because it is certain even when EC2 does not answer.
+    const [local, assigned] = await Promise.all([localAddress(context), checkAssignment(context)]);
+    context.signal.throwIfAborted();
+    return local.status === "normal" ? assigned : local;
+  },
+};
+
+export default awsSecondaryIp;
+
+async function checkAssignment(
+  { options, signal, ...context }: PluginContext<AwsSecondaryIpOptions>,
+): Promise<Verdict> {
+  try {
+    const ec2 = await context.ec2();
+    const [place, eni] = await together([
+      placeVerdict(ec2, { options, signal, ...context }, context.os.nics(signal)),
+      ec2.networkInterface(options.eni, { signal }),
+    ]);
+    if (place.status !== "normal") return place;
+    if (hasAddress(eni, options.ip)) return normal(`${options.ip} is on this server and assigned to ${options.eni}`);
+    return {
+      status: "error",
+      code: FAULT_CODES.address,
+      symptom: "secondary-ip-elsewhere",
+      message: `${options.ip} is not assigned to ${options.eni}; check whether another cluster uses it`,
+    };
+  } catch (error) {
+    return unknownVerdict(error);
+  }
+}

@@ -1,0 +1,75 @@
+/**
+ * Checks whether this server could take a secondary address.
+ *
+ * @module
+ */
+import type { AwsSecondaryIpOptions } from "../lib/aws_options.ts";
+import type { PreflightContext } from "../../core/plugin/contract.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import { broken, type Finding, fine } from "../../core/plugin/finding.ts";
+import { cidrContains } from "../../core/base/ip_address.ts";
+import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
+import { inspectEni, look, ownershipAndNicFinding } from "../lib/aws_findings.ts";
+
+/**
+ * For the resource and for a monitor. The permission to move the address is not checked: EC2 has no dry run for that,
+ * and a real assignment would take the address from its carrier.
+ */
+export function secondaryIpPreflight(context: PreflightContext<AwsSecondaryIpOptions>): Promise<Finding[]> {
+  const { name, options: { ip, eni: eniId }, signal } = context;
+  return look(name, async () => {
+    const eni = await inspectEni(context, eniId);
+    const findings = [await ownershipAndNicFinding(context, eni)];
+    const cidrs = await (await context.ec2()).subnetCidrs(eni.subnetId, { signal });
+    if (eni.privateIps[0] === ip || !cidrs.some((cidr) => cidrContains(cidr, ip))) {
+      const first = eni.privateIps[0] === ip;
+      return [
+        ...findings,
+        broken(
+          name,
+          FAULT_CODES.address,
+          first
+            ? `${ip} is the primary address of ${eni.id}, which can't move`
+            : `${ip} lies outside ${eni.subnetId} (${cidrs.join(", ")}), the subnet of ${eni.id}`,
+          "choose another address of the subnet that all servers are in, or use the type aws-vip",
+        ),
+      ];
+    }
+    findings.push(fine(name, `${ip} lies in ${eni.subnetId}, the subnet of ${eni.id}`));
+    findings.push(await holderFinding(context, eni.vpcId));
+    return findings;
+  });
+}
+
+async function holderFinding(
+  { name, options: { ip }, everywhere: all, signal, ...context }: PreflightContext<AwsSecondaryIpOptions>,
+  vpcId: string,
+): Promise<Finding> {
+  const holder = await (await context.ec2()).interfaceWithAddress({ vpcId, ip }, { signal });
+  if (holder === null) return fine(name, `${ip} is on no network interface`);
+  if ([...all.values()].some(({ eni }) => eni === holder.id)) return fine(name, `${ip} is on ${holder.id}`);
+  return broken(
+    name,
+    FAULT_CODES.foreign,
+    `${ip} is on ${holder.id}, which belongs to no server of this cluster`,
+    "check whether another cluster or instance has the address, and choose one that nothing else has",
+  );
+}
+
+/** The permissions for reading. */
+export const SECONDARY_IP_READS: readonly Permission[] = [
+  everywhere("ec2:DescribeNetworkInterfaces", "finding the ENI with the address"),
+  everywhere("ec2:DescribeSubnets", "reading the blocks of the subnet"),
+];
+
+/**
+ * Returns the permissions for moving the address. An IPv6 address first has to be removed from its current ENI, with
+ * other actions.
+ */
+export function secondaryIpChanges({ ip, eni }: AwsSecondaryIpOptions): Permission[] {
+  const resources = [ec2Arn(`network-interface/${eni}`)];
+  const actions = ip.includes(":")
+    ? ["ec2:AssignIpv6Addresses", "ec2:UnassignIpv6Addresses"]
+    : ["ec2:AssignPrivateIpAddresses", "ec2:UnassignPrivateIpAddresses"];
+  return actions.map((action) => ({ action, resources, purpose: "moving the secondary address" }));
+}

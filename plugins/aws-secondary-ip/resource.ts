@@ -1,0 +1,122 @@
+/**
+ * A secondary private address of the subnet that moves from ENI to ENI. All servers have to be in one subnet, and so in
+ * one availability zone; for several zones use the virtual IP.
+ *
+ * @module
+ */
+import type { Ec2, NetworkInterface } from "../../core/aws/ec2.ts";
+import type { ActivateContext, DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { cidrContains, unusable } from "../../core/base/ip_address.ts";
+import { candidateNics, localNic, subnetCidrs } from "../lib/eni_waiting.ts";
+import { releaseInCloud } from "../lib/cloud_release.ts";
+import { persist, persistUntilSeen } from "../lib/retry.ts";
+import { type AwsSecondaryIpOptions, ENI, NIC, SECONDARY_IP } from "../lib/aws_options.ts";
+import { ownInterface, placeOf } from "../lib/own_eni.ts";
+import { SECONDARY_IP_READS, secondaryIpChanges, secondaryIpPreflight } from "./preflight.ts";
+
+const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
+  kind: "resource",
+  description: "A private IP address of the subnet that moves with the group between network interfaces.",
+  address: true,
+  claims: [
+    { what: "IP address", options: ["ip"], within: "cluster" },
+    { what: "secondary private IP", options: ["ip"], within: "cluster" },
+  ],
+  options: { ip: SECONDARY_IP, eni: ENI, nic: NIC },
+  defaults: { activateTimeoutMs: 60_000, deactivateTimeoutMs: 30_000, activateRetries: 3 },
+
+  validate: ({ ip }) => unusable(ip) === undefined ? [] : [unusable(ip)!],
+
+  async prepare(context) {
+    const ec2 = await context.ec2();
+    const eni = await ownInterface(ec2, context, context.os.nics(context.signal));
+    await refuseOutside(ec2, eni, context);
+  },
+
+  async activate(context) {
+    const { options, signal, log, os } = context;
+    const ec2 = await context.ec2();
+    const what = `${options.ip} on ${options.eni}`;
+    const { eni, nic } = await persist(what, context, async () => {
+      const listed = os.nics(signal);
+      const own = await ownInterface(ec2, context, listed);
+      await refuseOutside(ec2, own, context);
+      return { eni: own, nic: localNic(await listed, options, own).name };
+    });
+    // The address is added before the assignment, so that packets that arrive because of the assignment find it.
+    await os.addAddress(nic, options.ip, signal);
+    await persistUntilSeen(
+      what,
+      context,
+      () => ec2.assignAddress({ eniId: eni.id, vpcId: eni.vpcId, ip: options.ip }, { signal }),
+      async () => hasAddress(await ec2.networkInterface(options.eni, { signal }), options.ip),
+    );
+    log.info(`${options.ip} is on ${nic} and assigned to ${eni.id}`);
+  },
+
+  async deactivate(context) {
+    const { options, signal, os, log } = context;
+    await os.removeAddress(options.ip, signal);
+    log.info(`${options.ip} is off this server`);
+    // Nothing answers for the address here any more, so an assignment that is left misleads nobody.
+    await releaseInCloud(options.ip, options.eni, context, (within) => unassign(context, within), true);
+  },
+
+  async guard(context) {
+    const nics = await candidateNics(context);
+    return nics.map((nic) => context.os.removeAddressCommand(nic, context.options.ip));
+  },
+
+  preflight: (context) => secondaryIpPreflight(context),
+
+  permissions: (options) => [...SECONDARY_IP_READS, ...secondaryIpChanges(options)],
+
+  companion: (options) => ({ type: "aws-secondary-ip", options: { ...options } }),
+};
+
+export default awsSecondaryIp;
+
+/** Returns true when the ENI has the address. */
+export function hasAddress(eni: NetworkInterface, ip: string): boolean {
+  return eni.privateIps.includes(ip) || eni.ipv6Addresses.includes(ip);
+}
+
+async function refuseOutside(
+  ec2: Ec2,
+  eni: NetworkInterface,
+  context: PluginContext<AwsSecondaryIpOptions> | ActivateContext<AwsSecondaryIpOptions>,
+): Promise<void> {
+  const { ip } = context.options;
+  const cidrs = await subnetCidrs(ec2, eni.subnetId, context);
+  if (ip === eni.privateIp) {
+    throw new Fault(FAULT_CODES.address, `${ip} is the primary address of ${eni.id}, which can't move`, {
+      symptom: "secondary-ip-elsewhere",
+      remedy: `choose another address of ${cidrs.join(", ")} that no instance has`,
+    });
+  }
+  if (cidrs.some((cidr) => cidrContains(cidr, ip))) return;
+  throw new Fault(
+    FAULT_CODES.address,
+    `${ip} lies outside ${eni.subnetId} (${cidrs.join(", ")}), the subnet of ${eni.id}`,
+    {
+      symptom: "secondary-ip-elsewhere",
+      remedy: "move all servers to the subnet of the address, or use the type aws-vip for servers in several subnets",
+    },
+  );
+}
+
+async function unassign(context: DeactivateContext<AwsSecondaryIpOptions>, signal: AbortSignal): Promise<void> {
+  const { options } = context;
+  const ec2 = await context.ec2();
+  const { eni, here, said } = await placeOf(ec2, { ...context, signal }, context.os.nics(signal));
+  // The ENI belongs to another server, which may well carry the address.
+  if (here === false) return context.log.warn(`${options.ip} is not changed: ${said}`);
+  // Only possible with a wrong configuration; the primary address must never be touched.
+  if (options.ip === eni.privateIp) return;
+  await ec2.unassignAddress({ eniId: eni.id, vpcId: eni.vpcId, ip: options.ip }, { signal });
+  // A late call of ours may have assigned it again. The next carrier does not mind.
+  if (context.reason !== "stop" || !hasAddress(await ec2.networkInterface(eni.id, { signal }), options.ip)) return;
+  const message = `${options.ip} is still assigned to ${eni.id}`;
+  throw new Fault(FAULT_CODES.timeout, message, { symptom: "too-early", uncertain: true });
+}

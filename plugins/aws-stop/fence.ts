@@ -1,0 +1,146 @@
+/**
+ * Stops the instance of a server, and waits until EC2 reports it as stopped.
+ *
+ * @module
+ */
+import type { Ec2, InstanceState, StopAnswer } from "../../core/aws/ec2.ts";
+import type { FenceContext, FencePlugin } from "../../core/plugin/contract.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { faultVerdict } from "../../core/plugin/fault_verdict.ts";
+import { ec2Arn, everywhere } from "../../core/plugin/permission.ts";
+import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { isForbidden } from "../../core/aws/failure.ts";
+import { type AwsStopOptions, checkIdentity, unknownInstance } from "./instances.ts";
+import { INSTANCE } from "../lib/aws_options.ts";
+import { together } from "../../core/base/together.ts";
+import { AwsFence } from "./stopping.ts";
+
+const awsStop: FencePlugin<AwsStopOptions> = {
+  kind: "fence",
+  description: "Stops the EC2 instance of a silent server. The server counts as off only when EC2 confirms it.",
+  options: {
+    instance: INSTANCE,
+    skipOsShutdown: {
+      type: "string",
+      default: "auto",
+      oneOf: ["auto", "always", "never"],
+      description:
+        "skip the shutdown of the operating system, which saves minutes; auto: if the instance type allows it",
+    },
+    pollInterval: {
+      type: "duration",
+      default: "2s",
+      min: 100,
+      max: 60_000,
+      description: "time between two looks at the state of the instance",
+    },
+  },
+  defaults: { intervalMs: 300_000, timeoutMs: 300_000 },
+
+  async prepare(context) {
+    const ec2 = await context.ec2();
+    // Loads the SDK and fetches the credentials long before they are needed.
+    await ec2.instanceState(context.options.instance, { signal: context.signal });
+  },
+
+  async ready(context) {
+    try {
+      return await readiness(await context.ec2(), context);
+    } catch (error) {
+      if (!(error instanceof Fault) || !isForbidden(error)) throw error;
+      // For a monitor a denied call says nothing about the thing itself, but here the permission is the question.
+      return faultVerdict(new Fault(error.code, error.message, { symptom: error.symptom, remedy: error.remedy }));
+    }
+  },
+
+  permissions: ({ instance }) => [
+    everywhere("ec2:DescribeInstances", "checking whether it is stopped"),
+    { action: "ec2:StopInstances", resources: [ec2Arn(`instance/${instance}`)], purpose: "fencing" },
+  ],
+
+  async stop(context) {
+    await checkIdentity(context);
+    return await new AwsFence(await context.ec2(), context).confirmed();
+  },
+};
+
+export default awsStop;
+
+async function readiness(ec2: Ec2, context: FenceContext<AwsStopOptions>): Promise<Verdict> {
+  const { options, targetOptions: { instance }, signal, target } = context;
+  await checkIdentity(context);
+  const [own, other] = await together([
+    ec2.instanceState(options.instance, { signal }),
+    ec2.instanceState(instance, { signal }),
+  ]);
+  if (own === null) throw unknownInstance(options.instance, context.server);
+  if (other === null) throw unknownInstance(instance, target);
+  if (other.name === "terminated" || other.name === "shutting-down") return replaced(other, target);
+  if (other.unstoppable !== undefined) return cannotBeStopped(other, target);
+  const skip = options.skipOsShutdown !== "never";
+  let answer = await ec2.stopInstance(instance, { force: true, skipOsShutdown: skip, dryRun: true }, { signal });
+  const slow = answer.kind === "skip-refused";
+  if (slow && options.skipOsShutdown === "auto") {
+    answer = await ec2.stopInstance(instance, { force: true, skipOsShutdown: false, dryRun: true }, { signal });
+  }
+  const verdict = dryRunVerdict(answer, other, slow);
+  if (verdict.status !== "normal" || other.doubt === undefined) return verdict;
+  return {
+    status: "warning",
+    code: FAULT_CODES.requestFailed,
+    symptom: "not-stoppable",
+    message: `${verdict.message}, but ${other.doubt}`,
+  };
+}
+
+function cannotBeStopped({ id, unstoppable }: InstanceState, target: string): Verdict {
+  return {
+    status: "error",
+    code: FAULT_CODES.requestFailed,
+    symptom: "not-stoppable",
+    message:
+      `this server may stop ${id} of ${target}, but EC2 can't do it: ${unstoppable}; use an on-demand instance, ` +
+      "or a persistent request, or another type of fence",
+  };
+}
+
+function replaced({ id, name }: InstanceState, target: string): Verdict {
+  return {
+    status: "error",
+    code: FAULT_CODES.requestFailed,
+    symptom: "not-stoppable",
+    message:
+      `${id} of ${target} is ${name}, and a terminated instance never runs again; if another one has taken its ` +
+      `place, set that as the instance of ${target} in cluster.yaml`,
+  };
+}
+
+function dryRunVerdict(answer: StopAnswer, { id, name, instanceType }: InstanceState, slow: boolean): Verdict {
+  switch (answer.kind) {
+    case "would-stop":
+      return normal(
+        slow
+          ? `${id} is ${name} and may be stopped; a ${instanceType} can't skip the shutdown of its operating ` +
+            "system, which may take minutes"
+          : `${id} is ${name} and may be stopped`,
+      );
+    case "skip-refused":
+      return {
+        status: "error",
+        code: FAULT_CODES.requestFailed,
+        symptom: "not-stoppable",
+        message:
+          `${id} (${instanceType}) can't be stopped without a shutdown of its operating system: ${answer.message}; ` +
+          "set skipOsShutdown to auto",
+      };
+    case "accepted":
+      return {
+        status: "error",
+        code: FAULT_CODES.internal,
+        symptom: "answer-strange",
+        message:
+          `the EC2 endpoint carried out a dry run: ${id} was ${answer.previous} and is ${answer.current}; this ` +
+          "endpoint can't be used for fencing",
+      };
+  }
+}

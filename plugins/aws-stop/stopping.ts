@@ -1,0 +1,187 @@
+/**
+ * One attempt to stop an instance, with proof that it is stopped.
+ *
+ * EC2's reads are eventually consistent, so a read alone proves nothing: a server that was started a moment ago could
+ * still be shown as stopped. The answer to a stop request is always current, and stopping a stopped instance does no
+ * harm. So only a read after EC2 has accepted a stop counts as proof. `terminated` needs no stop request, because it is
+ * final.
+ *
+ * @module
+ */
+import { measured } from "../../core/base/durations.ts";
+import { classify, isForbidden } from "../../core/aws/failure.ts";
+import type { Ec2, InstanceState } from "../../core/aws/ec2.ts";
+import type { FenceContext } from "../../core/plugin/contract.ts";
+import { pause } from "../../core/base/pause.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { type AwsStopOptions, unknownInstance } from "./instances.ts";
+
+/**
+ * The time after which a stop that is still in progress is requested again, which ends one that is stuck. In
+ * milliseconds.
+ */
+const AGAIN_MS = 60_000;
+/** Most reads of one attempt; the deadline comes long before. */
+const MAX_LOOKS = 100_000;
+
+/** One attempt. */
+export class AwsFence {
+  readonly #instance: string;
+  readonly #startedMs = performance.now();
+  #looks = 0;
+  /** True when EC2 has accepted a stop. */
+  #told = false;
+  /** The earliest time for the next stop request. */
+  #nextTellMs = -Infinity;
+  /** True when reads have shown an outdated state. `stopped` counts again once they have shown another state. */
+  #stale = false;
+  #cannotSkip = false;
+  /** True when it was off before the stop request: then there is nothing to wait for except one more read. */
+  #lookAtOnce = false;
+  /** The state in the latest read. */
+  #seen = "";
+  /** The failure of the latest read. */
+  #trouble: Fault | undefined;
+
+  constructor(
+    private readonly ec2: Ec2,
+    private readonly context: FenceContext<AwsStopOptions>,
+    private readonly againMs = AGAIN_MS,
+  ) {
+    this.#instance = context.targetOptions.instance;
+  }
+
+  /** Returns the evidence that the instance is off. Throws a `Fault` when there is none in time. */
+  async confirmed(): Promise<string> {
+    const { signal, options } = this.context;
+    try {
+      while (this.#looks++ < MAX_LOOKS) {
+        const proof = await this.#lookPatiently();
+        if (proof !== undefined) return proof;
+        if (!this.#lookAtOnce) await pause(options.pollInterval, signal);
+        this.#lookAtOnce = false;
+      }
+    } catch (error) {
+      throw signal.aborted ? this.#tooLate(signal.reason) : error;
+    }
+    throw this.#tooLate(new Error(`its state was read ${MAX_LOOKS} times`));
+  }
+
+  /** A temporary failure costs one read, not the whole attempt. */
+  async #lookPatiently(): Promise<string | undefined> {
+    try {
+      const proof = await this.#look();
+      this.#trouble = undefined;
+      return proof;
+    } catch (error) {
+      if (this.context.signal.aborted || !(error instanceof Fault) || !passes(error)) throw error;
+      if (this.#trouble?.message !== error.message) this.context.log.warn(`retrying: ${error.message}`);
+      this.#trouble = error;
+      return undefined;
+    }
+  }
+
+  async #look(): Promise<string | undefined> {
+    const state = await this.#read();
+    await this.#spareWhoIsFenced();
+    if (state === null) return undefined;
+    this.#seen = state.name;
+    if (state.name !== "stopped") this.#stale = false;
+    if (state.name === "terminated" || (state.name === "stopped" && this.#told && !this.#stale)) {
+      return `${this.#instance} is ${state.name}${state.reason === "" ? "" : ` (${state.reason})`}`;
+    }
+    if (this.#isDue(state)) await this.#logState(state);
+    return undefined;
+  }
+
+  /** Null: the instance was shown before, so EC2 only does not show it at the moment. */
+  async #read(): Promise<InstanceState | null> {
+    const { signal, target } = this.context;
+    const state = await this.ec2.instanceState(this.#instance, { signal });
+    if (state === null && this.#seen === "") throw unknownInstance(this.#instance, target);
+    return state;
+  }
+
+  /**
+   * In a partition both sides may fence each other. A server that is already being stopped must not strike back, so
+   * that one of the two survives.
+   */
+  async #spareWhoIsFenced(): Promise<void> {
+    const { options, server, target, signal } = this.context;
+    const own = await this.ec2.instanceState(options.instance, { signal });
+    if (own?.name === "running") return;
+    if (own === null) throw unknownInstance(options.instance, server);
+    throw new Fault(
+      FAULT_CODES.requestFailed,
+      `${server} does not stop ${target}, because its own instance ${options.instance} is ${own.name}: a server ` +
+        "that is being stopped must not stop others",
+      { symptom: "not-stoppable" },
+    );
+  }
+
+  #isDue({ name }: InstanceState): boolean {
+    const nowMs = performance.now();
+    if (name === "shutting-down") return false;
+    if (name === "stopped" && !this.#told) return true;
+    // Something else has requested the stop, which gets as much time as one of ours.
+    if (name === "stopping" && this.#nextTellMs === -Infinity) this.#nextTellMs = nowMs + this.againMs;
+    return nowMs >= this.#nextTellMs;
+  }
+
+  async #logState(seen: InstanceState): Promise<void> {
+    const { options, signal, log, target } = this.context;
+    const skip = options.skipOsShutdown !== "never" && !this.#cannotSkip;
+    const answer = await this.ec2.stopInstance(this.#instance, { force: true, skipOsShutdown: skip }, { signal });
+    if (answer.kind === "skip-refused") {
+      if (options.skipOsShutdown === "always") {
+        throw new Fault(
+          FAULT_CODES.requestFailed,
+          `${this.#instance} of ${target} can't be stopped without a shutdown of its operating system: ` +
+            `${answer.message}`,
+          { symptom: "not-stoppable", remedy: "set skipOsShutdown to auto" },
+        );
+      }
+      log.info(`${this.#instance} is being stopped with a shutdown of its operating system: ${answer.message}`);
+      this.#cannotSkip = true;
+      return await this.#logState(seen);
+    }
+    if (answer.kind !== "accepted") {
+      throw new Fault(FAULT_CODES.internal, "EC2 treated a stop as a dry run", { symptom: "answer-strange" });
+    }
+    this.#told = true;
+    this.#nextTellMs = performance.now() + this.againMs;
+    this.#lookAtOnce = answer.previous === "stopped";
+    const ran = answer.previous === "running" || answer.previous === "pending";
+    if (seen.name === "stopped" && ran) this.#stale = true;
+    log.info(`${this.#instance} of ${target} was ${answer.previous}; EC2 has been asked to stop it`);
+  }
+
+  #tooLate(reason: unknown): Fault {
+    if (reason instanceof Fault) return reason;
+    const { target, server } = this.context;
+    const why = reason instanceof Error ? reason.message : String(reason);
+    const took = measured(performance.now() - this.#startedMs);
+    const state = this.#seen === "" ? "its state could not be read" : `it was last seen ${this.#seen}`;
+    const told = this.#told ? "EC2 has accepted the stop" : `${server} could not ask EC2 to stop it`;
+    const trouble = this.#trouble === undefined ? "" : `; ${this.#trouble.message}`;
+    return new Fault(
+      FAULT_CODES.timeout,
+      `${this.#instance} of ${target} is not known to be off after ${took} (${why}): ${told}, ${state}${trouble}`,
+      {
+        symptom: "not-off-yet",
+        uncertain: true,
+        remedy: this.#trouble?.remedy || "give the fence a longer timeout if its instances take longer to stop",
+        cause: reason,
+      },
+    );
+  }
+}
+
+/**
+ * Returns true for a failure that another read may resolve: throttled, unanswered, or overtaken by a change of the
+ * state.
+ */
+function passes(fault: Fault): boolean {
+  if (isForbidden(fault)) return false;
+  return fault.uncertain || classify(fault.cause).code === "IncorrectInstanceState";
+}

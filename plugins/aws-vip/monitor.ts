@@ -1,0 +1,105 @@
+/**
+ * Checks an AWS virtual IP: the address on this server, and the routes that lead to it.
+ *
+ * @module
+ */
+import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import type { Symptom } from "../../core/base/symptom.ts";
+import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
+import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { together } from "../../core/base/together.ts";
+import { VIP_READS, vipPreflight } from "./preflight.ts";
+import { placeVerdict } from "../lib/own_eni.ts";
+import { type AwsVipOptions, VIP_OPTIONS } from "../lib/aws_options.ts";
+import { noTableFault, readVipTables, strayTables, targetOf, type VipTable } from "./tables.ts";
+
+const awsVip: MonitorPlugin<AwsVipOptions> = {
+  kind: "monitor",
+  description:
+    "Checks that the virtual IP is on this server, that all its routes lead here, and that the ENI accepts it.",
+  options: VIP_OPTIONS,
+  // The interval applies only to questions to EC2; the state of this machine is checked every 5 s. The guide's product
+  // uses 60 s and 180 s, because each of its checks starts one or two command line clients. Ours is one call of a few
+  // hundred milliseconds, so a stolen route is found in half the time at the same load for EC2.
+  defaults: { intervalMs: 30_000, timeoutMs: 20_000, retries: 1, startDelayMs: 0, timing: "active" },
+
+  preflight: (context) => vipPreflight(context, false),
+
+  permissions: () => VIP_READS,
+
+  look: checkAddress,
+
+  async check(context) {
+    const { signal } = context;
+    // In parallel. The local result comes first in the verdict, because it is certain even when EC2 does not answer.
+    const [local, routes, eni] = await Promise.all([checkAddress(context), checkRoutes(context), checkEni(context)]);
+    signal.throwIfAborted();
+    if (local.status === "error") return local;
+    // A route to a network interface of another server looks correct, but is wrong.
+    return [eni, routes].find(({ status }) => status === "error") ??
+      [routes, eni].find(({ status }) => status !== "normal") ?? local;
+  },
+};
+
+export default awsVip;
+
+async function checkAddress({ options, os, signal }: PluginContext<AwsVipOptions>): Promise<Verdict> {
+  try {
+    const nics = await os.nics(signal);
+    const holder = nics.find((nic) => nic.addresses.some((address) => address.ip === options.ip));
+    if (holder !== undefined && (options.nic === undefined || options.nic === holder.name)) {
+      return normal(`${options.ip} is on ${holder.name} and routed to ${options.eni}`);
+    }
+    const where = holder === undefined ? "on no network interface of this server" : `on ${holder.name}`;
+    const message = `the VIP ${options.ip} is ${where}`;
+    return { status: "error", code: FAULT_CODES.address, symptom: "address-gone", message };
+  } catch (error) {
+    return unknownVerdict(error);
+  }
+}
+
+/** Checked each time, not remembered: with the check on, everything else looks right and still no packet arrives. */
+async function checkEni({ options, signal, ...context }: PluginContext<AwsVipOptions>): Promise<Verdict> {
+  try {
+    const ec2 = await context.ec2();
+    const [place, { sourceDestCheck }] = await together([
+      placeVerdict(ec2, { options, signal, ...context }, context.os.nics(signal)),
+      ec2.networkInterface(options.eni, { signal }),
+    ]);
+    if (place.status !== "normal") return place;
+    if (!sourceDestCheck) return normal(`${options.eni} accepts packets for ${options.ip}`);
+    return {
+      status: "warning",
+      code: FAULT_CODES.sourceDestCheck,
+      symptom: "source-dest-check",
+      message:
+        `the source/destination check of ${options.eni} is on, so EC2 drops packets for ${options.ip}; turn it off`,
+    };
+  } catch (error) {
+    return unknownVerdict(error);
+  }
+}
+
+async function checkRoutes(context: PluginContext<AwsVipOptions>): Promise<Verdict> {
+  const { options } = context;
+  let tables: VipTable[];
+  try {
+    tables = await readVipTables(await context.ec2(), options, context);
+  } catch (error) {
+    return unknownVerdict(error);
+  }
+  if (tables.length === 0) return changed("route-gone", noTableFault(options).message);
+  const stray = strayTables(tables, options);
+  if (stray.length === 0) return normal(`${tables.length} route table(s) lead to ${options.eni}`);
+  const places = stray.map((table) => `${table.id} leads to ${targetOf(table, options.ip) ?? "no network interface"}`);
+  return changed(
+    stray.every((table) => targetOf(table, options.ip) === undefined) ? "route-gone" : "route-elsewhere",
+    `the routing for the VIP ${options.ip} was changed: ${places.join(", ")} instead of ${options.eni}; ` +
+      "check whether another cluster uses the same VIP",
+  );
+}
+
+function changed(symptom: Symptom, message: string): Verdict {
+  return { status: "error", code: FAULT_CODES.routeChanged, symptom, message };
+}

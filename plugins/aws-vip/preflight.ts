@@ -1,0 +1,281 @@
+/**
+ * Checks whether this server could take a virtual IP: everything in chapters 3, 4 and 7 of the guide.
+ *
+ * @module
+ */
+import type { AwsVipOptions } from "../lib/aws_options.ts";
+import type { InspectedInterface, InspectedTable } from "../../core/aws/inspection.ts";
+import type { PreflightContext } from "../../core/plugin/contract.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import { broken, doubtful, type Finding, fine } from "../../core/plugin/finding.ts";
+import { cidrContains, hostBlock } from "../../core/base/ip_address.ts";
+import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
+import { attemptFinding, inspectEni, look, ownershipAndNicFinding, wayOutFinding } from "../lib/aws_findings.ts";
+import { together } from "../../core/base/together.ts";
+import { hasRoute, stepOf, type TableStep } from "./plan.ts";
+import { noTableFault, readVipTables, tableSets, targetOf, type VipTable } from "./tables.ts";
+
+/** Most tables whose permission is tested; a policy that lists tables one by one is rarely longer. */
+const MAX_ATTEMPTS = 20;
+
+/** `changes` is true for the resource, which needs the permission to change routes, and false for a monitor. */
+export async function vipPreflight(
+  context: PreflightContext<AwsVipOptions>,
+  changes: boolean,
+): Promise<Finding[]> {
+  const [cidrs, things, fixed] = await Promise.all([
+    look(context.name, () => checkCidrs(context)),
+    look(context.name, () => checkCloud(context, changes)),
+    look(context.name, () => checkNics(context)),
+  ]);
+  return [...cidrs, ...things, ...fixed];
+}
+
+async function checkCidrs({ name, options: { ip, vpc }, signal, ...context }: PreflightContext<AwsVipOptions>) {
+  const cidrs = await (await context.ec2()).vpcCidrs(vpc, { signal });
+  const block = cidrs.find((cidr) => cidrContains(cidr, ip));
+  return block === undefined ? [fine(name, `${ip} is outside ${cidrs.join(", ")}, the blocks of ${vpc}`)] : [broken(
+    name,
+    FAULT_CODES.address,
+    `the VIP ${ip} lies inside ${block}, a CIDR block of ${vpc}`,
+    `choose an address outside ${cidrs.join(", ")}`,
+  )];
+}
+
+/**
+ * Before the group is here the address must not be either: an address that the system itself configures would be on
+ * every server at once.
+ */
+async function checkNics({ name, options: { ip }, signal, os }: PreflightContext<AwsVipOptions>): Promise<Finding[]> {
+  const host = ip.includes(":") ? 128 : 32;
+  for (const nic of await os.nics(signal)) {
+    const found = nic.addresses.find((address) => address.ip === ip && address.prefix !== host);
+    if (found === undefined) continue;
+    return [broken(
+      name,
+      FAULT_CODES.nicAddress,
+      `the VIP ${ip} is configured on ${nic.name} by the operating system, as /${found.prefix}`,
+      `remove ${ip} from the network configuration of this server: Baton adds it where the group is active`,
+    )];
+  }
+  return [];
+}
+
+async function checkCloud(context: PreflightContext<AwsVipOptions>, changes: boolean): Promise<Finding[]> {
+  const { name, options, signal } = context;
+  const inspection = await context.inspect();
+  const [eni, tables] = await together([
+    inspectEni(context, options.eni),
+    inspection.tables(options.vpc, { signal }),
+  ]);
+  const findings = [await ownershipAndNicFinding(context, eni), sourceDestFinding(context, eni)];
+  if (eni.vpcId !== options.vpc) {
+    findings.push(broken(
+      name,
+      FAULT_CODES.requestFailed,
+      `${eni.id} lies in ${eni.vpcId}, not in ${options.vpc}`,
+      `correct vpc, or eni of ${context.server}`,
+    ));
+  }
+  findings.push(wayOutFinding(name, tables, eni), ...routeFindings(context, eni, tables));
+  if (options.assumeRole !== undefined) findings.push(...await look(name, () => roleFindings(context, changes)));
+  if (changes) findings.push(...await rightFindings(context, tables));
+  if (changes && eni.sourceDestCheck && options.sourceDestCheck === "disable") {
+    findings.push(await attemptFinding(context, { action: "ModifyNetworkInterfaceAttribute", eniId: eni.id }));
+  }
+  return findings;
+}
+
+function sourceDestFinding({ name, options }: PreflightContext<AwsVipOptions>, eni: InspectedInterface): Finding {
+  if (!eni.sourceDestCheck) return fine(name, `the source/destination check of ${eni.id} is off`);
+  if (options.sourceDestCheck === "disable") {
+    return fine(name, `the source/destination check of ${eni.id} is on; the activation switches it off`);
+  }
+  return broken(
+    name,
+    FAULT_CODES.sourceDestCheck,
+    `the source/destination check of ${eni.id} is on, so EC2 drops packets for ${options.ip}`,
+    `turn it off: aws ec2 modify-network-interface-attribute --network-interface-id ${eni.id} --no-source-dest-check, ` +
+      "or set sourceDestCheck: disable",
+  );
+}
+
+function routeFindings(
+  context: PreflightContext<AwsVipOptions>,
+  eni: InspectedInterface,
+  tables: readonly InspectedTable[],
+): Finding[] {
+  const { name, options } = context;
+  const block = hostBlock(options.ip);
+  const own = new Set([...context.everywhere.values()].map((each) => each.eni));
+  const rows = tables.flatMap((table) => {
+    const route = table.routes.find(({ destination }) => destination === block);
+    return route === undefined ? [] : [{ table, route }];
+  });
+  if (rows.length === 0 && options.createRoute !== true) {
+    const { code, message, remedy } = noTableFault(options);
+    return [broken(name, code, message, remedy)];
+  }
+  const findings: Finding[] = [];
+  for (const { table, route } of rows) {
+    if (route.state === "active" && !own.has(route.target)) {
+      findings.push(broken(
+        name,
+        FAULT_CODES.foreign,
+        `${table.id} leads ${block} to ${route.target || "an unknown target"}, which belongs to no server of ` +
+          "this cluster",
+        "check whether another cluster uses the same VIP; if not, point the route to the ENI of one of the servers",
+      ));
+    } else if (route.state === "blackhole") {
+      findings.push(doubtful(
+        name,
+        FAULT_CODES.routeRow,
+        `${table.id} leads ${block} into a black hole: ${route.target || "its target"} does not exist any more, ` +
+          "or its instance is off",
+        "nothing, if that server is down on purpose: the next activation points the route to itself",
+      ));
+    } else findings.push(fine(name, `${table.id} leads ${block} to ${route.target}`));
+  }
+  const named = tables.some(({ subnetIds }) => subnetIds.includes(eni.subnetId));
+  for (const table of tables) {
+    if (hasRoute(table, options.ip)) continue;
+    const step = stepOf(options, table, options.tables);
+    if (step === "create") findings.push(fine(name, `${table.id} has no route for ${block}; the activation adds it`));
+    else if (step === "refused" && options.createRoute === true) findings.push(gatewayFinding(name, table, block));
+    // When the activation changes nothing here, the question is whether clients need the route.
+    else if (step === "refused" || clientsMiss(options, table, named)) {
+      findings.push(doubtful(
+        name,
+        FAULT_CODES.routeRow,
+        `${table.id} has no route for ${block}: clients in ${table.subnetIds.join(", ") || "its subnets"} can't ` +
+          "reach the VIP",
+        `add the route ${block} -> ${options.eni} to ${table.id}, if there are clients`,
+      ));
+    }
+  }
+  return findings;
+}
+
+/** Returns true for a table that subnets use, when the configuration names no tables. */
+function clientsMiss({ tables }: AwsVipOptions, { subnetIds, main, gatewayIds }: InspectedTable, named: boolean) {
+  return tables === undefined && gatewayIds.length === 0 && (subnetIds.length > 0 || (main && !named));
+}
+
+function gatewayFinding(name: string, { id, gatewayIds }: InspectedTable, block: string): Finding {
+  return broken(
+    name,
+    FAULT_CODES.requestFailed,
+    `${id} routes traffic that enters through ${gatewayIds.join(", ")}, and EC2 accepts no route for ${block} there`,
+    `remove ${id} from tables: traffic from a gateway reaches the VIP by the routes of the subnets`,
+  );
+}
+
+/**
+ * Checks tables of other accounts: whether their roles can be assumed, have access to the tables, and with `changes`
+ * may change them.
+ */
+async function roleFindings(context: PreflightContext<AwsVipOptions>, changes: boolean): Promise<Finding[]> {
+  const { name, options } = context;
+  const tables = await readVipTables(await context.ec2(), options, context);
+  const block = hostBlock(options.ip);
+  const found = await Promise.all(
+    tableSets(options).map(async ({ role }) => {
+      if (role === undefined) return [];
+      const reached = tables.filter((table) => table.role === role);
+      const routed = reached.filter(({ routes }) => routes.some(({ destination }) => destination === block));
+      if (routed.length > 0 || (reached.length > 0 && options.createRoute === true)) {
+        const leads = fine(name, `${role} has access to ${reached.map(({ id }) => id).join(", ")}`);
+        return changes ? [leads, ...await roleRightFindings(context, role, reached)] : [leads];
+      }
+      return [broken(
+        name,
+        FAULT_CODES.requestFailed,
+        `none of the route tables that ${role} has access to has a route for ${block}`,
+        `add the route ${block} -> ${options.eni} there, or set createRoute: true`,
+      )];
+    }),
+  );
+  return found.flat();
+}
+
+/** Checks the permissions of a role for its tables. Each finding names the role, because it has a policy of its own. */
+async function roleRightFindings(
+  context: PreflightContext<AwsVipOptions>,
+  role: string,
+  tables: readonly VipTable[],
+): Promise<Finding[]> {
+  const planned = tables.map((table) => ({
+    id: table.id,
+    step: stepOf(context.options, table, [table.id]),
+    eniId: targetOf(table, context.options.ip),
+  }));
+  const found = await triedFindings(context, planned, { roleArn: role });
+  return found.map((finding) => ({ ...finding, message: `${role}: ${finding.message}` }));
+}
+
+/** Checks the permissions of this server for the tables of its own account. */
+function rightFindings(
+  context: PreflightContext<AwsVipOptions>,
+  tables: readonly InspectedTable[],
+): Promise<Finding[]> {
+  const { options } = context;
+  return triedFindings(
+    context,
+    tables.map((table) => {
+      const target = table.routes.find(({ destination }) => destination === hostBlock(options.ip))?.target;
+      return {
+        id: table.id,
+        step: stepOf(options, table, options.tables),
+        eniId: target?.startsWith("eni-") ? target : undefined,
+      };
+    }),
+  );
+}
+
+/** The test changes nothing, even at an endpoint that ignores DryRun: each route keeps its target. */
+async function triedFindings(
+  context: PreflightContext<AwsVipOptions>,
+  tables: readonly { id: string; step: TableStep; eniId: string | undefined }[],
+  by: { roleArn?: string } = {},
+): Promise<Finding[]> {
+  const { ip, eni } = context.options;
+  const found: Finding[] = [];
+  const changed = tables.filter(({ step }) => step === "replace" || step === "create");
+  for (const { id: tableId, step, eniId = eni } of changed.slice(0, MAX_ATTEMPTS)) {
+    const action = step === "create" ? "CreateRoute" : "ReplaceRoute";
+    const finding = await attemptFinding(context, { action, tableId, destination: hostBlock(ip), eniId, ...by });
+    if (!found.some(({ message }) => message === finding.message)) found.push(finding);
+  }
+  return found;
+}
+
+/** The permissions for reading. */
+export const VIP_READS: readonly Permission[] = [
+  everywhere("ec2:DescribeVpcs", "reading the blocks of the VPC"),
+  everywhere("ec2:DescribeRouteTables", "reading the routes of the VIP"),
+  everywhere("ec2:DescribeNetworkInterfaces", "reading the ENI"),
+];
+
+/** Returns the permissions for moving the VIP. */
+export function vipChanges(
+  { vpc, tables, assumeRole, createRoute, sourceDestCheck, eni }: AwsVipOptions,
+): Permission[] {
+  const resources = (tables ?? ["*"]).map((id) => ec2Arn(`route-table/${id}`));
+  const roles = (assumeRole ?? []).map((text) => text.split(/ +/)[0] ?? "");
+  // Without a list of tables, all tables of the VPC and no others.
+  const only = tables === undefined ? { condition: { ArnEquals: { "ec2:Vpc": ec2Arn(`vpc/${vpc}`) } } } : {};
+  return [
+    { action: "ec2:ReplaceRoute", resources, purpose: "moving the VIP", ...only },
+    ...(createRoute === true ? [{ action: "ec2:CreateRoute", resources, purpose: "adding its route", ...only }] : []),
+    ...(sourceDestCheck === "disable"
+      ? [{
+        action: "ec2:ModifyNetworkInterfaceAttribute",
+        resources: [ec2Arn(`network-interface/${eni}`)],
+        purpose: "switching the source/destination check off",
+      }]
+      : []),
+    ...(roles.length > 0
+      ? [{ action: "sts:AssumeRole", resources: roles, purpose: "access to tables of other accounts" }]
+      : []),
+  ];
+}

@@ -1,0 +1,117 @@
+/**
+ * Finds the route tables of a VIP: those of this account and, through roles, those of others.
+ *
+ * @module
+ */
+import { given } from "../../core/base/given.ts";
+import type { Ec2, RouteTable } from "../../core/aws/ec2.ts";
+import type { PluginMemory } from "../../core/plugin/helpers.ts";
+import { Kept } from "../lib/client_cache.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { hostBlock } from "../../core/base/ip_address.ts";
+import { stepOf, type VipRoute } from "./plan.ts";
+
+/** A route table, and the role for its access. A table that does not exist has no routes. */
+export interface VipTable extends RouteTable {
+  role?: string;
+}
+
+/** A set of tables: the listed ones, or else all that have the route. */
+interface TableSet {
+  role?: string;
+  tables?: string[];
+}
+
+/** The parts of the context that reading the tables needs: the memory for answers, and the signal of the call. */
+export type Asking = Pick<PluginContext, "memory" | "signal">;
+
+/** Tables that had a route for a VIP. */
+const SEEN = new Kept<{ tables: VipTable[] }>();
+
+/** Returns the sets of tables that the options name; that of this account comes first. */
+export function tableSets({ tables, assumeRole = [] }: Pick<VipRoute, "tables" | "assumeRole">): TableSet[] {
+  const roles = assumeRole.map((text) => {
+    const [role = "", ...listed] = text.split(/ +/);
+    return { role, ...(listed.length > 0 ? { tables: listed } : {}) };
+  });
+  return [tables === undefined ? {} : { tables }, ...roles];
+}
+
+/** Returns a sentence for each table that is named twice. */
+export function tableProblems(route: Pick<VipRoute, "tables" | "assumeRole">): string[] {
+  const named = tableSets(route).flatMap(({ tables = [] }) => tables);
+  const twice = new Set(named.filter((id, index) => named.indexOf(id) !== index));
+  return [...twice].map((id) => `${id} is named twice: a route table belongs to one account, so list it once`);
+}
+
+/** Returns the EC2 calls with access to a table. */
+export function reaching(ec2: Ec2, table: { role?: string }): Ec2 {
+  return table.role === undefined ? ec2 : ec2.assuming(table.role);
+}
+
+/**
+ * Returns the tables of the VIP: those with a route for it, the listed ones, and with `createRoute` all tables of the
+ * VPC.
+ */
+export async function readVipTables(ec2: Ec2, route: VipRoute, { memory, signal }: Asking): Promise<VipTable[]> {
+  const sets = await Promise.all(tableSets(route).map((set) => readSet(ec2, route, set, signal)));
+  // A table of another account may also be visible without its role, but only the role may change it.
+  const tables = [...new Map(sets.flat().map((table) => [table.id, table])).values()];
+  const routed = tables.filter((table) => routeOf(table, route.ip) !== undefined);
+  seenOf(route, memory).tables = routed;
+  return tables;
+}
+
+async function readSet(ec2: Ec2, route: VipRoute, set: TableSet, signal: AbortSignal): Promise<VipTable[]> {
+  const listed = set.tables;
+  const query = listed !== undefined
+    ? { vpcId: route.vpc, tableIds: listed }
+    : route.createRoute
+    ? { vpcId: route.vpc }
+    : { vpcId: route.vpc, destination: hostBlock(route.ip) };
+  const found = await reaching(ec2, set).routeTables(query, { signal });
+  // Kept, so that it is reported like every table that does not lead here, with EC2's own message.
+  const missing = (listed ?? []).filter((id) => !found.some((table) => table.id === id))
+    .map((id) => ({ id, vpcId: route.vpc, routes: [] }));
+  // Of the tables that were not named, only those that an activation would change.
+  const own = listed === undefined ? found.filter((table) => stepOf(route, table, listed) !== "leave") : found;
+  return [...own, ...missing].map((table) => ({ ...table, ...given({ role: set.role }) }));
+}
+
+/** Returns the tables that are remembered from earlier reads. */
+export function rememberedTables(route: VipRoute, memory: PluginMemory): VipTable[] {
+  return seenOf(route, memory).tables;
+}
+
+function seenOf({ vpc, ip }: VipRoute, memory: PluginMemory): { tables: VipTable[] } {
+  return SEEN.of(memory, [vpc, ip], () => ({ tables: [] }));
+}
+
+/** Returns the route of the VIP in a table. */
+export function routeOf(table: RouteTable, ip: string): RouteTable["routes"][number] | undefined {
+  return table.routes.find((one) => one.destination === hostBlock(ip));
+}
+
+/**
+ * Returns the ENI that a table sends the VIP to. Undefined when it has no route for the VIP, or one to another kind of
+ * target.
+ */
+export function targetOf(table: RouteTable, ip: string): string | undefined {
+  return routeOf(table, ip)?.eniId;
+}
+
+/** Returns the tables that don't send the VIP to the ENI. */
+export function strayTables(tables: readonly VipTable[], route: VipRoute): VipTable[] {
+  return tables.filter((table) => targetOf(table, route.ip) !== route.eni);
+}
+
+/** Returns the fault for a VIP that no table has a route for. */
+export function noTableFault(route: VipRoute): Fault {
+  const block = hostBlock(route.ip);
+  return new Fault(FAULT_CODES.requestFailed, `no route table of ${route.vpc} has a route for ${block}`, {
+    symptom: "no-route",
+    remedy: `add the route ${block} -> ${route.eni} to every route table whose subnets have to reach the VIP, ` +
+      "or set createRoute: true",
+  });
+}

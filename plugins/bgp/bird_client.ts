@@ -1,0 +1,129 @@
+/**
+ * Asks BIRD, through `birdc`. That program succeeds whatever BIRD says, so the numbers of the answer decide (BIRD's
+ * `doc/reply_codes`).
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { isTimeout, withDeadline } from "../../core/base/deadline.ts";
+import { duration } from "../../core/base/durations.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { plainText } from "../../core/base/plain_text.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import { filesOf, hostRoute, includeLine, sessionOf } from "./bird_config.ts";
+import type { AnnouncementOptions, BgpOptions } from "./options.ts";
+
+type Context = Pick<PluginContext<AnnouncementOptions>, "options" | "exec" | "signal">;
+
+/** A session with a peer. */
+export interface Session {
+  peer: string;
+  /** The words of BIRD, such as `Established` or `Active Socket: Connection refused`; null if it has no such session. */
+  state: string | null;
+  isUp: boolean;
+}
+
+/**
+ * A BIRD that is silent for this long has failed, because its peers withdraw the route by then. A check that only ran
+ * out of time would find nothing out, and the group would stay. In milliseconds.
+ */
+const ANSWER_MS = 8_000;
+
+/** Numbers from 8000 on are errors. */
+const ERROR = /^[89]\d{3} (.*)$/m;
+
+/** Returns the sessions with all peers. Throws a `Fault` if BIRD does not answer. */
+export async function sessionsOf(context: Context): Promise<Session[]> {
+  const rows = (await ask(context, "show", "protocols")).split("\n")
+    .map((line) => line.replace(/^\d{4}[- ]/, "").trim().split(/\s+/));
+  return context.options.peers.map((peer) => {
+    // The name, the protocol, the table, the state, and a time of one or two words come first.
+    const words = rows.find(([name]) => name === sessionOf(peer))?.slice(4).filter((word) => !/^[\d:.-]+$/.test(word));
+    return { peer, state: words ? plainText(words.join(" ")) || "down" : null, isUp: words?.[0] === "Established" };
+  });
+}
+
+/** Returns the peers that get the route now. */
+export async function announcedTo(context: Context, sessions: readonly Session[]): Promise<string[]> {
+  const route = hostRoute(context.options.ip);
+  const peers = await Promise.all(
+    sessions.filter(({ isUp }) => isUp).map(async ({ peer }) => {
+      const shown = await ask(context, "show", "route", route, "export", sessionOf(peer));
+      return shown.includes(route) ? [peer] : [];
+    }),
+  );
+  return peers.flat();
+}
+
+/** Returns the peers that BFD does not watch, although the session with them asks for it. */
+export async function unwatchedPeers(context: Context): Promise<string[]> {
+  const rows = (await ask(context, "show", "bfd", "sessions")).split("\n")
+    .map((line) => line.replace(/^\d{4}[- ]/, "").trim().split(/\s+/));
+  // The address, the interface, the state.
+  return context.options.peers.filter((peer) => rows.some(([ip, , state]) => ip === peer && state !== "Up"));
+}
+
+/** Returns the names of the files that are not as the options say. */
+export async function outdatedFiles({ options, files }: PluginContext<BgpOptions>): Promise<string[]> {
+  const names: string[] = [];
+  for (const [name, text] of Object.entries(filesOf(options))) {
+    if (await files.read(join(options.folder, name)) !== text) names.push(name);
+  }
+  return names;
+}
+
+/** Writes the files, and lets BIRD read them. Sessions that have not changed stay up. Throws a `Fault` if that fails. */
+export async function configure(context: PluginContext<BgpOptions>): Promise<void> {
+  const { options } = context;
+  for (const name of await outdatedFiles(context)) await write(context, name, filesOf(options)[name]!);
+  const [, refusal] = ERROR.exec(await ask(context, "configure")) ?? [];
+  if (refusal !== undefined) {
+    const remedy = "correct that file; birdc configure check tries it";
+    throw birdFault(`BIRD refuses its configuration: ${plainText(refusal)}`, remedy);
+  }
+  if ((await sessionsOf(context)).some(({ state }) => state === null)) throw notIncluded(options.folder);
+}
+
+/** BIRD runs as a user of its own, and may read a file at any moment for another resource. No file has a secret. */
+async function write(
+  { options: { folder }, files, name: resource }: PluginContext<BgpOptions>,
+  name: string,
+  text: string,
+) {
+  if (await files.stat(folder) === null) {
+    await Deno.mkdir(folder, { recursive: true });
+    await Deno.chmod(folder, 0o755);
+  }
+  const draft = join(folder, `${name}.of-${resource}.new`);
+  await files.write(draft, text);
+  await Deno.chmod(draft, 0o644);
+  await Deno.rename(draft, join(folder, name));
+}
+
+/** Returns the fault of a BIRD that does not read Baton's files. */
+export function notIncluded(folder: string): Fault {
+  return birdFault(`BIRD does not read the files in ${folder}`, `add this line to bird.conf: ${includeLine(folder)}`);
+}
+
+/** Returns the fault of sessions that are down. */
+export function sessionsDown(sessions: readonly Session[]): Fault {
+  const down = sessions.filter(({ isUp }) => !isUp).map(({ peer, state }) => `${peer} (${state ?? "not configured"})`);
+  return new Fault(FAULT_CODES.bgp, `no BGP session with ${down.join(", ")}`, {
+    symptom: "session-down",
+    remedy: "compare asn and peerAsn with the peer, and allow TCP 179 and, for BFD, UDP 3784 and 4784",
+  });
+}
+
+async function ask({ options: { socket }, exec, signal }: Context, ...words: string[]): Promise<string> {
+  const run = (within: AbortSignal) => exec(["birdc", "-v", "-s", socket, ...words], { signal: within });
+  const { status, stdout, stderr } = await withDeadline(signal, ANSWER_MS, run).catch((thrown) => {
+    if (signal.aborted || !isTimeout(thrown)) throw thrown;
+    throw birdFault(`BIRD does not answer within ${duration(ANSWER_MS)}`, "restart it: systemctl restart bird");
+  });
+  if (status === 0) return stdout;
+  throw birdFault(`BIRD does not answer: ${plainText(stderr.trim())}`, "start it: systemctl enable --now bird");
+}
+
+function birdFault(message: string, remedy: string): Fault {
+  return new Fault(FAULT_CODES.bgp, message, { symptom: "bird-unusable", remedy });
+}

@@ -1,0 +1,97 @@
+/**
+ * A virtual IP that the active server announces by BGP, to routers or to a VPC Route Server. A failover calls no API.
+ * BIRD speaks the protocol (`plugins/lib/bird`).
+ *
+ * @module
+ */
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { given } from "../../core/base/given.ts";
+import { pause } from "../../core/base/pause.ts";
+import type { PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import { doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { look } from "../lib/aws_findings.ts";
+import { announcedTo, configure, notIncluded, outdatedFiles, sessionsDown, sessionsOf } from "./bird_client.ts";
+import { LOOPBACK } from "./bird_config.ts";
+import { addressProblems, BGP_OPTIONS, type BgpOptions } from "./options.ts";
+import { preflightPermissions } from "./route_server_permissions.ts";
+import { routeServerFindings } from "./route_server_preflight.ts";
+
+/** The pause between two looks at BIRD doubles from the first to the longest. In milliseconds. */
+const [FIRST_LOOK_MS, LONGEST_LOOK_MS] = [10, 500];
+
+const bgp: ResourcePlugin<BgpOptions> = {
+  kind: "resource",
+  description: "A virtual IP address that the active server announces by BGP with BFD, through BIRD 2. Linux only.",
+  address: true,
+  claims: [{ what: "IP address", options: ["ip"], within: "cluster" }],
+  options: BGP_OPTIONS,
+  defaults: { activateTimeoutMs: 20_000, deactivateTimeoutMs: 10_000, activateRetries: 1 },
+  validate: addressProblems,
+
+  prepare: configure,
+
+  async activate(context) {
+    const { options: { ip }, os, signal, log } = context;
+    // The address comes first, because BIRD is usually ready since `prepare`.
+    await os.addAddress(LOOPBACK, ip, signal);
+    await configure(context);
+    log.info(`${ip} is announced to ${(await announced(context)).join(", ")}`);
+  },
+
+  async deactivate({ options, os, signal, log }) {
+    await os.removeAddress(options.ip, signal);
+    log.info(`${options.ip} is off this server`);
+  },
+
+  guard: ({ options, os }) => Promise.resolve([os.removeAddressCommand(LOOPBACK, options.ip)]),
+
+  async preflight(context) {
+    const { name, options: { routeServer }, signal } = context;
+    const findings = [
+      await readiness(context).catch((thrown) => findingOfThrown(name, thrown)),
+      ...routeServer === undefined ? [] : await look(name, () => routeServerFindings(context, routeServer)),
+    ];
+    signal.throwIfAborted();
+    return findings;
+  },
+
+  permissions: preflightPermissions,
+
+  companion: ({ ip, peers, socket, routeServer }) => ({
+    type: "bgp",
+    options: { ip, peers, socket, ...given({ routeServer }) },
+  }),
+};
+
+export default bgp;
+
+/** Waits until a peer gets the route, and returns all that do. */
+async function announced(context: PluginContext<BgpOptions>): Promise<string[]> {
+  let sessions = await sessionsOf(context);
+  try {
+    for (let pauseMs = FIRST_LOOK_MS;; pauseMs = Math.min(LONGEST_LOOK_MS, 2 * pauseMs)) {
+      const peers = await announcedTo(context, sessions);
+      if (peers.length > 0) return peers;
+      await pause(pauseMs, context.signal);
+      sessions = await sessionsOf(context);
+    }
+  } catch (thrown) {
+    const isLate = !(thrown instanceof Fault) && context.signal.reason?.name === "TimeoutError";
+    throw isLate && sessions.every(({ isUp }) => !isUp) ? sessionsDown(sessions) : thrown;
+  }
+}
+
+async function readiness(context: PluginContext<BgpOptions>): Promise<Finding> {
+  const { name, options: { folder, peers } } = context;
+  const sessions = await sessionsOf(context);
+  const outdated = await outdatedFiles(context);
+  if (outdated.length > 0) {
+    const remedy = "an agent writes them when it starts; resources with the same peer need the same options for it";
+    const message = `${outdated.join(", ")} in ${folder} do not have these options`;
+    return doubtful(name, FAULT_CODES.bgp, message, remedy, "bird-unusable");
+  }
+  if (sessions.some(({ state }) => state === null)) throw notIncluded(folder);
+  if (sessions.every(({ isUp }) => isUp)) return fine(name, `BIRD has a session with ${peers.join(", ")}`);
+  const finding = findingOfThrown(name, sessionsDown(sessions));
+  return sessions.some(({ isUp }) => isUp) ? { ...finding, status: "warning" } : finding;
+}

@@ -1,0 +1,163 @@
+/**
+ * Checks that a VPC Route Server would accept the sessions of this server, and send the clients here.
+ *
+ * @module
+ */
+import type { InspectedInterface, InspectedTable, RouteServer } from "../../core/aws/inspection.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import { hostBlock } from "../../core/base/ip_address.ts";
+import type { PreflightContext } from "../../core/plugin/contract.ts";
+import { broken, doubtful, type Finding, fine } from "../../core/plugin/finding.ts";
+import { type Filters, pathFindings } from "../../core/plugin/packet_filters.ts";
+import type { BgpOptions } from "./options.ts";
+
+type Context = PreflightContext<BgpOptions>;
+type Endpoint = RouteServer["endpoints"][number];
+
+/** The port of BGP, and those of BFD between neighbours (RFC 5881) and over several hops (RFC 5883). */
+const [BGP_PORT, BFD_PORT, MULTIHOP_BFD_PORT] = [179, 3784, 4784];
+
+/** Returns the findings about the route server `id`. Throws a `Fault` if EC2 can't be read. */
+export async function routeServerFindings(context: Context, id: string): Promise<Finding[]> {
+  const { name, options, os, signal } = context;
+  const inspection = await context.inspect();
+  const server = await inspection.routeServer(id, { signal });
+  // The monitor does not complain if it may not read the routes.
+  await (await context.ec2()).learntRoutes({ routeServerId: id, destination: hostBlock(options.ip) }, { signal });
+  const own = (await os.nics(signal)).flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+  const findings = serverFindings(context, server);
+  let vpcId: string | undefined;
+  for (const ip of options.peers) {
+    const endpoint = server.endpoints.find((one) => one.ip === ip);
+    const peer = server.peers.find((one) =>
+      one.endpointId === endpoint?.id && (options.source ? one.ip === options.source : own.includes(one.ip))
+    );
+    if (!endpoint || !peer) {
+      findings.push(endpoint ? noPeer(context, endpoint) : noEndpoint(context, server, ip));
+      continue;
+    }
+    findings.push(...peerFindings(context, peer));
+    // Other VPCs may have the same address.
+    const eni = (await inspection.interfaces({ privateIps: [peer.ip] }, { signal })).find(({ vpcId }) =>
+      vpcId === endpoint.vpcId
+    );
+    if (!eni) continue;
+    vpcId = eni.vpcId;
+    const groups = await inspection.securityGroups(eni.securityGroupIds, { signal });
+    const acls = await inspection.networkAcls([...new Set([eni.subnetId, endpoint.subnetId])], { signal });
+    findings.push(...wayFindings(context, { ip: peer.ip, eni }, endpoint, { groups, acls }));
+  }
+  if (vpcId !== undefined) findings.push(...tableFindings(context, server, await inspection.tables(vpcId, { signal })));
+  // Several endpoints share the interface, and what is wrong with it.
+  const wrong = new Map(findings.filter(({ status }) => status !== "ok").map((one) => [one.message, one]));
+  if (wrong.size > 0) return [...wrong.values()];
+  return [fine(name, `${id} accepts this server, and propagates to ${server.tableIds.join(", ")}`)];
+}
+
+function error({ name }: Context, message: string, remedy: string): Finding {
+  return broken(name, FAULT_CODES.bgp, message, remedy, "route-server");
+}
+
+function warning({ name }: Context, message: string, remedy: string): Finding {
+  return doubtful(name, FAULT_CODES.bgp, message, remedy, "route-server");
+}
+
+function serverFindings(context: Context, { id, state, asn, persistsRoutes, tableIds }: RouteServer): Finding[] {
+  const { peerAsn } = context.options;
+  return [
+    state !== "available" && warning(context, `${id} is ${state}`, "wait until it is available, or create another"),
+    asn !== peerAsn && error(context, `${id} has the ASN ${asn}, but peerAsn is ${peerAsn}`, `set peerAsn to ${asn}`),
+    persistsRoutes && warning(
+      context,
+      `${id} persists routes, so it may keep the route to a server that is gone`,
+      `aws ec2 modify-route-server --route-server-id ${id} --persist-routes disable`,
+    ),
+    tableIds.length === 0 && error(context, `${id} propagates to no route table`, propagate(id, "TABLE")),
+  ].filter((finding) => finding !== false);
+}
+
+function noEndpoint(context: Context, { id, endpoints }: RouteServer, ip: string): Finding {
+  const others = endpoints.map((one) => `${one.ip} (${one.subnetId})`).join(", ");
+  return error(
+    context,
+    `${id} has no available endpoint with the address ${ip}`,
+    others === "" ? "create one in the subnet of this server" : `set peers to some of ${others}`,
+  );
+}
+
+function noPeer(context: Context, { id, ip }: Endpoint): Finding {
+  const { source, asn, bfd } = context.options;
+  return error(
+    context,
+    `the endpoint ${id} (${ip}) has no available peer with ${source ?? "an address of this server"}`,
+    `aws ec2 create-route-server-peer --route-server-endpoint-id ${id} --peer-address ${source ?? "ADDRESS"} ` +
+      `--bgp-options PeerAsn=${asn},PeerLivenessDetection=${bfd ? "bfd" : "bgp-keepalive"}`,
+  );
+}
+
+function peerFindings(context: Context, { id, asn, bfd }: RouteServer["peers"][number]): Finding[] {
+  const { options } = context;
+  return [
+    asn !== options.asn &&
+    error(context, `${id} expects the ASN ${asn}, but asn is ${options.asn}`, `set asn to ${asn}`),
+    bfd && !options.bfd && warning(context, `${id} expects BFD, but bfd is off`, "remove bfd: false"),
+    !bfd && warning(
+      context,
+      `${id} does not use BFD, so it keeps the route to a server that is gone until the hold time of BGP is over`,
+      "create the peer anew with PeerLivenessDetection=bfd",
+    ),
+  ].filter((finding) => finding !== false);
+}
+
+function wayFindings(
+  context: Context,
+  { ip, eni }: { ip: string; eni: InspectedInterface },
+  endpoint: Endpoint,
+  filters: Filters,
+): Finding[] {
+  const { name, server, options: { source, bfd } } = context;
+  const here = (port: number) => ({ server, ip, port, eni });
+  const there = (port: number) => ({
+    server: endpoint.id,
+    ip: endpoint.ip,
+    port,
+    eni: { ...endpoint, securityGroupIds: [] },
+    managed: true as const,
+  });
+  const bfdPort = source === undefined ? BFD_PORT : MULTIHOP_BFD_PORT;
+  // The server opens the session. BFD goes both ways, each from a port of its own.
+  const paths = [
+    ...pathFindings(here(BGP_PORT), there(BGP_PORT), filters, ["TCP"]),
+    ...bfd ? pathFindings(here(bfdPort), there(bfdPort), filters, ["UDP"]) : [],
+    ...bfd ? pathFindings(there(bfdPort), here(bfdPort), filters, ["UDP"]) : [],
+  ];
+  return [
+    ...paths.map((finding) => ({ ...finding, subject: name })),
+    eni.sourceDestCheck && error(
+      context,
+      `the source/destination check of ${eni.id} is on, so packets for the virtual address are dropped`,
+      `aws ec2 modify-network-interface-attribute --network-interface-id ${eni.id} --no-source-dest-check`,
+    ),
+    source === undefined && eni.subnetId !== endpoint.subnetId &&
+    error(context, `${endpoint.ip} is in another subnet than this server`, `set source to ${ip} for ${server}`),
+  ].filter((finding) => finding !== false);
+}
+
+function tableFindings(context: Context, { id, tableIds }: RouteServer, tables: readonly InspectedTable[]): Finding[] {
+  const block = hostBlock(context.options.ip);
+  return tables.flatMap((table) => {
+    if (table.routes.some(({ destination, advertised }) => destination === block && !advertised)) {
+      const message = `${table.id} has a static route for ${block}, which goes before that of ${id}`;
+      return [error(context, message, `delete that route from ${table.id}`)];
+    }
+    if (tableIds.length === 0 || tableIds.includes(table.id) || table.subnetIds.length === 0) return [];
+    const message = `${id} does not propagate to ${table.id}, so clients in ${
+      table.subnetIds.join(", ")
+    } have no route`;
+    return [warning(context, message, `if there are any: ${propagate(id, table.id)}`)];
+  });
+}
+
+function propagate(id: string, table: string): string {
+  return `aws ec2 enable-route-server-propagation --route-server-id ${id} --route-table-id ${table}`;
+}

@@ -1,0 +1,113 @@
+/**
+ * Turns failures of etcd into messages for operators.
+ *
+ * @module
+ */
+import { given } from "../../core/base/given.ts";
+import { isTimeout } from "../../core/base/deadline.ts";
+import { DeadlineExceeded } from "../../core/aws/deadline.ts";
+import { classify } from "../../core/aws/failure.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { errorAnswer } from "./answers.ts";
+import type { EtcdAnswer } from "./request.ts";
+
+/** The gRPC codes in etcd's answers. */
+const GRPC = { invalid: 3, deadline: 4, denied: 7, exhausted: 8, failedPrecondition: 9, unavailable: 14, stranger: 16 };
+
+/** A failure of one endpoint. */
+export class EtcdFault extends Fault {
+  constructor(
+    code: number,
+    message: string,
+    details: Fault["details"],
+    /** The token has expired, so a new one may help. The request did nothing. */
+    readonly token = false,
+    /** True when another member may succeed. */
+    readonly elsewhere = false,
+  ) {
+    super(code, message, details);
+  }
+}
+
+/** Returns the fault of an answer that reports a failure. */
+export function refusal(where: string, what: string, { status, text }: EtcdAnswer): EtcdFault {
+  const { message, code } = said(text);
+  const sentence = `${what} was refused by ${where}: ${message ?? "no reason given"} (HTTP ${status}` +
+    `${code === undefined ? "" : `, gRPC ${code}`})`;
+  const fault = (remedy: string, uncertain: boolean, more: { token?: boolean; elsewhere?: boolean } = {}) =>
+    new EtcdFault(
+      FAULT_CODES.requestFailed,
+      sentence,
+      { symptom: "store-refuses", remedy, uncertain },
+      more.token,
+      more.elsewhere,
+    );
+  if (/CommonName/.test(text)) {
+    return fault("use a client certificate without a CN: with authentication, the gateway refuses any other", false);
+  }
+  const stale = code === GRPC.stranger || /revision of auth store is old/.test(message ?? "");
+  if (stale) return fault("check user and passwordFile", true, { token: true });
+  if (/user name is empty|authentication failed/.test(message ?? "")) {
+    return fault("set user and passwordFile to a user of this etcd and its password", true);
+  }
+  if (code === GRPC.denied || status === 403) {
+    return fault("grant the user a role that may read and write the keys that begin with prefix", true);
+  }
+  if (code === GRPC.failedPrecondition && /authentication is not enabled/.test(message ?? "")) {
+    return fault("remove user and passwordFile, or enable authentication in etcd", false);
+  }
+  if (code === GRPC.exhausted) {
+    return fault("check whether etcd's storage is full (etcdctl alarm list), and whether etcd is overloaded", true);
+  }
+  if (code === GRPC.unavailable || code === GRPC.deadline || status >= 500) {
+    return fault("check that a majority of etcd's members is up and that they reach each other", true, {
+      elsewhere: true,
+    });
+  }
+  if (status === 404) return fault(`check that ${where} is etcd 3.4 or later with its JSON gateway enabled`, false);
+  return fault("check that the endpoint is etcd 3.4 or later", code !== GRPC.invalid);
+}
+
+/** Returns the fault of a request without an answer. */
+export function noAnswer(where: string, what: string, error: unknown): Fault {
+  if (error instanceof Fault) return error;
+  const said = error instanceof Error ? error.message : String(error);
+  const timedOut = error instanceof DeadlineExceeded ||
+    (isTimeout(error));
+  return new Fault(
+    FAULT_CODES.timeout,
+    timedOut ? `${what} timed out at ${where}: ${said}` : `${what} got no answer from ${where}: ${said}`,
+    {
+      symptom: "store-silent",
+      uncertain: true,
+      remedy: "check that the endpoint is up and reachable from this server, and for https that its certificate is " +
+        "signed by caFile or a public CA",
+      cause: error,
+    },
+  );
+}
+
+/** Returns true when the request certainly did not reach etcd, so that another member can be asked to do the same. */
+export function notSent(error: unknown): boolean {
+  return !(error instanceof Fault) && classify(error).unsent;
+}
+
+/** Returns the fault of an answer that does not come from etcd. */
+export function strange(where: string, what: string): Fault {
+  return new Fault(FAULT_CODES.requestFailed, `${where} answered ${what} with something that is not of etcd 3.4`, {
+    symptom: "store-refuses",
+    uncertain: true,
+    remedy: "check that the endpoint is etcd itself, version 3.4 or later, and not a proxy",
+  });
+}
+
+function said(text: string): { message?: string; code?: number } {
+  try {
+    const { message, error, code } = errorAnswer.parse(JSON.parse(text));
+    const sentence = message ?? error;
+    return { ...given({ message: sentence, code }) };
+  } catch {
+    const line = text.trim().split("\n", 1)[0]!.slice(0, 200);
+    return line === "" ? {} : { message: line };
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * Plugins in any language: a program that runs once for each verb.
+ *
+ * The program gets its verb as the last argument, facts and options as environment variables `BATON_*`, and the same
+ * data as one JSON document on its standard input.
+ *
+ * @module
+ */
+import type { ExecResult } from "../../core/os/exec_result.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import { STATUS_OPTIONS, type StatusLists, statusProblems } from "../lib/program_verdict.ts";
+import type { OptionSpecs } from "../../core/plugin/options.ts";
+import { isRelativePath } from "../../core/base/relative_path.ts";
+
+/** The actions that such a program performs. */
+export type Verb = "start" | "stop" | "monitor";
+
+/** Options of the type `exec`. */
+export interface ExecOptions extends StatusLists {
+  command: string[];
+  with?: Record<string, string>;
+}
+
+/** Facts that only some verbs have. */
+export type ExecFacts = Readonly<Record<string, string | number>>;
+
+/** The declaration of the options. */
+export const EXEC_OPTIONS: OptionSpecs = {
+  command: {
+    type: "strings",
+    command: true,
+    required: true,
+    description: "program and its first arguments; Baton appends the verb: start, stop or monitor",
+  },
+  with: {
+    type: "map",
+    description: "options of the program; it gets queue as BATON_OPTION_QUEUE, and in the JSON on standard input",
+  },
+  ...STATUS_OPTIONS,
+};
+
+/** Returns the problems of the options, one sentence each. */
+export function execProblems({ command: [program = ""], with: own = {}, ...lists }: ExecOptions): string[] {
+  const problems: string[] = statusProblems(lists);
+  if (isRelativePath(program)) {
+    problems.push(`command begins with the relative path ${program}: write the absolute path, or a name in PATH`);
+  }
+  const names = new Map<string, string>();
+  for (const name of Object.keys(own)) {
+    const variable = optionVariable(name);
+    const other = names.get(variable);
+    if (other !== undefined) problems.push(`with: ${other} and ${name} are the same variable ${variable}; rename one`);
+    names.set(variable, name);
+  }
+  return problems;
+}
+
+/** Returns the environment of the program. */
+export function execEnvironment(
+  context: PluginContext<ExecOptions>,
+  verb: Verb,
+  more: Readonly<Record<string, string>> = {},
+): Record<string, string> {
+  const own = Object.entries(context.options.with ?? {}).map(([name, value]) => [optionVariable(name), value]);
+  return {
+    ...Object.fromEntries(own),
+    BATON_VERB: verb,
+    BATON_NAME: context.name,
+    BATON_SERVER: context.server,
+    BATON_GROUP: context.group ?? "",
+    ...more,
+  };
+}
+
+/** Runs the program. A non-zero status is a result; a program that can't be started is an error. */
+export function runExec(
+  context: PluginContext<ExecOptions>,
+  verb: Verb,
+  facts: ExecFacts = {},
+  env: Readonly<Record<string, string>> = {},
+): Promise<ExecResult> {
+  const { options, name, server, group, servers } = context;
+  const own = options.with ?? {};
+  const document = { verb, name, server, group: group ?? null, servers: servers ?? [], ...facts, options: own };
+  return context.exec([...options.command, verb] as unknown as [string, ...string[]], {
+    env: execEnvironment(context, verb, env),
+    stdin: `${JSON.stringify(document)}\n`,
+  });
+}
+
+function optionVariable(name: string): string {
+  return `BATON_OPTION_${name.toUpperCase().replaceAll("-", "_")}`;
+}

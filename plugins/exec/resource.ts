@@ -1,0 +1,60 @@
+/**
+ * A resource in any language: one program with the verbs start, stop and monitor.
+ *
+ * @module
+ */
+import { measured } from "../../core/base/durations.ts";
+import { given } from "../../core/base/given.ts";
+import type {
+  ActivationReason,
+  DeactivationReason,
+  GuardCommands,
+  PluginContext,
+  ResourcePlugin,
+} from "../../core/plugin/contract.ts";
+import {
+  EXEC_OPTIONS,
+  execEnvironment,
+  type ExecFacts,
+  type ExecOptions,
+  execProblems,
+  runExec,
+} from "./program.ts";
+import { programFinding } from "../../core/plugin/program_finding.ts";
+import { assertEndedWell } from "../lib/program_verdict.ts";
+import { scriptEnvironment, type ScriptFacts } from "../script/environment.ts";
+
+const exec: ResourcePlugin<ExecOptions> = {
+  kind: "resource",
+  description: "A plugin in any language: one program that Baton runs with the verbs start, stop and monitor.",
+  options: EXEC_OPTIONS,
+  defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },
+  validate: execProblems,
+  companion: (options) => ({ type: "exec", options: { ...options }, grace: false }),
+  preflight: async ({ name, options: { command } }) => [await programFinding(name, "command", command)],
+  activate: (context) => run(context, "start", context.reason, context),
+  deactivate: (context) => run(context, "stop", context.reason),
+
+  guard(context): Promise<GuardCommands> {
+    const stop: [string, ...string[]] = [...context.options.command, "stop"] as unknown as [string, ...string[]];
+    // The switch can't set variables, but env(1) can. For the program, the death of the agent is a failover.
+    const env = execEnvironment(context, "stop", scriptEnvironment(context, "emergency-stop"));
+    return Promise.resolve([["env", ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...stop]]);
+  },
+};
+
+export default exec;
+
+async function run(
+  context: PluginContext<ExecOptions>,
+  verb: "start" | "stop",
+  event: ActivationReason | DeactivationReason,
+  { epoch, lostServer }: ScriptFacts = {},
+): Promise<void> {
+  const known = { ...given({ epoch, lostServer }) };
+  const facts: ExecFacts = { event, ...known };
+  const result = await runExec(context, verb, facts, scriptEnvironment(context, event, known));
+  const program = context.options.command[0]!;
+  assertEndedWell(verb, program, result);
+  context.log.info(`${verb}: ${program} succeeded after ${measured(result.elapsedMs)}`);
+}

@@ -1,0 +1,76 @@
+/**
+ * Checks a file system: that it is mounted and can be written to, and that it answers in time.
+ *
+ * @module
+ */
+import { isTimeout, withDeadline } from "../../core/base/deadline.ts";
+import { duration } from "../../core/base/durations.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import type { Mount } from "../../core/os/volumes.ts";
+import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
+import { faultVerdict, unknownVerdict } from "../../core/plugin/fault_verdict.ts";
+import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { mountAt, MOUNTED_OPTIONS, type MountedOptions, volumesOf } from "../lib/mounted.ts";
+import { absent } from "./resource.ts";
+
+/** Options of the monitor. */
+export interface FilesystemMonitorOptions extends MountedOptions {
+  /** In milliseconds. */
+  answer: number;
+}
+
+const filesystem: MonitorPlugin<FilesystemMonitorOptions> = {
+  kind: "monitor",
+  description: "Checks that a file system is mounted, can be written to, and answers in time.",
+  options: {
+    ...MOUNTED_OPTIONS,
+    answer: {
+      type: "duration",
+      default: "20s",
+      min: 100,
+      max: 600_000,
+      description: "how long the file system may take to answer; after that it counts as broken",
+    },
+  },
+  defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "active" },
+
+  /** The kernel's table of mounts says at once when the file system is gone, or was made read-only after errors. */
+  look: async (context) => {
+    const found = await present(context);
+    return "status" in found ? found : normal(`${found.path} is mounted`);
+  },
+
+  async check(context) {
+    const { options: { answer, path }, signal } = context;
+    const mount = await present(context);
+    if ("status" in mount) return mount;
+    const startedAt = performance.now();
+    try {
+      await withDeadline(signal, answer, (within) => volumesOf(context).ask(mount, within));
+      return normal(`${path} is mounted and answers`, { answerMs: Math.round(performance.now() - startedAt) });
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!isTimeout(error)) return faultVerdict(error);
+      const message = `${path} has not answered for ${duration(answer)}: its disk or its server hangs`;
+      return { status: "error", code: FAULT_CODES.fileSystem, symptom: "disk-failed", message };
+    }
+  },
+};
+
+export default filesystem;
+
+/** Returns the mount, or the verdict when it is not as it should be. */
+async function present(context: PluginContext<FilesystemMonitorOptions>): Promise<Mount | Verdict> {
+  const { options, signal } = context;
+  let mount: Mount | undefined;
+  try {
+    mount = mountAt(await volumesOf(context).mounts(signal), options.path);
+  } catch (error) {
+    signal.throwIfAborted();
+    return unknownVerdict(error);
+  }
+  if (mount === undefined) return faultVerdict(absent(options));
+  if (!mount.readOnly || options.mountOptions.includes("ro")) return mount;
+  const message = `${mount.device} at ${mount.path} can only be read: the kernel does that after errors of the disk`;
+  return { status: "error", code: FAULT_CODES.fileSystem, symptom: "disk-failed", message };
+}

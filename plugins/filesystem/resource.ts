@@ -1,0 +1,280 @@
+/**
+ * A file system that is mounted where the group is active: a disk of this server, an EBS volume, NFS, EFS, FSx, iSCSI.
+ *
+ * An unmount is only believed when the kernel has done it in full. A lazy one (`umount -l`) hides the file system and
+ * goes on writing to it, while the next server mounts the same disk.
+ *
+ * @module
+ */
+import { isTimeout, withDeadline } from "../../core/base/deadline.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { given } from "../../core/base/given.ts";
+import { pause } from "../../core/base/pause.ts";
+import type { BlockDevice, Mount, Volumes } from "../../core/os/volumes.ts";
+import type { PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import { faultVerdict } from "../../core/plugin/fault_verdict.ts";
+import { normal } from "../../core/plugin/verdict.ts";
+import { isWanted, mountAt, MOUNTED_OPTIONS, type MountedOptions, volumesOf } from "../lib/mounted.ts";
+import { filesystemPreflight } from "./preflight.ts";
+
+/** Options of `filesystem`. */
+export interface FilesystemOptions extends MountedOptions {
+  fsck: "none" | "before";
+  /** In milliseconds. */
+  patience: number;
+}
+
+/** The time between two attempts to unmount, in milliseconds. */
+const AGAIN_MS = 200;
+/** The time for a file system of another machine to answer before it is unmounted, in milliseconds. */
+const SILENT_MS = 3_000;
+/** The time that a process has to end by itself before it is killed, in milliseconds. */
+const END_MS = 3_000;
+/** The time that the deactivation needs after its patience: for them to end, to be killed, and for the unmount. */
+const REST_MS = END_MS + 2_000;
+/** The longest patience with what an earlier agent has left, in milliseconds: nobody stops the group in order now. */
+const SWEEP_PATIENCE_MS = 10_000;
+/** Options of `mount` that are secrets. */
+const PASSWORD = /^(?:pass(?:wd|word)?2?|secret)=/i;
+
+const filesystem: ResourcePlugin<FilesystemOptions> = {
+  kind: "resource",
+  description: "Mounts a file system on the server that carries the group.",
+  claims: [
+    { what: "mount point", options: ["path"], within: "server" },
+    { what: "block device", options: ["device"], within: "server" },
+  ],
+  options: {
+    ...MOUNTED_OPTIONS,
+    fsck: {
+      type: "string",
+      default: "none",
+      oneOf: ["none", "before"],
+      description: "check and repair the file system before it is mounted; only for block devices",
+    },
+    patience: {
+      type: "duration",
+      default: "10s",
+      max: 3_600_000,
+      deactivationRestMs: REST_MS,
+      description: "how long a stop waits for processes that use the file system, before Baton ends them",
+    },
+  },
+  defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 60_000, activateRetries: 1 },
+
+  validate: ({ path, mountOptions }) => [
+    ...(path === "/" ? ["path is /, which every server has mounted already"] : []),
+    ...(mountOptions.some((option) => PASSWORD.test(option))
+      ? [
+        "mountOptions has a password, which every account could read in the list of processes; write it to a file " +
+        "that only root can read, and name that: credentials=FILE (ceph: secretfile=FILE)",
+      ]
+      : []),
+  ],
+
+  async activate(context) {
+    const { options, signal, log } = context;
+    const { device, path, fsType, mountOptions, fsck } = options;
+    const volumes = volumesOf(context);
+    await volumes.online?.(device, signal);
+    const block = await volumes.find(device, signal);
+    const present = mountAt(await volumes.mounts(signal), path);
+    if (present !== undefined && !isWanted(present, options, block)) throw occupied(path, present);
+    if (present === undefined) {
+      if (fsck === "before" && block !== null) await volumes.repair(block, fsType, signal);
+      await volumes.mount(
+        { device: block?.name ?? device, path, options: mountOptions, ...given({ fsType }) },
+        signal,
+      );
+    }
+    const mount = mountAt(await volumes.mounts(signal), path);
+    if (mount === undefined) throw elsewhere(path);
+    if (mount.readOnly && !mountOptions.includes("ro")) throw readOnly(mount);
+    log.info(`${device} is mounted at ${path} (${mount.fsType})`);
+  },
+
+  async deactivate(context) {
+    const { options: { path, patience }, signal, log, reason } = context;
+    const volumes = volumesOf(context);
+    const startedAt = performance.now();
+    let busy: Fault | undefined;
+    let asked: "users" | "containers" | undefined;
+    for (;;) {
+      const found = await stillUsed(volumes, context).catch((error) => {
+        throw signal.aborted ? busy ?? error : error;
+      });
+      if (found === undefined) return log.info(`${path} is not mounted`);
+      if (found.message !== busy?.message) log.warn(found.message);
+      busy = found;
+      // In an emergency stop the agent kills in its own time, after all resources were asked to stop.
+      const waitMs = reason === "sweep" ? Math.min(patience, SWEEP_PATIENCE_MS) : patience;
+      const overMs = performance.now() - startedAt - waitMs;
+      const how = overMs < END_MS ? "ask" : "force";
+      // Some programs take a second signal as the order to end without cleaning up.
+      const whom = mountAt(await volumes.mounts(signal).catch(() => []), path) ? "users" : "containers";
+      if (reason !== "emergency-stop" && overMs >= 0 && !(how === "ask" && asked === whom)) {
+        asked = whom;
+        for (const command of await endCommands(volumes, context, how)) {
+          await context.exec(command).catch((error) => {
+            throw signal.aborted ? found : error;
+          });
+        }
+      }
+      await pause(AGAIN_MS, signal).catch(() => {});
+      if (signal.aborted) throw busy;
+    }
+  },
+
+  async check(context) {
+    const { mount } = await own(volumesOf(context), context);
+    return mount === undefined ? faultVerdict(absent(context.options)) : normal(`${mount.path} is mounted`);
+  },
+
+  guard: (context) => Promise.resolve([volumesOf(context).unmountCommand(context.options.path)]),
+
+  kill: (context) => endCommands(volumesOf(context), context, "force"),
+
+  preflight: (context) => filesystemPreflight(context),
+
+  companion: ({ device, path, fsType, mountOptions }) => ({
+    type: "filesystem",
+    options: { device, path, mountOptions, ...given({ fsType }) },
+  }),
+};
+
+export default filesystem;
+
+/** The part of the context that a look at the mounts needs. */
+type Looking = Pick<PluginContext<FilesystemOptions>, "options" | "signal">;
+
+/**
+ * Returns the mount that belongs to this resource, and its block device, if it has one and that is here. Another file
+ * system at the same path is somebody else's.
+ */
+async function own(volumes: Volumes, { options, signal }: Looking): Promise<{ mount?: Mount; block?: BlockDevice }> {
+  const { device, path } = options;
+  const mount = mountAt(await volumes.mounts(signal), path);
+  const block = await findIfHere(volumes, device, signal);
+  if (mount === undefined) return given({ block: block ?? undefined });
+  if (block === null) return isWanted(mount, options, null) ? { mount } : {};
+  const isOwn = block !== undefined && isWanted(mount, options, block) || await hasLostDisk(volumes, mount, signal) ||
+    // A link such as UUID=… may be gone while its disk is still here, for example when that can't be read any more.
+    block === undefined && !device.startsWith("vol-") && mount.device.startsWith("/dev/");
+  return given({ mount: isOwn ? mount : undefined, block });
+}
+
+/** Returns undefined for a block device that is not here. */
+async function findIfHere(volumes: Volumes, device: string, signal: AbortSignal) {
+  try {
+    return await volumes.find(device, signal);
+  } catch (error) {
+    if (error instanceof Fault && error.symptom === "not-on-server") return undefined;
+    throw error;
+  }
+}
+
+/**
+ * Returns true when the disk was taken away under a file system, which stays mounted. It may be back by another name.
+ */
+async function hasLostDisk(volumes: Volumes, { device }: Mount, signal: AbortSignal): Promise<boolean> {
+  return device.startsWith("/dev/") && await findIfHere(volumes, device, signal) === undefined;
+}
+
+/** Unmounts the file system. Returns the reason why it is still in use, or undefined when nobody uses it any more. */
+async function stillUsed(volumes: Volumes, context: Looking): Promise<Fault | undefined> {
+  const { options: { path, device }, signal } = context;
+  for (;;) {
+    const { mount, block } = await own(volumes, context);
+    if (mount === undefined) {
+      if (block !== undefined) await volumes.offline?.(device, signal);
+      return block === undefined ? undefined : await mountedElsewhere(volumes, block, context);
+    }
+    // Unmounting an export whose server is gone would hang until the deadline, and keep the time from what ends it.
+    if (block === undefined && await isSilent(volumes, mount, signal)) return silent(mount);
+    try {
+      await volumes.unmount(path, signal);
+    } catch (error) {
+      if (signal.aborted || !(error instanceof Fault)) throw error;
+      const inside = (await volumes.mounts(signal)).filter((one) => one.path.startsWith(`${path}/`));
+      const users = [...await volumes.users(path, signal), ...inside.map((one) => `the mount ${one.path}`)];
+      if (users.length === 0) return error;
+      return usedBy(`${path} can't be unmounted:`, users, "let a resource after this one stop them");
+    }
+  }
+}
+
+/** The kernel writes to a disk for as long as it is mounted anywhere: at another path, or in a container. */
+async function mountedElsewhere(
+  volumes: Volumes,
+  block: BlockDevice,
+  { options: { path, device }, signal }: Looking,
+): Promise<Fault | undefined> {
+  const what = `${device} is not mounted at ${path} any more, but`;
+  // Asked first: a mount that ends meanwhile is in the table then.
+  const copies = await volumes.copies(block, signal);
+  const mounts = (await volumes.mountsOf(block, signal)).map((one) => `the mount ${one.path}`);
+  if (mounts.length > 0) return usedBy(what, mounts, "unmount it, or let a resource after this one do that");
+  return copies.length === 0
+    ? undefined
+    : usedBy(what, copies, "let a resource after this one stop containers; the kernel needs time");
+}
+
+/** Returns true when a file system does not answer in time. One that answers with errors can be unmounted. */
+async function isSilent(volumes: Volumes, mount: Mount, signal: AbortSignal): Promise<boolean> {
+  try {
+    await withDeadline(signal, SILENT_MS, (within) => volumes.ask(mount, within));
+  } catch (error) {
+    signal.throwIfAborted();
+    return isTimeout(error);
+  }
+  return false;
+}
+
+function silent({ path, device }: Mount): Fault {
+  return new Fault(FAULT_CODES.fileSystem, `${path} can't be unmounted: ${device} does not answer`, {
+    symptom: "disk-failed",
+    remedy: "repair the way to its server; until then only force helps, which loses what was not written yet",
+  });
+}
+
+/** Returns the command lines that end the processes that use the file system, or a copy of its mount. */
+async function endCommands(volumes: Volumes, { options, signal }: Looking, how: "ask" | "force") {
+  const block = await volumes.find(options.device, signal).catch(() => null);
+  return [volumes.endUsersCommand(options.path, how), ...block === null ? [] : volumes.endCopiesCommands(block, how)];
+}
+
+function usedBy(what: string, users: readonly string[], remedy: string): Fault {
+  return new Fault(FAULT_CODES.fileSystem, `${what} it is still used by ${users.join(", ")}`, {
+    symptom: "still-used",
+    remedy,
+  });
+}
+
+function occupied(path: string, { device, fsType }: Mount): Fault {
+  return new Fault(FAULT_CODES.fileSystem, `${path} has something else mounted: ${device} (${fsType})`, {
+    symptom: "mount-failed",
+    remedy: `unmount ${path}, or choose another path`,
+  });
+}
+
+function elsewhere(path: string): Fault {
+  return new Fault(FAULT_CODES.fileSystem, `the mount succeeded, but nothing is mounted at ${path}`, {
+    symptom: "mount-failed",
+    remedy: `write the path without symbolic links: readlink -f ${path}`,
+  });
+}
+
+function readOnly({ path, device }: Mount): Fault {
+  return new Fault(FAULT_CODES.fileSystem, `${device} can only be read at ${path}`, {
+    symptom: "mount-failed",
+    remedy: "find out why the disk is write-protected, or add ro to mountOptions",
+  });
+}
+
+/** Returns the fault of a file system that should be mounted. */
+export function absent({ device, path }: Pick<MountedOptions, "device" | "path">): Fault {
+  return new Fault(FAULT_CODES.fileSystem, `${device} is not mounted at ${path}`, {
+    symptom: "not-mounted",
+    remedy: "find out who has unmounted it",
+  });
+}

@@ -1,0 +1,33 @@
+/**
+ * Checks a floating IP: on this server's NIC, and the link of that NIC.
+ *
+ * @module
+ */
+import type { MonitorPlugin } from "../../core/plugin/contract.ts";
+import { localAddress } from "../lib/local_address.ts";
+import { FLOATING_IP_OPTIONS } from "./resource.ts";
+
+/** Options of `floating-ip`. */
+export interface FloatingIpMonitorOptions {
+  ip: string;
+  nic?: string;
+  link: boolean;
+}
+
+const floatingIp: MonitorPlugin<FloatingIpMonitorOptions> = {
+  kind: "monitor",
+  description: "Checks that the floating IP address is on this server, and that its network interface has a link.",
+  options: {
+    ...FLOATING_IP_OPTIONS,
+    link: {
+      type: "boolean",
+      default: true,
+      description: "report an error also if the network interface has no link",
+    },
+  },
+  // Only this machine is asked, so the check can run often and finds an unplugged cable within seconds.
+  defaults: { intervalMs: 5_000, timeoutMs: 10_000, retries: 1, startDelayMs: 0, timing: "active" },
+  check: (context) => localAddress(context, { link: context.options.link }),
+};
+
+export default floatingIp;

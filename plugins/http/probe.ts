@@ -1,0 +1,151 @@
+import { duration } from "../../core/base/durations.ts";
+import { given } from "../../core/base/given.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import { isTimeout, withDeadline } from "../../core/base/deadline.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { faultVerdict } from "../../core/plugin/fault_verdict.ts";
+import type { OptionSpecs } from "../../core/plugin/options.ts";
+import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { askHttp, MAX_BODY_BYTES, shownUrl } from "./request.ts";
+
+/** Options of an HTTP probe. */
+export interface HttpOptions {
+  url: string;
+  method: "HEAD" | "GET";
+  /** The accepted statuses. Absent: those of {@linkcode Expectation}. */
+  status?: number[];
+  requestTimeout: number;
+  caFile?: string;
+  contains?: string;
+}
+
+/** The accepted statuses when the file names none. */
+export interface Expectation {
+  /** The text after "expected is". */
+  text: string;
+  holds(status: number): boolean;
+}
+
+/** Returns the declaration of the options that all HTTP probes have. */
+export function httpOptions(
+  what: string,
+  defaults: { method: "HEAD" | "GET"; requestTimeout: string },
+  expected: Expectation,
+): OptionSpecs {
+  return {
+    url: {
+      type: "string",
+      required: true,
+      pattern: { test: /^https?:\/\/[^/?#]/i, expected: "a URL like https://10.0.10.100/health" },
+      description: `http or https URL of ${what}`,
+    },
+    method: {
+      type: "string",
+      oneOf: ["HEAD", "GET"],
+      default: defaults.method,
+      description: "method of the request",
+    },
+    status: {
+      type: "integers",
+      min: 100,
+      max: 599,
+      description: `correct statuses; default: ${expected.text}. Redirects are not followed`,
+    },
+    requestTimeout: {
+      type: "duration",
+      default: defaults.requestTimeout,
+      min: 10,
+      max: 60_000,
+      description: "time limit for connection and answer",
+    },
+    caFile: {
+      type: "path",
+      description: "PEM file with the CA certificate, if the server has one of your own CA",
+    },
+  };
+}
+
+/** Returns the problems that the declaration can't express, one sentence each. */
+export function httpProblems({ url, method, caFile, contains }: HttpOptions): string[] {
+  if (!URL.canParse(url)) {
+    return [`url: ${JSON.stringify(url)} is not a URL; write one like https://10.0.10.100/health`];
+  }
+  const { protocol, username, password } = new URL(url);
+  const problems: string[] = [];
+  if (username !== "" || password !== "") {
+    problems.push("url: contains a name or a password, which would be shown in logs; use a URL that needs none");
+  }
+  if (caFile !== undefined && protocol === "http:") {
+    problems.push("caFile: http has no certificates; write https in url, or remove caFile");
+  }
+  if (contains !== undefined && method === "HEAD") {
+    problems.push("contains: an answer to HEAD has no body; set method to GET, or remove contains");
+  }
+  return problems;
+}
+
+/**
+ * Sends one request. Returns normal with `answerMs`; an error when the server refuses, is silent, can't prove its
+ * identity or answers something else; unknown when the request could not be sent.
+ */
+export async function httpProbe(context: PluginContext<HttpOptions>, expected: Expectation): Promise<Verdict> {
+  const { options: { url, method, status, requestTimeout, caFile, contains }, signal } = context;
+  const place = shownUrl(url);
+  try {
+    signal.throwIfAborted();
+    const ca = caFile === undefined ? undefined : await readCa(caFile);
+    const question = {
+      url,
+      method,
+      ...given({ ca, contains }),
+    };
+    const answer = await withDeadline(signal, requestTimeout, (both) => askHttp(question, both));
+    const right = status === undefined ? expected.holds(answer.status) : status.includes(answer.status);
+    if (!right) {
+      const wanted = status === undefined ? expected.text : status.join(", ");
+      return wrong(`${place} answers ${answer.status}; expected is ${wanted}`);
+    }
+    if (contains !== undefined && !answer.found) {
+      return wrong(
+        `${place} answers ${answer.status}, but ${
+          JSON.stringify(contains)
+        } is not in the first ${MAX_BODY_BYTES} bytes`,
+      );
+    }
+    return normal(`${place} answers ${answer.status}`, { answerMs: Math.round(answer.answerMs * 10) / 10 });
+  } catch (error) {
+    signal.throwIfAborted();
+    if (isTimeout(error)) {
+      return {
+        status: "error",
+        code: FAULT_CODES.timeout,
+        symptom: "silent",
+        message: `${place} did not answer within ${duration(requestTimeout)}`,
+      };
+    }
+    return faultVerdict(error);
+  }
+}
+
+function wrong(message: string): Verdict {
+  return { status: "error", code: FAULT_CODES.requestFailed, symptom: "answer-wrong", message };
+}
+
+/** Read for each request, so that a renewed certificate is used at once. */
+async function readCa(path: string): Promise<string> {
+  const fault = (why: string, cause?: unknown) =>
+    new Fault(FAULT_CODES.internal, `caFile ${path} ${why}`, {
+      symptom: "file-unusable",
+      uncertain: true,
+      remedy: "set it to a PEM file that this server can read",
+      cause,
+    });
+  let text: string;
+  try {
+    text = await Deno.readTextFile(path);
+  } catch (error) {
+    throw fault(`can't be read (${(error as Error).message})`, error);
+  }
+  if (!text.includes("-----BEGIN CERTIFICATE-----")) throw fault("holds no certificate in PEM");
+  return text;
+}

@@ -1,0 +1,25 @@
+/**
+ * A tie-breaker that speaks HTTP: a web server, a load balancer, a regional endpoint of AWS.
+ *
+ * The question is whether this server is cut off, not whether the web site works, so "not found" and "forbidden" count
+ * as answers. A status from 500 on usually comes from a gateway that can't reach the server itself. An answer with a
+ * certificate that can't be verified does not count either: something in between may have sent it.
+ *
+ * @module
+ */
+import type { TieBreakerPlugin } from "../../core/plugin/contract.ts";
+import { type Expectation, type HttpOptions, httpOptions, httpProbe, httpProblems } from "./probe.ts";
+
+const ANSWER: Expectation = { text: "any status below 500", holds: (status) => status < 500 };
+
+const http: TieBreakerPlugin<HttpOptions> = {
+  kind: "quorum",
+  description: "Sends a request to a web server. Any status below 500 counts as an answer. Uses no proxy.",
+  vote: "weak",
+  options: httpOptions("the tie-breaker", { method: "HEAD", requestTimeout: "1s" }, ANSWER),
+  defaults: { intervalMs: 5_000, timeoutMs: 3_000 },
+  validate: httpProblems,
+  probe: (context) => httpProbe(context, ANSWER),
+};
+
+export default http;

@@ -1,0 +1,141 @@
+import type { OptionSpec, OptionSpecs } from "../../core/plugin/options.ts";
+import type { VipRoute } from "../aws-vip/plan.ts";
+
+/** Options of `aws-vip`. */
+export interface AwsVipOptions extends VipRoute {
+  nic?: string;
+  sourceDestCheck?: "warn" | "disable";
+}
+
+/** Options of `aws-secondary-ip`. */
+export interface AwsSecondaryIpOptions {
+  ip: string;
+  eni: string;
+  nic?: string;
+}
+
+/** Options of `aws-eip`. */
+export interface AwsEipOptions {
+  allocation: string;
+  eni: string;
+  privateIp?: string;
+}
+
+/** Options that the resource `aws-ebs` and its monitor share. */
+export interface AwsEbsOptions {
+  volume: string;
+  instance: string;
+  device: string;
+  /** Only the resource has it. */
+  snapshot?: "never" | "failover";
+}
+
+/** The id of a VPC. */
+const VPC: OptionSpec = {
+  type: "string",
+  required: true,
+  description: "id of the VPC, such as vpc-0a1b2c3d",
+  pattern: { test: /^vpc-[0-9a-z]+$/, expected: "the id of a VPC, such as vpc-0a1b2c3d" },
+};
+
+/** The id of this server's ENI; usually set for each server. */
+export const ENI: OptionSpec = {
+  type: "string",
+  required: true,
+  description: "id of the elastic network interface of this server, such as eni-0a1b2c3d",
+  pattern: { test: /^eni-[0-9a-z]+$/, expected: "the id of a network interface, such as eni-0a1b2c3d" },
+  distinct: "network interface",
+};
+
+/** The allocation id of an Elastic IP. */
+const ALLOCATION: OptionSpec = {
+  type: "string",
+  required: true,
+  description: "allocation id of the Elastic IP, such as eipalloc-0a1b2c3d",
+  pattern: { test: /^eipalloc-[0-9a-z]+$/, expected: "an allocation id, such as eipalloc-0a1b2c3d" },
+};
+
+/** The virtual IP address. */
+const VIP: OptionSpec = {
+  type: "address",
+  required: true,
+  description: "the virtual IP address, outside every CIDR block of the VPC",
+};
+
+/** The name of the NIC, for machines where the hardware address does not identify it. */
+export const NIC: OptionSpec = {
+  type: "string",
+  description: "network interface that gets the address; default: the one with the hardware address of eni",
+};
+
+/** The options that the resource and its monitor share: the VIP and its route tables. */
+export const VIP_OPTIONS: OptionSpecs = {
+  ip: VIP,
+  vpc: VPC,
+  eni: ENI,
+  nic: NIC,
+  tables: {
+    type: "strings",
+    description: "route tables of this account to switch; default: all tables of the VPC that have a route for the VIP",
+    pattern: { test: /^rtb-[0-9a-z]+$/, expected: "the id of a route table, such as rtb-0a1b2c3d" },
+  },
+  assumeRole: {
+    type: "strings",
+    description: "roles for route tables of other accounts. Each entry is the ARN of a role, followed by its tables, " +
+      "separated by blanks; default: all tables that the role can see with a route for the VIP",
+    pattern: {
+      test: /^arn:aws[a-z-]*:iam::\d{12}:role\/[\w+=,.@/-]+( +rtb-[0-9a-z]+)*$/,
+      expected: "the ARN of a role and ids of route tables, such as " +
+        '"arn:aws:iam::123456789012:role/baton-routes rtb-0a1b2c3d"',
+    },
+  },
+  createRoute: {
+    type: "boolean",
+    default: false,
+    description: "add missing routes: to the tables listed, or else to all tables of the VPC, including the main one",
+  },
+};
+
+/** The private address of a secondary IP. */
+export const SECONDARY_IP: OptionSpec = {
+  type: "address",
+  required: true,
+  description: "the private IP address that moves; the network interfaces of all servers must be in its subnet",
+};
+
+/** The options that the resource and its monitor share: the EIP and its place. */
+export const EIP_OPTIONS: OptionSpecs = {
+  allocation: ALLOCATION,
+  eni: ENI,
+  privateIp: {
+    type: "address",
+    description: "private IPv4 address of eni that the Elastic IP leads to; default: the first one",
+  },
+};
+
+/** The instance of a server. */
+export const INSTANCE = {
+  type: "string",
+  required: true,
+  distinct: true,
+  description: "id of the instance of this server, such as i-0a1b2c3d4e5f60718",
+  pattern: { test: /^i-[0-9a-z]+$/, expected: "the id of an instance, such as i-0a1b2c3d4e5f60718" },
+} as const satisfies OptionSpecs[string];
+
+/** The options that the resource and its monitor share: the EBS volume and its place. */
+export const EBS_OPTIONS: OptionSpecs = {
+  volume: {
+    type: "string",
+    required: true,
+    description: "id of the EBS volume, such as vol-0a1b2c3d4e5f60718",
+    pattern: { test: /^vol-[0-9a-f]+$/, expected: "the id of a volume, such as vol-0a1b2c3d4e5f60718" },
+  },
+  instance: INSTANCE,
+  device: {
+    type: "string",
+    default: "/dev/sdf",
+    description:
+      "name of the volume for EC2, another one for each volume of a server; the disk has its own name on Nitro",
+    pattern: { test: /^(?:\/dev\/(?:sd|xvd)[b-z][a-z0-9]?|xvd[b-z][a-z]?)$/, expected: "a name such as /dev/sdf" },
+  },
+};

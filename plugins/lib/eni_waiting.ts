@@ -1,0 +1,100 @@
+/**
+ * Finds the NIC of this machine that belongs to an ENI, and the blocks of its VPC. Neither changes while the agent
+ * runs, so they are read once and a failover does not wait for them.
+ *
+ * @module
+ */
+import type { Ec2, NetworkInterface } from "../../core/aws/ec2.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import type { Nic } from "../../core/os/machine_state.ts";
+import type { PluginMemory } from "../../core/plugin/helpers.ts";
+import { Kept } from "./client_cache.ts";
+
+/** The remembered answers. */
+interface Known {
+  enis: Map<string, NetworkInterface>;
+  /** The CIDR blocks by VPC or subnet id. */
+  cidrs: Map<string, string[]>;
+}
+
+const KNOWN = new Kept<Known>();
+
+const known = (memory: PluginMemory) => KNOWN.of(memory, null, () => ({ enis: new Map(), cidrs: new Map() }));
+
+/** The parts of the context that a question needs: the memory for answers, and the signal of the call. */
+type Asking = Pick<PluginContext, "memory" | "signal">;
+
+/** Returns the ENI, from memory if possible. */
+export async function networkInterface(ec2: Ec2, eniId: string, { memory, signal }: Asking): Promise<NetworkInterface> {
+  const { enis } = known(memory);
+  const found = enis.get(eniId) ?? await ec2.networkInterface(eniId, { signal });
+  enis.set(eniId, found);
+  return found;
+}
+
+/** Returns the current state of the ENI, and remembers it. */
+export async function freshInterface(ec2: Ec2, eniId: string, { memory, signal }: Asking): Promise<NetworkInterface> {
+  const found = await ec2.networkInterface(eniId, { signal });
+  known(memory).enis.set(eniId, found);
+  return found;
+}
+
+/** Returns the CIDR blocks of a subnet, from memory if possible. */
+export async function subnetCidrs(ec2: Ec2, subnetId: string, { memory, signal }: Asking): Promise<string[]> {
+  const { cidrs } = known(memory);
+  const found = cidrs.get(subnetId) ?? await ec2.subnetCidrs(subnetId, { signal });
+  cidrs.set(subnetId, found);
+  return found;
+}
+
+/** Returns the CIDR blocks of the VPC, from memory if possible. */
+export async function vpcCidrs(ec2: Ec2, vpcId: string, { memory, signal }: Asking): Promise<string[]> {
+  const { cidrs } = known(memory);
+  const found = cidrs.get(vpcId) ?? await ec2.vpcCidrs(vpcId, { signal });
+  cidrs.set(vpcId, found);
+  return found;
+}
+
+/** Options that name the NIC for an address. */
+export interface NicOptions {
+  eni: string;
+  /** The name of the NIC, for machines where the hardware address does not identify it (bonds, bridges). */
+  nic?: string;
+}
+
+/** Returns the NIC of this machine that the options mean. `eni` is only needed when they don't name it. */
+export function localNic(nics: readonly Nic[], options: NicOptions, eni: NetworkInterface): Nic {
+  const names = nics.map((nic) => nic.name).join(", ") || "none";
+  if (options.nic !== undefined) {
+    const named = nics.find((nic) => nic.name === options.nic);
+    if (named !== undefined) return named;
+    throw new Fault(FAULT_CODES.requestFailed, `this server has no network interface ${options.nic}`, {
+      symptom: "interface-elsewhere",
+      remedy: `set nic to one of ${names}, or remove it`,
+    });
+  }
+  const found = nics.find((nic) => nic.mac !== "" && nic.mac === eni.mac);
+  if (found !== undefined) return found;
+  const instance = eni.instanceId === undefined ? "attached to no instance" : `attached to ${eni.instanceId}`;
+  throw new Fault(
+    FAULT_CODES.requestFailed,
+    `no network interface of this server has the hardware address ${eni.mac} of ${options.eni}, which is ${instance}`,
+    {
+      symptom: "interface-elsewhere",
+      remedy: `set eni to the one of this server (its network interfaces: ${names}), or name the interface with nic`,
+    },
+  );
+}
+
+/**
+ * Returns the NICs that may have an address of this ENI, without using the network: one when the ENI is remembered,
+ * otherwise all.
+ */
+export async function candidateNics(context: PluginContext<NicOptions>): Promise<string[]> {
+  if (context.options.nic !== undefined) return [context.options.nic];
+  const nics = (await context.os.nics(context.signal)).filter((nic) => nic.mac !== "");
+  const mac = known(context.memory).enis.get(context.options.eni)?.mac;
+  const own = nics.filter((nic) => nic.mac === mac);
+  return (own.length > 0 ? own : nics).map((nic) => nic.name);
+}

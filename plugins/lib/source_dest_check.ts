@@ -1,0 +1,52 @@
+/**
+ * The source/destination check of an ENI. While it is on, EC2 drops packets for a VIP.
+ *
+ * @module
+ */
+import type { Ec2 } from "../../core/aws/ec2.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import { pause } from "../../core/base/pause.ts";
+import { Fault } from "../../core/base/fault.ts";
+import { freshInterface } from "./eni_waiting.ts";
+
+/** The number of reads after the check was switched off, and the pause between them in milliseconds. */
+const LOOKS = 5;
+const LOOK_PAUSE_MS = 300;
+
+/**
+ * Switches the check off if it is on. When EC2 can't be read now, the check may be off already: the routes, which need
+ * EC2 too, will report the problem, and the monitor checks again.
+ */
+export async function switchOffCheck(ec2: Ec2, context: PluginContext<{ eni: string; ip: string }>): Promise<void> {
+  const { options: { eni }, signal, log } = context;
+  try {
+    if (!(await freshInterface(ec2, eni, context)).sourceDestCheck) return;
+  } catch (error) {
+    if (signal.aborted || !(error instanceof Fault && error.uncertain)) throw error;
+    return log.warn(
+      `it could not be found out whether the source/destination check of ${eni} is off: ${error.message}`,
+    );
+  }
+  await ec2.setSourceDestCheck(eni, false, { signal });
+  for (let look = 0; look < LOOKS; look++) {
+    try {
+      if (!(await freshInterface(ec2, eni, context)).sourceDestCheck) {
+        return log.info(`the source/destination check of ${eni} was on; it was switched off`);
+      }
+    } catch (error) {
+      if (signal.aborted || !(error instanceof Fault && error.uncertain)) throw error;
+    }
+    await pause(LOOK_PAUSE_MS, signal);
+  }
+  log.warn(`the source/destination check of ${eni} was switched off, but EC2 still shows it as on`);
+}
+
+/** Logs a warning when the check is on and the configuration does not ask to switch it off. */
+export function warnOfCheck(
+  { options, log }: Pick<PluginContext<{ eni: string; ip: string }>, "options" | "log">,
+): void {
+  log.warn(
+    `the source/destination check of ${options.eni} is on, so EC2 drops packets for ${options.ip}: turn it off, ` +
+      "or set sourceDestCheck: disable",
+  );
+}

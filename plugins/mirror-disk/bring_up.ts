@@ -1,0 +1,186 @@
+/**
+ * Brings a mirror up on its server, and looks at the copy there.
+ *
+ * @module
+ */
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import type { CopyLook } from "../../core/plugin/mirrored.ts";
+import { apartIn, commandFault, procText, reach, readState } from "./commands.ts";
+import { forget, homeOf, isMarked } from "./folder.ts";
+import { DISK_FAILED_FILE, LEAVING_FILE, TWO_HISTORIES_FILE } from "./marks.ts";
+import { type MirrorDiskOptions, volumesIn } from "./options.ts";
+import { isOurs, nodeIdIn, resourceFile } from "./resource_file.ts";
+import { isTogether, type MirrorState } from "./state.ts";
+import { eachVolume } from "./system.ts";
+import { systemOf } from "./system_of.ts";
+import { volumeOf } from "./copy_name.ts";
+
+type Context = PluginContext<MirrorDiskOptions>;
+
+/** Brings the mirror up, and connects it. Does only what is missing, and never lets this server use the data. */
+export async function bringUp(context: Context): Promise<void> {
+  const text = await writeFiles(context);
+  // A disk that has failed has the mirror's trust again when an operator says so.
+  if (await isMarked(context, DISK_FAILED_FILE)) return await abandon(context);
+  const state = await readState(context);
+  if (state?.role !== "Primary") await returned(context);
+  const apart = await isMarked(context, TWO_HISTORIES_FILE);
+  if (
+    state !== undefined && (apart || (isComplete(context, state) && followedIn(context).get(context.name) === text))
+  ) return;
+  // While the data is in use without a disk, its end is in flight: the disk must not come back before that.
+  if (state?.role === "Primary" && state.disk !== "UpToDate") return;
+  await volumeOf(context, state === undefined || state.disk === "Diskless");
+  await adjust(context, state?.role === "Primary");
+  followedIn(context).set(context.name, text);
+}
+
+/** Lets writes fail that wait for the sake of a sound volume beside a failed one. On Linux the handler has done it. */
+async function abandon(context: Context): Promise<void> {
+  const state = context.os.name === "windows" ? await readState(context) : undefined;
+  if (!state?.volumes || state.role !== "Primary" || state.suspended.length === 0) return;
+  await context.exec(systemOf(context).wayOut(context, "emergency-stop"));
+}
+
+/** Resource -> the text of its file that the kernel follows, as far as this process has seen. */
+const FOLLOWED = {};
+
+function followedIn({ memory }: Context): Map<string, string> {
+  const known = memory.get(FOLLOWED) as Map<string, string> | undefined ?? new Map<string, string>();
+  memory.set(FOLLOWED, known);
+  return known;
+}
+
+/** Lets the kernel do what the file of the mirror says. Throws if something is still to be done. */
+async function adjust(context: Context, inUse: boolean): Promise<void> {
+  const { name, exec, log } = context;
+  const args = ["adjust"];
+  const missing = async () => (await exec(["drbdadm", "--dry-run", ...args, name])).stdout.trim();
+  if (inUse && /\bdetach\b/.test(await missing())) {
+    throw new Fault(FAULT_CODES.mirror, `${name} is to use another partition, while this server uses its data`, {
+      symptom: "command-failed",
+      remedy: "move the group to the other server first",
+    });
+  }
+  const said = await exec(["drbdadm", ...args, name]);
+  const state = await readState(context);
+  if (state === undefined || !isComplete(context, state) || await missing() !== "") {
+    throw commandFault(args, name, said, state);
+  }
+  log.info(`the mirror ${name} runs: ${state.disk}, ${state.peer.connection}`);
+}
+
+/** Notes that this server uses its disk again, also if the last way out was interrupted. */
+export async function returned(context: Context): Promise<void> {
+  await forget(context, LEAVING_FILE);
+}
+
+/** Returns whether nothing is missing but the other server. */
+function isComplete(context: Context, state: MirrorState): boolean {
+  return hasAllVolumes(context, state) && state.disk !== "Diskless" && state.peer.connection !== "StandAlone";
+}
+
+/** DRBD gets its volumes one after the other, and says nothing of those that it has not got yet. */
+export function hasAllVolumes({ options }: Context, { volumes }: MirrorState): boolean {
+  return (volumes?.length ?? 1) === volumesIn(options).length;
+}
+
+/** Writes what DRBD reads and runs, and loads its module. Returns the text of its file. */
+export async function writeFiles(context: Context): Promise<string> {
+  const { files, name, server } = context;
+  const { path, ...installed } = await systemOf(context).install(context);
+  const present = await files.read(path);
+  if (present !== null && !isOurs(present)) {
+    throw new Fault(FAULT_CODES.mirror, `${path} was not written by Baton`, {
+      symptom: "file-unusable",
+      remedy: "move it away, or rename the resource",
+    });
+  }
+  // A copy that has had one number does not run with another, whatever the order of the servers is now.
+  const nodeId = installed.version === 8 ? undefined : context.options.nodeId ??
+    nodeIdIn(present ?? "", installed.hostname) ?? await systemOf(context).nodeId(eachVolume(context)[0]!);
+  const text = resourceFile({ name, server, home: homeOf(context), nodeId, ...installed });
+  if (text !== present) await files.write(path, text);
+  return text;
+}
+
+/** Reads the state of the copy on this server. */
+export async function look(context: Context): Promise<CopyLook> {
+  const { options, server } = context;
+  const { servers } = homeOf(context);
+  const failed = await isMarked(context, DISK_FAILED_FILE);
+  // In this order, a copy that is being made anew never has its former name with its new state.
+  const state = await readState(context);
+  const volume = await volumeOf(context);
+  if (await areApart(context, state)) apartIn(context.memory).add(context.name);
+  else apartIn(context.memory).delete(context.name);
+  if (state === undefined || !hasAllVolumes(context, state)) {
+    return { volume, state: failed ? "diskless" : "unknown", together: [], frozen: false };
+  }
+  // In asynchronous mode, the other copy may lack the last writes for as long as somebody writes.
+  const certain = (options.mode === "sync" && await isSynchronous(context, state)) ||
+    (state.role !== "Primary" && state.peer.role !== "Primary");
+  return {
+    volume,
+    state: failed ? "diskless" : copyState(state.disk),
+    together: !failed && certain && isTogether(state)
+      ? servers.map(({ name }) => name).filter((name) => name !== server)
+      : [],
+    frozen: state.suspended.includes("fencing"),
+  };
+}
+
+/**
+ * Returns whether the kernel confirms a write only when both copies have it. A changed file does not reach it at once.
+ */
+async function isSynchronous(context: Context, { minor }: MirrorState): Promise<boolean> {
+  const { exec, name } = context;
+  const lines = (await procText(context)).split("\n").map((line) => line.trim());
+  const own = lines.find((line) => line.startsWith(`${minor}: `));
+  if (own !== undefined) return / ds:\S+ C /.test(own);
+  // Version 9 says no more than its number there, and leaves out what is the default.
+  return !/^\s*protocol\s+[AB];/m.test((await exec(["drbdsetup", "show", name])).stdout);
+}
+
+/** Returns whether each copy has writes that the other one lacks. This is over when they are connected again. */
+export async function areApart(context: Context, state: MirrorState | undefined): Promise<boolean> {
+  if (!await isMarked(context, TWO_HISTORIES_FILE)) return false;
+  if (state?.peer.connection !== "Connected") return true;
+  await forget(context, TWO_HISTORIES_FILE);
+  return false;
+}
+
+function copyState(disk: string): CopyLook["state"] {
+  switch (disk) {
+    case "UpToDate":
+    // After a start, DRBD does not know whether the other copy is later. The votes do.
+    case "Consistent":
+      return "up-to-date";
+    case "Outdated":
+      return "outdated";
+    case "Inconsistent":
+      return "inconsistent";
+    case "Diskless":
+    case "Failed":
+      return "diskless";
+    default:
+      return "unknown";
+  }
+}
+
+/** Marks the copy of this server as older than others. A connected one is brought up to date, so it needs no mark. */
+export async function outdate(context: Context): Promise<void> {
+  const state = await readState(context);
+  if (state === undefined || state.role === "Primary" || state.peer.connection === "Connected") return;
+  if (state.disk !== "UpToDate" && state.disk !== "Consistent") return;
+  // The other server may connect meanwhile, and begin to copy.
+  await reach(context, ["outdate"], ({ disk, peer }) => disk === "Outdated" || peer.connection === "Connected");
+}
+
+/**
+ * Lets writes go on that the mirror holds back. A second try could meet another loss, which the votes do not know yet.
+ */
+export async function resumeWrites(context: Context): Promise<void> {
+  await reach(context, ["resume-io"], ({ suspended }) => suspended.length === 0, { tries: 1 });
+}

@@ -1,0 +1,136 @@
+/**
+ * Commands to DRBD. Their exit statuses are not believed, because some report success when nothing was done: the state
+ * is read back.
+ *
+ * @module
+ */
+import type { ExecResult } from "../../core/os/exec_result.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { pause } from "../../core/base/pause.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import type { PluginMemory } from "../../core/plugin/helpers.ts";
+import { parseProcState } from "./proc_state.ts";
+import { combined, minorsOf, type MirrorState, parseState } from "./state.ts";
+
+/** The parts of a context that commands need. */
+export type Running = Pick<PluginContext, "name" | "exec" | "files" | "signal" | "memory">;
+
+/** Resource -> its latest state, so that a monitor need not start a program of its own. */
+const LATEST = {};
+/** The resources whose copies stay apart, because each has writes that the other one lacks. */
+const APART = {};
+
+/** The pause before a command is repeated, in milliseconds. */
+const AGAIN_MS = 250;
+
+/** For so long after `drbdsetup` has said it, a device is taken to be that of the mirror. In milliseconds. */
+const SAME_DEVICE_MS = 60_000;
+
+/** A state, when it was read, and when `drbdsetup` was last asked. */
+interface Reading {
+  state: MirrorState | undefined;
+  atMs: number;
+  askedMs: number;
+}
+
+/** Returns the state of the mirror, or undefined if it does not run here, or DRBD is not installed. */
+export async function readState(running: Running): Promise<MirrorState | undefined> {
+  const latest = latestIn(running.memory);
+  const before = latest.get(running.name);
+  const atRest = before && await readAtRest(running, before);
+  const state = atRest ?? await askState(running);
+  const atMs = performance.now();
+  latest.set(running.name, { state, atMs, askedMs: atRest ? before.askedMs : atMs });
+  return state;
+}
+
+async function readAtRest(running: Running, { state, askedMs }: Reading): Promise<MirrorState | undefined> {
+  if (state?.minor === undefined || performance.now() - askedMs > SAME_DEVICE_MS) return undefined;
+  const text = await procText(running);
+  const volumes: MirrorState[] = [];
+  for (const minor of minorsOf(state)) {
+    const now = parseProcState(text, minor);
+    const sectors = now && await running.files.read(`/sys/block/drbd${minor}/size`);
+    if (!now || !sectors) return undefined;
+    volumes.push({ ...now, sizeKiB: Number(sectors) / 2 });
+  }
+  return combined(volumes);
+}
+
+/** Returns the text of `/proc/drbd`. On Windows that would be a file which any account can create. */
+export async function procText({ files }: Running): Promise<string> {
+  return Deno.build.os === "windows" ? "" : await files.read("/proc/drbd") ?? "";
+}
+
+async function askState(running: Running): Promise<MirrorState | undefined> {
+  const events = await said(running, ["drbdsetup", "events2", "--now", "--statistics", running.name]);
+  return parseState(events?.stdout ?? "");
+}
+
+/** Returns the answer of a program, or undefined if this server does not have it. */
+export async function said({ exec }: Running, command: [string, ...string[]]) {
+  try {
+    return await exec(command);
+  } catch (thrown) {
+    if (thrown instanceof Fault && thrown.symptom === "program-missing") return undefined;
+    throw thrown;
+  }
+}
+
+/** Returns the set of resources whose copies have two histories, as far as the agent has seen. */
+export function apartIn(memory: PluginMemory): Set<string> {
+  const known = memory.get(APART) as Set<string> | undefined ?? new Set();
+  memory.set(APART, known);
+  return known;
+}
+
+/** Returns a state that is at most `ageMs` old. */
+export async function recentState(running: Running, ageMs: number): Promise<MirrorState | undefined> {
+  const latest = latestIn(running.memory).get(running.name);
+  return latest && performance.now() - latest.atMs <= ageMs ? latest.state : await readState(running);
+}
+
+function latestIn(memory: PluginMemory): Map<string, Reading> {
+  const known = memory.get(LATEST) as ReturnType<typeof latestIn> | undefined ?? new Map();
+  memory.set(LATEST, known);
+  return known;
+}
+
+/**
+ * Runs `drbdadm` with `args` and the name of the mirror until `wanted` is true of the state. Returns that state. Throws
+ * after `tries`, with what DRBD has said. `from`: the state, if the caller has only just read it.
+ */
+export async function reach(
+  running: Running,
+  args: readonly string[],
+  wanted: (state: MirrorState) => boolean,
+  { tries = 3, from }: { tries?: number; from?: MirrorState } = {},
+): Promise<MirrorState> {
+  let said: ExecResult | undefined;
+  let state = from ?? await readState(running);
+  for (let time = 0; state === undefined || !wanted(state); time++) {
+    if (time === tries) throw commandFault(args, running.name, said, state);
+    // DRBD has no wait that ends with the signal, so each try is short.
+    if (time > 0) await pause(AGAIN_MS, running.signal);
+    said = await running.exec(["drbdadm", ...args, running.name]);
+    state = await readState(running);
+  }
+  return state;
+}
+
+/** Returns the fault of a command after which DRBD was not in the wanted state. */
+export function commandFault(
+  args: readonly string[],
+  name: string,
+  result: ExecResult | undefined,
+  state: MirrorState | undefined,
+): Fault {
+  const lines = `${result?.stderr ?? ""}\n${result?.stdout ?? ""}`.split("\n").map((line) => line.trim());
+  const said = lines.filter((line) => line !== "" && !line.startsWith("Command '")).slice(0, 2).join(" ").slice(0, 300);
+  const now = state === undefined ? "it does not run" : `it is ${state.role}, ${state.disk}, ${state.peer.connection}`;
+  return new Fault(
+    FAULT_CODES.mirror,
+    `"drbdadm ${args.join(" ")} ${name}" did not do it: ${said || `status ${result?.status}, no message`} (${now})`,
+    { symptom: "command-failed" },
+  );
+}

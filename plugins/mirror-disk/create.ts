@@ -1,0 +1,91 @@
+/**
+ * Creates a mirror from two partitions. Nothing of it runs by itself: an operator asks for it (`baton mirror create`).
+ *
+ * @module
+ */
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import { bringUp, writeFiles } from "./bring_up.ts";
+import { reach, readState } from "./commands.ts";
+import { forget, homeOf } from "./folder.ts";
+import { CREATED_FILE, DISK_FAILED_FILE, TWO_HISTORIES_FILE } from "./marks.ts";
+import { newCopyId } from "./metadata.ts";
+import type { MirrorDiskOptions } from "./options.ts";
+import type { MirrorState } from "./state.ts";
+import { eachVolume } from "./system.ts";
+import { systemOf } from "./system_of.ts";
+
+type Context = PluginContext<MirrorDiskOptions>;
+
+const NO_ROOM = "the data is untouched. DRBD needs 32 MiB for each TiB, and 1 MiB more, behind the file system: make " +
+  "the volume larger and leave the file system as it is, or give the mirror a clusterPartition";
+
+/**
+ * Makes a partition of this server a copy. Whatever it had is lost, unless `keepData` makes it the data of the mirror.
+ * The caller has asked `guard.ts`.
+ */
+export async function constructCopy(context: Context, keepData = false): Promise<void> {
+  const { name, exec, files } = context;
+  const { folder } = homeOf(context);
+  const volumes = eachVolume(context);
+  const drbdadm = async (args: string[], what = name, remedy = "") => {
+    const { status, stderr } = await exec(["drbdadm", ...args, what]);
+    if (status === 0) return;
+    const message = `the copy of ${name} can't be created: ${stderr.trim().replace(/\s+/g, " ").slice(0, 400)}`;
+    throw new Fault(FAULT_CODES.mirror, message, { symptom: "command-failed", remedy });
+  };
+  await writeFiles(context);
+  // The agent leaves a copy alone whose disk has failed. Data without its generation would be taken for a blank copy.
+  await files.write(`${folder}/${DISK_FAILED_FILE}`, "");
+  if (await readState(context) !== undefined) await drbdadm(["down"]);
+  const named = (index: number) => volumes.length === 1 ? name : `${name}/${index}`;
+  for (const [index, volume] of volumes.entries()) {
+    if (!keepData) await systemOf(context).erase(volume);
+    await drbdadm(["create-md", "--force"], named(index), keepData ? NO_ROOM : "").catch(async (fault) => {
+      if (keepData && index === 0) await forget(context, DISK_FAILED_FILE);
+      throw fault;
+    });
+  }
+  const id = newCopyId();
+  for (const [index, volume] of volumes.entries()) {
+    await systemOf(context).nameCopy(volume, id);
+    // A generation, and the flags "consistent" and "up to date". A blank copy gets all blocks from it.
+    if (keepData) await drbdadm(["--", "--force", `${id.slice(0, -1)}0:0:0:0:1:1`, "set-gi"], named(index));
+  }
+  await files.write(`${folder}/${CREATED_FILE}`, id);
+  for (const mark of [DISK_FAILED_FILE, TWO_HISTORIES_FILE]) await forget(context, mark);
+  await bringUp(context);
+}
+
+/**
+ * Makes one mirror of the two new copies, with an empty file system. Refuses if one of them has data that counts. This
+ * is the only place that makes a copy the latest one by force.
+ */
+export async function joinCopies(context: Context): Promise<void> {
+  const { name, options: { initialCopy }, exec } = context;
+  const state = await readState(context);
+  if (state === undefined || !isNew(state)) {
+    const now = state === undefined ? "does not run" : `is ${state.disk}/${state.peer.disk}, ${state.peer.connection}`;
+    throw new Fault(FAULT_CODES.mirror, `${name} is not new on both servers: it ${now}`, {
+      symptom: "mirror-down",
+      remedy: "create the copy on both servers first, and see that the mirror's port is open between them",
+    });
+  }
+  // Nothing is copied then. It wants the number of the volume with the name.
+  for (const { options: { volume } } of initialCopy ? [] : eachVolume(context)) {
+    await exec(["drbdadm", "new-current-uuid", "--clear-bitmap", `${name}/${volume}`]);
+  }
+  await reach(context, initialCopy ? ["primary", "--force"] : ["primary"], ({ role }) => role === "Primary");
+  try {
+    for (const volume of eachVolume(context)) await systemOf(context).format(volume);
+  } finally {
+    await reach(context, ["secondary"], ({ role }) => role === "Secondary", { tries: 10 });
+  }
+}
+
+/** Returns whether neither copy has any data that counts. */
+export function isNew({ role, disk, volumes = [], peer }: MirrorState): boolean {
+  return role === "Secondary" && [{ disk }, ...volumes].every(({ disk }) => disk === "Inconsistent") &&
+    peer.connection === "Connected" &&
+    peer.disk === "Inconsistent" && peer.role === "Secondary";
+}

@@ -1,0 +1,43 @@
+/**
+ * The folder of a mirror, and the marks in it: small files that outlive the agent and a restart of the server.
+ *
+ * @module
+ */
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import type { MirrorHome } from "../../core/plugin/mirrored.ts";
+
+type Context = Pick<PluginContext, "mirror" | "name" | "files" | "exec" | "os">;
+
+/** Returns the part of the context that only mirrors have. */
+export function homeOf({ mirror, name }: Pick<PluginContext, "mirror" | "name">): MirrorHome {
+  if (mirror === undefined) throw new Error(`the context of ${name} has no mirror`);
+  return mirror;
+}
+
+/** Returns whether the folder has this mark. */
+export async function isMarked(context: Context, mark: string): Promise<boolean> {
+  return await context.files.stat(`${homeOf(context).folder}/${mark}`) !== null;
+}
+
+/** Gives a file in the folder this text, unless it has it. Returns its former text, or null. */
+export async function keepFile(context: Context, name: string, text: string): Promise<string | null> {
+  const path = `${homeOf(context).folder}/${name}`;
+  const before = await context.files.read(path);
+  if (before !== text) await context.files.write(path, text);
+  return before;
+}
+
+/** Removes a mark. Throws a {@linkcode Fault} if it can't be removed. */
+export async function forget(context: Context, mark: string): Promise<void> {
+  if (!await isMarked(context, mark)) return;
+  const path = `${homeOf(context).folder}/${mark}`;
+  const { stderr } = await context.exec(
+    context.os.name === "windows" ? ["cmd.exe", "/d", "/c", "del", path.replaceAll("/", "\\")] : ["rm", "-f", path],
+  );
+  if (!await isMarked(context, mark)) return;
+  throw new Fault(FAULT_CODES.mirror, `${path} can't be removed: ${stderr.trim().slice(0, 300)}`, {
+    symptom: "file-unusable",
+    remedy: "see whether the file system of this folder is full or read-only",
+  });
+}

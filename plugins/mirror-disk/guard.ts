@@ -1,0 +1,107 @@
+/**
+ * The guard before a partition is overwritten. It believes only the disk and the votes: no mark in a folder, which a new
+ * instance lacks, and no name of a device, which EC2 may give to another volume at the next boot.
+ *
+ * @module
+ */
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { type Disks, eachVolume, type MirrorContext, type Partition, type VolumeContext } from "./system.ts";
+import { systemOf } from "./system_of.ts";
+
+/** The operator's words for `create`. */
+export interface Consent {
+  /** The file system on the data partition becomes the data of the mirror. */
+  keepData?: boolean;
+  /** Whatever the partitions hold may be lost. */
+  overwrite?: boolean;
+  /** Returns whether the votes know that the other server has every confirmed write. */
+  otherHasAll?(): Promise<boolean>;
+}
+
+/** File systems whose end `drbdmeta` knows, so that it puts no metadata over them. */
+const MEASURED = /^(?:ext[234]|xfs)$/;
+
+/** Returns what `create` will do, for people. Throws a {@linkcode Fault} if it would destroy what nobody has given up. */
+export async function guard(context: MirrorContext, consent: Consent): Promise<string> {
+  const sentences: string[] = [];
+  // All are judged before one is touched.
+  for (const volume of eachVolume(context)) sentences.push(...await guardVolume(volume, consent));
+  return [
+    ...sentences,
+    consent.keepData
+      ? "Its file system is kept, and the other server gets a full copy."
+      : "It gets the data of the other server. If that has a new copy too, the two become one mirror with an empty " +
+        `file system (${context.options.fileSystem}).`,
+  ].join(" ");
+}
+
+async function guardVolume(context: VolumeContext, consent: Consent): Promise<string[]> {
+  const disks = await systemOf(context).inspect(context);
+  const { data, cluster, metadata } = disks;
+  const all = cluster ? [data, cluster] : [data];
+  const used = all.find(({ users }) => users.length > 0);
+  if (used) {
+    refuse(
+      `${described(used)} is ${used.users.join(", ")}`,
+      "if it is the right partition: stop the service, unmount it, and take it out of /etc/fstab",
+    );
+  }
+  if (metadata?.isUsed) await guardCopy(disks, consent);
+  if (consent.keepData) guardKept(context, disks);
+  const lost = consent.keepData ? all.slice(1) : all;
+  const filled = lost.find(({ signatures }) => signatures.length > 0);
+  if (filled && !consent.overwrite) {
+    const keeps = context.os.name !== "windows" && filled === data &&
+      data.signatures.join() === context.options.fileSystem;
+    refuse(
+      `${described(filled)} has data`,
+      `see whether it is the right partition. ${
+        keeps ? "--keep-data makes a mirror of its data; " : ""
+      }--overwrite DESTROYS it`,
+    );
+  }
+  const losses = lost.map((one) => `ALL DATA ON ${described(one)} IS LOST.`);
+  return [
+    `Makes ${consent.keepData ? described(data) : data.path} of this server a copy of the mirror.`,
+    ...losses,
+  ];
+}
+
+/** A copy that was in use may be the only one with the latest writes. */
+async function guardCopy({ data, metadata }: Disks, { keepData, overwrite, otherHasAll }: Consent): Promise<void> {
+  const has = `${described(data)} has a copy of a mirror already${
+    metadata?.version ? `, in the format of DRBD ${metadata.version}` : ""
+  }`;
+  const milder = "start the agent, with that version of DRBD; after a failure of the disk: baton mirror recover";
+  if (keepData) refuse(has, milder);
+  if (!await otherHasAll?.()) refuse(`${has}, and the votes know no other server with all data`, milder);
+  if (!overwrite) refuse(has, `${milder}. If neither helps: --overwrite DESTROYS this copy, and gets the other one`);
+}
+
+function guardKept({ options: { fileSystem }, os }: VolumeContext, { data, cluster }: Disks): void {
+  if (os.name === "windows") {
+    refuse(
+      "WinDRBD shows its partition as a whole disk, so a file system on it would not be found",
+      "make the mirror of a blank partition, and copy the data into it",
+    );
+  }
+  if (data.signatures.join() !== fileSystem) {
+    refuse(
+      `${described(data)} has no file system ${fileSystem} to keep`,
+      "type --keep-data on the server with the data, and name its type in fileSystem",
+    );
+  }
+  if (cluster === undefined && !MEASURED.test(fileSystem)) {
+    refuse(`DRBD can't tell where ${fileSystem} ends, and might write over it`, "give the mirror a clusterPartition");
+  }
+}
+
+function described({ path, serials, sizeKiB, signatures }: Partition): string {
+  const serial = serials.length === 0 ? "no serial number" : serials.join(" ");
+  const size = sizeKiB < 1_048_576 ? `${Math.round(sizeKiB / 1_024)} MiB` : `${(sizeKiB / 1_048_576).toFixed(1)} GiB`;
+  return `${path} (${serial}, ${size}, ${signatures.join(" and ") || "no known content"})`;
+}
+
+function refuse(what: string, remedy: string): never {
+  throw new Fault(FAULT_CODES.mirror, `nothing was changed: ${what}`, { symptom: "has-data", remedy });
+}

@@ -1,0 +1,87 @@
+/**
+ * Checks a mirror disk on both servers, in the words of the guide: normal, recovering, suspended, abnormal, unknown,
+ * not constructed.
+ *
+ * Only a server that uses the data and can't write it has an error, so that its group goes to the other server.
+ * Everything else is a warning: another server could do no better.
+ *
+ * @module
+ */
+import { duration } from "../../core/base/durations.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import type { Symptom } from "../../core/base/symptom.ts";
+import type { MonitorPlugin } from "../../core/plugin/contract.ts";
+import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { apartIn, procText, recentState } from "./commands.ts";
+import { judge, type Judgement } from "./judgement.ts";
+import { stalledMs } from "./progress.ts";
+import { minorsOf } from "./state.ts";
+import { stuckMs } from "./stuck_write.ts";
+
+/** Options of the monitor `mirror`. */
+export interface MirrorOptions {
+  mirror: string;
+}
+
+/** The agent reads the state more often than that. In milliseconds. */
+const RECENT_MS = 10_000;
+/** A copy without any progress for so long has stalled. In milliseconds. */
+const STALLED_MS = 30_000;
+/** A write for which nothing was done for so long is stuck. In milliseconds. */
+const STUCK_MS = 60_000;
+
+/** The colour of a copy as a measurement. */
+const COLOUR_NUMBERS = { gray: 0, red: 1, yellow: 2, green: 3 } as const;
+
+const mirror: MonitorPlugin<MirrorOptions> = {
+  kind: "monitor",
+  description: "Checks both copies of a mirror disk, and how much is still to be copied.",
+  options: {
+    mirror: { type: "string", required: true, description: "the name of the resource of the type mirror-disk" },
+  },
+  // A check only judges the state that the agent has read, which it does at once after each event of DRBD.
+  defaults: { intervalMs: 1_000, timeoutMs: 10_000, retries: 0, startDelayMs: 0, timing: "always" },
+
+  async check(context) {
+    const { memory, options: { mirror: name } } = context;
+    const state = await recentState({ ...context, name }, RECENT_MS);
+    const apart = apartIn(memory).has(name);
+    const judgement = judge(state, apart);
+    const { status, message, own, other } = judgement;
+    const stalled = stalledMs(memory, name, state, performance.now()) >= STALLED_MS;
+    const measurements = {
+      remainingKiB: judgement.remainingKiB,
+      samePercent: judgement.samePercent,
+      connected: state?.peer.connection === "Connected" ? 1 : 0,
+      stalled: stalled ? 1 : 0,
+      here: COLOUR_NUMBERS[own],
+      there: COLOUR_NUMBERS[other],
+    };
+    if (state?.role === "Primary" && state.minor !== undefined) {
+      const text = await procText({ ...context, name });
+      const waitedMs = Math.max(...minorsOf(state).map((minor) => stuckMs(memory, minor, text, performance.now())));
+      if (waitedMs >= STUCK_MS) {
+        const message = `abnormal (here ${own}, there ${other}): a write has been stuck in DRBD for more than ` +
+          `${duration(STUCK_MS)}, so its program hangs; restart this server`;
+        return { status: "error", code: FAULT_CODES.mirror, symptom: "write-stuck", message, measurements };
+      }
+    }
+    const said = `${status} (here ${own}, there ${other}): ${message}` +
+      (stalled ? `; nothing was copied for more than ${duration(STALLED_MS)}, so look at both disks and the path` : "");
+    if (status === "normal") return normal(said, measurements);
+    const withoutDisk = state?.role === "Primary" && own === "red";
+    const symptom = withoutDisk ? "disk-failed" : apart ? "two-histories" : SYMPTOMS[status];
+    const verdict: Verdict["status"] = withoutDisk ? "error" : status === "unknown" ? "unknown" : "warning";
+    return { status: verdict, code: FAULT_CODES.mirror, symptom, message: said, measurements };
+  },
+};
+
+export default mirror;
+
+const SYMPTOMS: Readonly<Record<Exclude<Judgement["status"], "normal">, Symptom>> = {
+  recovering: "copying",
+  suspended: "copying",
+  abnormal: "one-copy",
+  unknown: "copy-old",
+  "not constructed": "mirror-down",
+};

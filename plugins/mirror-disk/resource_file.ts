@@ -1,0 +1,126 @@
+/**
+ * The file in which DRBD reads how a mirror is made. It is the same on both servers but for the names of the hosts.
+ *
+ * @module
+ */
+import type { MirrorHome, MirrorServer } from "../../core/plugin/mirrored.ts";
+import { isForWindows, minorOf, type MirrorDiskOptions, type VolumeOptions, volumesIn } from "./options.ts";
+import type { Installation } from "./system.ts";
+import { drbdTimes } from "./times.ts";
+
+/** The first line of every file that Baton has written, and may replace. */
+export const WRITTEN_BY_BATON = "# Written by Baton. Changes are lost.";
+
+/** The values in the text. */
+export interface ResourceFileParts extends Omit<Installation, "path"> {
+  name: string;
+  server: string;
+  home: MirrorHome;
+  /** The number that the copy of this server has already. */
+  nodeId?: number | undefined;
+}
+
+/** Returns the number of a host in a text of Baton's for version 9. */
+export function nodeIdIn(text: string, hostname: string): number | undefined {
+  const number = text.split(`\n  on ${hostname} {\n    node-id `)[1]?.[0];
+  return number === undefined ? undefined : Number(number);
+}
+
+/** Returns whether Baton has written the text. */
+export function isOurs(text: string): boolean {
+  return text.startsWith(WRITTEN_BY_BATON);
+}
+
+/**
+ * Returns the text. Throws a `RangeError` if a server has no such path in its interconnect, or an impossible host name.
+ */
+export function resourceFile(parts: ResourceFileParts): string {
+  const { name, server, home, version, handler } = parts;
+  const { mode } = optionsOf(home.servers.find((each) => each.name === server)!);
+  const times = drbdTimes(home.timing);
+  // In asynchronous mode no write waits for the other copy, so DRBD refuses to hold writes back after its loss.
+  const fencing = mode === "sync" ? "fencing resource-and-stonith;" : "fencing resource-only;";
+  return [
+    WRITTEN_BY_BATON,
+    `resource ${name} {`,
+    // What this file leaves out comes from the section "common" of others. So it says all on which Baton relies.
+    `  options { ${version === 9 ? "auto-promote no; quorum off; " : ""}on-no-data-accessible io-error; }`,
+    "  net {",
+    "    allow-two-primaries no;",
+    `    protocol ${mode === "sync" ? "C" : "A"};`,
+    `    ping-int ${times.pingIntervalS};`,
+    `    ping-timeout ${times.pingTimeoutTenths};`,
+    `    timeout ${times.timeoutTenths};`,
+    `    ko-count ${times.silentWrites};`,
+    `    connect-int ${times.connectIntervalS};`,
+    // An operator must judge two histories, also if one copy is in use.
+    "    after-sb-0pri disconnect;",
+    "    after-sb-1pri disconnect;",
+    "    after-sb-2pri disconnect;",
+    "    rr-conflict disconnect;",
+    ...parts.authenticates ? ["    cram-hmac-alg sha1;", `    shared-secret "${home.secret}";`] : [],
+    "    verify-alg crc32c;",
+    ...(version === 9 ? [`    ${fencing}`] : []),
+    "  }",
+    "  disk {",
+    "    on-io-error call-local-io-error;",
+    // DRBD treats it like an error of the disk, and starts the same program.
+    `    disk-timeout ${times.diskTimeoutTenths};`,
+    "    disk-flushes yes;",
+    "    md-flushes yes;",
+    ...(version === 8 ? [`    ${fencing}`] : []),
+    "    c-max-rate 100M;",
+    "    c-min-rate 10M;",
+    "  }",
+    "  handlers {",
+    `    fence-peer "${handler} fence-peer ${times.answerS}";`,
+    `    local-io-error "${handler} local-io-error";`,
+    `    split-brain "${handler} split-brain";`,
+    `    unfence-peer "${handler} unfence-peer";`,
+    `    after-resync-target "${handler} after-resync-target";`,
+    "  }",
+    ...home.servers.flatMap((each, index) => hostPart(each, index, parts)),
+    "}",
+    "",
+  ].join("\n");
+}
+
+function hostPart(each: MirrorServer, index: number, parts: ResourceFileParts): string[] {
+  const { server, hostname, version, nodeId } = parts;
+  const options = optionsOf(each);
+  const { interconnect, port } = options;
+  const address = each.addresses[interconnect - 1];
+  if (address === undefined) {
+    throw new RangeError(`${each.name} has no interconnect address number ${interconnect}`);
+  }
+  const shown = address.includes(":") ? `ipv6 [${address}]:${port}` : `${address}:${port}`;
+  const host = each.name === server ? hostname : each.hostname;
+  if (!/^\w[\w.-]*$/.test(host)) {
+    throw new RangeError(`${JSON.stringify(host)}, the host name of ${each.name}, can't stand in a file of DRBD`);
+  }
+  const kept = nodeId === undefined || each.name === server ? nodeId : 1 - nodeId;
+  const volumes = volumesIn(options);
+  const lines = volumes.length === 1
+    ? volumePart(volumes[0]!)
+    : volumes.map((one) => `volume ${one.volume} { ${volumePart(one).join(" ")} }`);
+  return [
+    `  on ${host} {`,
+    ...(version === 9 ? [`    node-id ${kept ?? options.nodeId ?? index};`] : []),
+    ...lines.map((line) => `    ${line}`),
+    `    address ${shown};`,
+    "  }",
+  ];
+}
+
+function volumePart(options: VolumeOptions): string[] {
+  const { dataPartition, clusterPartition, device } = options;
+  return [
+    `device ${isForWindows(options) ? `minor ${minorOf(options)}` : device};`,
+    `disk "${dataPartition}";`,
+    clusterPartition === undefined ? "meta-disk internal;" : `meta-disk "${clusterPartition}";`,
+  ];
+}
+
+function optionsOf({ options }: MirrorServer): MirrorDiskOptions {
+  return options as unknown as MirrorDiskOptions;
+}

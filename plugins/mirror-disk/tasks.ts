@@ -1,0 +1,199 @@
+/**
+ * The tasks of a mirror for operators. Each task does the part of the server on which it runs.
+ *
+ * @module
+ */
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
+import { bringUp, writeFiles } from "./bring_up.ts";
+import { procText, reach, readState } from "./commands.ts";
+import { constructCopy, isNew, joinCopies } from "./create.ts";
+import { forget, homeOf } from "./folder.ts";
+import { type Consent, guard } from "./guard.ts";
+import { DISK_FAILED_FILE, TWO_HISTORIES_FILE } from "./marks.ts";
+import type { MirrorDiskOptions } from "./options.ts";
+import { isTurnedAway, met } from "./progress.ts";
+import { isCopying, type MirrorState } from "./state.ts";
+import { eachVolume } from "./system.ts";
+import { systemOf } from "./system_of.ts";
+
+type Context = PluginContext<MirrorDiskOptions>;
+
+/** A task: what it will do, in one sentence for people, and the work. */
+export interface MirrorTask {
+  will(context: Context, consent: Consent): string | Promise<string>;
+  /** Returns what has become of it, in one clause. */
+  run(context: Context, consent?: Consent): Promise<string>;
+}
+
+/** The tasks, by their names. */
+export const MIRROR_TASKS: Readonly<
+  Record<"create" | "recover" | "verify" | "pause" | "resume" | "resize", MirrorTask>
+> = {
+  create: {
+    async will(context, consent) {
+      if (await makesCopy(context, consent)) return await guard(context, consent);
+      return "This server has a copy, and keeps it. If both copies are new, the two become one mirror with an empty " +
+        `file system (${context.options.fileSystem}).`;
+    },
+    async run(context, consent = {}) {
+      if (await makesCopy(context, consent)) {
+        await guard(context, consent);
+        // A program that is missing is found before anything is lost.
+        if (!consent.keepData) await systemOf(context).checkFormat(context);
+        await constructCopy(context, consent.keepData);
+      }
+      if (consent.keepData) return "this copy has the data: type baton mirror create --yes on the other server";
+      const state = await met(context);
+      if (state && (isCopying(state) || state.peer.disk === "UpToDate")) {
+        return "this copy gets the data of the other server";
+      }
+      if (state && state.disk !== "Inconsistent") return `this server has a copy already (${state.disk}), and keeps it`;
+      if (!state || !isNew(state)) return "this copy is ready: type the same command on the other server";
+      await refuseHalfCopy(context);
+      // The agent leaves a copy alone whose disk has failed. Otherwise it could mount what has no file system yet.
+      await context.files.write(`${homeOf(context).folder}/${DISK_FAILED_FILE}`, "");
+      try {
+        await joinCopies(context);
+      } finally {
+        await forget(context, DISK_FAILED_FILE);
+      }
+      return "the mirror is complete; the agent may start the group now";
+    },
+  },
+  recover: {
+    will: () =>
+      "Uses the disk of this server again, and connects the two copies. The older copy gets what it lacks, and what a " +
+      "verification has found. It does not " +
+      "choose between two histories: for that, name the server whose writes are given up with --discard.",
+    async run(context) {
+      await forget(context, DISK_FAILED_FILE);
+      await forget(context, TWO_HISTORIES_FILE);
+      const before = await readState(context);
+      if (before !== undefined && differs(before)) await meetAnew(context, before);
+      await bringUp(context);
+      return "the mirror is connected as soon as the other server is there";
+    },
+  },
+  verify: {
+    will: () =>
+      "Compares both copies block by block, while they are in use. This takes long, and loads disks and network.",
+    async run(context) {
+      await reach(context, ["verify"], ({ peer }) => /^Verify/.test(peer.replication));
+      return "the comparison runs; the monitor of the mirror reports what differs";
+    },
+  },
+  pause: {
+    will: () => "Keeps the older copy from being brought up to date. New writes still go to both servers.",
+    async run(context) {
+      const state = await reach(context, ["pause-sync"], ({ peer }) => peer.paused);
+      return isCopying(state) ? "the recovery is suspended" : "recoveries are suspended";
+    },
+  },
+  resume: {
+    will: () => "Lets the older copy be brought up to date again.",
+    async run(context) {
+      await reach(context, ["resume-sync"], ({ peer }) => !peer.paused);
+      return "recoveries go on";
+    },
+  },
+  resize: {
+    will: () => "Uses the whole partitions after both of them were made larger. The file system keeps its size.",
+    async run(context) {
+      const before = await readState(context);
+      // DRBD reports success when one of the partitions is still small.
+      const { sizeKiB } = await reach(context, ["resize"], (state) => state.sizeKiB > (before?.sizeKiB ?? 0));
+      return `the mirror has ${sizeKiB} KiB now; when both copies are the same, let the file system grow`;
+    },
+  },
+};
+
+/**
+ * Gives up the writes that only the copy of `victim` has. Run it there first, then on the other server.
+ */
+export async function discard(context: Context, victim: string): Promise<string> {
+  const state = await readState(context);
+  if (context.server !== victim) {
+    await forget(context, TWO_HISTORIES_FILE);
+    await bringUp(context);
+    if (await isTurnedAway(context)) {
+      throw new Fault(
+        FAULT_CODES.mirror,
+        `DRBD refuses to connect the copy of ${victim}, so it does not get the data`,
+        {
+          symptom: "two-histories",
+          remedy:
+            `type this command on ${victim} first. If you have, the copies have no common past, as after an old ` +
+            `snapshot was restored: baton mirror create --overwrite on ${victim} DESTROYS its copy, and gets this one`,
+        },
+      );
+    }
+    return `this server keeps its data, and ${victim} gets it as soon as it is connected`;
+  }
+  if (state === undefined || state.role === "Primary") {
+    throw new Fault(
+      FAULT_CODES.mirror,
+      `${victim} ${state === undefined ? "does not run the mirror" : "uses its data"}`,
+      {
+        symptom: "mirror-down",
+        remedy: "stop the group first, so that nobody uses the data that is given up",
+      },
+    );
+  }
+  if (state.peer.connection !== "StandAlone") {
+    await reach(context, ["disconnect", "--force"], ({ peer }) => peer.connection === "StandAlone");
+  }
+  await reach(context, ["connect", "--discard-my-data"], ({ peer }) => peer.connection !== "StandAlone");
+  // The agent leaves the mirror alone for as long as the file exists.
+  await forget(context, TWO_HISTORIES_FILE);
+  return `the writes that only ${victim} had are given up; type the same command on the other server`;
+}
+
+/** Returns whether a verification has found blocks that differ. DRBD does not copy them by itself. */
+function differs(state: MirrorState): boolean {
+  return state.peer.connection === "Connected" && state.peer.differingKiB > 0 && !isCopying(state);
+}
+
+async function meetAnew(context: Context, { role, peer }: MirrorState): Promise<void> {
+  if (role !== "Primary" && peer.role !== "Primary") {
+    throw new Fault(FAULT_CODES.mirror, `the copies differ in ${peer.differingKiB} KiB, and no server uses the data`, {
+      symptom: "mirror-down",
+      remedy: "start the group first: the copy in use is the one that counts",
+    });
+  }
+  // Version 9 copies nothing when the copies meet anew. Since 9.0.29 it has a command for the marked blocks.
+  if (!/^version: 8/.test(await procText(context))) {
+    const command = role === "Primary" ? "invalidate-remote" : "invalidate";
+    if ((await context.exec(["drbdadm", command, "--reset-bitmap=no", context.name])).status === 0) return;
+  }
+  await reach(context, ["disconnect"], (state) => state.peer.connection === "StandAlone");
+}
+
+/** Returns whether `create` has to make the copy of this server. Throws if it may not, because the data is in use. */
+async function makesCopy(context: Context, { keepData, overwrite }: Consent): Promise<boolean> {
+  const state = await readState(context);
+  if (state?.role === "Primary" && (keepData || overwrite || state.disk === "Diskless")) {
+    throw new Fault(FAULT_CODES.mirror, "nothing was changed: this server uses the data of the mirror", {
+      symptom: "has-data",
+      remedy: "move the group to the other server first",
+    });
+  }
+  const makes = state === undefined || state.disk === "Diskless" || keepData === true || overwrite === true;
+  // WinDRBD's tools find the disk by this file.
+  if (makes && context.os.name === "windows") await writeFiles(context);
+  return makes;
+}
+
+/** Half a copy looks like a new one, but a specialist may still get something out of it. */
+async function refuseHalfCopy(context: Context): Promise<void> {
+  // The tools of Windows don't read the metadata of a running mirror.
+  if (context.os.name === "windows") return;
+  for (const volume of eachVolume(context)) {
+    const { data, metadata } = await systemOf(context).inspect(volume);
+    if (!metadata?.isUsed && data.signatures.length === 0) continue;
+    throw new Fault(FAULT_CODES.mirror, `no file system was made: ${data.path} has data, or a part of a copy`, {
+      symptom: "has-data",
+      remedy: "bring the volume with the whole copy back, or restore a backup; --keep-data keeps a whole file system",
+    });
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * The work of a mirror on Windows that needs no agent: the handlers of DRBD, and the removal. It follows the same rules
+ * as the shell scripts in `../linux`.
+ *
+ * @module
+ */
+import { dirname, join } from "node:path";
+import { pause } from "../../../core/base/pause.ts";
+import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
+import { readState } from "../commands.ts";
+import { COPY_MARKS, DISK_FAILED_FILE, LEAVING_FILE, PARTITION_FILE, TWO_HISTORIES_FILE } from "../marks.ts";
+import { isOurs } from "../resource_file.ts";
+import { GO_ON, HANDLER_BATCH } from "./batch.ts";
+import { leave, type Mirror } from "./demote.ts";
+
+/** A mirror, and the processes of its server. */
+export interface HelperParts extends Mirror {
+  isRunning(pid: number): boolean;
+  /** Starts a program that outlives this one. */
+  startApart(command: [string, ...string[]]): Promise<void>;
+}
+
+/** The pause between two looks for an answer, in milliseconds. */
+const LOOK_MS = 20;
+
+/** Handles an event of DRBD or a task of the agent. Returns the exit status, and throws if it fails. */
+export async function help(parts: HelperParts, event: string, argument = ""): Promise<number> {
+  const { files, folder } = parts;
+  if (event === "fence-peer") return await mayGoOn(parts, 1_000 * Number(argument)) ? GO_ON : 1;
+  if (event === "leave") await leave(parts, JSON.parse(argument));
+  else if (event === "remove") await remove(parts, argument);
+  else if (event === "adopt-marks") await adoptMarks(parts);
+  else if (event === "local-io-error") await disqualify(parts);
+  // The agent looks at once when anything changes in the folder.
+  else await files.write(join(folder, event === "split-brain" ? TWO_HISTORIES_FILE : "news"), "");
+  return 0;
+}
+
+async function mayGoOn({ files, folder, signal, isRunning }: HelperParts, withinMs: number): Promise<boolean> {
+  const id = crypto.randomUUID();
+  const file = (word: string) => join(folder, `${word}.${id}`);
+  await Deno.writeTextFile(file("asked"), "");
+  try {
+    for (const untilMs = performance.now() + withinMs; performance.now() < untilMs; await pause(LOOK_MS, signal)) {
+      const agent = Number.parseInt(await files.read(join(folder, "agent")) ?? "");
+      if (!(agent > 0 && isRunning(agent)) || await files.stat(file("no"))) return false;
+      if (await files.stat(file("yes"))) return true;
+    }
+    return false;
+  } finally {
+    for (const word of ["asked", "yes", "no"]) await Deno.remove(file(word)).catch(() => {});
+  }
+}
+
+async function disqualify({ files, folder, name, startApart }: HelperParts): Promise<void> {
+  if (await files.stat(join(folder, LEAVING_FILE))) return;
+  try {
+    using mark = await Deno.create(join(folder, DISK_FAILED_FILE));
+    await mark.sync();
+  } finally {
+    // The other server must hold back its writes. DRBD waits for this program, so it can't disconnect before the end.
+    await startApart(["drbdadm", "disconnect", "--force", name]);
+  }
+}
+
+async function remove(parts: HelperParts, path: string): Promise<void> {
+  const { files, folder, name, exec } = parts;
+  const text = (await files.read(path) ?? "").replaceAll("\\\\", "\\");
+  // Another agent on this server may have a mirror of the same name.
+  if (!isOurs(text) || !text.includes(`"${join(folder, HANDLER_BATCH)} `)) return;
+  const state = await readState(parts);
+  if (state?.role === "Primary") throw new Error("this server uses its data");
+  if (state !== undefined) {
+    const { stderr } = await exec(["drbdsetup", "down", name]);
+    if (await readState(parts) !== undefined) throw new Error(`it still runs: ${stderr.trim()}`);
+  }
+  await Deno.remove(path);
+}
+
+/** A disk that has failed gets no new trust by another name of its mirror. */
+async function adoptMarks({ files, folder }: HelperParts): Promise<void> {
+  const partition = await files.read(join(folder, PARTITION_FILE));
+  for await (const { name, isDirectory } of Deno.readDir(dirname(folder))) {
+    const other = join(dirname(folder), name);
+    if (!isDirectory || other === folder || await files.stat(join(other, REMOVAL_BATCH))) continue;
+    if (await files.read(join(other, PARTITION_FILE)) !== partition) continue;
+    for (const mark of COPY_MARKS) {
+      if (await files.stat(join(other, mark)) === null) continue;
+      await files.write(join(folder, mark), "");
+      await Deno.remove(join(other, mark));
+    }
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * WinDRBD, the port of DRBD 9 to Windows. This follows the sources of WinDRBD 1.1.10 and of drbd-utils; it has never
+ * run with the driver itself.
+ *
+ * A promoted mirror appears as a disk, on which Windows makes a partition and gives it a drive letter. The service
+ * `windrbdumhelper` starts handlers, through `cmd`. Programs that have to run without the agent are Baton itself under
+ * a hidden command (`helper.ts`).
+ *
+ * @module
+ */
+import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
+import { ownCommand, WINDRBD_COMMAND } from "../../../core/base/own_command.ts";
+import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
+import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
+import { said } from "../commands.ts";
+import { homeOf, keepFile } from "../folder.ts";
+import { PARTITION_FILE } from "../marks.ts";
+import { minorOf, volumesIn } from "../options.ts";
+import type { DrbdSystem, Installation, MirrorContext, Partition } from "../system.ts";
+import { leavingTimes } from "../times.ts";
+import { HANDLER_BATCH, handlerBatch, handlerIn, removalBatch } from "./batch.ts";
+import { format, mount, mountedAt, volumeNamed } from "./file_system.ts";
+
+const HELPER_SERVICE = "windrbdumhelper";
+const INSTALL = "install WinDRBD 1.1.4 or later, and start the agent again; see docs/mirror.md";
+const RESERVED = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)|\.$/i;
+/** The key of the root folder in the memory of the type. */
+const ROOT = {};
+
+/** The system. */
+export const WINDOWS: DrbdSystem = {
+  install,
+  async inspect(context) {
+    const { options: { dataPartition, clusterPartition, volume }, exec, name } = context;
+    const partition = async (path: string): Promise<Partition> => {
+      const found = await volumeNamed(context, path);
+      const serials = found?.serial ? [found.serial] : [];
+      // Windows calls a partition without a file system RAW, or nothing.
+      const signatures = /^(?:RAW)?$/i.test(found?.fsType ?? "") ? [] : [found!.fsType!.toLowerCase()];
+      return { path, serials, sizeKiB: found?.sizeKiB ?? 0, signatures, users: [] };
+    };
+    // WinDRBD has only one format.
+    const { stdout, stderr } = await exec(["drbdadm", "dump-md", `${name}/${volume}`]);
+    const isUsed = !/^current-uuid 0x0*4;/m.test(stdout);
+    return {
+      data: await partition(dataPartition),
+      cluster: clusterPartition === undefined ? undefined : await partition(clusterPartition),
+      metadata: /No valid meta data found/.test(stderr) ? null : { isUsed },
+    };
+  },
+  async identify(context) {
+    const found = await volumeNamed(context, context.options.dataPartition);
+    // EC2 writes `vol0123_00000001.`
+    return found ? [found.serial?.split("_")[0] ?? "", found.name].filter((word) => word !== "") : [];
+  },
+  partitionKiB: async (context) => (await volumeNamed(context, context.options.dataPartition))?.sizeKiB ?? 0,
+  // Every Windows Server can make the file systems that `check` allows.
+  checkFormat: () => Promise.resolve(),
+  copyId: () => Promise.resolve(null),
+  nodeId: () => Promise.resolve(undefined),
+  erase: () => Promise.resolve(),
+  nameCopy: () => Promise.resolve(),
+  format,
+  mountedAt,
+  mount,
+  wayOut(context, reason) {
+    const times = leavingTimes(homeOf(context).timing, reason);
+    const [first, ...more] = volumesIn(context.options).map((one) => ({
+      minor: minorOf(one),
+      mountPoint: one.mountPoint,
+    }));
+    const plan = { ...first, ...more.length > 0 ? { more } : {}, ...times };
+    return helper(context, "leave", JSON.stringify(plan));
+  },
+  // An unmount closes what is open.
+  killUsers: () => [],
+  findUsers: ({ options }) => `search the handles in the Resource Monitor for ${options.mountPoint}`,
+  lacks,
+  otherUsers: (context) => Promise.resolve(doubts(context)),
+};
+
+function doubts(context: MirrorContext): Finding[] {
+  const doubt = (message: string, remedy: string) =>
+    doubtful(context.name, FAULT_CODES.mirror, message, remedy, "system-unsupported");
+  const untried = doubt(
+    "Baton's support for WinDRBD follows its documentation, and was never run with its driver",
+    "try each failure of docs/mirror.md before you store data that matters",
+  );
+  const hurried = doubt(
+    "Windows may need ten seconds to eject the disk, so an emergency stop may have to turn this server off",
+    "set timing: { detection: 30s } or more",
+  );
+  return homeOf(context).timing.detectionMs < 30_000 ? [untried, hurried] : [untried];
+}
+
+function helper(context: MirrorContext, ...args: string[]): [string, ...string[]] {
+  return ownCommand([WINDRBD_COMMAND, homeOf(context).folder, ...args]);
+}
+
+async function install(context: MirrorContext): Promise<Installation> {
+  const { name, os, exec, memory, options } = context;
+  const root = memory.get(ROOT) ?? await rootFolder(context);
+  memory.set(ROOT, root);
+  const path = `${root}\\etc\\drbd.d\\baton-${name}.res`;
+  const handler = handlerIn(homeOf(context).folder);
+  await keepFile(context, HANDLER_BATCH, handlerBatch(helper(context)));
+  const isNew = await keepFile(context, PARTITION_FILE, String(options.dataPartition)) === null;
+  if (isNew) await exec(helper(context, "adopt-marks"));
+  await keepFile(context, REMOVAL_BATCH, removalBatch(helper(context, "remove", path)));
+  return { path, hostname: os.hostname(), version: 9, handler, authenticates: false };
+}
+
+/** Returns the folder that was chosen at the installation. The registry has it as a path of Cygwin. */
+async function rootFolder(context: MirrorContext): Promise<string> {
+  if (!await isInstalled(context)) {
+    throw new Fault(FAULT_CODES.mirror, "this server has no WinDRBD", {
+      symptom: "system-unsupported",
+      remedy: INSTALL,
+    });
+  }
+  const key = "HKLM\\System\\CurrentControlSet\\Services\\WinDRBD";
+  const { stdout } = await context.exec(["reg.exe", "query", key, "/v", "WinDRBDRoot"]);
+  const root = /REG_\w*SZ\s+(.*\S)/.exec(stdout)?.[1] ?? "C:/windrbd";
+  return root.replace(/^\/cygdrive\/(\w)/, "$1:").replaceAll("/", "\\");
+}
+
+async function isInstalled(context: MirrorContext): Promise<boolean> {
+  return /^WINDRBD_VERSION=.*\d/m.test((await said(context, ["drbdadm", "--version"]))?.stdout ?? "");
+}
+
+async function lacks(context: MirrorContext): Promise<[string, string][]> {
+  const { os, options, signal } = context;
+  if (!await isInstalled(context)) return [["this server has no WinDRBD", INSTALL]];
+  const found: [string, string][] = [];
+  // The mirror has a folder of its name.
+  if (RESERVED.test(context.name)) {
+    found.push([`no folder on Windows can be called ${context.name}`, "rename the resource"]);
+  }
+  if (await os.serviceState(HELPER_SERVICE, signal) !== "running") {
+    const message = `the service ${HELPER_SERVICE} does not run, so the mirror could not ask the votes`;
+    found.push([message, `sc start ${HELPER_SERVICE}`]);
+  }
+  for (const partition of [options.dataPartition, options.clusterPartition].flat()) {
+    if (partition === undefined || await volumeNamed(context, partition)) continue;
+    found.push([`there is no ${partition} on this server`, "correct dataPartition; mountvol lists the GUIDs"]);
+  }
+  return found;
+}

@@ -1,0 +1,33 @@
+/**
+ * Checks the network connection: pings several addresses, of which one has to answer, or all if so configured.
+ *
+ * @module
+ */
+import type { MonitorPlugin } from "../../core/plugin/contract.ts";
+import { pingAny, type PingOptions } from "./probe.ts";
+
+const ip: MonitorPlugin<PingOptions> = {
+  kind: "monitor",
+  description: "Pings addresses. Reports an error if none of them answers; with need: all, if one does not answer.",
+  options: {
+    addresses: { type: "addresses", required: true, description: "addresses to ping" },
+    pingTimeout: {
+      type: "duration",
+      default: "5s",
+      min: 10,
+      max: 60_000,
+      description: "how long to wait for an answer",
+    },
+    need: {
+      type: "string",
+      oneOf: ["any", "all"],
+      default: "any",
+      description: "which addresses have to answer: one of them, or all",
+    },
+  },
+  defaults: { intervalMs: 60_000, timeoutMs: 60_000, retries: 1, startDelayMs: 0, timing: "always" },
+  check: ({ options, ...context }) =>
+    pingAny({ ...context, options: {} }, options.addresses, options.pingTimeout, options.need),
+};
+
+export default ip;

@@ -1,7 +1,0 @@
-import { given } from "../../core/base/given.ts";
-import type { AwsEipOptions } from "./aws_options.ts";
-
-/** Returns the target of an Elastic IP, for an activation and for its preflight. */
-export function targetOf({ allocation, eni, privateIp }: AwsEipOptions) {
-  return { allocationId: allocation, eniId: eni, ...given({ privateIp }) };
-}

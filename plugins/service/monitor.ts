@@ -1,0 +1,68 @@
+/**
+ * Watches a service of the operating system; also the companion monitor of the resource `service`.
+ *
+ * @module
+ */
+import { duration } from "../../core/base/durations.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import type { Symptom } from "../../core/base/symptom.ts";
+import type { MonitorPlugin } from "../../core/plugin/contract.ts";
+import type { PluginState } from "../../core/plugin/helpers.ts";
+import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { healthText, serviceHealth, type ServiceOptions } from "./health.ts";
+
+/** Options of the monitor `service`. */
+export interface ServiceMonitorOptions extends ServiceOptions {
+  restarts: number;
+}
+
+/** The time for which a restart by the service manager counts, in milliseconds. */
+const REMEMBERED_MS = 300_000;
+
+const service: MonitorPlugin<ServiceMonitorOptions> = {
+  kind: "monitor",
+  description: "Checks that a service of the operating system runs, with the units that it consists of.",
+  options: {
+    service: { type: "string", required: true, description: "name of the systemd unit or the Windows service" },
+    restarts: {
+      type: "integer",
+      min: 0,
+      max: 99,
+      default: 2,
+      description: "restarts by systemd itself within 5 minutes that are no error",
+    },
+  },
+  // The manager knows for certain whether a process has ended, so one answer is enough.
+  defaults: { intervalMs: 1_000, timeoutMs: 30_000, retries: 0, startDelayMs: 0, timing: "active" },
+
+  async check(context) {
+    const { options } = context;
+    const health = await serviceHealth(context);
+    const text = healthText(options.service, health);
+    const restarts = await recentRestarts(context.state, health.restarts);
+    if (health.state === "down") return unwell("error", "service-down", text);
+    if (restarts > options.restarts) {
+      const often = `${restarts} times within ${duration(REMEMBERED_MS)}`;
+      return unwell("error", "service-restarts", `${text}, and was restarted ${often}`);
+    }
+    return health.state === "changing" ? unwell("warning", "service-down", text) : normal(text);
+  },
+};
+
+export default service;
+
+function unwell(status: "error" | "warning", symptom: Symptom, message: string): Verdict {
+  return { status, code: FAULT_CODES.service, symptom, message };
+}
+
+/** Returns how many restarts were seen lately. `total` is the manager's count, which a start by Baton resets. */
+async function recentRestarts(state: PluginState, total: number): Promise<number> {
+  const nowMs = performance.now();
+  const known = await state.get() as { total: number; seenMs: number[] } | null;
+  const seenMs = known === null || total < known.total ? [] : [
+    ...known.seenMs.filter((atMs) => nowMs - atMs < REMEMBERED_MS),
+    ...Array<number>(Math.min(total - known.total, 100)).fill(nowMs),
+  ].slice(-100);
+  if (total !== known?.total) await state.set({ total, seenMs });
+  return seenMs.length;
+}

@@ -1,0 +1,125 @@
+/**
+ * A service of the operating system: a systemd unit or a Windows service.
+ *
+ * @module
+ */
+import type { PreflightContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import { normal } from "../../core/plugin/verdict.ts";
+import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { healthText, serviceHealth, type ServiceOptions } from "./health.ts";
+
+const service: ResourcePlugin<ServiceOptions> = {
+  kind: "resource",
+  description: "Starts and stops a service of the operating system.",
+  claims: [{ what: "service", options: ["service"], within: "server" }],
+  options: {
+    service: {
+      type: "string",
+      required: true,
+      description: "name of the systemd unit or the Windows service; it must not start by itself at boot",
+    },
+  },
+  defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },
+
+  companion: ({ service }) => ({ type: "service", options: { service }, grace: false, yieldsBy: ["service"] }),
+
+  async prepare({ options, signal, os }) {
+    await os.holdAtShutdown?.(options.service, signal);
+  },
+
+  async activate({ options, signal, os, log }) {
+    if (os.name === "windows" && (await os.selfStarts?.(options.service, signal))?.afterFailure) {
+      log.warn(`Baton removes the recovery actions of the service ${options.service}, and restarts it itself`);
+    }
+    await os.startService(options.service, signal);
+    log.info(`the service ${options.service} runs`);
+  },
+
+  async deactivate({ options, signal, os, log, deactivation }) {
+    await os.stopService(options.service, signal, deactivation);
+    log.info(`the service ${options.service} is stopped`);
+  },
+
+  async check(context) {
+    const { service } = context.options;
+    const health = await serviceHealth(context);
+    const { state, runningPart } = health;
+    const message = healthText(service, health);
+    if (state === "running") return normal(message);
+    // On its way it says nothing yet.
+    const status = runningPart !== undefined ? "warning" : state === "changing" ? "unknown" : "error";
+    const part = runningPart === undefined ? "" : `, but ${runningPart} runs`;
+    return { status, code: FAULT_CODES.requestFailed, symptom: "not-on-server", message: message + part };
+  },
+
+  preflight: (context) => servicePreflight(context),
+
+  guard: ({ options, os, deactivation }) => Promise.resolve([os.stopServiceCommand(options.service, deactivation)]),
+
+  kill: ({ options, os }) => Promise.resolve([os.killServiceCommand(options.service)]),
+};
+
+export default service;
+
+async function servicePreflight(context: PreflightContext<ServiceOptions>): Promise<Finding[]> {
+  const { name, options: { service: unit }, os, signal } = context;
+  const startsAlone = (when: string, command: string) =>
+    doubtful(
+      name,
+      FAULT_CODES.autostart,
+      `the service ${unit} starts ${when} by itself, also on a server that does not carry the group`,
+      `${command}: Baton starts it where the group is active`,
+    );
+  try {
+    const state = await os.serviceState(unit, signal);
+    if (state === "missing") {
+      return [broken(
+        name,
+        FAULT_CODES.requestFailed,
+        `there is no service ${unit} on this server`,
+        "install it here too, or correct its name",
+      )];
+    }
+    let isEnabled = false;
+    if (os.name === "linux") {
+      const enabled = (await context.exec(["systemctl", "is-enabled", "--", unit])).stdout.trim();
+      if (enabled.startsWith("masked")) {
+        return [broken(
+          name,
+          FAULT_CODES.requestFailed,
+          `the service ${unit} is masked, so systemd refuses to start it`,
+          `systemctl unmask ${unit}`,
+        )];
+      }
+      isEnabled = enabled === "enabled";
+    }
+    const { atBoot = false, afterFailure = false, by = [] } = await os.selfStarts?.(unit, signal) ?? {};
+    const found: Finding[] = [];
+    if (atBoot || isEnabled) {
+      const others = by.filter((one) => one !== unit && one !== `${unit}.service`);
+      const all = [...isEnabled || others.length < by.length || by.length === 0 ? [unit] : [], ...others];
+      const command = os.name === "linux"
+        ? `systemctl disable ${all.join(" ")}`
+        : all.map((one) => `sc config ${one} start= demand`).join(" & ");
+      found.push(startsAlone(others.length > 0 ? `at boot (through ${others.join(", ")})` : "at boot", command));
+    }
+    if (afterFailure) found.push(startsAlone("after a failure", `sc failure ${unit} reset= 0 actions= ""`));
+    const later = (context.above ?? []).map(({ type, options }) =>
+      type === "service" && String(options.service).toLowerCase()
+    );
+    const left = (await os.dependentServices?.(unit, signal) ?? []).filter((one) => !later.includes(one.toLowerCase()));
+    if (left.length > 0) {
+      found.push(doubtful(
+        name,
+        FAULT_CODES.requestFailed,
+        `a stop of the service ${unit} also stops ${left.join(", ")}, which no start brings back`,
+        `add each as a service after ${name}, or disable it`,
+      ));
+    }
+    return found.length > 0 ? found : [fine(name, `the service ${unit} is installed (${state})`)];
+  } catch (thrown) {
+    signal.throwIfAborted();
+    return [findingOfThrown(name, thrown)];
+  }
+}
