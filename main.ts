@@ -1,5 +1,5 @@
 import process from "node:process";
-import { HOST_COMMAND } from "./core/host/protocol.ts";
+import { HOST_COMMAND } from "./core/drop_ins/protocol.ts";
 import { RELEASE_COMMAND, SWITCH_COMMAND, WHAT_IF_COMMAND, WINDRBD_COMMAND } from "./core/base/own_command.ts";
 import { takeExporter } from "./core/base/telemetry.ts";
 
@@ -9,7 +9,7 @@ if (import.meta.main) {
   takeExporter();
   // Hidden commands need nothing of the command line, so they don't load it.
   const [first, ...rest] = Deno.args;
-  if (first === HOST_COMMAND) Deno.exit(await (await import("./core/host/main.ts")).main());
+  if (first === HOST_COMMAND) Deno.exit(await (await import("./core/drop_ins/main.ts")).main());
   if (first === SWITCH_COMMAND) Deno.exit(await (await import("./core/os/windows/switch_main.ts")).main(rest));
   if (first === RELEASE_COMMAND) Deno.exit(await (await import("./core/os/send_release.ts")).main(rest));
   if (first === WINDRBD_COMMAND) Deno.exit(await (await import("./core/cli/mirror/windrbd.ts")).main(rest));

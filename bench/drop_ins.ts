@@ -6,9 +6,9 @@
  */
 import { parseArgs } from "node:util";
 import { join } from "node:path";
-import { DropIns } from "../core/host/drop_ins.ts";
-import { HOST_COMMAND } from "../core/host/protocol.ts";
-import { usageOf } from "../core/host/usage.ts";
+import { DropIns } from "../core/drop_ins/drop_ins.ts";
+import { HOST_COMMAND } from "../core/drop_ins/protocol.ts";
+import { usageOf } from "../core/drop_ins/usage.ts";
 import { createOs } from "../core/os/mod.ts";
 import { createContext } from "../core/plugin/context.ts";
 import type { MonitorPlugin } from "../core/plugin/contract.ts";

@@ -24,7 +24,7 @@ const SOURCES = [
   "core/aws/ec2.ts",
   "core/aws/imds.ts",
   "core/aws/inspection.ts",
-  "core/aws/way.ts",
+  "core/aws/proxy_settings.ts",
 ];
 
 /** The types that authors use. All types that they refer to are added. */

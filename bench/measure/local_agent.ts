@@ -4,7 +4,7 @@
  * @module
  */
 import { join } from "node:path";
-import type { AgentView } from "../../core/agent/agent_view.ts";
+import type { AgentView } from "../../core/agent/view.ts";
 import { askDirectly } from "../../sandbox/demo/ask_directly.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
 import { run, signalTo, until } from "../../tests/lab/commands.ts";

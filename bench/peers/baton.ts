@@ -4,7 +4,7 @@
  * @module
  */
 import { join } from "node:path";
-import type { AgentView } from "../../core/agent/agent_view.ts";
+import type { AgentView } from "../../core/agent/view.ts";
 import { KEY } from "../measure/local_agent.ts";
 import type { Contender } from "./contender.ts";
 import { type Ground, SERVERS, TOPOLOGY } from "./ground.ts";

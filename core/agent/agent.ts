@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import type { ApplyRequest } from "./apply/apply_request.ts";
 import type { Engine } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
@@ -24,7 +24,7 @@ import type { AgentParts, Ended } from "./agent_parts.ts";
 import { Background } from "./background.ts";
 import { atMost } from "../base/deadline.ts";
 import { elapsed } from "../base/pause.ts";
-import { type AgentView, downGroups, pathViews, troubleViews, unclearServers, unguardedGroups } from "./agent_view.ts";
+import { type AgentView, downGroups, pathViews, troubleViews, unclearServers, unguardedGroups } from "./view.ts";
 import { Breakdown } from "./breakdown.ts";
 import { CheckLeftovers } from "./monitors/check_leftovers.ts";
 import { Commands, type ExitCommand } from "./commands.ts";
@@ -44,11 +44,11 @@ import type { Journal } from "./journal.ts";
 import { Monitors } from "./monitors/monitors.ts";
 import { watchKeys } from "./keys/key_watch.ts";
 import { MachineEnd } from "./power/machine_end.ts";
-import { inCgroup } from "../os/cgroups.ts";
+import { inCgroup } from "../os/linux/cgroups.ts";
 import { resourceMark } from "../os/marked_processes.ts";
 import { markOf } from "./groups/mark.ts";
 import { Operations } from "./operations.ts";
-import { Outside } from "./outside.ts";
+import { Outside } from "./arbiters.ts";
 import { preflightQuestion } from "./peer_questions.ts";
 import { PreflightRunner, type PreflightState } from "./preflight_runner.ts";
 import { RecoveryScripts } from "./monitors/recovery_scripts.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { Engine } from "../cluster/engine.ts";
 import { endpointText } from "../config/servers.ts";
 import { toSpec } from "../config/spec.ts";

@@ -1,5 +1,5 @@
 import type { ClusterConfig } from "../config/config.ts";
-import type { DropIns } from "../host/drop_ins.ts";
+import type { DropIns } from "../drop_ins/drop_ins.ts";
 import type { Os } from "../os/os.ts";
 import type { PluginLog } from "../plugin/contract.ts";
 import type { Rejected } from "./apply/trial.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import type { Ec2 } from "../aws/ec2.ts";
 import type { Ec2Binding } from "../aws/ec2_client.ts";
 import { Ec2Sdk } from "../aws/ec2_sdk.ts";

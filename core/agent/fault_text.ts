@@ -7,7 +7,7 @@ import { isTimeout } from "../base/deadline.ts";
 import { numbered, shownCode } from "../cluster/numbered.ts";
 import type { Said } from "../cluster/reasons/kinds.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { symptomIn } from "../base/outside_text.ts";
 import { plainText } from "../base/plain_text.ts";
 import type { Verdict } from "../plugin/verdict.ts";

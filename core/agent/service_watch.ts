@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import type { EngineVerdict } from "../cluster/events.ts";
 import type { GroupState } from "../cluster/groups/group_state.ts";
 import { STATUS } from "../cluster/groups/phase.ts";

@@ -10,7 +10,7 @@
  * @module
  */
 import { bounded } from "../base/deadline.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { elapsed } from "../base/pause.ts";
 import type { GroupState } from "../cluster/groups/group_state.ts";
 import type { Stray, Trouble } from "../cluster/protocol/trouble.ts";

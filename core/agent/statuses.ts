@@ -6,7 +6,7 @@
  */
 import * as z from "zod/mini";
 import { type Ask, type Handler, handler, type Question } from "./channel/question.ts";
-import type { AgentView } from "./agent_view.ts";
+import type { AgentView } from "./view.ts";
 
 /** The status of an agent, as `GET /api/v1/status` has it. */
 export type AgentStatus = AgentView & { version: string };

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import type { Instance, Tag } from "@aws-sdk/client-ec2";
 import type { CallOptions } from "./ec2.ts";
 import { Ec2Calls } from "./ec2_calls.ts";

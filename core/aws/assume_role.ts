@@ -10,7 +10,7 @@ import { answeredWithin } from "./deadline.ts";
 import type { Imds } from "./imds.ts";
 import { withRetries } from "./retry.ts";
 import { connections } from "./tunnel.ts";
-import type { AwsWay } from "./way.ts";
+import type { AwsWay } from "./proxy_settings.ts";
 
 /** Credentials in the form of the SDK, which asks again shortly before they expire. */
 export interface RoleCredentials {

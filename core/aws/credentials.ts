@@ -5,7 +5,7 @@
  * @module
  */
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { answeredWithin } from "./deadline.ts";
 import type { Imds } from "./imds.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { Fault } from "../base/fault.ts";
 import { awsFault, missingFault } from "./aws_fault.ts";
 import type {

@@ -15,7 +15,7 @@ import type { Imds } from "./imds.ts";
 import { createImds } from "./imds_client.ts";
 import { findRegion } from "./region.ts";
 import { connections } from "./tunnel.ts";
-import type { AwsWay } from "./way.ts";
+import type { AwsWay } from "./proxy_settings.ts";
 
 /** Settings of the client. Everything else comes from the SDK's standard environment. */
 export interface Ec2SdkSettings {

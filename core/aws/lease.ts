@@ -8,7 +8,7 @@
 import { duration, measured } from "../base/durations.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { AwsCall } from "./aws_fault.ts";
-import { lookedAt } from "./last_look.ts";
+import { lookedAt } from "./lease_check.ts";
 
 /** The milliseconds of lease that must be left to send such a call: a round trip and EC2's own work. */
 const MIN_LEASE_MS = 50;

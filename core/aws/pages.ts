@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { awsFault } from "./aws_fault.ts";
 import type { Ec2Calls } from "./ec2_calls.ts";
 import type { LoadedSdk } from "./ec2_sdk.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { SecretsManagerClient } from "@aws-sdk/client-secrets-manager";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { type StoreParts, StoreSdk, type StoreSettings, strangeAnswer } from "./store_sdk.ts";
 
 type Sdk = typeof import("./sdk_secrets.ts");

@@ -12,7 +12,7 @@ import { answeredWithin } from "./deadline.ts";
 import type { Imds } from "./imds.ts";
 import { findRegion, type RegionProbe } from "./region.ts";
 import { type Connections, connections } from "./tunnel.ts";
-import type { AwsInstead, AwsWay } from "./way.ts";
+import type { AwsInstead, AwsWay } from "./proxy_settings.ts";
 
 /** How to reach a store. */
 export interface StoreSettings {

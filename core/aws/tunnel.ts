@@ -1,18 +1,18 @@
 /**
  * Connections to AWS: direct, or through an HTTP proxy that connects to the endpoint (CONNECT) and sees only its host
- * and port. Requests get their connections once they are up (`last_look.ts`).
+ * and port. Requests get their connections once they are up (`lease_check.ts`).
  *
  * @module
  */
 import { runNamed } from "../base/callbacks.ts";
 import { duration } from "../base/durations.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { Agent as HttpAgent, type ClientRequest } from "node:http";
 import { Agent as HttpsAgent } from "node:https";
 import { connect as tcpConnect, type Socket } from "node:net";
 import { connect as tlsConnect, type TLSSocket } from "node:tls";
-import { eventOfUp, holdBack } from "./last_look.ts";
-import { type AwsWay, findWay, type FoundWay, isDirect, type NamedProxy, shownProxy, trusted } from "./way.ts";
+import { eventOfUp, holdBack } from "./lease_check.ts";
+import { type AwsWay, findWay, type FoundWay, isDirect, type NamedProxy, shownProxy, trusted } from "./proxy_settings.ts";
 
 /** The connections of the SDK's clients. They have the time limit: the SDK's would outlive one that a proxy refuses. */
 export interface Connections {

@@ -6,7 +6,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { given } from "./given.ts";
+import { given } from "./defined.ts";
 
 /** A request. */
 export interface Fetched extends Pick<RequestInit, "method" | "headers" | "body"> {

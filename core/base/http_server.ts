@@ -10,7 +10,7 @@ import { bind } from "./bind.ts";
 import { later, runNamed } from "./callbacks.ts";
 import { EVENTS_TYPE, HttpConnection, type HttpRequest } from "./http_connection.ts";
 import { elapsed } from "./pause.ts";
-import { Allowance } from "./allowance.ts";
+import { Allowance } from "./token_bucket.ts";
 
 /** The limits for all clients together. */
 export interface HttpLimits {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isTrusted, type Rights } from "../win32/security.ts";
+import { isTrusted, type Rights } from "../os/windows/win32/security.ts";
 
 /** GENERIC_ALL, WRITE_OWNER and WRITE_DAC, which give all other rights. */
 const CONTROL = 0x1000_0000 | 0x8_0000 | 0x4_0000;

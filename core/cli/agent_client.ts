@@ -14,7 +14,7 @@ import type { WhyAnswer } from "../http/routes/why.ts";
 import type { DrillResult } from "../cluster/reasons/drill.ts";
 import type { AgentStatus, AllStatuses } from "../agent/statuses.ts";
 import { tokenPath } from "../http/operator_token.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import { isLoopback } from "../base/loopback.ts";
 import { plainValue } from "../base/plain_text.ts";

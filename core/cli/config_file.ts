@@ -8,7 +8,7 @@ import { builtIns, families } from "../../plugins/mod.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import { pluginLoader } from "../config/context.ts";
 import { loadConfig } from "../config/load.ts";
-import { type DropInHosts, DropInsOnDemand } from "../host/drop_ins_on_demand.ts";
+import { type DropInHosts, DropInsOnDemand } from "../drop_ins/drop_ins_on_demand.ts";
 import { createOs } from "../os/mod.ts";
 import type { PluginLog } from "../plugin/contract.ts";
 import { dropInDirs } from "../plugin/loader.ts";

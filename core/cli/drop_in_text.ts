@@ -5,7 +5,7 @@
  */
 import { measured } from "../base/durations.ts";
 import { localTime } from "../base/local_time.ts";
-import type { DropInState } from "../host/drop_in.ts";
+import type { DropInState } from "../drop_ins/drop_in.ts";
 import type { Style } from "./style.ts";
 
 /**

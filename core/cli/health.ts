@@ -10,7 +10,7 @@ import { AgentClient, type Status } from "./agent_client.ts";
 import type { Command } from "./command.ts";
 import { asksJson, CONFIG_HELP, JSON_HELP, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
-import { failureOf, tellable } from "./tellable.ts";
+import { failureOf, tellable } from "./failure.ts";
 
 /** The exit statuses of monitoring plugins. */
 const EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;

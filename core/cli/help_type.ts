@@ -5,7 +5,7 @@
  */
 import { builtIns, families } from "../../plugins/mod.ts";
 import { duration } from "../base/durations.ts";
-import { DropIns } from "../host/drop_ins.ts";
+import { DropIns } from "../drop_ins/drop_ins.ts";
 import { createOs } from "../os/mod.ts";
 import type { Plugin, PluginKind } from "../plugin/contract.ts";
 import { dropInDirs, dropInFiles } from "../plugin/loader.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { iamPolicy } from "../preflight/iam_policy.ts";
 import { type Command, print, printToStderr, UsageError } from "./command.ts";
 import { openConfig } from "./config_file.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { readAccount } from "../aws/account.ts";
 import { Ec2Sdk } from "../aws/ec2_sdk.ts";
 import { createImds } from "../aws/imds_client.ts";

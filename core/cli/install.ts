@@ -7,7 +7,7 @@ import { resolve } from "node:path";
 import { readKeys } from "../agent/keys/key.ts";
 import { SERVICE_ACCOUNT } from "../base/ownership.ts";
 import { SERVICE_NAME, SERVICE_STOP_MS } from "../os/service_manager.ts";
-import { SYSTEMD } from "../os/systemd_unit.ts";
+import { SYSTEMD } from "../os/linux/systemd_unit.ts";
 import { WINDOWS_SERVICE } from "../os/windows/service_install.ts";
 import { type Command, UsageError } from "./command.ts";
 import { configPath, openConfig } from "./config_file.ts";

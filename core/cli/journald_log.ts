@@ -4,9 +4,9 @@
  * @module
  */
 import type { JournalLine } from "../agent/journal.ts";
-import { type Entry, logsToJournald, openJournald, PRIORITIES } from "../os/journald.ts";
+import { type Entry, logsToJournald, openJournald, PRIORITIES } from "../os/linux/journald.ts";
 import { printToStderr } from "./command.ts";
-import { openOutlet, type Sink } from "./outlet.ts";
+import { openOutlet, type Sink } from "./output_queue.ts";
 
 /** A line of the log. `line`: its data, if it is one of the journal of Baton. */
 export interface LogLine {

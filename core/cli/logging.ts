@@ -8,12 +8,12 @@ import { configure, type LogRecord } from "@logtape/logtape";
 import type { JournalLine } from "../agent/journal.ts";
 import { failuresIn } from "../explain/facts.ts";
 import { explained } from "../base/explained.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { bareClock } from "../base/local_time.ts";
 import { exportLine } from "../base/telemetry.ts";
 import { print } from "./command.ts";
 import { styleFor } from "./style.ts";
-import { printLog } from "./outlet.ts";
+import { printLog } from "./output_queue.ts";
 
 /** Configures the log. Without `verbose` it contains only warnings and errors of plugins. */
 export async function startLogging({ verbose, json }: { verbose: boolean; json: boolean }): Promise<void> {

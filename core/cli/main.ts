@@ -9,7 +9,7 @@ import { type ListedCommand, print, printMessage, printToStderr, UsageError } fr
 import { COMMANDS, TASKS } from "./commands.ts";
 import { COMPLETE } from "./completion/protocol.ts";
 import { asksJson } from "./options.ts";
-import { outputWritten } from "./outlet.ts";
+import { outputWritten } from "./output_queue.ts";
 import { styleFor } from "./style.ts";
 
 /** Runs `baton` with `argv`. Returns the exit status. */
@@ -44,7 +44,7 @@ function find(name: string): ListedCommand {
 
 async function tellError(error: unknown, json: boolean): Promise<number> {
   // It knows the errors of every room, so it is loaded only for one.
-  const { failureOf, tellable } = await import("./tellable.ts");
+  const { failureOf, tellable } = await import("./failure.ts");
   const told = tellable(error);
   const { status, located } = told;
   const text = plainLines(told.text);

@@ -12,7 +12,7 @@ import { identify } from "../agent/identity.ts";
 import type { PreflightState } from "../agent/preflight_runner.ts";
 import { readRecord } from "../agent/votes/witness_record.ts";
 import type { ClusterConfig } from "../config/config.ts";
-import { DropIns } from "../host/drop_ins.ts";
+import { DropIns } from "../drop_ins/drop_ins.ts";
 import { createOs } from "../os/mod.ts";
 import { unclear } from "../plugin/finding.ts";
 import type { PreflightParts } from "../preflight/parts.ts";

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { joinSystemd } from "../os/systemd_notify.ts";
+import { joinSystemd } from "../os/linux/systemd_notify.ts";
 import type { ServiceManager } from "../os/service_manager.ts";
 import { UsageError } from "./command.ts";
-import { type Level, loosenOutput } from "./outlet.ts";
+import { type Level, loosenOutput } from "./output_queue.ts";
 import { onSignals } from "./signals.ts";
 
 /** Is called for each request to stop, with who asks and the number of requests so far. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { basename } from "node:path";
 import type { ClusterConfig } from "../config/config.ts";
 import { describeRelease } from "../config/group_times.ts";

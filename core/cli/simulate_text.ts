@@ -4,7 +4,7 @@
  * @module
  */
 import { duration } from "../base/durations.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { placeOf } from "../config/places.ts";
 import type { Advice } from "../whatif/advice.ts";
 import { toldWhy } from "../sentences/view.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { dirname, join } from "node:path";
 import type { ClusterConfig } from "../config/config.ts";
 import { FAULT_CODES } from "../base/fault.ts";

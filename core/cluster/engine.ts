@@ -18,7 +18,7 @@ import type { Event, OperatorRequest, Output } from "./events.ts";
 import { adoptable, rebuilt, specInUse } from "./files/adopt.ts";
 import { type EditionRecord, NO_EDITION } from "./files/edition.ts";
 import type { Proposals } from "./files/proposals.ts";
-import type { Glance } from "./glance.ts";
+import type { Glance } from "./queries.ts";
 import type { GroupRun } from "./groups/group.ts";
 import { type Parts, partsOf } from "./parts.ts";
 import { heartbeatOf } from "./protocol/heartbeat.ts";

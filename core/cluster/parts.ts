@@ -18,7 +18,7 @@ import { Freeze } from "./freeze/freeze.ts";
 import { FreezeRequests } from "./freeze/freeze_requests.ts";
 import { PinVotes } from "./freeze/pin_votes.ts";
 import { Reminders } from "./freeze/reminders.ts";
-import { Glance } from "./glance.ts";
+import { Glance } from "./queries.ts";
 import { Candidates } from "./groups/candidates.ts";
 import { Claims } from "./groups/claims.ts";
 import { Decisions } from "./groups/decisions.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { AgentView } from "../agent/agent_view.ts";
+import type { AgentView } from "../agent/view.ts";
 import type { VoteRecord } from "../cluster/votes/vote_record.ts";
 import { type PreviewLine, previewLine } from "./journal.ts";
 

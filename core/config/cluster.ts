@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { declaredIn, given } from "../base/given.ts";
+import { declaredIn, given } from "../base/defined.ts";
 import { CLUSTER_KEYS } from "../cluster/keys.ts";
 import { resolve } from "node:path";
 import { FAULT_CODES } from "../base/fault.ts";

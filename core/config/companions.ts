@@ -6,7 +6,7 @@
 import type { MonitorConfig, PerServer, ResourceConfig } from "./config.ts";
 import type { CompanionMonitor, MonitorPlugin } from "../plugin/contract.ts";
 import { FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import type { FileContext } from "./context.ts";
 import { monitorTimes } from "./monitors.ts";
 import { readPerServer, rulesOf } from "./per_server.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { declaredIn } from "../base/given.ts";
+import { declaredIn } from "../base/defined.ts";
 import { START_AFTER_KEYS } from "../cluster/keys.ts";
 import type { StartAfter, StopAfter } from "../cluster/spec.ts";
 import { FAULT_CODES } from "../base/fault.ts";

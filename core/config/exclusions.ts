@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { declaredIn } from "../base/given.ts";
+import { declaredIn } from "../base/defined.ts";
 import { EXCLUSION_KEYS } from "../cluster/keys.ts";
 import type { ExclusionSpec } from "../cluster/spec.ts";
 import { FAULT_CODES } from "../base/fault.ts";

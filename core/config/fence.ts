@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { declaredIn } from "../base/given.ts";
+import { declaredIn } from "../base/defined.ts";
 import { FENCE_KEYS } from "../cluster/keys.ts";
 import type { FenceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { declaredIn, given } from "../base/given.ts";
+import { declaredIn, given } from "../base/defined.ts";
 import { GROUP_KEYS, HEALTHY_KEYS } from "../cluster/keys.ts";
 import type { HealthySpec } from "../cluster/spec.ts";
 import { FAULT_CODES } from "../base/fault.ts";

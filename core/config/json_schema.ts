@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import type { Plugin, PluginKind } from "../plugin/contract.ts";
 import type { OptionSpec, OptionSpecs } from "../plugin/options.ts";
 import { WRITTEN_DURATION } from "../base/durations.ts";

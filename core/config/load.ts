@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { Buffer } from "node:buffer";
 import { dirname, join, resolve } from "node:path";
 import { FAULT_CODES } from "../base/fault.ts";

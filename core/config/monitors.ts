@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import type { MonitorDefaults, MonitorPlugin } from "../plugin/contract.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import type { MonitorConfig } from "./config.ts";

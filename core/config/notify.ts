@@ -5,7 +5,7 @@
  */
 import { resolve } from "node:path";
 import { FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { nearest } from "../base/nearest.ts";
 import { PROBLEM_KINDS } from "../problems/problem.ts";
 import type { FileContext } from "./context.ts";

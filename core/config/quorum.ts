@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import type { Timing } from "../cluster/timing.ts";
 import type { PluginOf } from "../plugin/registry.ts";
 import { FAULT_CODES } from "../base/fault.ts";

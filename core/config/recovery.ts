@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { declaredIn, given } from "../base/given.ts";
+import { declaredIn, given } from "../base/defined.ts";
 import { RECOVERY_KEYS } from "../cluster/keys.ts";
 import type { RecoverySpec, RecoveryTarget } from "../cluster/spec.ts";
 import type { RecoveryScripts } from "./config.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { duration } from "../base/durations.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import { CHECK_SHAPE } from "./checks.ts";
 import type { ResourceConfig } from "./config.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { isIP } from "node:net";
 import { canonicalIp } from "../base/ip_address.ts";
 import type { Endpoint } from "../plugin/options.ts";

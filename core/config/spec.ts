@@ -1,4 +1,4 @@
-import { declaredIn, given, without } from "../base/given.ts";
+import { declaredIn, given, without } from "../base/defined.ts";
 import { CLUSTER_KEYS } from "../cluster/keys.ts";
 import type { ClusterSpec, GroupSpec } from "../cluster/spec.ts";
 import type { ClusterConfig, GroupConfig } from "./config.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { JournalLine } from "../agent/journal.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import type { Failed } from "./entry.ts";
 
 /** Returns the failures with a number in a reason, in their order. */

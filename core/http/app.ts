@@ -5,7 +5,7 @@
  * @module
  */
 import { type Context, Hono } from "hono";
-import { Allowance } from "../base/allowance.ts";
+import { Allowance } from "../base/token_bucket.ts";
 import { plainValue } from "../base/plain_text.ts";
 import { audited, authorOf } from "./audit.ts";
 import { type Caller, may } from "./caller.ts";

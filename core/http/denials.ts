@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Allowance } from "../base/allowance.ts";
+import { Allowance } from "../base/token_bucket.ts";
 import type { Caller } from "./caller.ts";
 import type { StatusSource } from "./source.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import type { Allowance } from "../base/allowance.ts";
+import type { Allowance } from "../base/token_bucket.ts";
 import { EVENTS_TYPE } from "../base/http_connection.ts";
 import { MAX_REASON } from "./audit.ts";
 import type { Caller, Right } from "./caller.ts";

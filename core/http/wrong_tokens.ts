@@ -1,5 +1,5 @@
 import { isIPv6 } from "node:net";
-import { Allowance } from "../base/allowance.ts";
+import { Allowance } from "../base/token_bucket.ts";
 
 /** Wrong tokens that an address may send at once, and in a minute. */
 export const MAX_WRONG = 10;

@@ -1,5 +1,5 @@
 import { atMost } from "../base/deadline.ts";
-import { consoleText } from "../win32/texts.ts";
+import { consoleText } from "./windows/win32/texts.ts";
 
 /** Most bytes that are kept from the beginning of a stream. */
 export const MAX_OUTPUT_BYTES = 64 * 1024;

@@ -13,14 +13,14 @@ import { later } from "../base/callbacks.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { childEnvironment } from "./environment.ts";
 import { type CommandLine, spawnFault } from "./exec.ts";
-import { leaveCgroup } from "./leave_cgroup.ts";
+import { leaveCgroup } from "./linux/leave_cgroup.ts";
 import { killSession } from "./marked_processes.ts";
 import type { DeadMansSwitch } from "./os.ts";
 import { takeSessionAhead } from "./priority.ts";
 import { watchPrograms } from "./programs.ts";
 import { type Session, startInSession } from "./session.ts";
 import { LINES } from "./switch_lines.ts";
-import { turnToStart } from "./turns.ts";
+import { turnToStart } from "./spawn_pacing.ts";
 import { uptimeMs } from "./uptime.ts";
 
 /** How to start a switch. */

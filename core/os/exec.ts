@@ -12,7 +12,7 @@ import { childEnvironment, commonEnvironment } from "./environment.ts";
 import { ProgramPipes } from "./kept_output.ts";
 import { programBegun } from "./programs.ts";
 import { startError, startInSession } from "./session.ts";
-import { turnToStart } from "./turns.ts";
+import { turnToStart } from "./spawn_pacing.ts";
 import { until } from "../base/deadline.ts";
 import { killTree } from "./kill_tree.ts";
 import { cgroupFor, MARK_VARIABLE } from "./marked_processes.ts";

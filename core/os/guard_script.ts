@@ -1,4 +1,4 @@
-import { cgroupOf, RESOURCE_ENDING } from "./cgroups.ts";
+import { cgroupOf, RESOURCE_ENDING } from "./linux/cgroups.ts";
 import type { SwitchProgram } from "./dead_mans_switch.ts";
 import type { SwitchPlan } from "./os.ts";
 import { DOWN, LINE_BYTES, RELEASE_MS, SWITCH_NAME, TICK_MS } from "./switch_lines.ts";
@@ -49,7 +49,7 @@ fi
  * - It says "fired" first, so that an agent that is still there gives the group up.
  * - `release` runs only if the pipe has ended (status 1; a timeout has another, except in BusyBox), and nothing is left
  *   in it. So the agent is dead, and its last word was that nothing is in flight.
- * - The kernel spares the switch when memory runs out (`leave_cgroup.ts`), but not its commands.
+ * - The kernel spares the switch when memory runs out (`linux/leave_cgroup.ts`), but not its commands.
  */
 const SCRIPT = `trap '' HUP INT TERM
 unset BATON_SWITCH

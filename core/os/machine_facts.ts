@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { parseMounts } from "./mount_table.ts";
+import { parseMounts } from "./linux/mount_table.ts";
 import type { MachineFacts } from "./os.ts";
 import type { Mount } from "./volumes.ts";
 

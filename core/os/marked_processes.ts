@@ -1,5 +1,5 @@
 /**
- * Finds the processes of a group, or of one of its resources. Each has a mark, which names a cgroup (`cgroups.ts`) and
+ * Finds the processes of a group, or of one of its resources. Each has a mark, which names a cgroup (`linux/cgroups.ts`) and
  * stands in the environment of everything that an agent starts for it. The environment finds what has no cgroup: the
  * programs of an agent without root or cgroups, those of earlier releases, and those that were moved out of it.
  *
@@ -16,8 +16,8 @@
 import { join } from "node:path";
 import { pause } from "../base/pause.ts";
 import { sharedRead } from "../base/shared_read.ts";
-import { cgroupOf, inCgroup, logins, removeEmptyCgroups } from "./cgroups.ts";
-import type { Cgroups } from "./cgroup_control.ts";
+import { cgroupOf, inCgroup, logins, removeEmptyCgroups } from "./linux/cgroups.ts";
+import type { Cgroups } from "./linux/cgroup_control.ts";
 import { SWITCH_NAME } from "./switch_lines.ts";
 import { inJob, killJob } from "./windows/jobs.ts";
 

@@ -5,7 +5,7 @@
  */
 import { resolve } from "node:path";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { LinuxOs } from "./linux.ts";
+import { LinuxOs } from "./linux/mod.ts";
 import type { Os } from "./os.ts";
 
 /** The environment variable that names the folder of a simulated machine. */
@@ -18,7 +18,7 @@ export async function createOs(
 ): Promise<Os> {
   const machine = env[SANDBOX_VARIABLE];
   if (machine !== undefined && machine !== "") {
-    return new (await import("./simulated.ts")).SimulatedOs(resolve(machine));
+    return new (await import("./simulated/mod.ts")).SimulatedOs(resolve(machine));
   }
   if (platform === "linux") return new LinuxOs();
   if (platform === "windows") return new (await import("./windows/mod.ts")).WindowsOs();

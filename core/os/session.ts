@@ -14,8 +14,8 @@
  * @module
  */
 import { existsSync } from "node:fs";
-import { given } from "../base/given.ts";
-import { entering } from "./cgroups.ts";
+import { given } from "../base/defined.ts";
+import { entering } from "./linux/cgroups.ts";
 import type { ExecResult } from "./exec_result.ts";
 import { killTree } from "./kill_tree.ts";
 import { niceToOrdinary } from "./priority.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { kernel32 } from "../win32/kernel32.ts";
+import { kernel32 } from "./windows/win32/kernel32.ts";
 
 /** Returns the time since the boot in milliseconds, to some hundredths of a second; NaN if the system does not tell. */
 export function uptimeMs(): number {

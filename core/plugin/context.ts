@@ -1,7 +1,7 @@
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import type { Ec2 } from "../aws/ec2.ts";
 import type { Imds } from "../aws/imds.ts";
-import type { AwsWay } from "../aws/way.ts";
+import type { AwsWay } from "../aws/proxy_settings.ts";
 import type { Os } from "../os/os.ts";
 import type { ActivateContext, DeactivateContext, FenceContext, PluginContext, PluginLog } from "./contract.ts";
 import { resolveDns } from "./dns.ts";

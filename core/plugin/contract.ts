@@ -17,7 +17,7 @@
 import type { ExecResult } from "../os/exec_result.ts";
 import type { Ec2 } from "../aws/ec2.ts";
 import type { Imds } from "../aws/imds.ts";
-import type { AwsWay } from "../aws/way.ts";
+import type { AwsWay } from "../aws/proxy_settings.ts";
 import type { Ec2Inspection } from "../aws/inspection.ts";
 import type { Os } from "../os/os.ts";
 import type { Finding } from "./finding.ts";

@@ -1,6 +1,6 @@
 import { isTimeout } from "../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { symptomIn } from "../base/outside_text.ts";
 import { plainText } from "../base/plain_text.ts";
 import type { Verdict } from "./verdict.ts";

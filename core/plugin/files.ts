@@ -1,4 +1,4 @@
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { FileFacts, FilesHelper } from "./helpers.ts";
 import { rename } from "../base/held_files.ts";

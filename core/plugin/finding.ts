@@ -4,7 +4,7 @@
  * @module
  */
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import type { Symptom } from "../base/symptom.ts";
 import { unknownVerdict } from "./fault_verdict.ts";
 import type { Verdict } from "./verdict.ts";

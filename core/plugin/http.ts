@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import { directRequest } from "../base/direct_request.ts";

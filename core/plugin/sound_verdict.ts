@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { plainText } from "../base/plain_text.ts";
 import { soundSymptom } from "../base/symptom.ts";
 import type { Verdict } from "./verdict.ts";

@@ -1,5 +1,5 @@
 import { duration } from "../base/durations.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { connect } from "node:net";
 import { later, onAbort } from "../base/callbacks.ts";
 

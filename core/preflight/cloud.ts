@@ -10,7 +10,7 @@
  * @module
  */
 import { measured } from "../base/durations.ts";
-import { given } from "../base/given.ts";
+import { given } from "../base/defined.ts";
 import { localTime } from "../base/local_time.ts";
 import type { Ec2Inspection, InspectedInterface } from "../aws/inspection.ts";
 import type { ServerConfig } from "../config/config.ts";
@@ -18,12 +18,12 @@ import { FAULT_CODES } from "../base/fault.ts";
 import { isLoopback } from "../base/loopback.ts";
 import { broken, doubtful, type Finding, findingOfThrown, fine, unclear } from "../plugin/finding.ts";
 import { tryTunnel } from "../aws/tunnel.ts";
-import { findWay, isDirect, shownProxy } from "../aws/way.ts";
+import { findWay, isDirect, shownProxy } from "../aws/proxy_settings.ts";
 import { lacksRights } from "../aws/failure.ts";
 import { boundConnect } from "./bound_connect.ts";
 import { type PathEnd, pathFindings } from "../plugin/packet_filters.ts";
 import { mirrorPathFindings } from "./mirror_paths.ts";
-import { wayFindings } from "./way.ts";
+import { wayFindings } from "./proxy.ts";
 import { usesAws, usesEc2 } from "./plugins.ts";
 import type { PreflightParts } from "./parts.ts";
 import type { ReportedFinding } from "./report.ts";

@@ -5,7 +5,7 @@
  */
 import type { Cause, Output } from "../cluster/events.ts";
 import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
-import type { Glance } from "../cluster/glance.ts";
+import type { Glance } from "../cluster/queries.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import { FIRST_VERSION, versionOf } from "../cluster/votes/durable.ts";
 import { Violation } from "./trace.ts";

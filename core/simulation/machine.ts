@@ -24,7 +24,7 @@ import { SlowProcessor } from "./slow_processor.ts";
 import type { Server } from "./scene.ts";
 import type { Surroundings } from "./surroundings.ts";
 import { type Trouble, Work } from "./work.ts";
-import type { Manners } from "./manners.ts";
+import type { Manners } from "./conditions.ts";
 
 /**
  * The largest number of events that wait for a process that does not run. A socket's receive buffer is limited as well.

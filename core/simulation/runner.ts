@@ -20,7 +20,7 @@ import { addGroup, grow, shrink, takeFile } from "./rolling.ts";
 import { SURE } from "./fence.ts";
 import { PROMPT } from "./witness_store.ts";
 import { PUNCTUAL } from "./cloud.ts";
-import { CALM, SIGHTS } from "./manners.ts";
+import { CALM, SIGHTS } from "./conditions.ts";
 import type { World } from "./world.ts";
 
 /** The surroundings of an action. */

@@ -8,7 +8,7 @@ import type { Engine } from "../cluster/engine.ts";
 import type { Event, Output } from "../cluster/events.ts";
 import type { DurableState } from "../cluster/votes/durable.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
-import type { Manners } from "./manners.ts";
+import type { Manners } from "./conditions.ts";
 import type { Streams } from "./random.ts";
 
 /** A server as the network, the stores and the cloud see it. */

@@ -9,7 +9,7 @@
  * @module
  */
 import { blindnessAfter, type Members } from "../cluster/stopping/sight.ts";
-import type { Sight } from "./manners.ts";
+import type { Sight } from "./conditions.ts";
 import type { Scene, Server } from "./scene.ts";
 
 /** The processes that an agent finds after the start of a service. */

@@ -25,7 +25,7 @@ import { type Broken, Invariants } from "./invariants.ts";
 import { Understanding } from "./understanding.ts";
 import { WitnessStore } from "./witness_store.ts";
 import type { ReleaseFaults } from "./switch_release.ts";
-import { CALM, type Manners } from "./manners.ts";
+import { CALM, type Manners } from "./conditions.ts";
 import type { Server } from "./scene.ts";
 import type { Surroundings } from "./surroundings.ts";
 

@@ -11,7 +11,7 @@ import type { ClusterSpec } from "../cluster/spec.ts";
 import { clause } from "../sentences/why.ts";
 import { sentence } from "../sentences/words.ts";
 import { SURE } from "../simulation/fence.ts";
-import { CALM, type Manners } from "../simulation/manners.ts";
+import { CALM, type Manners } from "../simulation/conditions.ts";
 import { World } from "../simulation/world.ts";
 import { Ledger } from "./ledger.ts";
 import type { Present } from "./present.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import { type DnsRecord, type DnsType, type FoundRecord, Route53Records } from "../../core/aws/route53_client.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { canonicalIp } from "../../core/base/ip_address.ts";

@@ -1,4 +1,4 @@
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import type { AwsEipOptions } from "../lib/aws_options.ts";
 
 /** Returns the target of an Elastic IP, for an activation and for its preflight. */

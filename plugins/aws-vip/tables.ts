@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import type { Ec2, RouteTable } from "../../core/aws/ec2.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { Kept } from "../lib/client_cache.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import { pause } from "../../core/base/pause.ts";
 import type { PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import type * as z from "zod/mini";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { base64, fromBase64, rangeAnswer, tokenAnswer, txnAnswer } from "./answers.ts";

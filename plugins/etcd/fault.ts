@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import { isTimeout } from "../../core/base/deadline.ts";
 import { DeadlineExceeded } from "../../core/aws/deadline.ts";
 import { classify } from "../../core/aws/failure.ts";

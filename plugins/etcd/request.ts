@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import { answeredWithin } from "../../core/aws/deadline.ts";

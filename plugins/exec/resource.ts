@@ -4,7 +4,7 @@
  * @module
  */
 import { measured } from "../../core/base/durations.ts";
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import type {
   ActivationReason,
   DeactivationReason,

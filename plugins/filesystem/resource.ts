@@ -8,7 +8,7 @@
  */
 import { isTimeout, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import { pause } from "../../core/base/pause.ts";
 import type { BlockDevice, Mount, Volumes } from "../../core/os/volumes.ts";
 import type { PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
 import type { ActivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { pause } from "../../core/base/pause.ts";

@@ -1,5 +1,5 @@
 import { duration } from "../../core/base/durations.ts";
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { isTimeout, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";

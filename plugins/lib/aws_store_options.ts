@@ -1,4 +1,4 @@
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import type { StoreSettings } from "../../core/aws/store_sdk.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { OptionSpec } from "../../core/plugin/options.ts";

@@ -7,7 +7,7 @@ import type { ExecResult } from "../../core/os/exec_result.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 import { normal, type Verdict } from "../../core/plugin/verdict.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import type { Symptom } from "../../core/base/symptom.ts";
 import { parseReport } from "./program_report.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../../core/base/given.ts";
+import { given } from "../../core/base/defined.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 
 /** The options of one server. Lists have a value for each volume. */

@@ -1,4 +1,4 @@
-import { HOST_COMMAND } from "../../core/host/protocol.ts";
+import { HOST_COMMAND } from "../../core/drop_ins/protocol.ts";
 import { HOSTILE } from "../e2e/hostile_drop_ins.ts";
 import { costsNoHeartbeat } from "../e2e/hostile_trial.ts";
 import { buildExecutable, type Built } from "./executable.ts";

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import type { Ec2 } from "../../core/aws/ec2.ts";
 import type { Imds } from "../../core/aws/imds.ts";
-import { SimulatedOs } from "../../core/os/simulated.ts";
+import { SimulatedOs } from "../../core/os/simulated/mod.ts";
 import { createContext } from "../../core/plugin/context.ts";
 import type { PluginContext, PluginLog } from "../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";

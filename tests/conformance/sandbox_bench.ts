@@ -10,7 +10,7 @@ import "../../core/aws/sdk.ts";
 import { createEc2 } from "../../core/aws/ec2_client.ts";
 import { Ec2Sdk } from "../../core/aws/ec2_sdk.ts";
 import { createImds } from "../../core/aws/imds_client.ts";
-import { SimulatedOs } from "../../core/os/simulated.ts";
+import { SimulatedOs } from "../../core/os/simulated/mod.ts";
 import { createContext } from "../../core/plugin/context.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import { askImds } from "../../core/aws/imds_request.ts";
-import type { AwsInstead, AwsWay } from "../../core/aws/way.ts";
+import type { AwsInstead, AwsWay } from "../../core/aws/proxy_settings.ts";
 import type { Sandbox } from "../../sandbox/mod.ts";
 
 /** The error of the SDK if there are no credentials. */

@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import type { AwsWay } from "../../core/aws/way.ts";
+import type { AwsWay } from "../../core/aws/proxy_settings.ts";
 import type { PluginContext, WitnessPlugin } from "../../core/plugin/contract.ts";
 import { Fault } from "../../core/base/fault.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";

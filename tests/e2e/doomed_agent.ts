@@ -1,6 +1,6 @@
 /** Runs a drop-in that spins, prints the process id of its host, and waits to be killed. The argument is its folder. */
 import { join } from "node:path";
-import { DropIns } from "../../core/host/drop_ins.ts";
+import { DropIns } from "../../core/drop_ins/drop_ins.ts";
 import { DEFAULT_SETTINGS } from "../../core/plugin/settings.ts";
 
 const quiet = { debug: () => {}, info: () => {}, warn: () => {} };

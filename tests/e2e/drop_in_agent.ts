@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { Contexts } from "../../core/agent/contexts.ts";
 import { MonitorRunner } from "../../core/agent/monitors/monitor_runner.ts";
 import type { MonitorConfig } from "../../core/config/config.ts";
-import { DropIns, type DropInsParts } from "../../core/host/drop_ins.ts";
+import { DropIns, type DropInsParts } from "../../core/drop_ins/drop_ins.ts";
 import { createOs, SANDBOX_VARIABLE } from "../../core/os/mod.ts";
 import type { Os } from "../../core/os/os.ts";
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { withMark } from "../../core/agent/groups/mark.ts";
-import { cgroupOf, inCgroup, removeEmptyCgroups } from "../../core/os/cgroups.ts";
+import { cgroupOf, inCgroup, removeEmptyCgroups } from "../../core/os/linux/cgroups.ts";
 import { killMarked } from "../../core/os/marked_processes.ts";
 import { activateContext } from "../../core/plugin/context.ts";
 import { PluginError } from "../../core/plugin/plugin_error.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { HEAD_BYTES } from "../../core/agent/interconnect/door.ts";
+import { HEAD_BYTES } from "../../core/agent/interconnect/packet_filter.ts";
 
 const MAX_RECORDED = 2_000;
 

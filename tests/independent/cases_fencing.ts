@@ -6,7 +6,7 @@
 import * as aws from "@aws-sdk/client-ec2";
 import { createEc2 } from "../../core/aws/ec2_client.ts";
 import { Ec2Sdk } from "../../core/aws/ec2_sdk.ts";
-import { SimulatedOs } from "../../core/os/simulated.ts";
+import { SimulatedOs } from "../../core/os/simulated/mod.ts";
 import { createContext, fenceContext } from "../../core/plugin/context.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import awsStop from "../../plugins/aws-stop/fence.ts";

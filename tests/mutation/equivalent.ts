@@ -41,7 +41,7 @@ export const EQUIVALENT: readonly Equivalent[] = [
     why: "with exactly half of the records it asks once more, and tells the same story",
   },
   {
-    file: "core/agent/interconnect/repeats.ts",
+    file: "core/agent/interconnect/retransmission.ts",
     from: "if (nowMs <= this.#dueMs(server, sent, nowMs)) continue;",
     to: "if (nowMs < this.#dueMs(server, sent, nowMs)) continue;",
     why: "two readings of a clock meet the bound by chance only, and one more copy of a heartbeat does no harm",

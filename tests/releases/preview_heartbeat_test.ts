@@ -1,7 +1,7 @@
 /** A heartbeat that the preview really sent, from server2 to server1 of the cluster c, at today's interconnect. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { Signs } from "../../core/agent/interconnect/signs.ts";
+import { Signs } from "../../core/agent/interconnect/beacons.ts";
 import { KeyRing } from "../../core/agent/keys/key_ring.ts";
 import { heartbeatOf } from "../unit/agent/helpers.ts";
 

@@ -9,7 +9,7 @@ import type { HeldHeartbeat } from "../../core/simulation/held.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { Random } from "../../core/simulation/random.ts";
 import { clause } from "../../core/sentences/why.ts";
-import type { Manners } from "../../core/simulation/manners.ts";
+import type { Manners } from "../../core/simulation/conditions.ts";
 import { terminationOf } from "../../core/simulation/terminations.ts";
 import { type Line, textOf } from "../../core/simulation/trace.ts";
 import { World } from "../../core/simulation/world.ts";

@@ -5,7 +5,7 @@ import { SURE } from "../../core/simulation/fence.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { CLEAR } from "../../core/simulation/network.ts";
 import { PROMPT } from "../../core/simulation/witness_store.ts";
-import { CALM } from "../../core/simulation/manners.ts";
+import { CALM } from "../../core/simulation/conditions.ts";
 import { World } from "../../core/simulation/world.ts";
 import { clusterOf, type Kind } from "./kinds.ts";
 

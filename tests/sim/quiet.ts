@@ -12,7 +12,7 @@ import { SURE } from "../../core/simulation/fence.ts";
 import { settled, takeFile } from "../../core/simulation/rolling.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import { PROMPT } from "../../core/simulation/witness_store.ts";
-import { CALM } from "../../core/simulation/manners.ts";
+import { CALM } from "../../core/simulation/conditions.ts";
 import type { World } from "../../core/simulation/world.ts";
 import type { Applies } from "./applies.ts";
 

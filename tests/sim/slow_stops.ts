@@ -1,5 +1,5 @@
 /** Services that take their time to stop, sweeps that are slow or fail, and groups with times of their own. */
-import { SIGHTS } from "../../core/simulation/manners.ts";
+import { SIGHTS } from "../../core/simulation/conditions.ts";
 import { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
 

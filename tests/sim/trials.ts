@@ -7,7 +7,7 @@ import type { GroupSpec } from "../../core/cluster/spec.ts";
 import { emergencyBudgetMs } from "../../core/cluster/stopping/emergency_stop.ts";
 import { worstConfirmationMs } from "../../core/cluster/timing.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
-import { CALM } from "../../core/simulation/manners.ts";
+import { CALM } from "../../core/simulation/conditions.ts";
 import { failService } from "../../core/simulation/service_fault.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";

@@ -50,16 +50,16 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   },
   "core/simulation": { "core/cluster": "all", "core/sentences": "all" },
   "core/whatif": { "core/base": PURE_BASE, "core/cluster": "all", "core/sentences": "all", "core/simulation": "all" },
-  "core/win32": {},
-  "core/base": { "core/win32": "all" },
+  "core/os/windows/win32": {},
+  "core/base": { "core/os/windows/win32": "all" },
   // Only the edges use it, so that no word of an earlier release gets into the engine.
   "core/compat": { "core/base": "all", "core/cluster": "all", "core/agent": "types" },
-  "core/os": { "core/base": "all", "core/compat": "all", "core/win32": "all" },
+  "core/os": { "core/base": "all", "core/compat": "all", "core/os/windows/win32": "all" },
   "core/aws": { "core/base": "all" },
   "core/plugin": {
     "core/base": "all",
     "core/compat": "all",
-    "core/win32": "all",
+    "core/os/windows/win32": "all",
     "core/os": "types",
     "core/aws": "types",
   },
@@ -71,7 +71,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/problems": ["core/problems/problem.ts"],
     "core/sentences": ["core/sentences/timing.ts"],
   },
-  "core/host": {
+  "core/drop_ins": {
     "core/compat": "all",
     "core/base": "all",
     "core/plugin": "all",
@@ -81,7 +81,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   },
   "core/agent": {
     "core/compat": "all",
-    "core/win32": "all",
+    "core/os/windows/win32": "all",
     "core/base": "all",
     "core/cluster": "all",
     "core/problems": "all",
@@ -92,7 +92,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/plugin": "all",
     "core/config": "all",
     "core/preflight": "all",
-    "core/host": "types",
+    "core/drop_ins": "types",
   },
   "core/preflight": {
     "core/compat": "all",
@@ -132,7 +132,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   },
   // It runs in a browser. Any other code would have to be built into it again after each change.
   "core/console": {
-    "core/base": [DURATIONS, "core/base/given.ts"],
+    "core/base": [DURATIONS, "core/base/defined.ts"],
     "core/sentences": "types",
     "core/agent": "types",
     "core/http": "types",
@@ -206,7 +206,7 @@ const OWN_FIELD =
 /** Programs that turn a machine off, and the only files that may name them; all others ask `Os.power`. */
 const POWER_WORDS =
   /\bpoweroff\b|\bshutdown\.exe\b|\bsysrq-trigger\b|\bWin32Shutdown\b|\bNtShutdownSystem\b|["'`](?:halt|reboot|shutdown)["'`],\s*["'`][-/]/g;
-const POWER_FILES = ["core/os/power.ts", "core/os/linux_power.ts", "core/os/windows/power.ts", "core/win32/ntdll.ts"];
+const POWER_FILES = ["core/os/power.ts", "core/os/linux/power.ts", "core/os/windows/power.ts", "core/os/windows/win32/ntdll.ts"];
 /** The files that may ask it, so that what is suppressed, counted and observed has one place. */
 const POWER_CALLERS = ["core/agent/power/machine_end.ts"];
 /** A real machine is chosen in one place: on a simulated one nothing gets past its folder. */
@@ -259,7 +259,7 @@ const OWN_DURATIONS = /\$\{[^}`]*(?:\/ 1_?000\b[^}]*\} s|(?:Ms|_MS)\b[^}]*\} ms)
 const WITHOUT_DURATIONS = ["core/cluster", "core/simulation", "sandbox", "packaging", "examples", "bench", "tests"];
 
 /** Where every report to an operator is a reason with a kind, and what would take a sentence instead. */
-const REASON_ROOMS = ["core/cluster", "core/agent", "core/host"];
+const REASON_ROOMS = ["core/cluster", "core/agent", "core/drop_ins"];
 const SENTENCE_PORT =
   /\b(?:complain|note|onTrouble|record|refused|say|tell|warn)\??(?:\(|: (?:readonly )?\()(?:text|message|sentence): string\b|\bkind: "said"/g;
 

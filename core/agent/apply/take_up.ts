@@ -14,7 +14,7 @@ import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { toSpec } from "../../config/spec.ts";
 import { clause } from "../../sentences/why.ts";
-import { downGroups } from "../agent_view.ts";
+import { downGroups } from "../view.ts";
 import type { Applied, ConfigStore } from "./config_store.ts";
 import type { FileNewsBoard } from "./file_news.ts";
 import type { ReadFile } from "./read_file.ts";

@@ -9,7 +9,7 @@
  * @module
  */
 import { bounded } from "../../base/deadline.ts";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { elapsed } from "../../base/pause.ts";
 import type { Failure } from "../../cluster/events.ts";
 import { lookersOf } from "../../config/lookers.ts";

@@ -56,7 +56,7 @@ import { every } from "../../base/callbacks.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { atMost, bounded } from "../../base/deadline.ts";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { elapsed } from "../../base/pause.ts";
 import type { Contexts } from "../contexts.ts";
 import { releaseOf, type ReleaseParts, withChecks } from "./switch_release.ts";

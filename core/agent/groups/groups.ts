@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import type { Event, Failure } from "../../cluster/events.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { ownCommand, RELEASE_COMMAND } from "../../base/own_command.ts";
 import type { GroupConfig } from "../../config/config.ts";
 import type { SwitchPlan } from "../../os/os.ts";

@@ -9,22 +9,22 @@ import type { FileNews, Heartbeat, SwitchRelease } from "../../cluster/protocol/
 import type { ClusterConfig } from "../../config/config.ts";
 import { bind } from "../../base/bind.ts";
 import { later } from "../../base/callbacks.ts";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { BindError } from "../../base/http_server.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { ReleasePacket } from "../../os/send_release.ts";
-import { isSign, packSign, unpackSign } from "./sign_packet.ts";
-import { type Origin, Signs, type Unclear } from "./signs.ts";
+import { isSign, packSign, unpackSign } from "./beacon_packet.ts";
+import { type Origin, Signs, type Unclear } from "./beacons.ts";
 import { Channel } from "../channel/channel.ts";
 import type { Ask, Handler } from "../channel/question.ts";
-import { Door, type Guest, isOfOtherVersion, type Refused, UNNUMBERED } from "./door.ts";
+import { Door, type Guest, isOfOtherVersion, type Refused, UNNUMBERED } from "./packet_filter.ts";
 import { Editions } from "./editions.ts";
 import { NewsReader } from "./news.ts";
 import { readAll } from "./intake.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
 import { MAX_PACKET_BYTES, pack, unpack } from "./packet.ts";
 import { Refusals } from "./refusals.ts";
-import { Repeats } from "./repeats.ts";
+import { Repeats } from "./retransmission.ts";
 
 /** The settings of an interconnect. */
 export interface InterconnectSettings {

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { Allowance } from "../../base/allowance.ts";
-import { given } from "../../base/given.ts";
+import { Allowance } from "../../base/token_bucket.ts";
+import { given } from "../../base/defined.ts";
 import type { Happening, Trouble } from "../../cluster/reasons/happening.ts";
 
 /** The same refusal is reported again after this time, with the number of times that it has come meanwhile. */

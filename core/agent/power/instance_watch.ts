@@ -9,7 +9,7 @@ import type { InstanceStatus } from "../../aws/ec2.ts";
 import { bounded } from "../../base/deadline.ts";
 import { elapsed } from "../../base/pause.ts";
 import type { Event } from "../../cluster/events.ts";
-import type { LastHeard } from "../../cluster/glance.ts";
+import type { LastHeard } from "../../cluster/queries.ts";
 import type { Said } from "../../cluster/reasons/kinds.ts";
 import type { Contexts } from "../contexts.ts";
 import { saidOf } from "../fault_text.ts";

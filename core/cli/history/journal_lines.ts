@@ -4,7 +4,7 @@
  * @module
  */
 import type { JoinedHistory } from "../../agent/history/joined_history.ts";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { bareClock, localTime } from "../../base/local_time.ts";
 import { elapsed } from "../../base/pause.ts";
 import { groupOf, recordKey } from "../../history/record.ts";

@@ -5,7 +5,7 @@
  */
 import type { JoinedHistory } from "../../agent/history/joined_history.ts";
 import { findStory, type WantedStory } from "../../agent/history/find_story.ts";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { exactly, measured as rounded } from "../../base/durations.ts";
 import { bareClock, localTime } from "../../base/local_time.ts";
 import { type Story, tellStory, type Told } from "../../history/story.ts";

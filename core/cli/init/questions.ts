@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { isIPv4 } from "node:net";
 import type { AccountInstance } from "../../aws/account.ts";
 import { ec2Host } from "../../aws/partition.ts";

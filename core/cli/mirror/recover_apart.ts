@@ -8,7 +8,7 @@ import { mirroredIn } from "../../agent/mirror/home.ts";
 import { duration } from "../../base/durations.ts";
 import { ownCommand } from "../../base/own_command.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import { ownProgram } from "../../host/own_program.ts";
+import { ownProgram } from "../../drop_ins/own_program.ts";
 import { Refused } from "../../http/refusal.ts";
 import type { MirrorRecovery } from "../../http/source.ts";
 import { exec } from "../../os/exec.ts";

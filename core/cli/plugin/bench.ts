@@ -7,7 +7,7 @@ import { sentenceOf } from "../../sentences/reason.ts";
 import { info } from "../../cluster/reasons.ts";
 import { join } from "node:path";
 import { Contexts } from "../../agent/contexts.ts";
-import { DropIns } from "../../host/drop_ins.ts";
+import { DropIns } from "../../drop_ins/drop_ins.ts";
 import type { Os } from "../../os/os.ts";
 import type { FenceContext, Plugin, PluginContext, PluginLog } from "../../plugin/contract.ts";
 import { parseOptions } from "../../plugin/option_values.ts";

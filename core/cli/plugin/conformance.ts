@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { dirname, resolve } from "node:path";
 import { type ConformanceCase, lacking } from "../../plugin/conformance/case.ts";
 import {

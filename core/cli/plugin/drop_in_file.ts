@@ -4,7 +4,7 @@
  * @module
  */
 import { basename, resolve } from "node:path";
-import type { DropIns } from "../../host/drop_ins.ts";
+import type { DropIns } from "../../drop_ins/drop_ins.ts";
 import type { Plugin, PluginKind } from "../../plugin/contract.ts";
 import { TYPE_NAME } from "../../plugin/registry.ts";
 import type { PluginSettings } from "../../plugin/settings.ts";

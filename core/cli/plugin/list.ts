@@ -5,7 +5,7 @@
  */
 import { builtIns } from "../../../plugins/mod.ts";
 import { ocfTypes } from "../../../plugins/ocf/family.ts";
-import { DropIns } from "../../host/drop_ins.ts";
+import { DropIns } from "../../drop_ins/drop_ins.ts";
 import type { PluginKind } from "../../plugin/contract.ts";
 import { dropInDirs } from "../../plugin/loader.ts";
 import { yieldsToDropIn } from "../../plugin/registry.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { bounded, isTimeout } from "../../base/deadline.ts";
 import { faultText } from "../../agent/fault_text.ts";
 import { activateContext, deactivateContext } from "../../plugin/context.ts";

@@ -12,7 +12,7 @@ import { configPath } from "../config_file.ts";
 import { CONFIG_HELP, readOptions } from "../options.ts";
 import { printResult } from "../result.ts";
 import { onSignals } from "../signals.ts";
-import { tellable } from "../tellable.ts";
+import { tellable } from "../failure.ts";
 import { Draft } from "./draft.ts";
 import { valuesIn } from "../../config/edited_text.ts";
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { isLoopback } from "../../base/loopback.ts";
 import { type ClusterConfig, type PerServer, volumesOn } from "../../config/config.ts";
 import { canonicalIp, cidrContains } from "../../base/ip_address.ts";

@@ -6,12 +6,12 @@
  */
 import { serialize } from "node:v8";
 import { duration } from "../../base/durations.ts";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { ownCommand, WHAT_IF_COMMAND } from "../../base/own_command.ts";
 import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { toSpec } from "../../config/spec.ts";
-import { ownProgram } from "../../host/own_program.ts";
+import { ownProgram } from "../../drop_ins/own_program.ts";
 import type { Foreseen, WhatIf } from "../../http/console/what_if.ts";
 import { Refused } from "../../http/refusal.ts";
 import { exec } from "../../os/exec.ts";

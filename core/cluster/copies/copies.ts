@@ -32,7 +32,7 @@
  * after it.
  *
  * Step 2 needs votes that remember. `copy_fitness.ts` says what a server does where they may not: it has to have met
- * the copies of the others, and `met.ts` says when a connection proves that.
+ * the copies of the others, and `connected_copies.ts` says when a connection proves that.
  *
  * @module
  */
@@ -50,7 +50,7 @@ import { TIE_BREAKER_VOTE } from "../votes/vote_names.ts";
 import type { WrittenVotes } from "../votes/written_votes.ts";
 import type { Copy } from "./copy.ts";
 import type { DataRecord, Moment, OwnCopy } from "./data_record.ts";
-import { hasMet, volumeOf } from "./met.ts";
+import { hasMet, volumeOf } from "./connected_copies.ts";
 
 /** The data that an operator has given up, so that this server can carry the group. */
 interface Discard extends Moment {

@@ -4,7 +4,7 @@
  * ## Votes that have forgotten
  *
  * The proof in `copies.ts` needs a vote that remembers the loss of a copy. So a server that has not met the other
- * copies (`met.ts`) claims the group only if enough votes remember. Not among them are servers that have lost their
+ * copies (`connected_copies.ts`) claims the group only if enough votes remember. Not among them are servers that have lost their
  * disk, or that got a vote from one that has (`DurableState.forgot`), until a carrier has seen all copies up to date.
  *
  * ## Votes that remember nothing
@@ -31,7 +31,7 @@ import { WITNESS_VOTE } from "../votes/vote_names.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Witness } from "../votes/witness.ts";
 import type { CopiesState } from "./copies.ts";
-import { hasMet, volumeOf } from "./met.ts";
+import { hasMet, volumeOf } from "./connected_copies.ts";
 
 /**
  * Returns whether a tie-breaker decides in such a way that no vote has to remember a record. Two majorities with the

@@ -1,4 +1,4 @@
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import type { Summary } from "../../http/console/summary.ts";
 import type { WhyAnswer } from "../../http/routes/why.ts";
 import { Section, timeText } from "../words.tsx";

@@ -1,6 +1,6 @@
 import type { AgentView } from "../../agent/agent.ts";
 import type { ModuleView } from "../../agent/modules.ts";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { type Explanation, reasonsAbout, todoOf } from "../explanation.ts";
 
 /** Explains the fence: which servers it could stop. */

@@ -1,7 +1,7 @@
 import { measured } from "../../base/durations.ts";
 import type { AgentView } from "../../agent/agent.ts";
 import type { ModuleView } from "../../agent/modules.ts";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { type Explanation, problemTodo, reasonsAbout, todoOf } from "../explanation.ts";
 
 /** Explains a monitor: its latest verdict, and what its recovery has done so far. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { Hono } from "hono";
-import type { Allowance } from "../../base/allowance.ts";
+import type { Allowance } from "../../base/token_bucket.ts";
 import { plainValue } from "../../base/plain_text.ts";
 import { type Caller, may } from "../caller.ts";
 import { Refused } from "../refusal.ts";

@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
 import type { ApplyRefused } from "../../agent/apply/coordinator.ts";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { Refused } from "../refusal.ts";
 import { json, reply, route } from "../route.ts";
 import { text } from "../schemas/reason.ts";

@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { hindranceText } from "../../sentences/problems/drill.ts";
 import { Refused } from "../refusal.ts";
 import { json, reply, route } from "../route.ts";

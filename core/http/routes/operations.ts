@@ -6,7 +6,7 @@
  */
 import * as z from "zod/mini";
 import type { PassedRequest } from "../../agent/operations.ts";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { plainText } from "../../base/plain_text.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import { clause } from "../../sentences/why.ts";

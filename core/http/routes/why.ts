@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import { storyTitle, type ToldStory, toldStory } from "../../sentences/story.ts";
 import type { AgentView } from "../../agent/agent.ts";
 import type { FoundStory } from "../../agent/history/find_story.ts";

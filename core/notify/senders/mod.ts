@@ -4,7 +4,7 @@
  * @module
  */
 import { createImds } from "../../aws/imds_client.ts";
-import { given } from "../../base/given.ts";
+import { given } from "../../base/defined.ts";
 import type { AwsConfig } from "../../config/config.ts";
 import type { Destination } from "../../config/receiver.ts";
 import type { Os } from "../../os/os.ts";

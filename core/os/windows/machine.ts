@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { kernel32 } from "../../win32/kernel32.ts";
-import { fromWide, INVALID_HANDLE, longPath, wide } from "../../win32/library.ts";
-import { ntdll } from "../../win32/ntdll.ts";
-import { readValue } from "../../win32/registry.ts";
-import { Struct } from "../../win32/struct.ts";
-import { STORAGE_DEVICE_DESCRIPTOR } from "../../win32/structures.ts";
+import { kernel32 } from "./win32/kernel32.ts";
+import { fromWide, INVALID_HANDLE, longPath, wide } from "./win32/library.ts";
+import { ntdll } from "./win32/ntdll.ts";
+import { readValue } from "./win32/registry.ts";
+import { Struct } from "./win32/struct.ts";
+import { STORAGE_DEVICE_DESCRIPTOR } from "./win32/structures.ts";
 import { fingerprint, isUuid } from "../machine_facts.ts";
 import type { MachineFacts } from "../os.ts";
 

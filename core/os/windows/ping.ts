@@ -1,10 +1,10 @@
 import { until } from "../../base/deadline.ts";
 import { ipBytes } from "../../base/ip_address.ts";
 import { pause } from "../../base/pause.ts";
-import { iphlpapi } from "../../win32/iphlpapi.ts";
-import { INVALID_HANDLE } from "../../win32/library.ts";
-import { Struct } from "../../win32/struct.ts";
-import { ICMP_ECHO_REPLY, ICMPV6_ECHO_REPLY } from "../../win32/structures.ts";
+import { iphlpapi } from "./win32/iphlpapi.ts";
+import { INVALID_HANDLE } from "./win32/library.ts";
+import { Struct } from "./win32/struct.ts";
+import { ICMP_ECHO_REPLY, ICMPV6_ECHO_REPLY } from "./win32/structures.ts";
 import { ERROR, windowsFault } from "./fault.ts";
 import { socketAddress } from "./socket_address.ts";
 

@@ -5,8 +5,8 @@
  * @module
  */
 import { elapsed } from "../../base/pause.ts";
-import { kernel32 } from "../../win32/kernel32.ts";
-import type { Handle } from "../../win32/library.ts";
+import { kernel32 } from "./win32/kernel32.ts";
+import type { Handle } from "./win32/library.ts";
 
 /** The room in a pipe, in bytes. */
 const ROOM = 1 << 20;

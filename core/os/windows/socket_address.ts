@@ -4,8 +4,8 @@
  * @module
  */
 import { canonicalIp, ipBytes } from "../../base/ip_address.ts";
-import { Struct } from "../../win32/struct.ts";
-import { SOCKADDR_INET } from "../../win32/structures.ts";
+import { Struct } from "./win32/struct.ts";
+import { SOCKADDR_INET } from "./win32/structures.ts";
 
 const [AF_INET, AF_INET6] = [2, 23];
 

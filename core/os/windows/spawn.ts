@@ -4,12 +4,12 @@
  *
  * @module
  */
-import { commandLine } from "../../win32/command_line.ts";
-import { findProgram } from "../../win32/find_program.ts";
-import { kernel32 } from "../../win32/kernel32.ts";
-import { type Handle, longPath, systemFile, wide } from "../../win32/library.ts";
-import { Struct } from "../../win32/struct.ts";
-import { PROCESS_INFORMATION, STARTUPINFOEXW } from "../../win32/structures.ts";
+import { commandLine } from "./win32/command_line.ts";
+import { findProgram } from "./win32/find_program.ts";
+import { kernel32 } from "./win32/kernel32.ts";
+import { type Handle, longPath, systemFile, wide } from "./win32/library.ts";
+import { Struct } from "./win32/struct.ts";
+import { PROCESS_INFORMATION, STARTUPINFOEXW } from "./win32/structures.ts";
 import { Job, jobOfMark } from "./jobs.ts";
 import { createPipe, poll, readable, writable } from "./pipes.ts";
 import { hasEnded } from "./processes.ts";

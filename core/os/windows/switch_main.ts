@@ -7,7 +7,7 @@
 import { atMost, until } from "../../base/deadline.ts";
 import { ownCommand, SWITCH_COMMAND, SWITCH_LAUNCH } from "../../base/own_command.ts";
 import { elapsed } from "../../base/pause.ts";
-import { kernel32 } from "../../win32/kernel32.ts";
+import { kernel32 } from "./win32/kernel32.ts";
 import { type CommandLine, exec } from "../exec.ts";
 import { MARK_VARIABLE } from "../marked_processes.ts";
 import type { SwitchPlan } from "../os.ts";

@@ -12,7 +12,7 @@ import { createImds } from "../../../core/aws/imds_client.ts";
 import { Route53Records } from "../../../core/aws/route53_client.ts";
 import { S3Objects } from "../../../core/aws/s3_client.ts";
 import { tryTunnel } from "../../../core/aws/tunnel.ts";
-import { type AwsWay, findWay, isDirect, proxyProblem, shownProxy } from "../../../core/aws/way.ts";
+import { type AwsWay, findWay, isDirect, proxyProblem, shownProxy } from "../../../core/aws/proxy_settings.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { type Bench, faultOf, withBench } from "../../integration/aws/helpers.ts";
 import { certificates } from "../../integration/plugins/certificates.ts";

@@ -21,7 +21,7 @@ import type { Explanation } from "../../../core/explain/explanation.ts";
 import { explainName } from "../../../core/explain/subject.ts";
 import type { Nic } from "../../../core/os/machine_state.ts";
 import type { DeadMansSwitch } from "../../../core/os/os.ts";
-import { SimulatedOs } from "../../../core/os/simulated.ts";
+import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { eipTopology, type Sandbox, startSandbox, type Topology, vipTopology } from "../../../sandbox/mod.ts";
 import { freePorts, idleSwitch, quiet } from "../../unit/agent/helpers.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { failuresIn } from "../../../core/explain/facts.ts";
 import { meaningOf } from "../../../core/explain/codes.ts";
 import { GUIDE_ROWS } from "../../../core/explain/guide_rows.ts";
-import { LinuxOs } from "../../../core/os/linux.ts";
+import { LinuxOs } from "../../../core/os/linux/mod.ts";
 import { az, eip, type GuideBench, type GuideSetting, onGuide, vip } from "./guide_bench.ts";
 
 /** One way to provoke a row, and what has to be read then. */

@@ -141,7 +141,7 @@ Deno.test("drop-ins that are only looked at leave no process, and have the same 
     const hosts = async () => {
       const { stdout } = await new Deno.Command("ps", { args: ["-eo", "ppid,args"], stdout: "piped" }).output();
       const lines = new TextDecoder().decode(stdout).split("\n");
-      return lines.filter((line) => line.trim().startsWith(`${Deno.pid} `) && line.includes("core/host/main.ts"));
+      return lines.filter((line) => line.trim().startsWith(`${Deno.pid} `) && line.includes("core/drop_ins/main.ts"));
     };
     for (const type of ["a", "b"]) {
       assert.equal((await agent.dropIns.describe(type, join(agent.folder, "plugins", `${type}.js`))).kind, "monitor");

@@ -12,7 +12,7 @@ import type { Event } from "../../../core/cluster/events.ts";
 import { emergencyStopMs } from "../../../core/cluster/stopping/stop_budget.ts";
 import { type Timing, TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
-import { SimulatedOs } from "../../../core/os/simulated.ts";
+import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import type { ResourcePlugin } from "../../../core/plugin/contract.ts";
 import script from "../../../plugins/script/resource.ts";
 import service from "../../../plugins/service/resource.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { InstanceWatch } from "../../../core/agent/power/instance_watch.ts";
 import type { Event } from "../../../core/cluster/events.ts";
-import type { LastHeard } from "../../../core/cluster/glance.ts";
+import type { LastHeard } from "../../../core/cluster/queries.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
 import { eventually } from "../../unit/agent/helpers.ts";

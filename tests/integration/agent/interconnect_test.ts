@@ -3,14 +3,14 @@ import type { Happening, Refusal } from "../../../core/cluster/reasons/happening
 import { createSocket } from "node:dgram";
 import * as z from "zod/mini";
 import { handler, type Question } from "../../../core/agent/channel/question.ts";
-import { Door } from "../../../core/agent/interconnect/door.ts";
+import { Door } from "../../../core/agent/interconnect/packet_filter.ts";
 import {
   Interconnect,
   InterconnectError,
   type InterconnectSettings,
 } from "../../../core/agent/interconnect/interconnect.ts";
 import { pack } from "../../../core/agent/interconnect/packet.ts";
-import { COPIES } from "../../../core/agent/interconnect/repeats.ts";
+import { COPIES } from "../../../core/agent/interconnect/retransmission.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import type { Endpoint } from "../../../core/plugin/options.ts";
 import { eventually, freePorts, heartbeatOf, manyGroups, sleep } from "../../unit/agent/helpers.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { GroupOrders } from "../../../core/agent/groups/group_orders.ts";
 import { markOf } from "../../../core/agent/groups/mark.ts";
 import { leftoversOf } from "../../../core/agent/groups/leftover_processes.ts";
-import { SimulatedOs } from "../../../core/os/simulated.ts";
+import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import type { ResourcePlugin } from "../../../core/plugin/contract.ts";
 import script from "../../../plugins/script/resource.ts";
 import { endLeftovers, running } from "../os/leftover_processes.ts";

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { markOf } from "../../../core/agent/groups/mark.ts";
 import type { Happening } from "../../../core/cluster/reasons/happening.ts";
-import { cgroupOf, logins, removeEmptyCgroups } from "../../../core/os/cgroups.ts";
+import { cgroupOf, logins, removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { CGROUPS, killMarked, marked, resourceMark } from "../../../core/os/marked_processes.ts";
 import script from "../../../plugins/script/resource.ts";

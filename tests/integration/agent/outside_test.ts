@@ -1,7 +1,7 @@
 /** Requests of an agent to others than the servers, and what is left of them while a drill isolates the server. */
 import assert from "node:assert/strict";
 import { Isolation } from "../../../core/agent/drill/isolation.ts";
-import { Outside } from "../../../core/agent/outside.ts";
+import { Outside } from "../../../core/agent/arbiters.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { normal } from "../../../core/plugin/verdict.ts";

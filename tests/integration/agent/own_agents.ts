@@ -1,7 +1,7 @@
 /** Agents that run in the process of a test. However the test ends, nothing of them is left for the next one. */
 import { Agent, type AgentParts } from "../../../core/agent/agent.ts";
 import type { DeadMansSwitch } from "../../../core/os/os.ts";
-import { SimulatedOs } from "../../../core/os/simulated.ts";
+import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { idleSwitch, inFolder, quiet } from "../../unit/agent/helpers.ts";
 
 /** A machine that only counts its dead man's switches. Real ones would outlive an agent that is abandoned. */

@@ -7,7 +7,7 @@ import { preflightAnswer } from "../../../core/agent/peer_questions.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { loadConfig } from "../../../core/config/load.ts";
-import { SimulatedOs } from "../../../core/os/simulated.ts";
+import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { eventually, inFolder, quiet, sleep } from "../../unit/agent/helpers.ts";
 

@@ -8,8 +8,8 @@ import {
   packSign,
   type SignPacket,
   unpackSign,
-} from "../../../core/agent/interconnect/sign_packet.ts";
-import type { Unclear } from "../../../core/agent/interconnect/signs.ts";
+} from "../../../core/agent/interconnect/beacon_packet.ts";
+import type { Unclear } from "../../../core/agent/interconnect/beacons.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import { UNCLEAR_CODE } from "../../../core/cluster/protocol/presence.ts";
 import type { Endpoint } from "../../../core/plugin/options.ts";

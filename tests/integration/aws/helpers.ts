@@ -5,7 +5,7 @@ import "../../../core/aws/sdk.ts";
 import { createEc2 } from "../../../core/aws/ec2_client.ts";
 import type { Ec2 } from "../../../core/aws/ec2.ts";
 import { Ec2Sdk, type Ec2SdkSettings } from "../../../core/aws/ec2_sdk.ts";
-import type { AwsInstead } from "../../../core/aws/way.ts";
+import type { AwsInstead } from "../../../core/aws/proxy_settings.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { wayTo } from "../../conformance/sandbox_way.ts";
 import { withEnv } from "../../environment/variables.ts";

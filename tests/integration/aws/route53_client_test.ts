@@ -3,7 +3,7 @@ import type { Imds } from "../../../core/aws/imds.ts";
 import { type DnsRecord, Route53Records } from "../../../core/aws/route53_client.ts";
 import "../../../core/aws/sdk_route53.ts";
 import { type HostedZone, type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts";
-import type { AwsWay } from "../../../core/aws/way.ts";
+import type { AwsWay } from "../../../core/aws/proxy_settings.ts";
 import { faultOf } from "./helpers.ts";
 import { wayTo } from "../../conformance/sandbox_way.ts";
 

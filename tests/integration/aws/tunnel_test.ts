@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { tryTunnel } from "../../../core/aws/tunnel.ts";
-import { findWay } from "../../../core/aws/way.ts";
+import { findWay } from "../../../core/aws/proxy_settings.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { certificates } from "../plugins/certificates.ts";
 

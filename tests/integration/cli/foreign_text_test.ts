@@ -8,7 +8,7 @@ import { warning } from "../../../core/cluster/reasons.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";
 import type { DeadMansSwitch } from "../../../core/os/os.ts";
-import { SimulatedOs } from "../../../core/os/simulated.ts";
+import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { RAW } from "../../unit/base/raw_text.ts";
 import { eventually, freePorts, idleSwitch, inFolder, quiet } from "../../unit/agent/helpers.ts";

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import { entryOf, entrySink } from "../../../core/cli/journald_log.ts";
-import { Outlet } from "../../../core/cli/outlet.ts";
-import { logsToJournald, openJournald } from "../../../core/os/journald.ts";
+import { Outlet } from "../../../core/cli/output_queue.ts";
+import { logsToJournald, openJournald } from "../../../core/os/linux/journald.ts";
 
 const ignore = Deno.build.os !== "linux";
 

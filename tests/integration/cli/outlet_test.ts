@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Outlet } from "../../../core/cli/outlet.ts";
+import { Outlet } from "../../../core/cli/output_queue.ts";
 
 const decode = (chunks: readonly Uint8Array[]) =>
   new TextDecoder().decode(Uint8Array.from(chunks.flatMap((chunk) => [...chunk])));
@@ -66,7 +66,7 @@ Deno.test("outlet: a full disk or a reader that is gone costs lines, which are c
 Deno.test("outlet: a process whose output nobody reads goes on, whatever prints, and can still end", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-outlet-" });
   const program = join(dir, "program.ts");
-  const outlet = new URL("../../../core/cli/outlet.ts", import.meta.url).href;
+  const outlet = new URL("../../../core/cli/output_queue.ts", import.meta.url).href;
   await Deno.writeTextFile(
     program,
     `import process from "node:process";

@@ -12,7 +12,7 @@ import { UsageError, WorkError } from "../../../core/cli/command.ts";
 import { journalText } from "../../../core/cli/logging.ts";
 import { COMMANDS } from "../../../core/cli/commands.ts";
 import { main } from "../../../core/cli/main.ts";
-import { tellable } from "../../../core/cli/tellable.ts";
+import { tellable } from "../../../core/cli/failure.ts";
 import { ConfigError } from "../../../core/config/problem.ts";
 import { meaningOf } from "../../../core/explain/codes.ts";
 import { REASONS } from "../../../core/explain/reasons.ts";
@@ -67,7 +67,7 @@ Deno.test("errors: each class is known to end a command with a number, or to be 
   );
   assert.ok(found.length >= Object.keys(ENDS).length, "the reader of the sources sees nothing");
   const known = new Set([...Object.keys(ENDS), ...Object.keys(CAUGHT)]);
-  assert.deepEqual(found.filter(({ name }) => !known.has(name)), [], "give it a number in core/cli/tellable.ts");
+  assert.deepEqual(found.filter(({ name }) => !known.has(name)), [], "give it a number in core/cli/failure.ts");
 });
 
 for (const [name, [error, code, status]] of Object.entries(ENDS)) {

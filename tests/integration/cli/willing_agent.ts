@@ -1,6 +1,6 @@
 /** A command in this process, and an agent that accepts all that it asks for. */
 import { join } from "node:path";
-import { given } from "../../../core/base/given.ts";
+import { given } from "../../../core/base/defined.ts";
 import { main } from "../../../core/cli/main.ts";
 import { writeToken } from "../../../core/http/operator_token.ts";
 import { serveStatus } from "../../../core/http/serve.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { usageOf } from "../../../core/host/usage.ts";
+import { usageOf } from "../../../core/drop_ins/usage.ts";
 import { exec } from "../../../core/os/exec.ts";
 
 Deno.test({

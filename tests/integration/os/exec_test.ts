@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { MAX_OUTPUT_BYTES } from "../../../core/os/bounded_output.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { createOs } from "../../../core/os/mod.ts";
-import { SimulatedOs } from "../../../core/os/simulated.ts";
+import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { createBench } from "../../conformance/bench.ts";
 import { until } from "./until.ts";

@@ -2,7 +2,7 @@
  * Run by `floating_namespace_test.ts` in namespaces of its own: this server, another one and a client on one switch,
  * with real ARP and neighbour discovery. Prints what it saw as JSON.
  */
-import { LinuxOs } from "../../../core/os/linux.ts";
+import { LinuxOs } from "../../../core/os/linux/mod.ts";
 import { activateContext, createContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
 import { Fault } from "../../../core/base/fault.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type CgroupParts, leaveCgroup, unitOf } from "../../../core/os/leave_cgroup.ts";
+import { type CgroupParts, leaveCgroup, unitOf } from "../../../core/os/linux/leave_cgroup.ts";
 import { until } from "./until.ts";
 import { lacks } from "../../needs.ts";
 

@@ -3,8 +3,8 @@
  * The file system `silent` in that folder never answers.
  */
 import { join } from "node:path";
-import { SimulatedOs } from "../../../core/os/simulated.ts";
-import { LinuxVolumes } from "../../../core/os/linux_volumes.ts";
+import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
+import { LinuxVolumes } from "../../../core/os/linux/volumes.ts";
 import { activateContext, createContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
 import monitor from "../../../plugins/filesystem/monitor.ts";

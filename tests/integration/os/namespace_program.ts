@@ -1,5 +1,5 @@
 /** Run by `linux_namespace_test.ts` as the only process of a network namespace; prints what it saw. */
-import { LinuxOs } from "../../../core/os/linux.ts";
+import { LinuxOs } from "../../../core/os/linux/mod.ts";
 
 const signal = AbortSignal.timeout(20_000);
 const os = new LinuxOs();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type KernelDoor, linuxPower } from "../../../core/os/linux_power.ts";
+import { type KernelDoor, linuxPower } from "../../../core/os/linux/power.ts";
 import { endMachine, type PowerStep } from "../../../core/os/power.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { LinuxOs } from "../../../core/os/linux.ts";
+import { LinuxOs } from "../../../core/os/linux/mod.ts";
 import { createBench } from "../../conformance/bench.ts";
 import { osSuite } from "../../conformance/os_suite.ts";
 

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { cgroupOf } from "../../../core/os/cgroups.ts";
+import { cgroupOf } from "../../../core/os/linux/cgroups.ts";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { posixGuard } from "../../../core/os/guard_script.ts";
-import { knockCommand } from "../../../core/os/linux_power.ts";
+import { knockCommand } from "../../../core/os/linux/power.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";
 import { LINES, ticks } from "../../../core/os/switch_lines.ts";
 import { uptimeMs } from "../../../core/os/uptime.ts";

@@ -8,7 +8,7 @@ import { Contexts } from "../../../core/agent/contexts.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";
-import { SimulatedOs } from "../../../core/os/simulated.ts";
+import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import type { FindingStatus } from "../../../core/plugin/finding.ts";
 import type { PeerNews } from "../../../core/preflight/peers.ts";
 import type { PreflightReport, ReportedFinding } from "../../../core/preflight/report.ts";

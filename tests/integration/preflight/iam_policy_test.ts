@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import { iamPolicy } from "../../../core/preflight/iam_policy.ts";
 import { Contexts } from "../../../core/agent/contexts.ts";
-import { SimulatedOs } from "../../../core/os/simulated.ts";
+import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { join } from "node:path";
 import { notWell, onBench, type PreflightBench, SELF } from "./bench.ts";
 

@@ -5,7 +5,7 @@
 import { withDeadline } from "../../../core/base/deadline.ts";
 import { pause } from "../../../core/base/pause.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { Systemd } from "../../../core/os/systemd.ts";
+import { Systemd } from "../../../core/os/linux/systemd.ts";
 
 const systemd = new Systemd();
 const run = async (command: readonly [string, ...string[]], signal: AbortSignal) => {

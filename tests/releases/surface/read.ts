@@ -29,7 +29,7 @@ const TYPED: readonly (readonly [string, string, string])[] = [
   // The preview's `status --json` printed the first, and its `POST /preflight` answered with the `preflight` in it.
   ...UNDECLARED
     ? [
-      ["answer GET /status 200", "core/agent/agent_view.ts", "AgentView"],
+      ["answer GET /status 200", "core/agent/view.ts", "AgentView"],
       ["answer POST /file 200.outcome", "core/agent/apply/coordinator.ts", "ApplyOutcome"],
     ] as const
     : [],

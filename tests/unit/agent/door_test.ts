@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Door, type Guest, HEAD_BYTES, UNNUMBERED } from "../../../core/agent/interconnect/door.ts";
+import { Door, type Guest, HEAD_BYTES, UNNUMBERED } from "../../../core/agent/interconnect/packet_filter.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 
 const KEY = new TextEncoder().encode("k".repeat(64));

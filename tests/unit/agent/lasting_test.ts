@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { AgentView } from "../../../core/agent/agent_view.ts";
-import { Lasting } from "../../../core/agent/lasting.ts";
+import type { AgentView } from "../../../core/agent/view.ts";
+import { Lasting } from "../../../core/agent/status_ages.ts";
 import { toldView } from "../../../core/sentences/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { Stage } from "../../scenarios/stage.ts";

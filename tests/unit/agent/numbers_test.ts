@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { recordsIn } from "../../../core/agent/history/record_schema.ts";
 import { commitFile, prepareFile } from "../../../core/agent/apply/questions.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
-import { packSign, type SignPacket, unpackSign } from "../../../core/agent/interconnect/sign_packet.ts";
+import { packSign, type SignPacket, unpackSign } from "../../../core/agent/interconnect/beacon_packet.ts";
 import { preflightAnswer, preflightQuestion } from "../../../core/agent/peer_questions.ts";
 import { durableSchema } from "../../../core/agent/schemas.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Allowance } from "../../../core/base/allowance.ts";
+import { Allowance } from "../../../core/base/token_bucket.ts";
 import { Refusals } from "../../../core/agent/interconnect/refusals.ts";
 import type { Happening, Trouble } from "../../../core/cluster/reasons/happening.ts";
 

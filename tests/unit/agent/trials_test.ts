@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { Door } from "../../../core/agent/interconnect/door.ts";
+import { Door } from "../../../core/agent/interconnect/packet_filter.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
-import { Trials } from "../../../core/agent/interconnect/trials.ts";
+import { Trials } from "../../../core/agent/interconnect/unproven_incarnations.ts";
 
 const PLACES = 4;
 const TURN_MS = 5_000;

@@ -4,7 +4,7 @@ import { renderDropIns } from "../../../core/cli/drop_in_text.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
 import { styleFor } from "../../../core/cli/style.ts";
-import type { DropInState } from "../../../core/host/drop_in.ts";
+import type { DropInState } from "../../../core/drop_ins/drop_in.ts";
 
 const WELL: DropInState = {
   type: "port443",

@@ -1,9 +1,9 @@
 /** A server that is there but not understood: each cause is named wherever somebody looks, and never as silence. */
 import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/agent.ts";
-import type { SignPacket } from "../../../core/agent/interconnect/sign_packet.ts";
-import { packSign } from "../../../core/agent/interconnect/sign_packet.ts";
-import { type Origin, Signs, type Unclear } from "../../../core/agent/interconnect/signs.ts";
+import type { SignPacket } from "../../../core/agent/interconnect/beacon_packet.ts";
+import { packSign } from "../../../core/agent/interconnect/beacon_packet.ts";
+import { type Origin, Signs, type Unclear } from "../../../core/agent/interconnect/beacons.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { reportOf } from "../../../core/http/status_report.ts";
 import { renderReport } from "../../../core/cli/status/text.ts";

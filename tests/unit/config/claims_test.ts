@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { ConfigError } from "../../../core/config/problem.ts";
-import { DropIns } from "../../../core/host/drop_ins.ts";
+import { DropIns } from "../../../core/drop_ins/drop_ins.ts";
 import { createOs } from "../../../core/os/mod.ts";
 import { ocfFamily } from "../../../plugins/ocf/family.ts";
 import { builtIns } from "../../../plugins/mod.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { Cell } from "../../../core/host/cell.ts";
-import { Flow } from "../../../core/host/flow.ts";
-import type { HostProcess } from "../../../core/host/host_process.ts";
+import { Cell } from "../../../core/drop_ins/host_supervisor.ts";
+import { Flow } from "../../../core/drop_ins/flow_limit.ts";
+import type { HostProcess } from "../../../core/drop_ins/host_process.ts";
 
 const fakeHost = () => ({ close: () => Promise.resolve() }) as unknown as HostProcess;
 

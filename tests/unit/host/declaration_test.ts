@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { MonitorPlugin } from "../../../core/plugin/contract.ts";
-import { type Declaration, declarationOf, incompatibility, optionSpecs } from "../../../core/host/declaration.ts";
+import { type Declaration, declarationOf, incompatibility, optionSpecs } from "../../../core/drop_ins/declaration.ts";
 
 const PLUGIN: MonitorPlugin = {
   kind: "monitor",

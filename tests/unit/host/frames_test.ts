@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { encodeFrame, FrameReader, MAX_FRAME_BYTES } from "../../../core/host/frames.ts";
+import { encodeFrame, FrameReader, MAX_FRAME_BYTES } from "../../../core/drop_ins/frames.ts";
 
 const HEAD = Uint8Array.from({ length: 16 }, (_, index) => index % 3 === 0 ? 7 : index);
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { decisiveVariable, mayRun, permissionKey, permissionsOf } from "../../../core/host/permissions.ts";
+import { decisiveVariable, mayRun, permissionKey, permissionsOf } from "../../../core/drop_ins/permissions.ts";
 import { DEFAULT_SETTINGS } from "../../../core/plugin/settings.ts";
 
 Deno.test("permissions: by default the network, its own folders, and nothing else", () => {

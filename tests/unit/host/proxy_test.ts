@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { Declaration } from "../../../core/host/declaration.ts";
-import { proxyOf } from "../../../core/host/proxy.ts";
-import { errorOf, failureOf } from "../../../core/host/failure.ts";
+import type { Declaration } from "../../../core/drop_ins/declaration.ts";
+import { proxyOf } from "../../../core/drop_ins/proxy.ts";
+import { errorOf, failureOf } from "../../../core/drop_ins/failure.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { PluginError } from "../../../core/plugin/plugin_error.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Turns } from "../../../core/host/turns.ts";
+import { Turns } from "../../../core/drop_ins/spawn_queue.ts";
 
 /** The effect of a program's start on the thread. */
 function holdUp(ms: number): void {

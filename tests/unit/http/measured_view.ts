@@ -1,5 +1,5 @@
 import type { AgentView } from "../../../core/agent/agent.ts";
-import type { DropInState } from "../../../core/host/drop_in.ts";
+import type { DropInState } from "../../../core/drop_ins/drop_in.ts";
 import { viewOf } from "./agent_view.ts";
 
 /** A status with what the metrics look at. */

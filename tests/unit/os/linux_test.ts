@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import * as commands from "../../../core/os/linux_commands.ts";
-import { linuxPowerLines } from "../../../core/os/linux_power.ts";
+import * as commands from "../../../core/os/linux/commands.ts";
+import { linuxPowerLines } from "../../../core/os/linux/power.ts";
 import {
   parseDetection,
   parseIpAddr,
   parseNeighbour,
   parsePing,
   parseServiceState,
-} from "../../../core/os/linux_output.ts";
+} from "../../../core/os/linux/ip_output.ts";
 
 const IP_ADDR = `[{"ifindex":1,"ifname":"lo","flags":["LOOPBACK","UP","LOWER_UP"],"link_type":"loopback",
 "address":"00:00:00:00:00:00","addr_info":[{"family":"inet","local":"127.0.0.1","prefixlen":8,"scope":"host"},

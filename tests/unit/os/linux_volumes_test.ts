@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { LinuxVolumes } from "../../../core/os/linux_volumes.ts";
-import { escaped, parseMounts } from "../../../core/os/mount_table.ts";
+import { LinuxVolumes } from "../../../core/os/linux/volumes.ts";
+import { escaped, parseMounts } from "../../../core/os/linux/mount_table.ts";
 import { inFolder } from "../agent/helpers.ts";
 
 Deno.test("linux: the table of mounts, with names that have blanks, and disks that became read-only", () => {

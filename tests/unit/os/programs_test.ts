@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { programBegun, startingFor, watchPrograms } from "../../../core/os/programs.ts";
-import { turnToStart } from "../../../core/os/turns.ts";
+import { turnToStart } from "../../../core/os/spawn_pacing.ts";
 
 Deno.test("programs: a switch hears of those of its group, and of those that no other switch hears of", async () => {
   const heard: string[] = [];

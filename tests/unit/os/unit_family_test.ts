@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { healthOf, inStopOrder, kinOf, parseUnits, reached, type Unit } from "../../../core/os/unit_family.ts";
-import { bootStarters, holdCommand } from "../../../core/os/unit_order.ts";
+import { healthOf, inStopOrder, kinOf, parseUnits, reached, type Unit } from "../../../core/os/linux/unit_family.ts";
+import { bootStarters, holdCommand } from "../../../core/os/linux/unit_order.ts";
 
 /** A unit as `systemctl show` prints it; `;` ends a line. */
 const unit = (id: string, lines: string) =>

@@ -4,8 +4,8 @@ import { readerIn, writerIn } from "../../../core/base/windows_rights.ts";
 import { newAddressRow } from "../../../core/os/windows/addresses.ts";
 import { uuidIn } from "../../../core/os/windows/machine.ts";
 import { ipIn, socketAddress } from "../../../core/os/windows/socket_address.ts";
-import { commandLine } from "../../../core/win32/command_line.ts";
-import { parseRights, type Rights } from "../../../core/win32/security.ts";
+import { commandLine } from "../../../core/os/windows/win32/command_line.ts";
+import { parseRights, type Rights } from "../../../core/os/windows/win32/security.ts";
 
 const hex = (text: string) => Uint8Array.fromHex(text.replace(/\s/g, ""));
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { without } from "../../../core/base/given.ts";
+import { without } from "../../../core/base/defined.ts";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { MonitorPlugin, PluginKind } from "../../../core/plugin/contract.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Event, WitnessOutcome } from "../../../core/cluster/events.ts";
 import { Machine } from "../../../core/simulation/machine.ts";
 import { PROMPT } from "../../../core/simulation/witness_store.ts";
-import { CALM } from "../../../core/simulation/manners.ts";
+import { CALM } from "../../../core/simulation/conditions.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 

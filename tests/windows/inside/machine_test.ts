@@ -5,7 +5,7 @@ import { programOf } from "../../../core/os/windows/processes.ts";
 import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
 import { MEMBERS_KEY, serviceMembers } from "../../../core/os/windows/service_members.ts";
 import { SERVICES_KEY } from "../../../core/os/windows/services.ts";
-import { readTexts, writeValue } from "../../../core/win32/registry.ts";
+import { readTexts, writeValue } from "../../../core/os/windows/win32/registry.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";
 
 test("the adapters are those that the lab has made", async () => {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { writeCommand } from "../../../core/os/simulated_commands.ts";
+import { writeCommand } from "../../../core/os/simulated/commands.ts";
 import { ticks } from "../../../core/os/switch_lines.ts";
 import { uptimeMs } from "../../../core/os/uptime.ts";
-import { startHost } from "../../../core/host/host_child.ts";
+import { startHost } from "../../../core/drop_ins/host_child.ts";
 import { Job, killProgram } from "../../../core/os/windows/jobs.ts";
 import { withProcess } from "../../../core/os/windows/processes.ts";
-import { library, wide } from "../../../core/win32/library.ts";
+import { library, wide } from "../../../core/os/windows/win32/library.ts";
 import { programFinding } from "../../../core/plugin/program_finding.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";
 

@@ -1,0 +1,108 @@
+/**
+ * The parts that an agent asks besides the other servers: the tie-breakers, the witness, the fence, and EC2 about
+ * the instances. A drill can isolate this server from all of them.
+ *
+ * @module
+ */
+import type { Event } from "../cluster/events.ts";
+import type { LastHeard } from "../cluster/queries.ts";
+import type { Reason } from "../cluster/reasons.ts";
+import type { Unprepared } from "../cluster/reasons/happening.ts";
+import type { Timing } from "../cluster/timing.ts";
+import type { ClusterConfig } from "../config/config.ts";
+import type { AgentParts } from "./agent_parts.ts";
+import type { Clock } from "./clock.ts";
+import type { Contexts } from "./contexts.ts";
+import type { Isolation } from "./drill/isolation.ts";
+import { type FenceAnswer, FenceRunner } from "./power/fence_runner.ts";
+import { InstanceWatch } from "./power/instance_watch.ts";
+import type { ClusterMark } from "./votes/cluster_mark.ts";
+import { TieBreakers } from "./votes/tie_breakers.ts";
+import { WitnessRunner } from "./votes/witness_runner.ts";
+
+/** The surroundings of this part. */
+interface OutsidePorts {
+  contexts: Contexts;
+  clock: Pick<Clock, "nowMs">;
+  isolation: Isolation;
+  marks: ClusterMark;
+  /** Returns the timing that the cluster uses now. */
+  timing(): Timing;
+  lastHeard(server: string): LastHeard | undefined;
+  handle(event: Event): void;
+  record(reasons: readonly Reason[]): void;
+}
+
+/** Tie-breakers, witness and fence of one agent. */
+export class Outside {
+  readonly tieBreakers: TieBreakers;
+  readonly witness: WitnessRunner | undefined;
+  readonly fencing: FenceRunner;
+  readonly instances: InstanceWatch | undefined;
+  readonly #stop = new AbortController();
+  #watching: Promise<void> | undefined;
+
+  constructor(
+    { config, server, noPower }: Pick<AgentParts, "config" | "server" | "noPower">,
+    { contexts, clock, isolation, marks, timing, lastHeard, handle, record }: OutsidePorts,
+  ) {
+    const servers = config.servers.map(({ name }) => name);
+    const others = servers.filter((name) => name !== server);
+    this.tieBreakers = new TieBreakers(
+      config,
+      contexts,
+      {
+        answer(startedMs, reached, message) {
+          // An answer to a question from that time would not have come.
+          const cut = isolation.since(startedMs);
+          const said = cut ? "a drill isolates this server" : message;
+          handle({ type: "tie-breaker", startedMs, reached: reached && !cut, message: said });
+        },
+        record,
+      },
+      () => clock.nowMs(),
+      () => timing().intervalMs,
+    );
+    this.witness = config.witness &&
+      new WitnessRunner(config.witness, config.cluster, servers, contexts, handle, isolation.now, marks);
+    const fenced = (answer: FenceAnswer) => handle({ type: "fenced", ...answer });
+    // Right after an isolation nobody has been heard yet, and a stop would hit a server that is well.
+    const deaf = () => isolation.since(clock.nowMs() - timing().detectionMs);
+    this.fencing = new FenceRunner(config.fence, others, contexts, { fenced, record }, noPower, deaf);
+    const ports = { contexts, lastHeard, isolated: isolation.now, handle };
+    this.instances = config.aws.watchInstances && new InstanceWatch(others, ports);
+  }
+
+  /** Their latest answers, for the status. */
+  get view() {
+    return {
+      tieBreakers: this.tieBreakers.states,
+      fence: this.fencing.state,
+      witness: this.witness?.state ?? null,
+      instances: this.instances?.view ?? null,
+    };
+  }
+
+  /** Goes on with the servers, the fence and the witness of another file. */
+  change({ servers: all, fence, witness }: ClusterConfig, server: string): void {
+    const servers = all.map(({ name }) => name);
+    const others = servers.filter((name) => name !== server);
+    if (witness) this.witness?.change(witness, servers);
+    this.fencing.change(fence, others);
+    if (this.instances) this.instances.others = others;
+  }
+
+  /** Begins to ask. Resolves with the reason if the witness could not be prepared. */
+  start(): Promise<Unprepared | undefined> {
+    this.tieBreakers.start();
+    this.fencing.start();
+    this.#watching = this.instances?.run(this.#stop.signal);
+    return this.witness?.prepare() ?? Promise.resolve(undefined);
+  }
+
+  /** Ends all questions. Resolves when they have ended. */
+  async close(): Promise<void> {
+    this.#stop.abort(new DOMException("the agent stops", "AbortError"));
+    await Promise.all([this.tieBreakers.close(), this.witness?.close(), this.fencing.close(), this.#watching]);
+  }
+}

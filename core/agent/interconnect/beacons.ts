@@ -1,0 +1,226 @@
+/**
+ * Finds servers that are there but not understood. It looks at packets from their addresses that can't be read, at
+ * packets in their name from elsewhere, and at the signs of life that servers send each other where heartbeats don't
+ * arrive. The engine (`core/cluster/protocol/presence.ts`) is told of each server and cause at most ten times a second.
+ *
+ * @module
+ */
+import type { Event } from "../../cluster/events.ts";
+import type { Heartbeat, Moment } from "../../cluster/protocol/message.ts";
+import type { Obscurity } from "../../cluster/reasons/why.ts";
+import { previewSender, RUNS_THE_PREVIEW } from "../../compat/preview_packet.ts";
+import type { Endpoint } from "../../plugin/options.ts";
+import type { KeyRing } from "../keys/key_ring.ts";
+import { momentOf, packSign, type SignPacket, unpackSign } from "./beacon_packet.ts";
+
+/** An event for the engine about something that was not understood. */
+export type Unclear = Extract<Event, { type: "unclear" }>;
+
+/** The origin of a packet. */
+export interface Origin extends Endpoint {
+  /** The rank of the own address at which it arrived. */
+  path: number;
+}
+
+/** The settings of the signs. */
+export interface SignsSettings {
+  cluster: string;
+  me: string;
+  keys: Pick<KeyRing, "for" | "accepted">;
+  peers: ReadonlyMap<string, readonly Endpoint[]>;
+  /** Lets a new machine ask over the channel. */
+  invite?(host: string): void;
+  /** Sends a packet to a server over every path. */
+  post(server: string, packet: Uint8Array): void;
+  /** Sends a packet back to the origin of one that names `server` as its sender. */
+  reply(server: string, origin: Origin, packet: Uint8Array): void;
+  onUnclear(event: Unclear): void;
+}
+
+/** The number of heartbeats in a row that may stay without an acknowledgement before a sign goes with the next. */
+const UNANSWERED = 3;
+/** Heartbeats up to this size pass wherever signs pass. */
+const SMALL_BYTES = 500;
+/** The interval between two events of one kind. */
+const PAUSE_MS = 100;
+
+/** Sends and reads the signs of one server. */
+export class Signs {
+  /** The number of heartbeats since the last acknowledgement. */
+  readonly #unanswered = new Map<string, number>();
+  /** The latest heartbeat of each server that was understood. */
+  readonly #arrived = new Map<string, Moment>();
+  /** The first sign of each server since then. Its heartbeat may only be a little late. */
+  readonly #first = new Map<string, Moment>();
+  /** The latest authentic message of each server. */
+  readonly #heard = new Map<string, Moment>();
+  /** Servers that were heard from exactly where the file has them. Only a server at that place may use their name. */
+  readonly #settled = new Set<string>();
+  readonly #toldMs = new Map<string, number>();
+  /** Address of a machine -> the servers of the file that are there. */
+  readonly #byHost = new Map<string, string[]>();
+
+  constructor(private readonly settings: SignsSettings) {
+    this.follow();
+  }
+
+  /** Follows the addresses of the other servers. */
+  follow(): void {
+    this.#byHost.clear();
+    for (const [server, endpoints] of this.settings.peers) {
+      for (const host of new Set(endpoints.map((one) => one.host))) {
+        this.#byHost.set(host, [...this.#byHost.get(host) ?? [], server]);
+      }
+    }
+  }
+
+  /** Notes a heartbeat of `bytes` bytes to a server. If the server does not acknowledge those, a sign goes with it. */
+  sent(server: string, { incarnation, sentMs }: Heartbeat, bytes: number): void {
+    const unanswered = (this.#unanswered.get(server) ?? 0) + 1;
+    this.#unanswered.set(server, unanswered);
+    if (unanswered <= UNANSWERED || bytes <= SMALL_BYTES) return;
+    const echo = this.#heard.get(server) ?? null;
+    this.settings.post(server, this.#pack(server, { kind: "here", moment: { incarnation, sentMs }, echo, bytes }));
+  }
+
+  /** Notes a heartbeat that was understood. `incarnation` is the one of this server. */
+  heard({ from, incarnation, sentMs, acks }: Heartbeat, origin: Endpoint, own: string | undefined): void {
+    this.#heard.set(from, { incarnation, sentMs });
+    this.#arrived.set(from, { incarnation, sentMs });
+    this.#first.delete(from);
+    if (this.#isExact(from, origin)) this.#settled.add(from);
+    const ack = acks[this.settings.me];
+    if (ack?.taken && ack.incarnation === own) this.#unanswered.set(from, 0);
+  }
+
+  /** Takes a packet that is a sign, or says so. Returns true if it is one of a server of this cluster. */
+  takeSign(bytes: Uint8Array, key: Uint8Array, origin: Origin): boolean {
+    const { cluster, me, peers } = this.settings;
+    const sign = unpackSign(key, cluster, me, bytes);
+    if (!sign || sign.kind === "release" || !peers.has(sign.from)) return false;
+    this.#readSign(sign, origin);
+    return true;
+  }
+
+  #readSign(sign: Exclude<SignPacket, { kind: "release" }>, origin: Origin): void {
+    const { me } = this.settings;
+    if (sign.kind === "knock") return this.settings.invite?.(origin.host);
+    if (sign.kind === "name") {
+      const message =
+        `its cluster.yaml has ${me} elsewhere than at ${sign.at}, from where this one sends: two machines ` +
+        `call themselves ${me}, or the two files differ`;
+      this.#reportUnclear(sign.from, "name", message, { echo: momentOf(sign.echo) });
+      return;
+    }
+    if (this.elsewhere(sign.from, sign.moment, origin)) return;
+    this.#heard.set(sign.from, momentOf(sign.moment));
+    if (this.#isAccompanied(sign.from, sign.moment)) return;
+    const message = `small packets of it arrive, its heartbeats of ${sign.bytes} bytes don't: the path from ` +
+      `${origin.host} loses large ones (MTU)`;
+    this.#reportUnclear(sign.from, "size", message, {
+      moment: momentOf(sign.moment),
+      ...(sign.echo ? { echo: momentOf(sign.echo) } : {}),
+    });
+  }
+
+  /**
+   * Returns true if the heartbeats of a server come, but it does not know that yet, as at a start: then they say more.
+   * A sign only counts by itself if the heartbeat of the sign before it has not come by now, because any packet may be
+   * lost.
+   */
+  #isAccompanied(from: string, { incarnation, sentMs }: Moment): boolean {
+    const [arrived, first] = [this.#arrived.get(from), this.#first.get(from)];
+    if (arrived?.incarnation === incarnation && arrived.sentMs >= sentMs) return true;
+    if (first?.incarnation === incarnation) return sentMs <= first.sentMs;
+    this.#first.set(from, { incarnation, sentMs });
+    return true;
+  }
+
+  /**
+   * Notes a packet that could not be read; `why` gives the reason. If it came from the address of a server of the file,
+   * that server is there.
+   */
+  unread(cause: Obscurity, why: string, { host, port }: Endpoint): void {
+    // Strangers are sorted out first, because they may send any number of packets.
+    const servers = this.#byHost.get(host);
+    if (!servers) return;
+    for (const server of this.#at(servers, { host, port })) {
+      const message = cause === "key"
+        ? `what comes from ${host} is signed with another key, or for another cluster`
+        : `what comes from ${host} can't be read: ${why}`;
+      this.#reportUnclear(server, cause, message);
+    }
+  }
+
+  /** Notes a packet with the mark of another version of Baton. */
+  otherVersion(packet: Uint8Array, origin: Endpoint): void {
+    const { cluster, me, keys, peers } = this.settings;
+    // Once every server was understood, such a packet is not worth a hash.
+    const from = this.#arrived.size < peers.size ? previewSender(packet, keys.accepted, cluster, me) : undefined;
+    if (from === undefined || !peers.has(from)) {
+      return this.unread("content", "it is of another version of Baton", origin);
+    }
+    this.#reportUnclear(from, "content", RUNS_THE_PREVIEW, { blind: true });
+  }
+
+  /**
+   * Returns true if an authentic message in the name of `from` comes from another place than that server: a second
+   * server has its name. That one is told so, because nobody else sends anything to it.
+   */
+  elsewhere(from: string, moment: Moment, origin: Origin): boolean {
+    const known = this.settings.peers.get(from) ?? [];
+    if (this.#isExact(from, origin)) return false;
+    // If only the port differs, a relay between the two may have translated it.
+    if (known.some(({ host }) => host === origin.host) && !this.#settled.has(from)) return false;
+    const at = place(origin);
+    const message = `a second server that calls itself ${from} sends from ${at}; cluster.yaml has ${from} at ` +
+      this.#places(known);
+    if (this.#reportUnclear(from, "name", message)) {
+      this.settings.reply(from, origin, this.#pack(from, { kind: "name", echo: momentOf(moment), at }));
+    }
+    return true;
+  }
+
+  #pack(to: string, sign: DistributiveOmit<SignPacket, "cluster" | "from" | "to">): Uint8Array {
+    const { keys, cluster, me } = this.settings;
+    return packSign(keys.for(to), { cluster, from: me, to, ...sign });
+  }
+
+  #isExact(server: string, { host, port }: Endpoint): boolean {
+    return (this.settings.peers.get(server) ?? []).some((one) => one.host === host && one.port === port);
+  }
+
+  /**
+   * Returns the servers that may have sent a packet, by its source: the one at that very place, or else all on that
+   * machine.
+   */
+  #at(servers: readonly string[], origin: Endpoint): readonly string[] {
+    const exact = servers.find((server) => this.#isExact(server, origin));
+    return exact === undefined ? servers : [exact];
+  }
+
+  #reportUnclear(
+    server: string,
+    cause: Obscurity,
+    message: string,
+    more: Pick<Unclear, "moment" | "echo" | "blind"> = {},
+  ): boolean {
+    // Packets without the key must not take the turn of those that make this server yield.
+    const key = `${more.blind ? "blind" : cause} ${server}`;
+    const nowMs = performance.now();
+    if (nowMs - (this.#toldMs.get(key) ?? -Infinity) < PAUSE_MS) return false;
+    this.#toldMs.set(key, nowMs);
+    this.settings.onUnclear({ type: "unclear", server, cause, message, ...more });
+    return true;
+  }
+
+  #places(endpoints: readonly Endpoint[]): string {
+    return endpoints.map(place).join(" and ");
+  }
+}
+
+type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
+
+function place({ host, port }: Endpoint): string {
+  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}

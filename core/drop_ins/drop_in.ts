@@ -1,0 +1,145 @@
+import { join } from "node:path";
+import type { PluginContext, PluginKind } from "../plugin/contract.ts";
+import type { PluginSettings } from "../plugin/settings.ts";
+import type { Cell } from "./host_supervisor.ts";
+import type { Declaration } from "./declaration.ts";
+import type { CallFacts } from "./protocol.ts";
+
+/** The parts of the context that only some calls have. */
+type ContextExtras = Pick<CallFacts, "reason" | "epoch" | "lostServer" | "target" | "targetOptions" | "thorough"> & {
+  everywhere?: ReadonlyMap<string, Record<string, unknown>>;
+};
+
+/** The latest misbehaviour of a drop-in. */
+export interface Misdeed {
+  /** The wall clock time, ISO 8601. */
+  time: string;
+  reason: string;
+  count: number;
+}
+
+/** The state of a drop-in, for the status. */
+export interface DropInState {
+  type: string;
+  kind: PluginKind;
+  file: string;
+  /** The process that it runs in; null when it has none. */
+  pid: number | null;
+  /** True when it does not share its process. */
+  alone: boolean;
+  /** The memory of that process; null when it can't be determined. */
+  memoryMb: number | null;
+  cpuMs: number | null;
+  calls: number;
+  failures: number;
+  latestMs: number | null;
+  longestMs: number | null;
+  misdeed: Misdeed | null;
+  /** The reason why the current version of its file is not in use; null when it is. */
+  outdated: string | null;
+}
+
+/** A drop-in of one agent. */
+export class DropIn {
+  calls = 0;
+  failures = 0;
+  latestMs: number | null = null;
+  longestMs: number | null = null;
+  misdeed: Misdeed | null = null;
+  outdated: string | null = null;
+  /** The declaration with which the configuration was read. */
+  declaration!: Declaration;
+  /** The declaration of a later version that has taken its place. A later file may use its options. */
+  latest: Declaration | undefined;
+  /** Options that were added by the version in use, with their defaults. */
+  added: Record<string, unknown> = {};
+  /** Its files, and their fingerprint when they were loaded. */
+  files: string[] = [];
+  fingerprint = "";
+  /** The latest fingerprint that was rejected, or that is still changing. */
+  seen = "";
+
+  #folderMade = false;
+
+  constructor(
+    readonly type: string,
+    readonly kind: PluginKind,
+    readonly file: string,
+    readonly settings: PluginSettings,
+    public cell: Cell,
+  ) {}
+
+  /**
+   * True for checks, which share a process. A drop-in that decides about a group has its own, so that no check can
+   * delay it.
+   */
+  get shares(): boolean {
+    return this.kind === "monitor";
+  }
+
+  /** Its own folder. */
+  get folder(): string | undefined {
+    const { stateDir } = this.settings;
+    return stateDir === undefined ? undefined : join(stateDir, ...(this.shares ? ["monitors"] : []), this.type);
+  }
+
+  /** Creates its folder once. If that fails, the drop-in reports it when it writes there. */
+  async makeFolder(): Promise<void> {
+    if (this.#folderMade || this.folder === undefined) return;
+    this.#folderMade = true;
+    await Deno.mkdir(this.folder, { recursive: true, mode: 0o700 }).catch(() => {});
+  }
+
+  /** Records the end of a call. */
+  ended(startedMs: number, well: boolean): void {
+    this.calls += 1;
+    if (!well) this.failures += 1;
+    this.latestMs = Math.round(performance.now() - startedMs);
+    this.longestMs = Math.max(this.longestMs ?? 0, this.latestMs);
+  }
+
+  /** Records that it misbehaved. */
+  wrong(reason: string): void {
+    this.misdeed = { time: new Date().toISOString(), reason, count: (this.misdeed?.count ?? 0) + 1 };
+  }
+
+  /** Returns the parts of a context that the plugin gets. */
+  facts(context: PluginContext): CallFacts {
+    const { options, name, server, group, environment, servers, leaseRemainingMs } = context;
+    const { everywhere, targetOptions, ...more } = context as unknown as ContextExtras;
+    const leftMs = leaseRemainingMs?.();
+    const facts: CallFacts = {
+      options: { ...this.added, ...options },
+      name,
+      server,
+      group,
+      servers: servers && [...servers],
+      // JSON has no infinite numbers.
+      leaseLeftMs: leftMs === Infinity ? undefined : leftMs,
+      environment: environment && { ...environment },
+      folder: this.folder,
+      reason: more.reason,
+      epoch: more.epoch,
+      lostServer: more.lostServer,
+      target: more.target,
+      targetOptions: targetOptions && { ...this.added, ...targetOptions },
+      thorough: more.thorough,
+      everywhere: everywhere && [...everywhere].map(([each, values]) => [each, { ...this.added, ...values }]),
+    };
+    // JSON drops undefined values.
+    return facts;
+  }
+}
+
+/** Returns a text that changes whenever one of the files does. */
+export async function fingerprintOf(files: readonly string[]): Promise<string> {
+  const seen = await Promise.all(files.map(async (file) => {
+    try {
+      const { mtime, size } = await Deno.stat(file);
+      return `${mtime?.getTime() ?? 0}/${size}`;
+    } catch {
+      return "missing";
+    }
+  }));
+  return seen.join(" ");
+}

@@ -1,0 +1,352 @@
+/**
+ * The drop-ins of one agent: assigns them to hosts, and isolates those that misbehave.
+ *
+ * Checks with the same permissions share a host; every resource, tie-breaker and fence has its own. A host that
+ * misbehaves is killed at once, with everything that it has started. The drop-in that caused it then gets a host of its
+ * own. If the cause is not known, the drop-ins whose code was running (or all of them, if none was) are divided into
+ * two hosts, again and again until the culprit is alone.
+ *
+ * @module
+ */
+import type { Happening } from "../cluster/reasons/happening.ts";
+import { dirname } from "node:path";
+import type { Plugin, PluginContext, PluginKind, PluginLog } from "../plugin/contract.ts";
+import { every } from "../base/callbacks.ts";
+import { until } from "../base/deadline.ts";
+import { pause } from "../base/pause.ts";
+import { Fault } from "../base/fault.ts";
+import { DEFAULT_SETTINGS, NOTHING_ALLOWED, type PluginSettings } from "../plugin/settings.ts";
+import { importedFiles } from "../plugin/stripped_copy.ts";
+import { Cell } from "./host_supervisor.ts";
+import { DropIn, type DropInState, fingerprintOf } from "./drop_in.ts";
+import { HostProcess } from "./host_process.ts";
+import { hostParts, realPath } from "./host_parts.ts";
+import { NewVersions } from "./new_versions.ts";
+import { permissionKey } from "./permissions.ts";
+import { proxyOf } from "./proxy.ts";
+import { Turns } from "./spawn_queue.ts";
+import { type Usage, usageOf } from "./usage.ts";
+
+/** The parts of the program that drop-ins need. */
+export interface DropInsParts {
+  log: (name: string) => PluginLog;
+  /** Receives every event that an operator should know. */
+  report?: (happening: Happening) => void;
+  /** The command line of a host; absent: this program. */
+  command?: readonly [string, ...string[]];
+  /** Throws when one of these files should not be run. Absent: every file is run. */
+  trust?: (type: string, files: readonly string[]) => Promise<void>;
+  /** The time limit for loading a drop-in, in milliseconds. */
+  loadMs?: number;
+}
+
+/** The default time limit for loading a drop-in, in milliseconds. */
+const LOAD_MS = 10_000;
+/** The time between two checks for new versions of the files, in milliseconds. */
+const WATCH_MS = 2_000;
+/** The time between two checks of the hosts' memory, in milliseconds. */
+const MEASURE_MS = 250;
+/** The longest pause before the host of a drop-in that decides about a group restarts, in milliseconds. */
+const URGENT_PAUSE_MS = 1_000;
+/** The time that a replaced host gets to finish its calls, in milliseconds. */
+const RETIRE_MS = 60_000;
+
+/** The drop-ins of one agent. */
+export class DropIns {
+  /** Receives what an operator should know; may be set later. */
+  report: (happening: Happening) => void;
+  readonly #cells = new Set<Cell>();
+  readonly #types = new Map<string, DropIn>();
+  readonly #hosts = new Set<HostProcess>();
+  readonly #usage = new Map<number, Usage>();
+  readonly #stop = new AbortController();
+  readonly #timers: ReturnType<typeof setInterval>[] = [];
+  readonly #retiring = new Set<Promise<void>>();
+  /** The order of the requests to the machine. Those that decide about a group do not wait for those of checks. */
+  readonly #turns = { checks: new Turns(), decisions: new Turns() };
+  readonly #versions = new NewVersions({
+    dropIns: () => this.#types.values(),
+    start: (cell) => this.#start(cell),
+    request: (dropIn) => this.#request(dropIn),
+    trust: (dropIn) => this.#trust(dropIn),
+    within: () => this.#within(),
+    retire: (host) => this.#retire(host),
+    report: (happening) => this.report(happening),
+    stop: this.#stop.signal,
+  });
+  #measures = false;
+  #watching: Promise<void> = Promise.resolve();
+  #measuring: Promise<void> = Promise.resolve();
+
+  constructor(private readonly parts: DropInsParts) {
+    this.report = parts.report ?? (() => {});
+  }
+
+  /** Loads a drop-in: a `DropInLoader`. */
+  readonly load = async (type: string, kind: PluginKind, file: string, settings: PluginSettings): Promise<Plugin> => {
+    await this.#trust({ type, file });
+    const known = this.#types.get(type);
+    if (known) return this.#proxy(known, kind);
+    this.#measure();
+    const dropIn = new DropIn(type, kind, file, settings, this.#cellFor(kind, file, settings));
+    dropIn.cell.types.add(type);
+    this.#types.set(type, dropIn);
+    try {
+      const host = await dropIn.cell.host();
+      const { declaration, files } = await host.load(this.#request(dropIn), this.#within());
+      dropIn.declaration = declaration;
+      dropIn.files = files;
+      dropIn.fingerprint = dropIn.seen = await fingerprintOf(files);
+    } catch (error) {
+      // A drop-in that hangs while it is loaded must not delay its neighbours.
+      if (error instanceof Fault) dropIn.cell.running?.fall(error.message, type);
+      dropIn.cell.types.delete(type);
+      this.#types.delete(type);
+      throw error;
+    }
+    return this.#proxy(dropIn, kind);
+  };
+
+  /** Loads a drop-in of any kind to inspect it. It can't be called. */
+  async describe(type: string, file: string): Promise<Plugin> {
+    this.#measure();
+    const cell = new Cell(`describe ${file}`, (of) => this.#start(of));
+    const settings = { ...DEFAULT_SETTINGS, allow: NOTHING_ALLOWED };
+    const dropIn = new DropIn(type, "monitor", file, settings, cell);
+    const host = await this.#startFor(dropIn, cell);
+    try {
+      const { declaration } = await host.load({ type, kind: "any", file, baseDir: dirname(file) }, this.#within());
+      return proxyOf(type, declaration, () => Promise.reject(new Error(`${type} was loaded for inspection only`)));
+    } finally {
+      // Otherwise, inspecting a folder would leave as many processes as there are files.
+      await host.close();
+    }
+  }
+
+  /** Starts to watch the files for new versions. */
+  watch(everyMs = WATCH_MS): void {
+    this.#timers.push(every("the look at the files of drop-ins", everyMs, () => {
+      this.#watching = this.#watching.then(() => this.#versions.look()).catch(() => {});
+    }));
+  }
+
+  /** Loads the new versions at once, because `baton apply` has written their files whole. */
+  renew(): Promise<void> {
+    return this.#watching = this.#watching.then(() => this.#versions.look(true)).catch(() => {});
+  }
+
+  /** Returns the state of every drop-in. */
+  states(): DropInState[] {
+    return [...this.#types.values()].map((dropIn) => {
+      const { type, kind, file, calls, failures, latestMs, longestMs, misdeed, outdated, cell } = dropIn;
+      const usage = cell.running ? this.#usage.get(cell.running.pid) : undefined;
+      return {
+        type,
+        kind,
+        file,
+        pid: cell.running?.pid || null,
+        alone: cell.types.size === 1,
+        memoryMb: usage?.memoryMb ?? null,
+        cpuMs: usage?.cpuMs ?? null,
+        calls,
+        failures,
+        latestMs,
+        longestMs,
+        misdeed,
+        outdated,
+      };
+    });
+  }
+
+  /** Ends all hosts. */
+  async close(): Promise<void> {
+    this.#stop.abort(new DOMException("the agent stops", "AbortError"));
+    for (const timer of this.#timers) clearInterval(timer);
+    await Promise.all([...this.#cells].map((cell) => cell.close()));
+    await Promise.all([this.#watching, this.#measuring, ...this.#retiring]);
+    await Promise.all([...this.#hosts].map((host) => host.close()));
+    await Promise.all([this.#turns.checks.idle(), this.#turns.decisions.idle()]);
+  }
+
+  /**
+   * Throws when the drop-in, or a file that it imports, should not be run. Checked before it runs, because code that
+   * has run could hide that.
+   */
+  async #trust({ type, file }: Pick<DropIn, "type" | "file">): Promise<void> {
+    await this.parts.trust?.(type, await importedFiles(file));
+  }
+
+  #proxy(dropIn: DropIn, kind: PluginKind): Plugin {
+    const { type, latest: declaration = dropIn.declaration, file } = dropIn;
+    if (declaration.kind !== kind) throw new Error(`${file}: ${type} is a ${declaration.kind}, not a ${kind}`);
+    return proxyOf(type, declaration, (method, context, args) => this.#call(dropIn, method, context, args));
+  }
+
+  async #call(dropIn: DropIn, method: string, context: PluginContext | undefined, args: unknown[]): Promise<unknown> {
+    const signal = context?.signal ?? this.#within();
+    signal.throwIfAborted();
+    const startedMs = performance.now();
+    let well = false;
+    try {
+      const { cell, type } = dropIn;
+      // A caller that gives up earlier does not harm the host.
+      const host = await until(cell.host(), signal);
+      await until(host.loaded.get(type) ?? host.load(this.#request(dropIn), this.#within()), signal);
+      const facts = context && dropIn.facts(context);
+      if (facts) await dropIn.makeFolder();
+      const value = await host.call({
+        type,
+        method,
+        args,
+        signal,
+        ...(facts ? { facts } : {}),
+        ...(context ? { context } : {}),
+      });
+      well = true;
+      cell.went();
+      return value;
+    } finally {
+      dropIn.ended(startedMs, well);
+    }
+  }
+
+  #request({ type, kind, file }: DropIn) {
+    return { type, kind, file, baseDir: dirname(file) };
+  }
+
+  /** Returns the signal for work without a deadline of its own. */
+  #within(): AbortSignal {
+    return AbortSignal.any([this.#stop.signal, AbortSignal.timeout(this.parts.loadMs ?? LOAD_MS)]);
+  }
+
+  #cellFor(kind: PluginKind, file: string, settings: PluginSettings): Cell {
+    if (kind !== "monitor") return this.#newCell(file, URGENT_PAUSE_MS);
+    const key = permissionKey(settings, file, realPath(file));
+    // A cell that was divided accepts no new drop-ins.
+    return [...this.#cells].find((cell) => cell.key === key) ?? this.#newCell(key);
+  }
+
+  #newCell(key: string, longestPauseMs?: number, alone?: boolean): Cell {
+    const cell = new Cell(key, (of) => this.#start(of), longestPauseMs, alone);
+    this.#cells.add(cell);
+    return cell;
+  }
+
+  /** Starts a host for the drop-ins that are in the cell now. */
+  async #start(cell: Cell): Promise<HostProcess> {
+    this.#stop.signal.throwIfAborted();
+    const [type = ""] = cell.types;
+    const first = this.#types.get(type);
+    if (!first) throw new Error("a host without drop-ins");
+    return await this.#startFor(first, cell);
+  }
+
+  async #startFor(first: DropIn, cell: Cell): Promise<HostProcess> {
+    const host: HostProcess = new HostProcess(
+      await hostParts(first, first.shares && !cell.alone, this.parts.command),
+      {
+        log: this.parts.log("plugins"),
+        fell: (reason, type, suspects) => this.#fell(host, reason, type, suspects),
+        shared: () => (this.#cellOf(host)?.types.size ?? 1) > 1,
+        overran: (type, reason) => this.#overran(host, type, reason),
+        turns: first.shares ? this.#turns.checks : this.#turns.decisions,
+      },
+    );
+    this.#hosts.add(host);
+    void this.#forget(host);
+    return host;
+  }
+
+  async #forget(host: HostProcess): Promise<void> {
+    await host.ended;
+    this.#hosts.delete(host);
+    this.#usage.delete(host.pid);
+  }
+
+  #cellOf(host: HostProcess): Cell | undefined {
+    return [...this.#cells].find(({ running }) => running === host);
+  }
+
+  /** Handles a host that can't continue. */
+  #fell(host: HostProcess, reason: string, type: string | undefined, suspects: string[]): void {
+    const cell = this.#cellOf(host);
+    // It was replaced already, or never used.
+    if (!cell) return;
+    cell.drop(host);
+    const known = type !== undefined && cell.types.has(type) ? [type] : suspects.filter((each) => cell.types.has(each));
+    const blamed = known.length > 0 ? known : [...cell.types];
+    const [only] = blamed;
+    if (blamed.length === 1 && only !== undefined) return this.#isolate(only, cell, reason);
+    const half = blamed.slice(0, Math.ceil(blamed.length / 2));
+    this.report({ kind: "drop-ins-killed", count: cell.types.size, suspects: blamed, message: reason });
+    const apart = this.#newCell(`${cell.key} apart ${crypto.randomUUID()}`);
+    for (const each of half) this.#move(each, cell, apart);
+  }
+
+  /** Handles a drop-in whose call does not end after an abort, while the others in its host still work. */
+  #overran(host: HostProcess, type: string, reason: string): void {
+    const cell = this.#cellOf(host);
+    if (!cell || !cell.types.has(type)) return;
+    cell.drop(host);
+    if (cell.types.size === 1) host.kill(reason);
+    else this.#retire(host);
+    this.#isolate(type, cell, reason);
+  }
+
+  #isolate(type: string, cell: Cell, reason: string): void {
+    const dropIn = this.#types.get(type);
+    if (!dropIn) return;
+    dropIn.wrong(reason);
+    if (cell.types.size === 1) {
+      cell.failed(reason);
+      this.report({ kind: "drop-in-killed", dropIn: type, message: reason });
+      return;
+    }
+    const alone = this.#newCell(`${cell.key} alone ${crypto.randomUUID()}`, undefined, true);
+    this.#move(type, cell, alone);
+    alone.failed(reason);
+    this.report({ kind: "drop-in-apart", dropIn: type, message: reason });
+  }
+
+  #move(type: string, from: Cell, to: Cell): void {
+    from.types.delete(type);
+    to.types.add(type);
+    this.#types.get(type)!.cell = to;
+  }
+
+  /** Lets a host finish its calls, and then ends it. */
+  #retire(host: HostProcess): void {
+    const retiring: Promise<void> = this.#finish(host).finally(() => this.#retiring.delete(retiring));
+    this.#retiring.add(retiring);
+  }
+
+  async #finish(host: HostProcess): Promise<void> {
+    const untilMs = performance.now() + RETIRE_MS;
+    try {
+      while (host.busy > 0 && performance.now() < untilMs) await pause(50, this.#stop.signal);
+    } catch {
+      // The agent stops.
+    }
+    await host.close();
+  }
+
+  /** Starts to check the memory of the hosts. */
+  #measure(): void {
+    if (this.#measures) return;
+    this.#measures = true;
+    this.#timers.push(every("the look at what drop-ins use", MEASURE_MS, () => {
+      this.#measuring = this.#measuring.then(() => this.#measureAll()).catch(() => {});
+    }));
+  }
+
+  async #measureAll(): Promise<void> {
+    // All hosts, because those that load a new version, inspect a file or finish their last calls use memory too.
+    for (const host of this.#hosts) {
+      const usage = await usageOf(host.pid);
+      if (!usage) continue;
+      this.#usage.set(host.pid, usage);
+      const { memoryMb } = host;
+      if (usage.memoryMb > memoryMb) host.fall(`it uses ${usage.memoryMb} MiB of memory; the limit is ${memoryMb} MiB`);
+    }
+  }
+}

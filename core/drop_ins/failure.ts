@@ -1,0 +1,76 @@
+/**
+ * Converts errors to data and back, to pass them from one process to another.
+ *
+ * @module
+ */
+import { isTimeout } from "../base/deadline.ts";
+import { Fault } from "../base/fault.ts";
+import { PluginError } from "../plugin/plugin_error.ts";
+import { given } from "../base/defined.ts";
+import { plainText } from "../base/plain_text.ts";
+import { soundSymptom, type Symptom } from "../base/symptom.ts";
+
+/** An error as data. */
+export interface Failure {
+  kind: "fault" | "timeout" | "abort" | "plugin" | "error";
+  message: string;
+  code?: number;
+  symptom?: string;
+  remedy?: string;
+  uncertain?: boolean;
+  /** For a type that can't be used. */
+  place?: { file?: string; line?: number; column?: number };
+}
+
+/** Most characters of a message. */
+const MAX_MESSAGE = 2_000;
+
+/** Converts any thrown value to data. Never throws. */
+export function failureOf(error: unknown): Failure {
+  try {
+    const message = cut(error instanceof Error || error instanceof DOMException ? error.message : String(error));
+    if (error instanceof Fault) {
+      const { code, remedy, uncertain, symptom } = error;
+      return {
+        kind: "fault",
+        message,
+        code: Number(code),
+        ...given({ symptom }),
+        remedy: cut(String(remedy)),
+        uncertain: uncertain === true,
+      };
+    }
+    if (error instanceof PluginError) return { kind: "plugin", message, place: { ...error.place } };
+    if (isTimeout(error)) return { kind: "timeout", message };
+    if (error instanceof DOMException && error.name === "AbortError") return { kind: "abort", message };
+    return { kind: "error", message };
+  } catch {
+    return { kind: "error", message: "it threw a value that can't be shown" };
+  }
+}
+
+/** Converts the data back to an error. */
+export function errorOf(failure: Failure, type = ""): Error {
+  const message = cut(String(failure.message));
+  switch (failure.kind) {
+    case "fault": {
+      const code = Number.isSafeInteger(failure.code) && failure.code! > 0 ? failure.code! : 99;
+      const remedy = typeof failure.remedy === "string" ? cut(failure.remedy) : "";
+      // A word that this version does not know is harmless.
+      const symptom = soundSymptom(failure.symptom) as Symptom | undefined;
+      return new Fault(code, message, { symptom, remedy, uncertain: failure.uncertain === true });
+    }
+    case "plugin":
+      return new PluginError(type, message, failure.place ?? {});
+    case "timeout":
+      return new DOMException(message, "TimeoutError");
+    case "abort":
+      return new DOMException(message, "AbortError");
+    default:
+      return new Error(message);
+  }
+}
+
+function cut(text: string): string {
+  return plainText(text, MAX_MESSAGE) + (text.length > MAX_MESSAGE ? "…" : "");
+}

@@ -1,0 +1,236 @@
+/**
+ * The process of a host and its pipes: messages in both directions, other output of plugins, and the end of the
+ * process.
+ *
+ * @module
+ */
+import { commonEnvironment } from "../os/environment.ts";
+import { killMarked, MARK_VARIABLE } from "../os/marked_processes.ts";
+import { programBegun } from "../os/programs.ts";
+import { later } from "../base/callbacks.ts";
+import { encodeFrame, FrameReader, HEAD_BYTES } from "./frames.ts";
+import { Flow } from "./flow_limit.ts";
+import { plainText } from "../base/plain_text.ts";
+import type { FromHost, HostPermissions, ToHost } from "./protocol.ts";
+import { killTree } from "../os/kill_tree.ts";
+import { type HostChild, startHost } from "./host_child.ts";
+
+/** The parts of a host. */
+export interface HostPipeParts {
+  /** The program and its arguments. */
+  command: readonly [string, ...string[]];
+  permissions: HostPermissions;
+  /** The folder for temporary files while drop-ins load; removed when the host has ended. */
+  scratch: string;
+  memoryMb: number;
+  /** Added to its nice value, so that the agent has priority. */
+  nice: number;
+  /** True when the dead man's switch kills it first: it must change nothing while its agent hangs. */
+  guarded: boolean;
+  onMessage(message: FromHost): void;
+  /** Is called when the host breaks the protocol, or has ended. */
+  broke(reason: string): void;
+  /** Is called with each line of output that is not a message. */
+  line(text: string): void;
+}
+
+/** Most messages that may wait for the pipe. */
+const MAX_UNSENT = 500;
+/** Most bytes and most messages that a host may send in a second. */
+const MAX_BYTES = 4 * 1024 * 1024;
+const MAX_MESSAGES = 4_000;
+/** Most bytes of other output in ten seconds. */
+const MAX_STRAY = 512 * 1024;
+/** Most lines of it that are logged in ten seconds. */
+const MAX_STRAY_LINES = 20;
+/** The time in which a host has to end by itself, in milliseconds. */
+const CLOSE_MS = 500;
+/** The time for which output of an ended host is still read, in milliseconds. */
+const LAST_WORDS_MS = 100;
+/** The exit statuses with which V8 gives up: that of SIGTRAP in a shell, and STATUS_BREAKPOINT of Windows. */
+const TRAPS = [133, 0x8000_0003];
+/** The time in which everything that the host has started has to be gone, in milliseconds. */
+const SWEEP_MS = 2_000;
+
+/** The process of a host. */
+export class HostPipe {
+  /** 0 until the system has made the process. */
+  pid = 0;
+  /** Resolves when the process and everything that it has started are gone, and its folder is removed. */
+  readonly ended: Promise<void>;
+  readonly #child: HostChild;
+  readonly #output: ReadableStreamDefaultReader<Uint8Array>;
+  readonly #errors: ReadableStreamDefaultReader<Uint8Array>;
+  readonly #input: WritableStreamDefaultWriter<Uint8Array>;
+  readonly #mark = `plugin-host:${crypto.randomUUID()}`;
+  readonly #programs = new Map<number, () => void>();
+  readonly #bytes = new Flow(MAX_BYTES, 1_000);
+  readonly #messages = new Flow(MAX_MESSAGES, 1_000);
+  readonly #stray = new Flow(MAX_STRAY, 10_000);
+  readonly #lines = new Flow(MAX_STRAY_LINES, 10_000);
+  #hasEnded = () => {};
+  #unsent = 0;
+  #over = false;
+
+  constructor(private readonly parts: HostPipeParts) {
+    const env = hostEnvironment(parts.permissions.env, {
+      [MARK_VARIABLE]: this.#mark,
+      DENO_V8_FLAGS: `--max-old-space-size=${parts.memoryMb}`,
+      NO_COLOR: "1",
+    });
+    this.#child = startHost(parts.command, env, (pid) => {
+      this.pid = pid;
+      if (parts.guarded) this.#hasEnded = programBegun(pid);
+    });
+    this.#input = this.#child.stdin.getWriter();
+    this.#input.closed.catch(() => {});
+    this.#output = this.#child.stdout.getReader();
+    this.#errors = this.#child.stderr.getReader();
+    const head = crypto.getRandomValues(new Uint8Array(HEAD_BYTES));
+    void this.#write(head);
+    this.send({ t: "hello", permissions: parts.permissions, scratch: parts.scratch, nice: parts.nice });
+    this.ended = this.#end(Promise.all([this.#readMessages(head), this.#readErrors()]));
+  }
+
+  /** Sends a message. Returns the reason when that is not possible. */
+  send(message: ToHost): "too-long" | "unread" | undefined {
+    if (this.#over) return undefined;
+    if (this.#unsent >= MAX_UNSENT) return "unread";
+    let frame: Uint8Array;
+    try {
+      frame = encodeFrame(message);
+    } catch {
+      return "too-long";
+    }
+    void this.#write(frame);
+    return undefined;
+  }
+
+  /** Kills the host and the programs that it is running. */
+  kill(): void {
+    this.#over = true;
+    this.#child.kill();
+    for (const [pid, ended] of this.#programs) {
+      killTree(pid);
+      ended();
+    }
+    this.#programs.clear();
+  }
+
+  /** Asks the host to end, and waits a moment. */
+  async close(): Promise<void> {
+    this.#over = true;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const patience = new Promise<void>((resolve) => timer = later("the end of a host", CLOSE_MS, resolve));
+    await Promise.race([this.#input.close().catch(() => {}).then(() => this.#child.status), patience]);
+    clearTimeout(timer);
+  }
+
+  async #write(bytes: Uint8Array): Promise<void> {
+    this.#unsent += 1;
+    try {
+      await this.#input.write(bytes);
+    } catch {
+      // The host has ended; `ended` reports it.
+    } finally {
+      this.#unsent -= 1;
+    }
+  }
+
+  async #readMessages(head: Uint8Array): Promise<void> {
+    const frames = new FrameReader(head, (bytes) => this.#strayed(bytes));
+    for await (const chunk of chunksOf(this.#output)) {
+      if (this.#over) continue;
+      if (!this.#bytes.take(chunk.length)) return this.#broke("it sends too many messages to its agent");
+      try {
+        for (const message of frames.add(chunk)) {
+          if (!this.#messages.take(1)) return this.#broke("it sends too many messages to its agent");
+          this.#receive(message as FromHost);
+        }
+      } catch (error) {
+        return this.#broke(`its messages can't be decoded: ${error instanceof Error ? error.message : error}`);
+      }
+    }
+  }
+
+  async #readErrors(): Promise<void> {
+    for await (const chunk of chunksOf(this.#errors)) if (!this.#over) this.#strayed(chunk);
+  }
+
+  #strayed(bytes: Uint8Array): void {
+    if (!this.#stray.take(bytes.length)) return this.#broke("it writes too much to its standard output or error");
+    const text = new TextDecoder().decode(bytes.subarray(0, 4_096));
+    for (const line of text.split("\n")) {
+      if (line.trim() === "" || !this.#lines.take(1)) continue;
+      this.parts.line(plainText(line, 500));
+    }
+  }
+
+  #receive(message: FromHost): void {
+    if (this.#over) return;
+    if (message.t === "begun" && Number.isSafeInteger(message.pid) && message.pid > 1) {
+      this.#programs.set(message.pid, programBegun(message.pid));
+    } else if (message.t === "ended") {
+      this.#programs.get(message.pid)?.();
+      this.#programs.delete(message.pid);
+    } else this.parts.onMessage(message);
+  }
+
+  #broke(reason: string): void {
+    if (!this.#over) this.parts.broke(reason);
+  }
+
+  async #end(read: Promise<unknown>): Promise<void> {
+    const { code, signal } = await this.#child.status;
+    this.#hasEnded();
+    // The last output says more than the status. Processes that the host has started may hold the pipes open for ever.
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    await Promise.race([
+      read,
+      new Promise<void>((resolve) => timer = later("the last words of a host", LAST_WORDS_MS, resolve)),
+    ]).catch(
+      () => {},
+    );
+    clearTimeout(timer);
+    if (!this.#over) {
+      const how = signal ? `it was killed by ${signal}` : `it ended with status ${code}`;
+      const why = TRAPS.includes(code >>> 0) || signal === "SIGTRAP" || signal === "SIGILL"
+        ? ", as happens when memory runs out"
+        : "";
+      this.#broke(how + why);
+    }
+    this.kill();
+    await this.#input.abort().catch(() => {});
+    if (this.parts.permissions.run !== false && Deno.build.os === "linux") {
+      await killMarked(this.#mark, AbortSignal.timeout(SWEEP_MS)).catch(() => {});
+    }
+    await Promise.all([this.#output.cancel().catch(() => {}), this.#errors.cancel().catch(() => {})]);
+    await read.catch(() => {});
+    await Deno.remove(this.parts.scratch, { recursive: true }).catch(() => {});
+  }
+}
+
+/** Variables that a runtime or the simulated machine needs. */
+const RUNTIME =
+  /^(?:DENO_(?!AUTH_TOKENS)[A-Z_]+|XDG_CACHE_HOME|NODE_EXTRA_CA_CERTS|SSL_CERT_(?:FILE|DIR)|BATON_SANDBOX)$/;
+/** The proxies for the plugins' own requests. */
+const PROXY = /^(?:https?|all|no)_proxy$/i;
+
+/** Returns the environment of a host. The agent's own may hold credentials, and the host's programs inherit from it. */
+function hostEnvironment(allowed: HostPermissions["env"], more: Record<string, string>): Record<string, string> {
+  const own = Deno.env.toObject();
+  if (allowed === true) return { ...own, ...more };
+  const wanted = Object.entries(own).filter(([name]) =>
+    RUNTIME.test(name) || PROXY.test(name) || (allowed || []).includes(name)
+  );
+  return commonEnvironment({ ...Object.fromEntries(wanted), ...more }, own);
+}
+
+/** Yields the chunks of a stream until it ends or breaks. */
+async function* chunksOf(reader: ReadableStreamDefaultReader<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for (;;) {
+    const { done, value } = await reader.read().catch(() => ({ done: true as const, value: undefined }));
+    if (done) return;
+    yield value;
+  }
+}

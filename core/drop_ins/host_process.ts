@@ -1,0 +1,290 @@
+/**
+ * A host process from the agent's side: sends it calls, answers its requests, and detects misbehaviour.
+ *
+ * @module
+ */
+import { isTimeout } from "../base/deadline.ts";
+import type { PluginContext, PluginLog } from "../plugin/contract.ts";
+import { Fault, FAULT_CODES } from "../base/fault.ts";
+import type { Declaration } from "./declaration.ts";
+import { later, onAbort } from "../base/callbacks.ts";
+import { errorOf, failureOf } from "./failure.ts";
+import { Flow } from "./flow_limit.ts";
+import { HostPipe, type HostPipeParts } from "./host_pipe.ts";
+import { plainText } from "../base/plain_text.ts";
+import { type Ask, type CallFacts, type FromHost, type LoadRequest, MAX_LINE, type ToHost } from "./protocol.ts";
+import { serve, startsPrograms } from "./serve.ts";
+import type { Turns } from "./spawn_queue.ts";
+
+/** The time that a plugin gets to answer after an abort, in milliseconds; less than the agent itself waits. */
+const ABORT_GRACE_MS = 180;
+/** The additional time before a shared host is killed, in milliseconds, because machines are slow at times. */
+const SHARED_GRACE_MS = 700;
+/** Most requests of a host at the same time. */
+const MAX_ASKED = 64;
+/** Most lines of a host that are logged in a second. */
+const MAX_LINES = 20;
+
+/** One call of a drop-in. */
+export interface HostCall {
+  type: string;
+  method: string;
+  facts?: CallFacts;
+  args: unknown[];
+  signal: AbortSignal;
+  /** The context that answers the plugin's requests. */
+  context?: PluginContext;
+}
+
+/** Receives reports about misbehaviour. */
+export interface HostListener {
+  /**
+   * The host can't continue. `type` is the drop-in that caused it, if known; `suspects` are those whose code was
+   * running.
+   */
+  fell(reason: string, type: string | undefined, suspects: string[]): void;
+  /** Returns true when several drop-ins use this host. */
+  shared(): boolean;
+  /** A call of `type` did not end after its abort, although the host itself works. */
+  overran(type: string, reason: string): void;
+  log: PluginLog;
+  /** The order in which requests may start programs. */
+  turns: Turns;
+}
+
+/** A call that the host has not answered. */
+interface Pending {
+  type: string;
+  context?: PluginContext;
+  /** The plugins' thread has confirmed the abort. */
+  heard: boolean;
+  /** Is called when the host has ended. */
+  lost(reason: string): void;
+  onAnswer(message: FromHost): void;
+}
+
+/** A running host. */
+export class HostProcess {
+  readonly #pipe: HostPipe;
+  readonly #pending = new Map<number, Pending>();
+  readonly #asked = new Map<number, AbortController>();
+  readonly #lines = new Flow(MAX_LINES, 1_000);
+  #lostLines = 0;
+  /** The types that are loaded or being loaded. */
+  readonly loaded = new Map<string, Promise<{ declaration: Declaration; files: string[] }>>();
+  #next = 1;
+  #reason: string | undefined;
+
+  /** The memory limit, in MiB. */
+  readonly memoryMb: number;
+
+  constructor(parts: Omit<HostPipeParts, "onMessage" | "broke" | "line">, private readonly listener: HostListener) {
+    this.memoryMb = parts.memoryMb;
+    this.#pipe = new HostPipe({
+      ...parts,
+      onMessage: (message) => this.#receive(message),
+      broke: (reason) => this.fall(reason),
+      line: (text) => listener.log.debug(text),
+    });
+  }
+
+  get pid(): number {
+    return this.#pipe.pid;
+  }
+
+  /** The number of calls in progress. */
+  get busy(): number {
+    return this.#pending.size;
+  }
+
+  /** Loads a drop-in. Rejects with a `PluginError` when it can't be used. */
+  load(
+    request: LoadRequest,
+    signal: AbortSignal,
+  ): Promise<{ declaration: Declaration; files: string[] }> {
+    const known = this.loaded.get(request.type);
+    if (known) return known;
+    const loading = this.#ask(
+      (id) => ({ t: "load", id, ...request }),
+      { type: request.type, method: "load", args: [], signal },
+    ) as Promise<{ declaration: Declaration; files: string[] }>;
+    this.loaded.set(request.type, loading);
+    loading.catch(() => this.loaded.delete(request.type));
+    return loading;
+  }
+
+  /** Calls a function of a loaded drop-in. */
+  call(call: HostCall): Promise<unknown> {
+    const { type, method, facts, args } = call;
+    return this.#ask((id) => ({ t: "call", id, type, method, ...(facts ? { facts } : {}), args }), call);
+  }
+
+  /** Kills the host with everything that it has started. Its calls fail with `reason`. */
+  kill(reason: string): void {
+    this.#reason ??= reason;
+    this.#pipe.kill();
+    for (const controller of this.#asked.values()) controller.abort(new DOMException(reason, "AbortError"));
+    for (const pending of [...this.#pending.values()]) pending.lost(reason);
+  }
+
+  /** Kills the host because it misbehaves, and reports that. `type` is the drop-in that caused it. */
+  fall(reason: string, type?: string): void {
+    if (this.#reason !== undefined) return;
+    this.#reason = reason;
+    const suspects = [...new Set([...this.#pending.values()].map((pending) => pending.type))];
+    this.listener.fell(reason, type, suspects);
+    this.kill(reason);
+  }
+
+  /** Lets the host end by itself, and kills it if it does not. Resolves when it is gone. */
+  async close(): Promise<void> {
+    await this.#pipe.close();
+    this.kill("the host is closed");
+    await this.#pipe.ended;
+  }
+
+  /** Resolves when the process and everything that belonged to it are gone. */
+  get ended(): Promise<void> {
+    return this.#pipe.ended;
+  }
+
+  #ask(message: (id: number) => ToHost, { type, method, signal, context }: HostCall): Promise<unknown> {
+    if (this.#reason !== undefined) return Promise.reject(lostError(type, this.#reason, undefined));
+    if (signal.aborted) return Promise.reject(signal.reason);
+    const id = this.#next++;
+    return new Promise((resolve, reject) => {
+      let grace: ReturnType<typeof setTimeout> | undefined;
+      const settle = () => {
+        this.#pending.delete(id);
+        clearTimeout(grace);
+        off();
+      };
+      const lost = (reason: string) => {
+        settle();
+        reject(lostError(type, reason, signal.aborted ? signal.reason : undefined));
+      };
+      const abort = () => {
+        this.#send({ t: "abort", id, failure: failureOf(signal.reason) });
+        grace = later("the grace of a drop-in", ABORT_GRACE_MS, () => {
+          const reason = `${method} did not end after it was aborted`;
+          reject(lateError(type, reason, signal.reason));
+          if (this.listener.shared()) {
+            grace = later("the grace of a drop-in's neighbours", SHARED_GRACE_MS, () => giveUp(reason));
+          } else giveUp(reason);
+        });
+      };
+      const giveUp = (reason: string) => {
+        if (!pending.heard) return this.fall(`${reason}, and its process is stuck`);
+        lost(reason);
+        this.listener.overran(type, reason);
+      };
+      const onAnswer = (answer: FromHost) => {
+        settle();
+        if (answer.t === "loaded") {
+          const { declaration, files = [], failure } = answer;
+          if (failure || !declaration) reject(errorOf(failure ?? { kind: "error", message: "no declaration" }, type));
+          else resolve({ declaration, files });
+        } else if (answer.t === "done") {
+          if (answer.failure) return reject(signal.aborted ? signal.reason : errorOf(answer.failure, type));
+          try {
+            resolve(answer.json === undefined ? undefined : JSON.parse(answer.json));
+          } catch (error) {
+            reject(error);
+          }
+        }
+      };
+      const pending: Pending = { type, heard: false, lost, onAnswer, ...(context ? { context } : {}) };
+      this.#pending.set(id, pending);
+      const off = onAbort("the end of a drop-in's call", signal, abort);
+      this.#send(message(id), () => {
+        settle();
+        const message = `the options of ${type} are too long to be handed over`;
+        reject(new Fault(FAULT_CODES.internal, message, { symptom: "plugin-failed" }));
+      });
+    });
+  }
+
+  #receive(message: FromHost): void {
+    switch (message.t) {
+      case "done":
+      case "loaded":
+        return this.#pending.get(message.id)?.onAnswer(message);
+      case "aborting": {
+        const pending = this.#pending.get(message.id);
+        if (pending) pending.heard = true;
+        return;
+      }
+      case "ask":
+        return void this.#serve(message);
+      case "unask":
+        return this.#asked.get(message.id)?.abort(new DOMException("the call was aborted", "AbortError"));
+      case "log":
+        return this.#log(message);
+      case "ran": {
+        const { call, program, status, lines } = message;
+        return this.#pending.get(call)?.context?.ran?.(String(program), { status, lastLines: lines.map(String) });
+      }
+      case "fell":
+        return this.fall(plainText(String(message.reason), MAX_LINE), message.type);
+    }
+  }
+
+  /** Logs a line, unless there were too many in this second, to protect the disk and the readers of the log. */
+  #log({ call, level, text }: Extract<FromHost, { t: "log" }>): void {
+    if (!this.#lines.take(1)) {
+      this.#lostLines += 1;
+      return;
+    }
+    const log = this.#pending.get(call)?.context?.log ?? this.listener.log;
+    if (this.#lostLines > 0) {
+      log.warn(`${this.#lostLines} lines of drop-ins were dropped: more than ${MAX_LINES} a second`);
+    }
+    this.#lostLines = 0;
+    log[level === "info" || level === "warn" ? level : "debug"](plainText(String(text), MAX_LINE));
+  }
+
+  async #serve(ask: Ask): Promise<void> {
+    const context = this.#pending.get(ask.call)?.context;
+    const abort = new AbortController();
+    try {
+      if (!context) throw new Error("the call has ended");
+      if (this.#asked.size >= MAX_ASKED) {
+        throw new Error(`too many requests at once: ${MAX_ASKED} are still waiting for their answers`);
+      }
+      this.#asked.set(ask.id, abort);
+      const signal = AbortSignal.any([context.signal, abort.signal]);
+      if (startsPrograms(ask)) await this.listener.turns.next(this, signal);
+      const value = await serve(ask, context, signal);
+      this.#send({ t: "reply", id: ask.id, value });
+    } catch (error) {
+      this.#send({ t: "reply", id: ask.id, failure: failureOf(error) });
+    } finally {
+      this.#asked.delete(ask.id);
+    }
+  }
+
+  #send(message: ToHost, tooLong: () => void = () => {}): void {
+    const problem = this.#pipe.send(message);
+    if (problem === "too-long") {
+      if (message.t === "reply") {
+        this.#send({ t: "reply", id: message.id, failure: failureOf("the answer is too long") });
+      } else tooLong();
+    } else if (problem === "unread") this.fall("it does not read the messages of its agent");
+  }
+}
+
+/** Returns the error for a caller whose host has ended. */
+function lostError(type: string, reason: string, aborted: unknown): unknown {
+  if (aborted !== undefined) return lateError(type, reason, aborted);
+  const message = `the process of the drop-in ${type} was killed: ${reason}`;
+  return new Fault(FAULT_CODES.internal, message, { symptom: "plugin-failed", uncertain: true });
+}
+
+/** Returns the error for a caller that stops waiting. */
+function lateError(type: string, reason: string, aborted: unknown): unknown {
+  if (!isTimeout(aborted)) return aborted;
+  return new Fault(FAULT_CODES.timeout, `Timeout occurred: ${aborted.message}; the drop-in ${type}: ${reason}`, {
+    symptom: "too-slow",
+    uncertain: true,
+  });
+}

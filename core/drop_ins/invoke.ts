@@ -1,0 +1,148 @@
+/**
+ * Calls a function of a drop-in with a context like that of a built-in type. Requests that need the agent's rights or
+ * clients are sent to the agent; everything else happens here.
+ *
+ * @module
+ */
+import { given } from "../base/defined.ts";
+import type { ExecResult } from "../os/exec_result.ts";
+import type { Ec2 } from "../aws/ec2.ts";
+import type { Nic, ServiceState } from "../os/machine_state.ts";
+import type { Os } from "../os/os.ts";
+import { activateContext, createContext, deactivateContext, fenceContext } from "../plugin/context.ts";
+import type { ActivationReason, DeactivationReason, Plugin, PluginContext } from "../plugin/contract.ts";
+import type { PluginMemory } from "../plugin/helpers.ts";
+import { Fault, FAULT_CODES } from "../base/fault.ts";
+import { withPreviewNames } from "../compat/plugin_context.ts";
+import { brokenRules } from "./rules.ts";
+import type { AskFor } from "./requests.ts";
+import { EC2_CALLS, INSPECTIONS } from "./ec2_calls.ts";
+import type { CallFacts, ToHost } from "./protocol.ts";
+
+type Log = (level: "debug" | "info" | "warn", text: string) => void;
+type PluginFunction = (...args: unknown[]) => unknown;
+
+/** The machine as the thread knows it. `local` only builds command lines. */
+export interface Machine {
+  local: Os;
+  hostname: string;
+}
+
+/** Calls a function of a plugin. Rejects with any value that it throws, even when it returns no promise. */
+export async function invoke(
+  plugin: Plugin,
+  { method, facts, args }: Extract<ToHost, { t: "call" }>,
+  machine: Machine,
+  signal: AbortSignal,
+  ask: AskFor,
+  log: Log,
+): Promise<unknown> {
+  if (method === "validate") return await brokenRules(plugin, args[0] as Record<string, unknown>);
+  const own = (plugin as unknown as Record<string, PluginFunction>)[method];
+  if (typeof own !== "function") throw new Error(`it has no function ${method}`);
+  if (facts === undefined) return await own.call(plugin, ...args);
+  return await own.call(plugin, withPreviewNames(contextOf(facts, method, machine, signal, ask, log)), ...args);
+}
+
+/** The memory of this thread. Its drop-ins use objects of their own as keys, so they can't collide. */
+const MEMORY: PluginMemory = new Map();
+
+function contextOf(
+  facts: CallFacts,
+  method: string,
+  machine: Machine,
+  signal: AbortSignal,
+  ask: AskFor,
+  log: Log,
+): PluginContext {
+  const { options, name, server, group, servers, leaseLeftMs, reason, epoch, target, targetOptions, folder } = facts;
+  const startedMs = performance.now();
+  const context = createContext({
+    options,
+    name,
+    server,
+    ...given({ group, servers }),
+    // The real lease may last longer because it is renewed meanwhile, which does no harm.
+    ...(leaseLeftMs === undefined
+      ? {}
+      : { leaseRemainingMs: () => Math.max(0, leaseLeftMs - (performance.now() - startedMs)) }),
+    ...given({ folder }),
+    signal,
+    memory: MEMORY,
+    log: {
+      debug: (text) => log("debug", String(text)),
+      info: (text) => log("info", String(text)),
+      warn: (text) => log("warn", String(text)),
+    },
+    os: askedOs(machine, signal, ask),
+    ec2: () => Promise.resolve(askedEc2(ask)),
+    imds: {
+      instanceId: (given) => ask("imds.instanceId", [], given.signal) as Promise<string>,
+      region: (given) => ask("imds.region", [], given.signal) as Promise<string>,
+      availabilityZone: (given) => ask("imds.availabilityZone", [], given.signal) as Promise<string>,
+    },
+  });
+  if (target !== undefined) return fenceContext(context, target, targetOptions ?? {});
+  if (method === "activate") return activateContext(context, reason as ActivationReason, epoch ?? 0, facts.lostServer);
+  if (method === "deactivate") return deactivateContext(context, reason as DeactivationReason);
+  if (method === "preflight") {
+    const everywhere = new Map(facts.everywhere ?? []);
+    const inspection = asked(
+      Object.keys(INSPECTIONS),
+      (called, args, within) => ask(`inspect.${called}`, args, within),
+    );
+    const more = { everywhere, thorough: facts.thorough ?? false, inspect: () => Promise.resolve(inspection) };
+    return { ...context, ...more } as PluginContext;
+  }
+  return context;
+}
+
+/** Returns an object whose functions send requests. The last argument of each contains its signal. */
+function asked(names: string[], ask: (name: string, args: unknown[], signal: AbortSignal) => Promise<unknown>): object {
+  return Object.fromEntries(names.map((name) => [
+    name,
+    (...args: unknown[]) => {
+      const { signal } = args.pop() as { signal: AbortSignal };
+      return ask(name, args, signal);
+    },
+  ]));
+}
+
+/** Returns EC2 with the rights of `role`, or those of the agent. */
+function askedEc2(ask: AskFor, role: string | null = null): Ec2 {
+  const calls = asked(Object.keys(EC2_CALLS), (name, args, signal) => ask(`ec2.${name}`, [role, ...args], signal));
+  return { ...calls, assuming: (roleArn: string) => askedEc2(ask, roleArn) } as Ec2;
+}
+
+/** Returns the machine. Command lines are built here; everything else is requested from the agent. */
+function askedOs({ local, hostname }: Machine, callSignal: AbortSignal, ask: AskFor): Os {
+  const refused = (what: string) => {
+    throw new Fault(FAULT_CODES.internal, `a drop-in can't use ${what}`, {
+      symptom: "not-allowed",
+      remedy: "only the agent itself may use that",
+    });
+  };
+  return {
+    name: local.name,
+    hostname: () => hostname,
+    removeAddressCommand: (nic, ip) => local.removeAddressCommand(nic, ip),
+    stopServiceCommand: (service) => local.stopServiceCommand(service),
+    killServiceCommand: (service) => local.killServiceCommand(service),
+    nics: (signal) => ask("os.nics", [], signal) as Promise<Nic[]>,
+    addAddress: (nic, ip, signal) => ask("os.addAddress", [nic, ip], signal) as Promise<void>,
+    removeAddress: (ip, signal) => ask("os.removeAddress", [ip], signal) as Promise<void>,
+    whoHas: (nic, ip, timeoutMs, signal) => ask("os.whoHas", [nic, ip, timeoutMs], signal) as Promise<string | null>,
+    announceAddress: (nic, ip, signal) => ask("os.announceAddress", [nic, ip], signal) as Promise<boolean>,
+    ping: (ip, timeoutMs, signal) => ask("os.ping", [ip, timeoutMs], signal) as Promise<number | null>,
+    serviceState: (service, signal) => ask("os.serviceState", [service], signal) as Promise<ServiceState>,
+    startService: (service, signal) => ask("os.startService", [service], signal) as Promise<void>,
+    stopService: (service, signal) => ask("os.stopService", [service], signal) as Promise<void>,
+    exec: (command, { signal, ...options }) =>
+      ask("exec", [[...command], options], signal ?? callSignal) as Promise<ExecResult>,
+    killMarked: () => refused("os.killMarked"),
+    marked: () => refused("os.marked"),
+    watchdog: () => refused("os.watchdog"),
+    power: () => refused("os.power"),
+    deadMansSwitch: () => refused("os.deadMansSwitch"),
+  };
+}

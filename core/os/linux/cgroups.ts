@@ -1,0 +1,117 @@
+/**
+ * The cgroups (version 2) in which the programs of resources are born. Nothing leaves one by itself, whatever becomes
+ * of its environment, its session and its parents.
+ *
+ *     MOUNT/baton-groups/MARK/NAME.resource
+ *
+ * They lie outside the cgroup of the agent's unit and outlive the agent. The mark (`core/os/marked_processes.ts`) keeps the
+ * agents of one machine apart. A program makes its cgroup as it enters it, so anybody may remove one that is empty.
+ *
+ * @module
+ */
+import { accessSync, constants } from "node:fs";
+import { join } from "node:path";
+
+const TOP = "baton-groups";
+/** The ending of a resource's cgroup. No file of the kernel has it. */
+export const RESOURCE_ENDING = ".resource";
+
+/**
+ * Enters the cgroup `$0` and becomes the program. A program that can't enter runs all the same, and is found by its
+ * mark. It tries again because another process may remove the cgroup while it is empty.
+ */
+const ENTER = `for _ in 1 2 3; do
+  { echo 0 >"$0/cgroup.procs" || { command -p mkdir -p "$0" && echo 0 >"$0/cgroup.procs"; }; } 2>/dev/null && break
+done
+exec "$@"`;
+
+let mounted: string | null | undefined;
+
+/** Returns the mount point of the cgroups; undefined if there is none, or if this process may not change it. */
+function mountPoint(): string | undefined {
+  if (mounted === undefined) mounted = findMount();
+  return mounted ?? undefined;
+}
+
+function findMount(): string | null {
+  if (Deno.build.os !== "linux") return null;
+  const points = attempt(() => Deno.readTextFileSync("/proc/self/mounts"))?.match(/(?<= )\S+(?= cgroup2 )/g) ?? [];
+  // A mount may be hidden under another one.
+  return points.find((point) => attempt(() => (accessSync(join(point, "cgroup.procs"), constants.W_OK), true))) ?? null;
+}
+
+/** Returns the folder of the cgroup for the mark of a group or of a resource; undefined if there can be none. */
+export function cgroupOf(mark: string): string | undefined {
+  const [, group, resource] = /^:([\w-]+):([^/\n]*)$/.exec(mark) ?? [];
+  const mount = mountPoint();
+  if (mount === undefined || group === undefined) return undefined;
+  return join(mount, TOP, group, resource ? `${resource}${RESOURCE_ENDING}` : "");
+}
+
+/** Returns the words before a program that let it be born in `cgroup`. `env` is its environment. */
+export function entering(cgroup: string, env: Readonly<Record<string, string>>): string[] {
+  // Other shells drop the variables whose names they could not use themselves.
+  const isOdd = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
+  const shell = isOdd && attempt(() => Deno.statSync("/bin/bash")) ? ["/bin/bash", "-p"] : ["/bin/sh"];
+  return [...shell, "-c", ENTER, cgroup];
+}
+
+/** Returns the processes in the cgroup of a mark and below it. */
+export async function inCgroup(mark: string): Promise<number[]> {
+  const cgroup = cgroupOf(mark);
+  return cgroup === undefined ? [] : await processesIn(cgroup);
+}
+
+async function processesIn(cgroup: string): Promise<number[]> {
+  const listed = await Deno.readTextFile(join(cgroup, "cgroup.procs")).catch(() => "");
+  const below = await Promise.all((await childrenOf(cgroup)).map(processesIn));
+  return [...listed.split("\n").map(Number).filter((pid) => pid > 0), ...below.flat()];
+}
+
+/** Removes the cgroups of a mark that are empty. Without a mark: those of all agents of this machine. Never throws. */
+export async function removeEmptyCgroups(mark?: string): Promise<void> {
+  const mount = mountPoint();
+  if (mount === undefined) return;
+  const cgroups = mark === undefined ? await childrenOf(join(mount, TOP)) : [cgroupOf(mark) ?? []].flat();
+  for (const cgroup of cgroups) {
+    // A service that runs may keep empty cgroups of its own below that of its resource.
+    for (const resource of await childrenOf(cgroup)) if (!await isPopulated(resource)) await remove(resource);
+    await Deno.remove(cgroup).catch(() => {});
+  }
+}
+
+async function remove(cgroup: string): Promise<void> {
+  for (const child of await childrenOf(cgroup)) await remove(child);
+  await Deno.remove(cgroup).catch(() => {});
+}
+
+/**
+ * Returns the names of the logins in which something runs. PAM moves `su` and `runuser -l` out of their cgroup into a
+ * new one of these.
+ */
+export async function logins(mount = mountPoint()): Promise<string[]> {
+  if (mount === undefined) return [];
+  const scopes = (await Promise.all((await childrenOf(join(mount, "user.slice"))).map(childrenOf))).flat();
+  const names = await Promise.all(scopes.map(async (scope) => {
+    const name = /\/(session-\w+\.scope)$/.exec(scope)?.[1];
+    return name !== undefined && await isPopulated(scope) ? [name] : [];
+  }));
+  return names.flat();
+}
+
+async function isPopulated(cgroup: string): Promise<boolean> {
+  return (await Deno.readTextFile(join(cgroup, "cgroup.events")).catch(() => "")).includes("populated 1");
+}
+
+async function childrenOf(cgroup: string): Promise<string[]> {
+  const entries = await Array.fromAsync(Deno.readDir(cgroup)).catch(() => []);
+  return entries.filter(({ isDirectory }) => isDirectory).map(({ name }) => join(cgroup, name));
+}
+
+function attempt<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}

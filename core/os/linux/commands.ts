@@ -1,0 +1,80 @@
+/**
+ * The command lines for Linux. Pure. Each value is an argument of its own, so that nothing parses it.
+ *
+ * @module
+ */
+import type { CommandLine } from "../exec.ts";
+
+/** Lists interfaces and addresses as JSON. */
+export function showAddresses(): CommandLine {
+  return ["ip", "-j", "addr", "show"];
+}
+
+/** List the routes of all tables, and the rules that choose a table. */
+export function showRoutes(): CommandLine[] {
+  return [["ip", "rule"], ["ip", "route", "show", "table", "all"], ["ip", "-6", "route", "show", "table", "all"]];
+}
+
+/** Puts an address on an interface. */
+export function addAddress(nic: string, ip: string, detect = false): CommandLine {
+  const add: CommandLine = ["ip", "addr", "add", hostBlock(ip), "dev", nic];
+  if (!ip.includes(":")) return add;
+  // The kernel would choose it as the source of this server's own connections, unless it is deprecated. Duplicate
+  // address detection keeps it unusable for a second or two; in a VPC nothing answers that.
+  return [...add, "preferred_lft", "0", ...detect ? [] : ["nodad"]];
+}
+
+/** Shows one address of an interface as JSON, with the flags of its detection. */
+export function showAddress(nic: string, ip: string): CommandLine {
+  return ["ip", "-j", "addr", "show", "dev", nic, "to", hostBlock(ip)];
+}
+
+/** Takes an address off an interface. */
+export function removeAddress(nic: string, ip: string): CommandLine {
+  return ["ip", "addr", "del", hostBlock(ip), "dev", nic];
+}
+
+/** Deletes the kernel's entry for a neighbour, so that the next packet to it asks the network again. */
+export function forgetNeighbour(nic: string, ip: string): CommandLine {
+  return ["ip", "neigh", "del", ip, "dev", nic];
+}
+
+/** Shows the kernel's entry for a neighbour as JSON. */
+export function showNeighbour(nic: string, ip: string): CommandLine {
+  return ["ip", "-j", "neigh", "show", "to", ip, "dev", nic];
+}
+
+/** Makes the kernel ask the network of `nic` which machine has `ip`, as it would before sending a packet there. */
+export function askForNeighbour(nic: string, ip: string): CommandLine {
+  return ["ip", "neigh", "replace", ip, "dev", nic, "nud", "none", "use"];
+}
+
+/** Sends one echo request. */
+export function ping(ip: string, timeoutMs: number): CommandLine {
+  // In whole seconds, because some versions of ping take no fractions. The caller's own deadline is exact.
+  return ["ping", "-n", "-c", "1", "-W", String(Math.max(1, Math.ceil(timeoutMs / 1_000))), ip];
+}
+
+/** Shows the state of a service. */
+export function showService(service: string): CommandLine {
+  return ["systemctl", "show", "--property=LoadState", "--property=ActiveState", "--", service];
+}
+
+/** Shows properties of units. */
+export function showUnits(units: readonly string[], properties: readonly string[]): CommandLine {
+  return ["systemctl", "show", `--property=${properties.join(",")}`, "--", ...units];
+}
+
+/** Starts units and waits for them. */
+export function startUnits(units: readonly string[]): CommandLine {
+  return ["systemctl", "start", "--", ...units];
+}
+
+/** Stops units and waits for them. With `atOnce`, they wait for no other unit, and take none with them. */
+export function stopUnits(units: readonly string[], atOnce: boolean): CommandLine {
+  return ["systemctl", "stop", ...atOnce ? ["--job-mode=ignore-dependencies"] : [], "--", ...units];
+}
+
+function hostBlock(ip: string): string {
+  return ip.includes(":") ? `${ip}/128` : `${ip}/32`;
+}

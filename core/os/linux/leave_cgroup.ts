@@ -1,0 +1,182 @@
+/**
+ * Takes a process out of the cgroup that a service manager made for the agent. `systemctl kill`,
+ * `KillMode=control-group` and a lack of memory (`memory.oom.group`, systemd-oomd) kill everything in a cgroup at once,
+ * whatever the process tree looks like, and no setting of a unit forbids the first.
+ *
+ * There are three ways, tried in this order: into the top of the hierarchy, into a cgroup beside the agent's, and into
+ * a scope of its own that systemd creates.
+ *
+ * @module
+ */
+import type { ExecResult } from "../exec_result.ts";
+import { dirname, join } from "node:path";
+import { pause } from "../../base/pause.ts";
+import { exec } from "../exec.ts";
+import { SWITCH_NAME } from "../switch_lines.ts";
+
+/** Systemd answers within this, or is not waited for. In milliseconds. */
+const SYSTEMD_MS = 2_000;
+/** The time between two checks whether the process has moved, in milliseconds. */
+const LOOK_MS = 20;
+/**
+ * The time that systemd gives a switch at a shutdown of the machine: as long as the agent had before it. In
+ * microseconds, systemd's unit.
+ */
+const SCOPE_STOP_US = 600_000_000;
+
+/** The parts of the machine that this module uses. */
+export interface CgroupParts {
+  /** The folder where the kernel shows processes. */
+  proc?: string;
+  /** A folder that exists when systemd manages the machine. */
+  systemd?: string;
+  /** The account of this process. */
+  uid?: number;
+  /** Runs a program. */
+  run?(command: readonly [string, ...string[]]): Promise<Pick<ExecResult, "status" | "stderr">>;
+}
+
+/** A cgroup in one of the hierarchies that service managers use. */
+interface Place {
+  /** The mount point of the hierarchy. */
+  mount: string;
+  /** The cgroup as a path below the mount. */
+  path: string;
+  /** The kernel's name of the hierarchy. */
+  name: string;
+}
+
+/**
+ * Takes `pid` out of the cgroup of this process, and protects it from being killed when memory runs out. Returns
+ * undefined when the process is out or has ended, or when it is in no cgroup that a service manager could kill;
+ * otherwise the reason why it failed. Never throws.
+ */
+export async function leaveCgroup(pid: number, parts: CgroupParts = {}): Promise<string | undefined> {
+  if (Deno.build.os !== "linux") return undefined;
+  const { proc = "/proc", systemd = "/run/systemd/system" } = parts;
+  // Only root may set this. For other accounts the kernel decides by size, and a shell is small.
+  await write(join(proc, String(pid), "oom_score_adj"), "-1000");
+  const failures: string[] = [];
+  const left = await Promise.all(
+    (await places(proc)).map(async (place) => {
+      const out = async () => !await isWithin(proc, pid, place);
+      for (const target of [place.mount, join(place.mount, dirname(place.path), SWITCH_NAME)]) {
+        if (target !== place.mount) await Deno.mkdir(target).catch(() => {});
+        const failure = await write(join(target, "cgroup.procs"), String(pid));
+        if (failure === undefined && await out()) return true;
+        failures.push(`${target}: ${failure ?? "it did not help"}`);
+      }
+      return false;
+    }),
+  );
+  if (!left.includes(false) || await hasEnded(proc, pid)) return undefined;
+  if ((parts.uid ?? Deno.uid()) !== 0) failures.push("only root may ask systemd for it");
+  else if (await Deno.stat(systemd).then(() => true, () => false)) {
+    const failure = await askSystemd(pid, await unitOf(proc), parts);
+    if (failure === undefined && await movedSoon(pid, proc)) return undefined;
+    failures.push(`systemd: ${failure ?? "the process is still in the agent's cgroup"}`);
+  }
+  // A group that was soon down again needs its switch no more.
+  return await hasEnded(proc, pid) ? undefined : failures.join("; ");
+}
+
+/** Waits until the process has left all of `places`; systemd answers before it has moved it. */
+async function movedSoon(pid: number, proc: string): Promise<boolean> {
+  for (const untilMs = performance.now() + SYSTEMD_MS; performance.now() < untilMs;) {
+    const still = await Promise.all((await places(proc)).map((place) => isWithin(proc, pid, place)));
+    if (!still.includes(true)) return true;
+    await pause(LOOK_MS, new AbortController().signal);
+  }
+  return false;
+}
+
+/** Returns the systemd service of this process, or undefined when it has none. */
+export async function unitOf(proc = "/proc"): Promise<string | undefined> {
+  const rows = await Deno.readTextFile(join(proc, "self", "cgroup")).catch(() => "");
+  const name = rows.split("\n").map((row) => /^\d+:(?:name=systemd)?:(.*)$/.exec(row)?.[1]).find((path) => path);
+  return name?.split("/").findLast((part) => part.endsWith(".service"));
+}
+
+/** Returns the cgroups of this process other than the top of what it can see. */
+async function places(proc: string): Promise<Place[]> {
+  const [rows, mounts] = await Promise.all(
+    ["cgroup", "mountinfo"].map((name) => Deno.readTextFile(join(proc, "self", name)).catch(() => "")),
+  );
+  const found: Place[] = [];
+  for (const row of rows!.split("\n")) {
+    const [, hierarchy, name] = /^\d+:(|name=systemd):(\/.*)$/.exec(row) ?? [];
+    if (hierarchy === undefined || name === undefined) continue;
+    for (const line of mounts!.split("\n")) {
+      // For example: 36 25 0:30 / /sys/fs/cgroup rw,nosuid - cgroup2 cgroup2 rw
+      const [before = "", after = ""] = line.split(" - ");
+      const [, , , root = "", mount = ""] = before.split(" ");
+      const [type, , options = ""] = after.split(" ");
+      const right = hierarchy === "" ? type === "cgroup2" : type === "cgroup" && options.split(",").includes(hierarchy);
+      if (!right || !(root === "/" || name === root || name.startsWith(`${root}/`))) continue;
+      const path = root === "/" ? name : name.slice(root.length);
+      // A container sees only its own top; killing that ends the whole container anyway.
+      if (path !== "" && path !== "/" && !path.startsWith("/..")) found.push({ mount, path, name });
+      break;
+    }
+  }
+  return found;
+}
+
+/** Returns true when `pid` is in this cgroup, or below it. */
+async function isWithin(proc: string, pid: number, { name }: Place): Promise<boolean> {
+  const rows = await Deno.readTextFile(join(proc, String(pid), "cgroup")).catch(() => "");
+  return rows.split("\n").some((row) => {
+    const path = /^\d+:(?:name=systemd)?:(\/.*)$/.exec(row)?.[1];
+    return path === name || path?.startsWith(`${name}/`);
+  });
+}
+
+/**
+ * Returns true when `pid` has ended. Until its parent has seen that, the kernel shows its last cgroup, and accepts
+ * every move without making it.
+ */
+async function hasEnded(proc: string, pid: number): Promise<boolean> {
+  const stat = await Deno.readTextFile(join(proc, String(pid), "stat")).catch(() => "");
+  return stat === "" || /^[ZX]/.test(stat.slice(stat.lastIndexOf(")") + 2));
+}
+
+/** Writes a file. Returns the reason when that failed. */
+async function write(path: string, text: string): Promise<string | undefined> {
+  try {
+    await Deno.writeTextFile(path, text, { create: false });
+    return undefined;
+  } catch (error) {
+    return error instanceof Error ? error.message.replace(/: writefile.*$/, "") : String(error);
+  }
+}
+
+/** Asks systemd to put `pid` into a scope, which it ends after the agent at a shutdown of the machine. */
+async function askSystemd(pid: number, unit: string | undefined, parts: CgroupParts): Promise<string | undefined> {
+  const run = parts.run ?? ((command) => exec(command, { signal: AbortSignal.timeout(SYSTEMD_MS) }));
+  const manager = ["org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"];
+  const properties = [
+    ["PIDs", "au", "1", String(pid)],
+    ["TimeoutStopUSec", "t", String(SCOPE_STOP_US)],
+    ["CollectMode", "s", "inactive-or-failed"],
+    ...(unit === undefined ? [] : [["Before", "as", "1", unit]]),
+  ];
+  try {
+    const { status, stderr } = await run([
+      ...[
+        "busctl",
+        "--system",
+        "--quiet",
+        "--allow-interactive-authorization=no",
+        "call",
+        ...manager,
+        "StartTransientUnit",
+        "ssa(sv)a(sa(sv))",
+      ],
+      // `systemctl kill 'baton*'` does not find it by that name.
+      ...[`${SWITCH_NAME}-${pid}.scope`, "fail", String(properties.length), ...properties.flat(), "0"],
+    ] as [string, ...string[]]);
+    return status === 0 ? undefined : stderr.trim().split("\n").at(-1) || `busctl ended with status ${status}`;
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+}

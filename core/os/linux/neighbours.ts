@@ -1,0 +1,111 @@
+/**
+ * Neighbours on Linux: finds the machine that has an address, and announces the one that has it now. For IPv6 the
+ * kernel asks when it is given a reason to; `arp.ts` has the other packets.
+ *
+ * @module
+ */
+import { createSocket } from "node:dgram";
+import { pause } from "../../base/pause.ts";
+import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { sharedRead } from "../../base/shared_read.ts";
+import { checked } from "../checked.ts";
+import { exec } from "../exec.ts";
+import * as commands from "./commands.ts";
+import { parseDetection, parseIpAddr, parseNeighbour } from "./ip_output.ts";
+import type { Nic } from "../machine_state.ts";
+
+const ENGLISH = { LC_ALL: "C" };
+/** The time between two checks of duplicate address detection, in milliseconds. */
+const LOOK_PAUSE_MS = 50;
+/** Detection takes a second or two, far less than this many checks. */
+const MAX_LOOKS = 200;
+/** The "discard" port, where nobody listens: the datagram only makes the kernel ask for the neighbour. */
+const DISCARD_PORT = 9;
+
+/** Returns the network interfaces. */
+export const readNics: (signal: AbortSignal) => Promise<Nic[]> = sharedRead(async (signal) =>
+  parseIpAddr(await checked(commands.showAddresses(), { env: ENGLISH, signal }))
+);
+
+/**
+ * Returns the hardware address of the machine that has `ip`, or null when none has answered after `timeoutMs`. It
+ * also finds machines that do not answer pings.
+ */
+export async function whoHas(nic: string, ip: string, timeoutMs: number, signal: AbortSignal): Promise<string | null> {
+  if (!ip.includes(":")) return await (await import("./arp.ts")).probe(nic, ip, timeoutMs, signal);
+  // Fails when there is no entry to delete.
+  await exec(commands.forgetNeighbour(nic, ip), { env: ENGLISH, signal });
+  // Without a link-local address the kernel asks for IPv6 neighbours only on behalf of a packet.
+  await sendFrom(nic, ip, signal);
+  // iproute2 before 5.16 refuses this, and the packet has asked already.
+  await exec(commands.askForNeighbour(nic, ip), { env: ENGLISH, signal });
+  const untilMs = performance.now() + timeoutMs;
+  // An answer comes at once if it comes at all, and each look costs a program.
+  for (let pauseMs = LOOK_PAUSE_MS;; pauseMs *= 4) {
+    const last = performance.now() + pauseMs >= untilMs;
+    await pause(Math.max(0, Math.min(pauseMs, Math.ceil(untilMs - performance.now()))), signal);
+    const mac = parseNeighbour(await checked(commands.showNeighbour(nic, ip), { env: ENGLISH, signal }));
+    if (mac !== null || last) return mac;
+  }
+}
+
+/**
+ * Announces that `ip` is on `nic` now, as a VRRP router does that becomes master (RFC 5798, section 6.4).
+ */
+export async function announce(nic: string, ip: string, signal: AbortSignal): Promise<boolean> {
+  signal.throwIfAborted();
+  return (await import("./arp.ts")).announce(nic, ip);
+}
+
+/**
+ * Waits until duplicate address detection has passed. When another machine has the address, removes it and throws a
+ * fault.
+ */
+export async function awaitDetection(nic: string, ip: string, signal: AbortSignal): Promise<void> {
+  const show = commands.showAddress(nic, ip);
+  for (let look = 0; look < MAX_LOOKS; look++) {
+    const state = parseDetection(await checked(show, { env: ENGLISH, signal }));
+    if (state === "passed") return;
+    if (state === "failed") {
+      await checked(commands.removeAddress(nic, ip), { env: ENGLISH, signal });
+      throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} has ${ip}`, {
+        symptom: "address-taken",
+        remedy: `take ${ip} off that machine, or choose another address`,
+      });
+    }
+    await pause(LOOK_PAUSE_MS, signal);
+  }
+  throw new Fault(FAULT_CODES.internal, `duplicate address detection for ${ip} on ${nic} does not finish`, {
+    symptom: "command-failed",
+    uncertain: true,
+  });
+}
+
+/** Lets the kernel announce an IPv6 address after its detection has passed, which is off by default. */
+export async function notifyNeighbours(nic: string): Promise<void> {
+  // `nic` is the name of an existing interface, so it can't change the path.
+  await Deno.writeTextFile(`/proc/sys/net/ipv6/conf/${nic}/ndisc_notify`, "1");
+}
+
+/** Sends one byte to `ip` from the NIC's first address that is valid beyond the link. Does nothing when it has none. */
+async function sendFrom(nic: string, ip: string, signal: AbortSignal): Promise<void> {
+  const nics = await readNics(signal);
+  const own = nics.find((one) => one.name === nic)?.addresses.find((one) =>
+    /:/.test(one.ip) && !/^fe80:/i.test(one.ip)
+  );
+  // An unreachable network is an answer too: then nobody there has the address.
+  if (own !== undefined) await sendDatagram(own.ip, ip).catch(() => {});
+}
+
+/** Sends one byte from an address of this machine. The kernel first asks the network for `to` on behalf of `from`. */
+function sendDatagram(from: string, to: string): Promise<void> {
+  const socket = createSocket("udp6");
+  return new Promise<void>((resolve, reject) => {
+    socket.once("error", reject);
+    socket.bind(
+      0,
+      from,
+      () => socket.send(new Uint8Array(1), DISCARD_PORT, to, (error) => error ? reject(error) : resolve()),
+    );
+  }).finally(() => socket.close());
+}

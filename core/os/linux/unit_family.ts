@@ -1,0 +1,141 @@
+/**
+ * The family of a systemd unit: the unit, the units that it consists of, and the sockets, timers and paths that start
+ * any of them. Debian's `postgresql` has no process: the database is a part of it, which starts and stops in a job of
+ * its own. `unit_scripts.ts` finds the same family without the agent.
+ *
+ * @module
+ */
+import type { ServiceHealth } from "../machine_state.ts";
+
+/** The properties that are lists of units. */
+const LISTS = [
+  ...["ConsistsOf", "TriggeredBy", "Triggers", "Wants", "Requires", "BindsTo"],
+  ...["WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "Before"],
+] as const;
+const WORDS = [
+  ...["Id", "LoadState", "ActiveState", "SubState", "UnitFileState", "Job", "Type", "Restart", "NRestarts", "Result"],
+  ...["MainPID", "InvocationID", "ControlGroup", "ConditionResult", "ConditionTimestampMonotonic", "RemainAfterExit"],
+] as const;
+
+/** The properties that are asked for. */
+export const UNIT_PROPERTIES: readonly string[] = [...WORDS, ...LISTS];
+
+/** A unit as systemd shows it. A property that it does not have is empty. */
+export type Unit = Readonly<Record<(typeof WORDS)[number], string> & Record<(typeof LISTS)[number], string[]>>;
+
+/** Asks systemd about units. */
+export type ShowUnits = (names: readonly string[]) => Promise<Unit[]>;
+
+/** Returns the units in the output of `systemctl show`. */
+export function parseUnits(output: string): Unit[] {
+  return output.split("\n\n").filter((block) => block.trim() !== "").map((block) => {
+    const value = (key: string) => new RegExp(`^${key}=(.*)$`, "m").exec(block)?.[1] ?? "";
+    // A name with a backslash is quoted as for a shell.
+    const unquoted = (name: string) => name.startsWith('"') ? name.slice(1, -1).replace(/\\(.)/g, "$1") : name;
+    return Object.fromEntries([
+      ...WORDS.map((key) => [key, value(key)]),
+      ...LISTS.map((key) => [key, value(key).split(" ").filter((name) => name !== "").map(unquoted)]),
+    ]) as Unit;
+  });
+}
+
+/** Returns `units`, and behind them all that `next` leads to from there. Asks once for each step. */
+export async function reached(
+  units: readonly Unit[],
+  next: (unit: Unit) => readonly string[],
+  show: ShowUnits,
+): Promise<Unit[]> {
+  const [found, asked] = [[...units], new Set(units.map(({ Id }) => Id))];
+  for (;;) {
+    const names = [...new Set(found.flatMap(next))].filter((name) => !asked.has(name));
+    if (names.length === 0) return found;
+    for (const name of names) asked.add(name);
+    found.push(...await show(names));
+  }
+}
+
+/** Returns the next of kin of a unit. The service of a socket is one, because it goes on with the socket's files. */
+export function kinOf({ Id, ConsistsOf, TriggeredBy, Triggers }: Unit): string[] {
+  return [...ConsistsOf, ...TriggeredBy, ...Id.endsWith(".socket") ? Triggers : []];
+}
+
+/** Returns true for a unit that starts another one. */
+export function isTrigger({ Triggers }: Unit): boolean {
+  return Triggers.length > 0;
+}
+
+/** Returns true when systemd has nothing running for a unit. Processes may be left all the same. */
+export function isDown({ ActiveState }: Unit): boolean {
+  return ActiveState === "inactive" || ActiveState === "failed";
+}
+
+/** Returns the units in the order of a stop: triggers first, and each other one before those that start before it. */
+export function inStopOrder(family: readonly Unit[]): Unit[] {
+  const [seen, order] = [new Set<Unit>(), [] as Unit[]];
+  const visit = (unit: Unit) => {
+    if (seen.has(unit)) return;
+    seen.add(unit);
+    family.filter(({ Id }) => unit.Before.includes(Id)).forEach(visit);
+    order.push(unit);
+  };
+  family.forEach(visit);
+  return [...order.filter(isTrigger), ...order.filter((unit) => !isTrigger(unit))];
+}
+
+/**
+ * Returns the units that must be well for the first of a family to be: itself, and if it has no lasting process, the
+ * parts that its start pulls in. A part that a condition has skipped is not meant for this machine.
+ */
+export function vitalUnits(family: readonly Unit[]): Unit[] {
+  const vital = new Set(family.slice(0, 1));
+  for (const { Id, Type, ConsistsOf, Wants, Requires, BindsTo } of vital) {
+    if (Type !== "oneshot" && !Id.endsWith(".target")) continue;
+    const pulled = [...Wants, ...Requires, ...BindsTo].filter((name) => ConsistsOf.includes(name));
+    for (const part of family) if (pulled.includes(part.Id) && !isSkipped(part)) vital.add(part);
+  }
+  return [...vital];
+}
+
+/** Returns the services of a family that are up and have no parts. One without a process has handed its work on. */
+export function workingUnits(family: readonly Unit[]): Unit[] {
+  return family.filter((unit) => unit.Id.endsWith(".service") && !isDown(unit) && unit.ConsistsOf.length === 0);
+}
+
+/** Returns how the first unit of a family is. */
+export function healthOf(family: readonly Unit[]): ServiceHealth {
+  const vital = vitalUnits(family);
+  const all = vital.map((unit) => ({ unit: unit.Id, ...judged(unit, family) }));
+  const worst = (["down", "changing", "running", "idle"] as const)
+    .map((wanted) => all.find(({ state }) => state === wanted)).find((one) => one !== undefined);
+  const part = vital.slice(1).find(({ SubState }) => SubState === "running")?.Id;
+  return {
+    ...worst ?? { state: "down", detail: "missing" },
+    restarts: vital.reduce((sum, { NRestarts }) => sum + Number(NRestarts), 0),
+    ...part === undefined ? {} : { runningPart: part },
+  };
+}
+
+function judged(unit: Unit, family: readonly Unit[]): Pick<ServiceHealth, "state" | "detail"> {
+  const { LoadState, ActiveState, SubState, Job, Type, RemainAfterExit, Restart, Result, TriggeredBy } = unit;
+  if (["active", "reloading", "refreshing"].includes(ActiveState)) return { state: "running", detail: "running" };
+  if (Type === "oneshot" && (RemainAfterExit !== "yes" || isSkipped(unit))) return { state: "idle", detail: "done" };
+  if (SubState.startsWith("auto-restart")) return { state: "changing", detail: "being restarted by systemd" };
+  const isWell = ActiveState !== "failed" && ["", "success"].includes(Result);
+  const isAwaited = family.some((other) => TriggeredBy.includes(other.Id) && other.ActiveState === "active");
+  if (isAwaited && isWell && Job === "" && ActiveState !== "activating" && !isSkipped(unit)) {
+    return { state: "running", detail: "waiting to be triggered" };
+  }
+  if (ActiveState === "activating" || (Job !== "" && isDown(unit))) return { state: "changing", detail: "starting" };
+  // Without a job, its main process has ended, and systemd clears away the rest.
+  if (ActiveState === "deactivating" && (Job !== "" || !["", "no"].includes(Restart))) {
+    return { state: "changing", detail: "stopping" };
+  }
+  if (LoadState === "not-found") return { state: "down", detail: "missing" };
+  if (isSkipped(unit)) return { state: "down", detail: "skipped, because a condition of the unit is not met" };
+  return { state: "down", detail: isWell || Result === "" ? "stopped" : `failed (${Result})` };
+}
+
+function isSkipped({ ActiveState, ConditionResult, ConditionTimestampMonotonic, Result }: Unit): boolean {
+  const isUnmet = ConditionResult === "no" && Number(ConditionTimestampMonotonic) > 0;
+  return ActiveState === "inactive" && (isUnmet || Result === "exec-condition");
+}

@@ -1,0 +1,233 @@
+/**
+ * File systems and block devices of Linux, with the programs of util-linux.
+ *
+ * @module
+ */
+import { basename, join } from "node:path";
+import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { symptomIn } from "../../base/outside_text.ts";
+import { pause } from "../../base/pause.ts";
+import type { Symptom } from "../../base/symptom.ts";
+import { commandFault } from "../checked.ts";
+import { type CommandLine, exec } from "../exec.ts";
+import { entryNames, readIfThere } from "../machine_files.ts";
+import { parseMounts } from "./mount_table.ts";
+import { endCopies, endUsers, listCopies, listUsers, unmountForGood } from "./mount_users.ts";
+import type { BlockDevice, Mount, MountPlan, Volumes } from "../volumes.ts";
+
+/** Messages are shown to operators who may search for them. */
+const ENGLISH = { LC_ALL: "C" };
+/** The folders with links to block devices, by the word that `mount` and `fstab` have for them. */
+const LINKS: Readonly<Record<string, string>> = {
+  UUID: "by-uuid",
+  LABEL: "by-label",
+  ID: "by-id",
+  PARTUUID: "by-partuuid",
+  PARTLABEL: "by-partlabel",
+};
+/** The types of file systems that the kernel lists by their device. */
+const ONE_DISK = ["ext4", "xfs", "f2fs"];
+/** Longer than anybody waits for an answer, in milliseconds. */
+const LONGEST_MS = 86_400_000;
+/** The highest exit status of `fsck` that leaves the file system sound: 1 is "errors were corrected". */
+const FSCK_CORRECTED = 1;
+
+/** The volumes of this machine; `root` is another folder than `/` only in tests. */
+export class LinuxVolumes implements Volumes {
+  /** The mount points whose last question hangs in the kernel. */
+  readonly #hanging = new Set<string>();
+
+  /** The devices of each `mount` that was given up but hangs in the kernel, where it may still succeed. */
+  readonly #unsure = new Map<Promise<unknown>, string>();
+
+  constructor(private readonly root = "/") {}
+
+  async mounts(signal: AbortSignal): Promise<Mount[]> {
+    signal.throwIfAborted();
+    const mounts = parseMounts(await Deno.readTextFile(join(this.root, "proc/self/mountinfo")));
+    return await Promise.all(mounts.map(async (mount) => {
+      // btrfs has a number of its own in the table, instead of that of its device.
+      if (!mount.number.startsWith("0:") || !mount.device.startsWith("/dev/")) return mount;
+      return { ...mount, number: (await this.#blockAt(mount.device))?.number ?? mount.number };
+    }));
+  }
+
+  async mountsOf({ name }: BlockDevice, signal: AbortSignal): Promise<Mount[]> {
+    const names = [basename(name)];
+    const numbers = new Set<string>();
+    // Grows while it is read: partitions lie in the folder of their disk, and what is built on a device in `holders`.
+    for (const one of names) {
+      const folder = join(this.root, "sys/class/block", one);
+      const number = await readIfThere(join(folder, "dev"));
+      if (number !== undefined) numbers.add(number.trim());
+      const parts = (await entryNames(folder)).filter((entry) => entry.startsWith(one));
+      names.push(...[...parts, ...await entryNames(join(folder, "holders"))].filter((next) => !names.includes(next)));
+    }
+    return (await this.mounts(signal)).filter((mount) => numbers.has(mount.number));
+  }
+
+  async find(device: string, signal: AbortSignal): Promise<BlockDevice | null> {
+    signal.throwIfAborted();
+    const path = await this.#pathOf(device);
+    if (path === null) return null;
+    const found = path === undefined ? undefined : await this.#blockAt(path);
+    if (found !== undefined) return found;
+    throw new Fault(FAULT_CODES.fileSystem, `this server has no block device ${device}`, {
+      symptom: "not-on-server",
+      remedy: "correct device, or attach the disk to this server; lsblk lists those that are here",
+    });
+  }
+
+  async repair(device: BlockDevice, fsType: string | undefined, signal: AbortSignal): Promise<void> {
+    const command: CommandLine = ["fsck", "-a", ...(fsType === undefined ? [] : ["-t", fsType]), device.name];
+    const result = await exec(command, { env: ENGLISH, signal });
+    if (result.status <= FSCK_CORRECTED) return;
+    const { message } = commandFault(command, result);
+    throw new Fault(FAULT_CODES.fileSystem, message, {
+      symptom: "mount-failed",
+      remedy: `repair it by hand: fsck ${device.name}`,
+    });
+  }
+
+  async mount({ device, path, fsType, options }: MountPlan, signal: AbortSignal): Promise<void> {
+    await run(["mkdir", "-p", "--", path], "mount-failed", signal);
+    const { stdout } = await exec(["readlink", "-f", "--", path], { env: ENGLISH, signal });
+    const place = stdout.replace(/\n$/, "");
+    if (place !== path) {
+      throw new Fault(FAULT_CODES.fileSystem, `${path} leads to ${place}`, {
+        symptom: "mount-failed",
+        remedy: `write ${place} as path: the system would show the file system there`,
+      });
+    }
+    const type = fsType === undefined ? [] : ["-t", fsType];
+    const hangs = (ended: Promise<unknown>) => {
+      this.#unsure.set(ended, device);
+      ended.finally(() => this.#unsure.delete(ended)).catch(() => {});
+    };
+    await run(["mount", ...type, "-o", options.join(","), "--", device, path], "mount-failed", signal, hangs);
+  }
+
+  async unmount(path: string, signal: AbortSignal): Promise<void> {
+    await run(["umount", "--", path], "still-used", signal);
+  }
+
+  users(path: string, signal: AbortSignal): Promise<string[]> {
+    return this.#processes(listUsers(path), signal);
+  }
+
+  async copies({ name, number }: BlockDevice, signal: AbortSignal): Promise<string[]> {
+    const unsure = [...this.#unsure.values()].includes(name) ? ["a mount that has not ended yet"] : [];
+    const found = [...unsure, ...await this.#processes(listCopies(number), signal)];
+    if (found.length > 0 || !await this.#isAtWork(basename(name))) return found;
+    return ["the kernel, which has not written everything yet"];
+  }
+
+  /**
+   * Returns true while the kernel has the file system of a device. `umount` takes it out of the table first, and then
+   * writes what is left: that can take minutes, and goes on when the program is killed.
+   */
+  async #isAtWork(device: string): Promise<boolean> {
+    const types = join(this.root, "sys/fs");
+    const disks = (await entryNames(join(types, "btrfs"))).map((id) => join("btrfs", id, "devices"));
+    const places = [...ONE_DISK, ...disks].map((folder) => isThere(join(types, folder, device)));
+    return (await Promise.all(places)).includes(true);
+  }
+
+  async #processes(list: CommandLine, signal: AbortSignal): Promise<string[]> {
+    const { stdout } = await exec(list, { signal });
+    const pids = [...new Set(stdout.split("\n"))].filter((pid) => pid !== "");
+    const named = await Promise.all(pids.map(async (pid) => {
+      const name = await readIfThere(join(this.root, "proc", pid, "comm")).catch(() => undefined);
+      return name === undefined ? [] : [`${name.trim()} (process ${pid})`];
+    }));
+    return named.flat();
+  }
+
+  /**
+   * `statfs` of a network file system always asks its server. That of a local one asks only the memory, so the first
+   * block of its device is read too, past all caches. `stat` fails once XFS has shut itself down.
+   */
+  async ask({ path, device, number }: Mount, signal: AbortSignal): Promise<void> {
+    // Files that are in the memory can be read for a long time after that.
+    const devices = await entryNames(join(this.root, "sys/dev/block"));
+    if (device.startsWith("/dev/") && !number.startsWith("0:") && devices.length > 0 && !devices.includes(number)) {
+      throw new Fault(FAULT_CODES.fileSystem, `${device} is gone, but still mounted at ${path}`, {
+        symptom: "disk-failed",
+        remedy: "find out who has detached the disk",
+      });
+    }
+    // An earlier question still hangs in the kernel, and another one would too.
+    if (this.#hanging.has(path)) return await pause(LONGEST_MS, signal);
+    const hangs = (ended: Promise<unknown>) => {
+      this.#hanging.add(path);
+      ended.finally(() => this.#hanging.delete(path)).catch(() => {});
+    };
+    await run(["stat", "-f", "--", path], "disk-failed", signal, hangs);
+    await run(["stat", "--", path], "disk-failed", signal, hangs);
+    // In a container the table may name a device that only the host has, or may read.
+    if (!device.startsWith("/dev/") || !await isThere(join(this.root, device))) return;
+    const read: CommandLine = ["dd", `if=${device}`, "of=/dev/null", "bs=4096", "count=1", "iflag=direct"];
+    try {
+      await run(read, "disk-failed", signal, hangs);
+    } catch (error) {
+      if (signal.aborted || !(error instanceof Fault) || symptomIn(error.message) !== "no-rights") throw error;
+    }
+  }
+
+  unmountCommand(path: string): CommandLine {
+    return unmountForGood(path);
+  }
+
+  endUsersCommand(path: string, how: "ask" | "force"): CommandLine {
+    return endUsers(path, how === "ask" ? "TERM" : "KILL");
+  }
+
+  endCopiesCommands({ number }: BlockDevice, how: "ask" | "force"): CommandLine[] {
+    return [endCopies(number, how === "ask" ? "TERM" : "KILL")];
+  }
+
+  /** Returns the block device that a path leads to, if it is here. */
+  async #blockAt(path: string): Promise<BlockDevice | undefined> {
+    const name = await Deno.realPath(join(this.root, path)).catch(() => undefined);
+    const number = name && await readIfThere(join(this.root, "sys/class/block", basename(name), "dev"));
+    return name && number ? { name: `/dev/${basename(name)}`, number: number.trim() } : undefined;
+  }
+
+  /** Returns the path of a block device, undefined when it is not here, or null when `device` does not mean one. */
+  async #pathOf(device: string): Promise<string | undefined | null> {
+    if (device.startsWith("/dev/")) return device;
+    const [word = "", ...value] = device.split("=");
+    const folder = Object.hasOwn(LINKS, word) ? LINKS[word] : undefined;
+    if (folder !== undefined) return join("/dev/disk", folder, linkName(value.join("=").replaceAll('"', "")));
+    if (!/^vol-[0-9a-f]+$/.test(device)) return null;
+    // NVMe disks of EC2 have the id of their volume as the serial number, without the hyphen.
+    for (const name of await entryNames(join(this.root, "sys/class/block"))) {
+      const serial = await readIfThere(join(this.root, "sys/class/block", name, "device/serial"));
+      if (serial?.trim() === device.replace("-", "")) return `/dev/${name}`;
+    }
+    return undefined;
+  }
+}
+
+/** Writes a label as udev does in the name of its link. */
+function linkName(label: string): string {
+  return label.replace(
+    /[^\w#+.:=@\u0080-\uffff-]/g,
+    (found) => `\\x${found.charCodeAt(0).toString(16).padStart(2, "0")}`,
+  );
+}
+
+async function isThere(path: string): Promise<boolean> {
+  return await Deno.lstat(path).catch(() => undefined) !== undefined;
+}
+
+async function run(
+  command: CommandLine,
+  symptom: Symptom,
+  signal: AbortSignal,
+  hangs?: (ended: Promise<unknown>) => void,
+): Promise<void> {
+  const result = await exec(command, { env: ENGLISH, signal, ...(hangs === undefined ? {} : { hangs }) });
+  if (result.status === 0) return;
+  throw new Fault(FAULT_CODES.fileSystem, commandFault(command, result).message, { symptom });
+}
