@@ -12,8 +12,8 @@ if (import.meta.main) {
   if (first === HOST_COMMAND) Deno.exit(await (await import("./core/drop_ins/main.ts")).main());
   if (first === SWITCH_COMMAND) Deno.exit(await (await import("./core/os/windows/switch_main.ts")).main(rest));
   if (first === RELEASE_COMMAND) Deno.exit(await (await import("./core/os/send_release.ts")).main(rest));
-  if (first === WINDRBD_COMMAND) Deno.exit(await (await import("./core/cli/mirror/windrbd.ts")).main(rest));
-  if (first === WHAT_IF_COMMAND) Deno.exit(await (await import("./core/cli/what_if/hidden_command.ts")).main());
+  if (first === WINDRBD_COMMAND) Deno.exit(await (await import("./core/features/mirror/windrbd.ts")).main(rest));
+  if (first === WHAT_IF_COMMAND) Deno.exit(await (await import("./core/features/whatif/hidden_command.ts")).main());
   const { main } = await import("./core/cli/main.ts");
   Deno.exit(await main(Deno.args));
 }

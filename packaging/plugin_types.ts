@@ -1,6 +1,6 @@
 /**
  * Collects the types of the plugin contract in one file without imports, for authors of drop-ins; `baton plugin new`
- * writes it beside a new plugin. Run this to update `core/cli/plugin/types.json` after a change of the contract.
+ * writes it beside a new plugin. Run this to update `core/features/plugin_kit/types.json` after a change of the contract.
  *
  * @module
  */
@@ -105,6 +105,6 @@ function withoutComments(text: string): string {
 
 if (import.meta.main) {
   const root = fileURLToPath(new URL("..", import.meta.url));
-  const path = join(root, "core/cli/plugin/types.json");
+  const path = join(root, "core/features/plugin_kit/types.json");
   await Deno.writeTextFile(path, `${JSON.stringify({ lines: await pluginTypes(root) }, null, 2)}\n`);
 }

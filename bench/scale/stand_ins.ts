@@ -5,9 +5,9 @@
  * @module
  */
 import { handler } from "../../core/agent/channel/question.ts";
-import { stay } from "../../core/agent/history/end_watch.ts";
-import { stayQuestion } from "../../core/agent/history/questions.ts";
-import { type PreflightAnswer, preflightQuestion } from "../../core/agent/peer_questions.ts";
+import { stay } from "../../core/features/history/end_watch.ts";
+import { stayQuestion } from "../../core/features/history/questions.ts";
+import { type PreflightAnswer, preflightQuestion } from "../../core/features/preflight/question.ts";
 import { Inbox } from "../../core/agent/interconnect/inbox.ts";
 import { Interconnect } from "../../core/agent/interconnect/interconnect.ts";
 import { KeyRing } from "../../core/agent/keys/key_ring.ts";

@@ -11,7 +11,7 @@ import { toSpec } from "../config/spec.ts";
 import type { AgentParts } from "./agent_parts.ts";
 import { SystemClock } from "./clock.ts";
 import { FrozenDefinitions } from "./groups/frozen_definitions.ts";
-import { type AgentHistory, historyOf } from "./history/agent_history.ts";
+import { type AgentHistory, historyOf } from "../features/history/agent_history.ts";
 import { Journal } from "./journal.ts";
 import { PowerLog } from "./power/power_log.ts";
 import { openWatchdog, type Watchdog } from "./power/watchdog.ts";

@@ -2,7 +2,7 @@ import type { ClusterConfig } from "../config/config.ts";
 import type { DropIns } from "../drop_ins/drop_ins.ts";
 import type { Os } from "../os/os.ts";
 import type { PluginLog } from "../plugin/contract.ts";
-import type { Rejected } from "./apply/trial.ts";
+import type { Rejected } from "../features/apply/trial.ts";
 import type { Handler } from "./channel/question.ts";
 import { type AgentExitStatus, EXIT_STATUS } from "./exit_status.ts";
 import type { JournalListener } from "./journal.ts";

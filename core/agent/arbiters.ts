@@ -13,7 +13,7 @@ import type { ClusterConfig } from "../config/config.ts";
 import type { AgentParts } from "./agent_parts.ts";
 import type { Clock } from "./clock.ts";
 import type { Contexts } from "./contexts.ts";
-import type { Isolation } from "./drill/isolation.ts";
+import type { Isolation } from "./interconnect/isolation.ts";
 import { type FenceAnswer, FenceRunner } from "./power/fence_runner.ts";
 import { InstanceWatch } from "./power/instance_watch.ts";
 import type { ClusterMark } from "./votes/cluster_mark.ts";

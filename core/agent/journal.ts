@@ -1,6 +1,6 @@
 /**
  * The journal has one JSON line for every reason that the engine gives, and keeps the latest ones in memory for the
- * status. The history (`history/agent_history.ts`) gets the same reasons and keeps them for long. The text file is for
+ * status. The history (`core/features/history/agent_history.ts`) gets the same reasons and keeps them for long. The text file is for
  * `tail`, `grep` and log shippers, and for a disk that is looked at without Baton. Lines are queued and never make the
  * engine wait. A disk that does not keep up costs lines (which are counted), not heartbeats.
  *

@@ -3,14 +3,14 @@
  *
  * @module
  */
-import type { ApplyRequest } from "../agent/apply/apply_request.ts";
-import type { ApplyOutcome } from "../agent/apply/coordinator.ts";
-import type { JoinedHistory, JoinedQuery as HistoryWish } from "../agent/history/joined_history.ts";
-import type { WantedStory } from "../agent/history/find_story.ts";
-import type { DrillBegun, DrillRequest } from "../agent/drill/drills.ts";
+import type { ApplyRequest } from "../features/apply/apply_request.ts";
+import type { ApplyOutcome } from "../features/apply/coordinator.ts";
+import type { JoinedHistory, JoinedQuery as HistoryWish } from "../features/history/joined_history.ts";
+import type { WantedStory } from "../features/history/find_story.ts";
+import type { DrillBegun, DrillRequest } from "../features/drill/drills.ts";
 import type { Took } from "../agent/operations.ts";
-import type { PreflightState } from "../agent/preflight_runner.ts";
-import type { WhyAnswer } from "../http/routes/why.ts";
+import type { PreflightState } from "../features/preflight/runner.ts";
+import type { WhyAnswer } from "../features/history/why_route.ts";
 import type { DrillResult } from "../cluster/reasons/drill.ts";
 import type { AgentStatus, AllStatuses } from "../agent/statuses.ts";
 import { tokenPath } from "../http/operator_token.ts";

@@ -24,12 +24,12 @@ export const TASKS: readonly Task[] = [
       {
         name: "why",
         summary: "tell what happened to a group, why, and how long it took",
-        load: async () => (await import("./why.ts")).why,
+        load: async () => (await import("../features/history/why_command.ts")).why,
       },
       {
         name: "journal",
         summary: "show what the servers saw, decided and did",
-        load: async () => (await import("./journal.ts")).journal,
+        load: async () => (await import("../features/history/journal_command.ts")).journal,
       },
       {
         name: "explain",
@@ -39,7 +39,7 @@ export const TASKS: readonly Task[] = [
       {
         name: "report",
         summary: "write a file for somebody who helps you",
-        load: async () => (await import("./report/report.ts")).report,
+        load: async () => (await import("../features/report/command.ts")).report,
       },
       {
         name: "debug",
@@ -104,7 +104,7 @@ export const TASKS: readonly Task[] = [
       {
         name: "mirror",
         summary: "create, check and recover a mirror disk",
-        load: async () => (await import("./mirror.ts")).mirror,
+        load: async () => (await import("../features/mirror/command.ts")).mirror,
       },
       {
         name: "fail",
@@ -114,7 +114,7 @@ export const TASKS: readonly Task[] = [
       {
         name: "drill",
         summary: "rehearse a failover, and measure the outage",
-        load: async () => (await import("./drill.ts")).drill,
+        load: async () => (await import("../features/drill/command.ts")).drill,
       },
       {
         name: "confirm-stopped",
@@ -154,12 +154,12 @@ export const TASKS: readonly Task[] = [
       {
         name: "setup",
         summary: "write or change cluster.yaml with forms in a browser",
-        load: async () => (await import("./setup/setup.ts")).setup,
+        load: async () => (await import("../features/setup/setup_command.ts")).setup,
       },
       {
         name: "init",
         summary: "write cluster.yaml and its key from your AWS account",
-        load: async () => (await import("./init.ts")).init,
+        load: async () => (await import("../features/setup/init_command.ts")).init,
       },
       {
         name: "check",
@@ -169,17 +169,17 @@ export const TASKS: readonly Task[] = [
       {
         name: "simulate",
         summary: "simulate crashes and cuts of your cluster.yaml",
-        load: async () => (await import("./simulate.ts")).simulate,
+        load: async () => (await import("../features/whatif/command.ts")).simulate,
       },
       {
         name: "apply",
         summary: "give all servers a new cluster.yaml",
-        load: async () => (await import("./apply.ts")).apply,
+        load: async () => (await import("../features/apply/command.ts")).apply,
       },
       {
         name: "diff",
         summary: "compare two cluster.yaml, and show what would restart",
-        load: async () => (await import("./apply.ts")).diff,
+        load: async () => (await import("../features/apply/command.ts")).diff,
       },
       {
         name: "key",
@@ -194,22 +194,22 @@ export const TASKS: readonly Task[] = [
       {
         name: "notify",
         summary: "send a test to the receivers of notifications",
-        load: async () => (await import("./notify.ts")).notify,
+        load: async () => (await import("../features/notify/command.ts")).notify,
       },
       {
         name: "witness",
         summary: "add a witness in an S3 bucket to cluster.yaml",
-        load: async () => (await import("./witness.ts")).witness,
+        load: async () => (await import("../features/setup/witness_command.ts")).witness,
       },
       {
         name: "cloudformation",
         summary: "print a template of what cluster.yaml needs in AWS",
-        load: async () => (await import("./cloudformation.ts")).cloudformation,
+        load: async () => (await import("../features/cloudformation/command.ts")).cloudformation,
       },
       {
         name: "iam-policy",
         summary: "print the least IAM policy for cluster.yaml",
-        load: async () => (await import("./iam_policy.ts")).iamPolicyCommand,
+        load: async () => (await import("../features/cloudformation/policy_command.ts")).iamPolicyCommand,
       },
     ],
   },
@@ -219,7 +219,7 @@ export const TASKS: readonly Task[] = [
       {
         name: "plugin",
         summary: "write, test and list your own types",
-        load: async () => (await import("./plugin/plugin.ts")).plugin,
+        load: async () => (await import("../features/plugin_kit/command.ts")).plugin,
       },
       {
         name: "schema",

@@ -8,11 +8,11 @@ import type { ToldView } from "../sentences/view.ts";
 import { resetAfter } from "../sentences/problems/maintenance.ts";
 import { AgentClient } from "./agent_client.ts";
 import type { Command } from "./command.ts";
-import { OPERATION_HELP, reach, waitOf } from "./goals.ts";
+import { OPERATION_HELP, reach, waitOf } from "./operations/goals.ts";
 import { withLastWords } from "./last_words.ts";
 import { CONFIG_HELP, JSON_HELP, readOptions, URL_HELP } from "./options.ts";
 import { printDone } from "./result.ts";
-import type { Fate } from "./wish.ts";
+import type { Fate } from "./operations/progress.ts";
 
 /** `baton drain`. */
 export const drain: Command = {

@@ -4,10 +4,10 @@
  * @module
  */
 import type { Command } from "./command.ts";
-import { type Goal, OPERATION_HELP } from "./goals.ts";
+import { type Goal, OPERATION_HELP } from "./operations/goals.ts";
 import { ONE_OR_ALL, operateOnGroups } from "./group_operation.ts";
 import { CONFIG_HELP, JSON_HELP, URL_HELP } from "./options.ts";
-import { fateOf } from "./wish.ts";
+import { fateOf } from "./operations/progress.ts";
 
 const COMMON = `${OPERATION_HELP}
 ${CONFIG_HELP}

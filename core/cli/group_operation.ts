@@ -6,7 +6,7 @@
 import { AgentClient } from "./agent_client.ts";
 import { type OptionNames, UsageError, WorkError } from "./command.ts";
 import { durationOf, MAX_FOR_MS } from "./duration_option.ts";
-import { type Goal, reach, waitOf } from "./goals.ts";
+import { type Goal, reach, waitOf } from "./operations/goals.ts";
 import { withLastWords } from "./last_words.ts";
 import { readOptions } from "./options.ts";
 import type { Result } from "./result.ts";

@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import { syncFolder } from "../agent/apply/file_text.ts";
+import { syncFolder } from "../base/synced_files.ts";
 import { MAX_KEYS, newKey, readKeys } from "../agent/keys/key.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import { AgentClient } from "./agent_client.ts";

@@ -5,13 +5,13 @@
  */
 import { AgentClient } from "./agent_client.ts";
 import type { Command } from "./command.ts";
-import { dryMove } from "./dry_run.ts";
-import { type Goal, OPERATION_HELP, reach, waitOf } from "./goals.ts";
+import { dryMove } from "../features/whatif/dry_move.ts";
+import { type Goal, OPERATION_HELP, reach, waitOf } from "./operations/goals.ts";
 import { ONE_OR_ALL, operateOnGroups } from "./group_operation.ts";
 import { withLastWords } from "./last_words.ts";
 import { CONFIG_HELP, JSON_HELP, readOptions, URL_HELP } from "./options.ts";
 import { printDone } from "./result.ts";
-import { fateOf, type Placing } from "./wish.ts";
+import { fateOf, type Placing } from "./operations/progress.ts";
 
 const COMMON = `${OPERATION_HELP}
 ${CONFIG_HELP}

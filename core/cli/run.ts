@@ -8,9 +8,9 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { Agent, type AgentView, type Ended } from "../agent/agent.ts";
 import { inOrder } from "../agent/agent_parts.ts";
-import { stagedDropIns } from "../agent/apply/drop_in_files.ts";
-import { join, type Newcomer, ownAddresses } from "../agent/apply/joining.ts";
-import { beforePath, type Rejected, Trial } from "../agent/apply/trial.ts";
+import { stagedDropIns } from "../features/apply/drop_in_files.ts";
+import { join, type Newcomer, ownAddresses } from "../features/apply/joining.ts";
+import { beforePath, type Rejected, Trial } from "../features/apply/trial.ts";
 import { identify } from "../agent/identity.ts";
 import { Lasting } from "../agent/status_ages.ts";
 import type { JournalLine } from "../agent/journal.ts";
@@ -33,7 +33,7 @@ import { type Command, printMessage, printToStderr, UsageError, WorkError } from
 import { configPath, openConfig, SILENT } from "./config_file.ts";
 import { layoutOf } from "./layout.ts";
 import { journalText, startLogging } from "./logging.ts";
-import { Notifications } from "./notifications.ts";
+import { Notifications } from "../features/notify/notifications.ts";
 import { printLog } from "./output_queue.ts";
 import { CONFIG_HELP, type Options, readOptions } from "./options.ts";
 import { startFailureText } from "../sentences/file.ts";
@@ -314,8 +314,8 @@ async function openStatus(
     drills: agent.drills,
     engineState: agent.engineState,
     history: agent.history,
-    whatIf: async (asked) => (await import("./what_if/ask.ts")).askWhatIf(parts.config, agent.view().view, asked),
-    recoverMirror: async (asked) => (await import("./mirror/recover_apart.ts")).recoverApart({ ...parts, url }, asked),
+    whatIf: async (asked) => (await import("../features/whatif/ask.ts")).askWhatIf(parts.config, agent.view().view, asked),
+    recoverMirror: async (asked) => (await import("../features/mirror/recover_apart.ts")).recoverApart({ ...parts, url }, asked),
     apply: (request) => agent.apply(request),
     preflight: (all) => agent.preflight(all),
   };

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { syncFolder } from "../agent/apply/file_text.ts";
+import { syncFolder } from "../base/synced_files.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import {
   hashesPath,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ApplyOutcome } from "../agent/apply/coordinator.ts";
+import type { ApplyOutcome } from "../features/apply/coordinator.ts";
 
 /** A request of the preview. */
 export interface PreviewRequest {

@@ -1,14 +1,14 @@
-import type { ApplyRequest } from "../agent/apply/apply_request.ts";
+import type { ApplyRequest } from "../features/apply/apply_request.ts";
 import type { AgentView } from "../agent/agent.ts";
-import type { ApplyOutcome } from "../agent/apply/coordinator.ts";
-import type { JoinedHistory, JoinedQuery } from "../agent/history/joined_history.ts";
-import type { FoundStory, WantedStory } from "../agent/history/find_story.ts";
+import type { ApplyOutcome } from "../features/apply/coordinator.ts";
+import type { JoinedHistory, JoinedQuery } from "../features/history/joined_history.ts";
+import type { FoundStory, WantedStory } from "../features/history/find_story.ts";
 import type { Journal } from "../agent/journal.ts";
-import type { Drills } from "../agent/drill/drills.ts";
+import type { Drills } from "../features/drill/drills.ts";
 import type { Operations } from "../agent/operations.ts";
 import type { Statuses } from "../agent/statuses.ts";
-import type { PreflightState } from "../agent/preflight_runner.ts";
-import type { Foreseen, WhatIf } from "./console/what_if.ts";
+import type { PreflightState } from "../features/preflight/runner.ts";
+import type { Foreseen, WhatIf } from "../features/whatif/question.ts";
 
 /** The places of the servers, as `cluster.yaml` has them. */
 export interface Layout {

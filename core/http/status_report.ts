@@ -11,7 +11,7 @@ import { problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
 import { reserveOf } from "../problems/reserve.ts";
 import { serves } from "../problems/troubles.ts";
 import { tellProblem } from "../sentences/problems/tell.ts";
-import { storyTitle, type Titled } from "../sentences/story.ts";
+import { storyTitle, type Titled } from "../features/history/story/text.ts";
 import type { AgentView } from "../agent/agent.ts";
 
 /** The number of the form. */

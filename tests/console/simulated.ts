@@ -1,11 +1,11 @@
 /** The real endpoint in front of a simulated cluster, which shows the same at each run. */
-import { findStory } from "../../core/agent/history/find_story.ts";
-import { foresee } from "../../core/cli/what_if/foresee.ts";
-import { tellStory } from "../../core/history/story.ts";
+import { findStory } from "../../core/features/history/find_story.ts";
+import { foresee } from "../../core/features/whatif/foresee.ts";
+import { tellStory } from "../../core/features/history/story/story.ts";
 import { serveStatus } from "../../core/http/serve.ts";
 import type { StatusSource } from "../../core/http/source.ts";
 import { type ToldView, toldView } from "../../core/sentences/view.ts";
-import { DEFAULT_TIMES } from "../../core/whatif/question.ts";
+import { DEFAULT_TIMES } from "../../core/features/whatif/model/question.ts";
 import { statusOf } from "../unit/cli/healthy_status.ts";
 import { BEGIN_MS, Recorded } from "../unit/history/recorded.ts";
 import { agentOf, TOKEN } from "../unit/http/endpoint.ts";

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { HISTORY_FILE } from "../../core/agent/history/store.ts";
+import { HISTORY_FILE } from "../../core/features/history/store.ts";
 import { line, withFile } from "../integration/agent/history_file.ts";
 import { eventually, inFolder } from "../unit/agent/helpers.ts";
 

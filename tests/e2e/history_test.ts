@@ -1,10 +1,10 @@
 /** `baton why` after a real failover: its seconds are those that an observer of the clients has measured. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { recordsIn } from "../../core/agent/history/record_schema.ts";
-import { MOST_RECORDS } from "../../core/agent/history/questions.ts";
-import { HISTORY_FILE, Store } from "../../core/agent/history/store.ts";
-import type { HistoryEvent } from "../../core/history/record.ts";
+import { recordsIn } from "../../core/features/history/record_schema.ts";
+import { MOST_RECORDS } from "../../core/features/history/questions.ts";
+import { HISTORY_FILE, Store } from "../../core/features/history/store.ts";
+import type { HistoryEvent } from "../../core/features/history/story/record.ts";
 import { toldOutage } from "../../sandbox/demo/asked_why.ts";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";

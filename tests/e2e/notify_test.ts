@@ -1,6 +1,6 @@
 /** Two real agents, one receiver that works and one that never answers. */
 import assert from "node:assert/strict";
-import type { Alert, Notification } from "../../core/notify/alert.ts";
+import type { Alert, Notification } from "../../core/features/notify/alert.ts";
 import { Pair } from "./pair.ts";
 import { until } from "./waiting.ts";
 

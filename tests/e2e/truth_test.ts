@@ -1,6 +1,6 @@
 /** Two real agents and a service that is a file: every surface of both tells what a client has. */
 import assert from "node:assert/strict";
-import type { Alert } from "../../core/notify/alert.ts";
+import type { Alert } from "../../core/features/notify/alert.ts";
 import { Pair } from "./pair.ts";
 import { until } from "./waiting.ts";
 

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Alert } from "../../core/notify/alert.ts";
-import { webhookSender } from "../../core/notify/senders/webhook.ts";
+import type { Alert } from "../../core/features/notify/alert.ts";
+import { webhookSender } from "../../core/features/notify/senders/webhook.ts";
 import { createImds } from "../../core/aws/imds_client.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
 import { batonCommand } from "../baton.ts";

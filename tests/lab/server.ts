@@ -6,9 +6,9 @@
 import { join } from "node:path";
 import { SWITCH_NAME } from "../../core/os/switch_lines.ts";
 import { fileURLToPath } from "node:url";
-import type { JoinedHistory } from "../../core/agent/history/joined_history.ts";
-import { recordsIn } from "../../core/agent/history/record_schema.ts";
-import type { HistoryQuery } from "../../core/agent/history/store.ts";
+import type { JoinedHistory } from "../../core/features/history/joined_history.ts";
+import { recordsIn } from "../../core/features/history/record_schema.ts";
+import type { HistoryQuery } from "../../core/features/history/store.ts";
 import type { SeenStatus } from "../../sandbox/demo/machine.ts";
 import type { AgentApi } from "./agent_api.ts";
 import { run, signalTo } from "./commands.ts";

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { findStory } from "../../core/agent/history/find_story.ts";
-import { renderTold } from "../../core/cli/history/why_text.ts";
+import { findStory } from "../../core/features/history/find_story.ts";
+import { renderTold } from "../../core/features/history/why_text.ts";
 import { styleFor } from "../../core/cli/style.ts";
 import { SWITCH_NEWS } from "../../core/cluster/stopping/stop_budget.ts";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
-import { tellStory } from "../../core/history/story.ts";
+import { tellStory } from "../../core/features/history/story/story.ts";
 import { apartMs, meantBy, spanText } from "../../sandbox/demo/told_outage.ts";
 import type { LabCluster } from "./cluster.ts";
 import { OUTAGE_MS } from "./bounds.ts";

@@ -35,7 +35,7 @@ export const EQUIVALENT: readonly Equivalent[] = [
     why: "two readings of a clock with fractions meet the bound by chance only, and both answers are in time there",
   },
   {
-    file: "core/agent/history/find_story.ts",
+    file: "core/features/history/find_story.ts",
     from: "if (!endMs || until.length >= history.records.length / 2) return { told, missing: history.missing };",
     to: "if (!endMs || until.length > history.records.length / 2) return { told, missing: history.missing };",
     why: "with exactly half of the records it asks once more, and tells the same story",
@@ -59,7 +59,7 @@ export const EQUIVALENT: readonly Equivalent[] = [
     why: "no two keys of an object are equal",
   },
   {
-    file: "core/agent/history/checking.ts",
+    file: "core/features/history/checking.ts",
     from: "for (let at = 0; at < values.length && await elapsed(0, signal); at += SLICE) {",
     to: "for (let at = 0; at <= values.length && await elapsed(0, signal); at += SLICE) {",
     why: "the additional slice is empty",

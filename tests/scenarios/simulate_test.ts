@@ -4,7 +4,7 @@
  * diff.
  */
 import { strict as assert } from "node:assert";
-import { simulated, simulateOptions } from "../../core/cli/simulate.ts";
+import { simulated, simulateOptions } from "../../core/features/whatif/command.ts";
 import { styleFor } from "../../core/cli/style.ts";
 
 const root = new URL("../../", import.meta.url);

@@ -41,15 +41,15 @@ const PURE_BASE = [DURATIONS];
 const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/cluster": {},
   "core/problems": { "core/cluster": "all" },
-  "core/history": { "core/cluster": "all" },
+  "core/features/history/story": { "core/cluster": "all" },
   "core/sentences": {
     "core/base": PURE_BASE,
     "core/cluster": "all",
     "core/problems": "types",
-    "core/history": "types",
+    "core/features/history/story": "types",
   },
   "core/simulation": { "core/cluster": "all", "core/sentences": "all" },
-  "core/whatif": { "core/base": PURE_BASE, "core/cluster": "all", "core/sentences": "all", "core/simulation": "all" },
+  "core/features/whatif/model": { "core/base": PURE_BASE, "core/cluster": "all", "core/sentences": "all", "core/simulation": "all" },
   "core/os/windows/win32": {},
   "core/base": { "core/os/windows/win32": "all" },
   // Only the edges use it, so that no word of an earlier release gets into the engine.
@@ -85,16 +85,16 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/base": "all",
     "core/cluster": "all",
     "core/problems": "all",
-    "core/history": "all",
+    "core/features/history/story": "all",
     "core/sentences": "all",
     "core/os": "all",
     "core/aws": "all",
     "core/plugin": "all",
     "core/config": "all",
-    "core/preflight": "all",
+    "core/features/preflight": "all",
     "core/drop_ins": "types",
   },
-  "core/preflight": {
+  "core/features/preflight": {
     "core/compat": "all",
     "core/base": "all",
     "core/cluster": "types",
@@ -104,7 +104,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/plugin": "all",
     "core/config": ["core/config/config.ts", "core/config/receiver.ts"],
   },
-  "core/notify": {
+  "core/features/notify": {
     "core/base": "all",
     "core/problems": "all",
     "core/sentences": "all",
@@ -123,7 +123,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/http": {
     "core/compat": "all",
     "core/agent": "types",
-    "core/whatif": "types",
+    "core/features/whatif/model": "types",
     "core/cluster": "types",
     "core/base": "all",
     "core/problems": "all",
@@ -171,9 +171,9 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "@rgrove/parse-xml": ["plugins"],
   amaro: ["core/plugin"],
   hono: ["core/http", "core/console", "core/agent", "sandbox"],
-  nodemailer: ["core/notify"],
+  nodemailer: ["core/features/notify"],
   yaml: ["core/config"],
-  zod: ["core/agent", "core/cli", "core/http", "core/notify", "core/config", "plugins", "sandbox"],
+  zod: ["core/agent", "core/cli", "core/http", "core/features/notify", "core/config", "plugins", "sandbox"],
   "@sinonjs/fake-timers": [],
   "axe-core": [],
   "fast-check": [],
@@ -184,10 +184,10 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
 const PURE_ROOMS = [
   "core/cluster",
   "core/problems",
-  "core/history",
+  "core/features/history/story",
   "core/sentences",
   "core/simulation",
-  "core/whatif",
+  "core/features/whatif/model",
 ];
 
 /** Code that makes an engine depend on where and when it runs. */
@@ -221,7 +221,7 @@ const PROXIED = /(?:\bglobalThis\.|(?<![.#\w]))fetch\s*\(|\bnew\s+(?:WebSocket|E
 const HTTP_REQUEST =
   /\bimport\s*\{[^}]*\b(?:request|get)\b[^}]*\}\s*from\s*["']node:https?["']|\bimport\s+(?:\*\s+as\s+)?\w+\s+from\s*["']node:https?["']|\bimport\s*\(\s*["']node:https?["']/g;
 /** Webhooks are on the internet, and decide nothing. */
-const WEBHOOKS = "core/notify/senders/webhook.ts";
+const WEBHOOKS = "core/features/notify/senders/webhook.ts";
 const DIRECT_FILES = ["core/base/direct_request.ts", "core/base/direct_fetch.ts", "sandbox/demo/ask_directly.ts"];
 
 /** Where a callback that throws must be told with its name: all that runs in the process that renews leases. */

@@ -17,7 +17,7 @@ import { join } from "node:path";
 import { atMost } from "../../base/deadline.ts";
 import { frozenTextOfFirstRelease } from "../../compat/frozen_digest.ts";
 import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
-import { digestOf, replaceSynced } from "../apply/file_text.ts";
+import { digestOf, replaceSynced } from "../../base/synced_files.ts";
 import { StateError } from "../state/state_error.ts";
 
 /** The longest wait for a disk that hangs, in milliseconds. */

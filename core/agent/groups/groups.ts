@@ -14,7 +14,7 @@ import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
 import type { Background } from "../background.ts";
 import type { Contexts } from "../contexts.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
-import { Mirrors } from "../mirror/mirrors.ts";
+import { Mirrors } from "../../features/mirror/mirrors.ts";
 import { inspect } from "./adoption.ts";
 import { FrozenDefinitions } from "./frozen_definitions.ts";
 import { GroupOrders } from "./group_orders.ts";

@@ -5,7 +5,7 @@
  */
 import { join } from "node:path";
 import { atMost } from "../../base/deadline.ts";
-import { replaceSynced } from "../apply/file_text.ts";
+import { replaceSynced } from "../../base/synced_files.ts";
 
 /** The longest wait for a disk that hangs. */
 const DISK_MS = 2_000;

@@ -8,7 +8,7 @@
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { elapsed } from "../../base/pause.ts";
-import { replaceSynced } from "../apply/file_text.ts";
+import { replaceSynced } from "../../base/synced_files.ts";
 
 /** The time for which a shutdown or reboot counts. */
 export const POWER_WINDOW_MS = 3_600_000;

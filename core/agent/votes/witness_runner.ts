@@ -13,7 +13,7 @@ import { numbered } from "../../cluster/numbered.ts";
 import type { WitnessConfig } from "../../config/config.ts";
 import { soon } from "../../base/callbacks.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
-import { foreignFailure } from "../../preflight/witness_holder.ts";
+import { foreignFailure } from "../../features/preflight/witness_holder.ts";
 import { atMost, bounded, timeoutError } from "../../base/deadline.ts";
 import type { Contexts } from "../contexts.ts";
 import { saidOf } from "../fault_text.ts";

@@ -14,7 +14,7 @@ import type { ToldGroup, ToldView } from "../../sentences/view.ts";
 import type { Status } from "../agent_client.ts";
 import { whereIs } from "../../explain/where.ts";
 import { renderDropIns } from "../drop_in_text.ts";
-import { renderReadiness } from "../preflight_text.ts";
+import { renderReadiness } from "../../features/preflight/text.ts";
 import type { Style } from "../style.ts";
 
 /** Most journal lines in the status. */

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "hono/jsx/dom";
 import type { Took } from "../../agent/operations.ts";
-import type { PreflightState } from "../../agent/preflight_runner.ts";
+import type { PreflightState } from "../../features/preflight/runner.ts";
 import { measured } from "../../base/durations.ts";
 import type { Summary } from "../../http/console/summary.ts";
 import { errorText, operate, Refused, settle } from "../agent.ts";

@@ -1,5 +1,5 @@
 import { useState } from "hono/jsx/dom";
-import type { Found } from "../../http/console/search.ts";
+import type { Found } from "../../features/history/search.ts";
 import type { Summary } from "../../http/console/summary.ts";
 import { usePrefilled } from "../prefilled.ts";
 import { State, timeText } from "../words.tsx";

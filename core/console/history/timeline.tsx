@@ -1,6 +1,6 @@
 import { useState } from "hono/jsx/dom";
 import { exactly } from "../../base/durations.ts";
-import type { ToldStory } from "../../sentences/story.ts";
+import type { ToldStory } from "../../features/history/story/text.ts";
 import { timeText } from "../words.tsx";
 
 /** The name of each kind of phase in the picture. */

@@ -1,6 +1,6 @@
 import { given } from "../../base/defined.ts";
 import type { Summary } from "../../http/console/summary.ts";
-import type { WhyAnswer } from "../../http/routes/why.ts";
+import type { WhyAnswer } from "../../features/history/why_route.ts";
 import { Section, timeText } from "../words.tsx";
 import { useReading } from "./reading.ts";
 import { Timeline } from "./timeline.tsx";

@@ -4,7 +4,7 @@
  * @module
  */
 import { type Child, useEffect, useRef, useState } from "hono/jsx/dom";
-import type { Note } from "../../http/console/setup.ts";
+import type { Note } from "../../features/setup/routes.ts";
 import { State } from "../words.tsx";
 import { isValues, type Schema, type Shape, shapeOf, textOf, valueOf, type Values } from "./shapes.ts";
 

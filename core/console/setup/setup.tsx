@@ -4,7 +4,7 @@
  * @module
  */
 import { useEffect, useState } from "hono/jsx/dom";
-import type { Note, Review, SetupStart } from "../../http/console/setup.ts";
+import type { Note, Review, SetupStart } from "../../features/setup/routes.ts";
 import { Refused, request, settle } from "../agent.ts";
 import { Keys, Notes } from "./fields.tsx";
 import { type Schema, type Values, withValue } from "./shapes.ts";

@@ -48,7 +48,7 @@ export function consoleRoutes({ agent, version, sessions, looks }: ConsoleParts)
     if (!may(caller, "operate") && !looks.take(performance.now())) {
       throw new Refused(429, "too many searches at once; ask again in 5 s", { headers: { "Retry-After": "5" } });
     }
-    const { search } = await import("./search.ts");
+    const { search } = await import("../../features/history/search.ts");
     const to = req.query("to") ?? "";
     const toMs = /^\d{1,15}$/.test(to) ? Number(to) : Number.MAX_SAFE_INTEGER;
     const limit = Math.ceil(SEARCHED / agent.layout().servers.length);
@@ -58,7 +58,7 @@ export function consoleRoutes({ agent, version, sessions, looks }: ConsoleParts)
 
   app.get("/console/what-if", async ({ req, env: caller }) => {
     if (!may(caller, "view")) throw caller.denial();
-    const { faultsIn } = await import("./what_if.ts");
+    const { faultsIn } = await import("../../features/whatif/question.ts");
     const faults = faultsIn(req.query("faults") ?? "", agent.layout().servers.map(({ name }) => name));
     if (simulates || (!may(caller, "operate") && !looks.take(performance.now()))) {
       throw new Refused(429, "too many simulations at once; ask again in 5 s", { headers: { "Retry-After": "5" } });

@@ -1,8 +1,8 @@
 /** The reports of the agent to the engine about a copy, in which order, and how it lets writes go on. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { CopyRunner } from "../../../core/agent/mirror/copy_runner.ts";
-import { Questions } from "../../../core/agent/mirror/questions.ts";
+import { CopyRunner } from "../../../core/features/mirror/copy_runner.ts";
+import { Questions } from "../../../core/features/mirror/questions.ts";
 import type { Copy } from "../../../core/cluster/copies/copy.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";

@@ -1,7 +1,7 @@
 /** A history whose thread writes to a folder of a test. */
-import { HistoryFile, type HistoryFileParts } from "../../../core/agent/history/history_file.ts";
+import { HistoryFile, type HistoryFileParts } from "../../../core/features/history/history_file.ts";
 import type { HistoryTrouble } from "../../../core/cluster/reasons/happening.ts";
-import type { HistoryRecord } from "../../../core/history/record.ts";
+import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
 
 /** Returns a record. */
 export function line(number: number): HistoryRecord {

@@ -3,9 +3,9 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { HISTORY_FILE, Store } from "../../../core/agent/history/store.ts";
+import { HISTORY_FILE, Store } from "../../../core/features/history/store.ts";
 import { info } from "../../../core/cluster/reasons.ts";
-import type { HistoryRecord } from "../../../core/history/record.ts";
+import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 import { line, withFile } from "./history_file.ts";
 
@@ -178,7 +178,7 @@ Deno.test("history file: a full disk is told, and the agent goes on", () =>
 Deno.test("history file: kill -9 in the middle leaves a whole file without gaps", () =>
   inFolder(async (dir) => {
     const program = `
-      import { Store } from ${JSON.stringify(new URL("../../../core/agent/history/store.ts", import.meta.url).href)};
+      import { Store } from ${JSON.stringify(new URL("../../../core/features/history/store.ts", import.meta.url).href)};
       const store = Store.open(${JSON.stringify(dir)});
       for (let number = 1;; number += 10) {
         store.append(Array.from({ length: 10 }, (_, index) => ({

@@ -1,7 +1,7 @@
 /** The program that DRBD starts, with the real shell, and the agent that answers it. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Questions } from "../../../core/agent/mirror/questions.ts";
+import { Questions } from "../../../core/features/mirror/questions.ts";
 import { HANDLER } from "../../../plugins/mirror-disk/linux/handler.ts";
 import { LEAVING_FILE } from "../../../plugins/mirror-disk/marks.ts";
 

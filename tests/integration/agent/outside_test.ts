@@ -1,6 +1,6 @@
 /** Requests of an agent to others than the servers, and what is left of them while a drill isolates the server. */
 import assert from "node:assert/strict";
-import { Isolation } from "../../../core/agent/drill/isolation.ts";
+import { Isolation } from "../../../core/agent/interconnect/isolation.ts";
 import { Outside } from "../../../core/agent/arbiters.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";

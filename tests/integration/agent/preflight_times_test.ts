@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Contexts } from "../../../core/agent/contexts.ts";
-import { PreflightRunner, type PreflightRunnerParts } from "../../../core/agent/preflight_runner.ts";
-import { preflightAnswer } from "../../../core/agent/peer_questions.ts";
+import { PreflightRunner, type PreflightRunnerParts } from "../../../core/features/preflight/runner.ts";
+import { preflightAnswer } from "../../../core/features/preflight/question.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { loadConfig } from "../../../core/config/load.ts";

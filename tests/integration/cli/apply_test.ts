@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { ApplyOutcome } from "../../../core/agent/apply/coordinator.ts";
+import type { ApplyOutcome } from "../../../core/features/apply/coordinator.ts";
 import { main } from "../../../core/cli/main.ts";
 import { writeToken } from "../../../core/http/operator_token.ts";
 

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type DrillWish, rehearse } from "../../../core/cli/drill/rehearsal.ts";
+import { type DrillWish, rehearse } from "../../../core/features/drill/rehearsal.ts";
 import { Waiting } from "../../../core/cli/waiting.ts";
-import { Probe } from "../../../core/cli/drill/probe.ts";
+import { Probe } from "../../../core/features/drill/probe.ts";
 import { info } from "../../../core/cluster/reasons.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { Recorded } from "../../unit/history/recorded.ts";

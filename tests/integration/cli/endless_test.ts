@@ -3,8 +3,8 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Store } from "../../../core/agent/history/store.ts";
-import type { HistoryRecord } from "../../../core/history/record.ts";
+import { Store } from "../../../core/features/history/store.ts";
+import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { batonCommand } from "../../baton.ts";
 

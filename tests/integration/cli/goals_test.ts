@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { WorkError } from "../../../core/cli/command.ts";
-import { type Goal, reach } from "../../../core/cli/goals.ts";
+import { type Goal, reach } from "../../../core/cli/operations/goals.ts";
 import type { Result } from "../../../core/cli/result.ts";
-import type { Fate } from "../../../core/cli/wish.ts";
+import type { Fate } from "../../../core/cli/operations/progress.ts";
 
 /** An agent whose answers mean nothing: the goals count how often they were asked. */
 const client = { status: () => Promise.resolve({ view: {} } as Status) };

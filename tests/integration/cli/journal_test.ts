@@ -1,10 +1,10 @@
 /** The answers that commands get about the history of an agent. */
 import assert from "node:assert/strict";
-import { AgentHistory } from "../../../core/agent/history/agent_history.ts";
-import { Store } from "../../../core/agent/history/store.ts";
+import { AgentHistory } from "../../../core/features/history/agent_history.ts";
+import { Store } from "../../../core/features/history/store.ts";
 import type { AgentClient } from "../../../core/cli/agent_client.ts";
-import { ALL_RECORDS, askedHistory } from "../../../core/cli/history/history_client.ts";
-import type { HistoryRecord } from "../../../core/history/record.ts";
+import { ALL_RECORDS, askedHistory } from "../../../core/features/history/client.ts";
+import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
 import { healthy } from "../../unit/problems/healthy.ts";
 
 /** Runs `work` with a client of an agent that has written `records` before. */

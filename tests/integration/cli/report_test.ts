@@ -1,7 +1,7 @@
 /** The content of `baton report`, from an agent with the answers of a test. */
 import assert from "node:assert/strict";
 import { readOptions } from "../../../core/cli/options.ts";
-import { collect } from "../../../core/cli/report/sections.ts";
+import { collect } from "../../../core/features/report/sections.ts";
 import { tokenPath } from "../../../core/http/operator_token.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 

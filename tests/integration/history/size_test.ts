@@ -1,7 +1,7 @@
 /** How much a server writes in a day: three groups, six monitors, and more events than most clusters have. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { HISTORY_FILE, Store } from "../../../core/agent/history/store.ts";
+import { HISTORY_FILE, Store } from "../../../core/features/history/store.ts";
 import { Recorded } from "../../unit/history/recorded.ts";
 
 const MONITORS = ["web1", "web2", "web3", "db1", "db2", "db3"];

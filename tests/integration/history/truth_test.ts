@@ -1,6 +1,6 @@
 /** The stories of the scenarios, compared with what really happened in them. */
 import assert from "node:assert/strict";
-import { tellStory } from "../../../core/history/story.ts";
+import { tellStory } from "../../../core/features/history/story/story.ts";
 import { parse } from "../../scenarios/transcript.ts";
 import { BEGIN_MS, Recorded } from "../../unit/history/recorded.ts";
 

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { elapsed } from "../../../core/base/pause.ts";
 import type { ReceiverConfig } from "../../../core/config/receiver.ts";
-import type { Notification } from "../../../core/notify/alert.ts";
-import { Receiver } from "../../../core/notify/receiver.ts";
+import type { Notification } from "../../../core/features/notify/alert.ts";
+import { Receiver } from "../../../core/features/notify/receiver.ts";
 import { eventually, sleep } from "../../unit/agent/helpers.ts";
 import { alert, brief, receiverConfig } from "../../unit/notify/alerts.ts";
 import { timerTest } from "../../unit/fake_clock.ts";

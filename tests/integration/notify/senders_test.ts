@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { join } from "node:path";
 import type { Destination } from "../../../core/config/receiver.ts";
-import { openSender } from "../../../core/notify/senders/mod.ts";
+import { openSender } from "../../../core/features/notify/senders/mod.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { alert, notification } from "../../unit/notify/alerts.ts";

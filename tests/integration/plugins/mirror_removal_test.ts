@@ -1,7 +1,7 @@
 /** The work of an agent for a mirror that its file does not name any more. DRBD and its folder are played. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type FormerMirrors, removeFormer } from "../../../core/agent/mirror/former.ts";
+import { type FormerMirrors, removeFormer } from "../../../core/features/mirror/removed_mirrors.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { createOs } from "../../../core/os/mod.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";

@@ -1,6 +1,6 @@
 /** The work of a mirror on Windows without its agent, in a real folder, with a DRBD that the test plays. */
 import assert from "node:assert/strict";
-import { Questions } from "../../../core/agent/mirror/questions.ts";
+import { Questions } from "../../../core/features/mirror/questions.ts";
 import { filesOf } from "../../../core/plugin/files.ts";
 import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts";
 import { GO_ON } from "../../../plugins/mirror-disk/windows/batch.ts";

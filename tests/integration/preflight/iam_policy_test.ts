@@ -1,7 +1,7 @@
 /** The policy of a file is what its types call: neither more nor less, as the sandbox's log of calls shows. */
 import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
-import { iamPolicy } from "../../../core/preflight/iam_policy.ts";
+import { iamPolicy } from "../../../core/features/cloudformation/iam_policy.ts";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { join } from "node:path";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { ROUND_TRIP_MS, type Timing, TIMING_PRESETS } from "../../../core/cluster/timing.ts";
-import { answer, failed, type GroupOutcome } from "../../../core/whatif/outcome.ts";
-import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/whatif/question.ts";
+import { answer, failed, type GroupOutcome } from "../../../core/features/whatif/model/outcome.ts";
+import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/features/whatif/model/question.ts";
 import type { Kind } from "../../sim/kinds.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
 

@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import type { GroupView } from "../../../core/cluster/view.ts";
-import type { Told } from "../../../core/history/story.ts";
+import type { Told } from "../../../core/features/history/story/story.ts";
 import { Etcd } from "../../independent/etcd.ts";
 import { sleep } from "../../lab/commands.ts";
 import { install } from "../lab/baton.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { GroupView } from "../../../core/cluster/view.ts";
-import type { WhyAnswer } from "../../../core/http/routes/why.ts";
+import type { WhyAnswer } from "../../../core/features/history/why_route.ts";
 import type { Etcd } from "../../independent/etcd.ts";
 import { clusterFile, install } from "../lab/baton.ts";
 import type { Guest } from "../lab/guest.ts";

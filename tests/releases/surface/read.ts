@@ -30,26 +30,26 @@ const TYPED: readonly (readonly [string, string, string])[] = [
   ...UNDECLARED
     ? [
       ["answer GET /status 200", "core/agent/view.ts", "AgentView"],
-      ["answer POST /file 200.outcome", "core/agent/apply/coordinator.ts", "ApplyOutcome"],
+      ["answer POST /file 200.outcome", "core/features/apply/coordinator.ts", "ApplyOutcome"],
     ] as const
     : [],
   ["json status", "core/http/status_report.ts", "StatusReport"],
   ["json OPERATION.results[]", "core/cli/result.ts", "Result"],
   ["json FAILURE", "core/cli/result.ts", "Failure"],
   ["json explain NAME[]", "core/explain/explanation.ts", "Explanation"],
-  ["json check --here.reports[]", "core/preflight/report.ts", "PreflightReport"],
-  ["json check --here.readiness[]", "core/preflight/report.ts", "Readiness"],
+  ["json check --here.reports[]", "core/features/preflight/report.ts", "PreflightReport"],
+  ["json check --here.readiness[]", "core/features/preflight/report.ts", "Readiness"],
   ...UNDECLARED ? [] : [
     ["json health", "core/cli/health.ts", "Health"],
-    ["json drill", "core/cli/drill/drill_text.ts", "DrillVerdict"],
-    ["json drill", "core/cli/drill/rehearsal.ts", "Rehearsed"],
+    ["json drill", "core/features/drill/text.ts", "DrillVerdict"],
+    ["json drill", "core/features/drill/rehearsal.ts", "Rehearsed"],
     ["json debug.lateness", "core/agent/histogram.ts", "HistogramView"],
     ["json debug.lateBy[]", "core/agent/lateness.ts", "LateBy"],
     ["json mirror status", "plugins/mirror-disk/judgement.ts", "Judgement"],
-    ["json mirror status.sides[]", "core/cli/mirror/sides.ts", "Side"],
+    ["json mirror status.sides[]", "core/features/mirror/sides.ts", "Side"],
     ["json mirror status.drbd", "plugins/mirror-disk/state.ts", "MirrorState"],
-    ["json plugin test.results[]", "core/cli/plugin/conformance.ts", "CaseResult"],
-    ["json plugin test.tried[]", "core/cli/plugin/try.ts", "Tried"],
+    ["json plugin test.results[]", "core/features/plugin_kit/conformance.ts", "CaseResult"],
+    ["json plugin test.tried[]", "core/features/plugin_kit/try.ts", "Tried"],
   ] as const,
   ...has("core/compat/status.ts")
     ? [
@@ -100,15 +100,15 @@ const SAMPLED: Readonly<Record<string, string>> = {
  * objects that they print; `TYPED` has the rest. `apply` also prints the fields of `diff` and of its route.
  */
 const PRINTING: Readonly<Record<string, string>> = UNDECLARED ? {} : {
-  "apply": "core/cli/apply.ts",
+  "apply": "core/features/apply/command.ts",
   "debug": "core/cli/debug.ts",
-  "drill": "core/cli/drill.ts",
+  "drill": "core/features/drill/command.ts",
   "health": "core/cli/health.ts",
-  "init": "core/cli/init.ts",
-  "mirror": "core/cli/mirror.ts",
-  "mirror status": "core/cli/mirror/status.ts",
-  "plugin test": "core/cli/plugin/test.ts",
-  "report": "core/cli/report/report.ts",
+  "init": "core/features/setup/init_command.ts",
+  "mirror": "core/features/mirror/command.ts",
+  "mirror status": "core/features/mirror/status.ts",
+  "plugin test": "core/features/plugin_kit/test.ts",
+  "report": "core/features/report/command.ts",
 };
 const PRINTED_OBJECT = /(?:print(?:Result|Whole)\(\s*options,\s*|\b(?:show|done)\(|const data = )\{([^{}]*)\}/g;
 
@@ -119,7 +119,7 @@ const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
   exec: ["plugins/exec/program.ts", "plugins/exec_program.ts", "plugins/exec/monitor.ts"],
   fence: ["plugins/script/fence.ts"],
   recovery: ["core/agent/monitors/recovery_scripts.ts", "core/agent/recovery_scripts.ts"],
-  notify: ["core/notify/senders/command.ts"],
+  notify: ["core/features/notify/senders/command.ts"],
 };
 
 async function printed(command: string): Promise<unknown> {

@@ -1,9 +1,9 @@
 /** Drills of the agents of a simulated cluster: who does what, and who writes it down. */
 import assert from "node:assert/strict";
 import { type Ask, Declined } from "../../../core/agent/channel/question.ts";
-import { type DrillRequest, Drills } from "../../../core/agent/drill/drills.ts";
+import { type DrillRequest, Drills } from "../../../core/features/drill/drills.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { hindranceText } from "../../../core/sentences/problems/drill.ts";
+import { hindranceText } from "../../../core/features/drill/refusal_text.ts";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
 import { toldView } from "../../../core/sentences/view.ts";
 import { World } from "../../../core/simulation/world.ts";

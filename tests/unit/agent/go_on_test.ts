@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { goOn, type GoOnParts } from "../../../core/agent/go_on.ts";
+import { goOn, type GoOnParts } from "../../../core/features/apply/reconfigure.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { read, yaml } from "../config/fakes.ts";
 

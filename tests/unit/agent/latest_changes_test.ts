@@ -1,8 +1,8 @@
 /** The latest changes in the status, compared with the stories of `baton why`. */
 import assert from "node:assert/strict";
-import { LatestChanges } from "../../../core/agent/history/latest_changes.ts";
-import { isLasting } from "../../../core/history/record.ts";
-import { changesOf, tellStory } from "../../../core/history/story.ts";
+import { LatestChanges } from "../../../core/features/history/latest_changes.ts";
+import { isLasting } from "../../../core/features/history/story/record.ts";
+import { changesOf, tellStory } from "../../../core/features/history/story/story.ts";
 import { APART_MS, BEGIN_MS, Recorded } from "../history/recorded.ts";
 
 const FILE = ["cluster servers=server1,server2,server3", "group failover1", "start all", "run 15s"];

@@ -1,10 +1,10 @@
 /** The texts that Baton writes for AWS: policies, templates and remedies. */
 import assert from "node:assert/strict";
 import { remedyOf } from "../../../core/aws/remedies.ts";
-import { networkTemplate } from "../../../core/cli/template/template.ts";
-import { templateText } from "../../../core/cli/template/yaml.ts";
+import { networkTemplate } from "../../../core/features/cloudformation/template.ts";
+import { templateText } from "../../../core/features/cloudformation/yaml.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
-import { iamPolicy } from "../../../core/preflight/iam_policy.ts";
+import { iamPolicy } from "../../../core/features/cloudformation/iam_policy.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { yaml } from "../config/fakes.ts";
 import { fromText } from "../config/from_text.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { UsageError } from "../../../core/cli/command.ts";
-import { drill } from "../../../core/cli/drill.ts";
-import { drillText, verdictOf } from "../../../core/cli/drill/drill_text.ts";
-import { type Check, measuredOutage } from "../../../core/cli/drill/measured_outage.ts";
-import type { DrillWish, Rehearsed } from "../../../core/cli/drill/rehearsal.ts";
+import { drill } from "../../../core/features/drill/command.ts";
+import { drillText, verdictOf } from "../../../core/features/drill/text.ts";
+import { type Check, measuredOutage } from "../../../core/features/drill/measured_outage.ts";
+import type { DrillWish, Rehearsed } from "../../../core/features/drill/rehearsal.ts";
 import { styleFor } from "../../../core/cli/style.ts";
 
 /** One check every 100 ms, each answered after `tookMs`: `.` served, `x` not. */

@@ -1,9 +1,9 @@
 /** The mirror disk in the questions of `baton init`, and in its file. */
 import assert from "node:assert/strict";
 import type { AccountInstance } from "../../../core/aws/account.ts";
-import { askMirror, mirrorRemarks, mirrorText } from "../../../core/cli/init/mirror.ts";
-import type { PlannedServer } from "../../../core/cli/init/plan.ts";
-import { OptionPrompter } from "../../../core/cli/init/prompter.ts";
+import { askMirror, mirrorRemarks, mirrorText } from "../../../core/features/setup/init/mirror.ts";
+import type { PlannedServer } from "../../../core/features/setup/init/plan.ts";
+import { OptionPrompter } from "../../../core/features/setup/init/prompter.ts";
 
 const server = (name: string, dataVolumes: string[]): PlannedServer => ({
   name,

@@ -1,8 +1,8 @@
 /** The progress of a mirror, and the two sides of one whose copies are apart. */
 import assert from "node:assert/strict";
 import { WorkError } from "../../../core/cli/command.ts";
-import { sidesOf, sideText } from "../../../core/cli/mirror/sides.ts";
-import { showProgress } from "../../../core/cli/mirror/status.ts";
+import { sidesOf, sideText } from "../../../core/features/mirror/sides.ts";
+import { showProgress } from "../../../core/features/mirror/status.ts";
 import { Played } from "../plugins/drbd/played.ts";
 
 Deno.test("mirror --follow: it ends with the copy or the comparison, and does not wait for a suspended one", async () => {

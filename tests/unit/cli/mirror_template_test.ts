@@ -1,7 +1,7 @@
 /** The things that `baton cloudformation` creates for a mirror disk. */
 import assert from "node:assert/strict";
-import { networkTemplate } from "../../../core/cli/template/template.ts";
-import { templateData, templateText } from "../../../core/cli/template/yaml.ts";
+import { networkTemplate } from "../../../core/features/cloudformation/template.ts";
+import { templateData, templateText } from "../../../core/features/cloudformation/yaml.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { yaml } from "../config/fakes.ts";

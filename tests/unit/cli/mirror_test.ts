@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { AgentClient } from "../../../core/cli/agent_client.ts";
 import { WorkError } from "../../../core/cli/command.ts";
-import { agree } from "../../../core/cli/mirror.ts";
+import { agree } from "../../../core/features/mirror/command.ts";
 
 /** An agent with this view of the server that keeps its data, and what it was asked. */
 function agentThat(seen: { carrier?: string; ready?: boolean }, refusal?: string) {

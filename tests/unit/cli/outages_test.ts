@@ -1,11 +1,11 @@
 /** In each outage of `tests/scenarios`, `status`, `health` and `why` name the same next step. */
 import assert from "node:assert/strict";
 import { healthOf } from "../../../core/cli/health.ts";
-import { renderTold } from "../../../core/cli/history/why_text.ts";
+import { renderTold } from "../../../core/features/history/why_text.ts";
 import { reportOf } from "../../../core/http/status_report.ts";
 import { renderReport } from "../../../core/cli/status/text.ts";
 import { styleFor } from "../../../core/cli/style.ts";
-import { tellStory } from "../../../core/history/story.ts";
+import { tellStory } from "../../../core/features/history/story/story.ts";
 import { presentOf } from "../../../core/http/present.ts";
 import { toldView } from "../../../core/sentences/view.ts";
 import { parse } from "../../scenarios/transcript.ts";

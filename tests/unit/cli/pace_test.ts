@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { bornMs, paceText } from "../../../core/cli/pace.ts";
+import { bornMs, paceText } from "../../../core/features/preflight/pace.ts";
 import { timingFor } from "../../../core/cluster/timing.ts";
 import { slowMs } from "../../../core/cluster/votes/disk.ts";
 

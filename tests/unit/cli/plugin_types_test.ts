@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { typesText } from "../../../core/cli/plugin/new.ts";
+import { typesText } from "../../../core/features/plugin_kit/new.ts";
 import { pluginTypes } from "../../../packaging/plugin_types.ts";
 
 Deno.test("the types for authors are those of the contract", async () => {

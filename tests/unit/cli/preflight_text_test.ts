@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { localTime } from "../../../core/base/local_time.ts";
 import { check } from "../../../core/cli/check.ts";
 import { UsageError } from "../../../core/cli/command.ts";
-import { iamPolicyCommand } from "../../../core/cli/iam_policy.ts";
-import { exitStatus, renderReadiness, renderReport } from "../../../core/cli/preflight_text.ts";
+import { iamPolicyCommand } from "../../../core/features/cloudformation/policy_command.ts";
+import { exitStatus, renderReadiness, renderReport } from "../../../core/features/preflight/text.ts";
 import { styleFor } from "../../../core/cli/style.ts";
 import { broken, doubtful, type Finding, fine, unclear } from "../../../core/plugin/finding.ts";
-import type { PreflightReport } from "../../../core/preflight/report.ts";
+import type { PreflightReport } from "../../../core/features/preflight/report.ts";
 
 const plain = styleFor(false);
 const AT_MS = Date.parse("2026-01-02T03:04:05.678Z");

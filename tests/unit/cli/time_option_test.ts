@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { UsageError } from "../../../core/cli/command.ts";
 import { localTime } from "../../../core/base/local_time.ts";
 import { durationOf, MAX_FOR_MS } from "../../../core/cli/duration_option.ts";
-import { timeOption, wholeTimeOption } from "../../../core/cli/history/time_option.ts";
+import { timeOption, wholeTimeOption } from "../../../core/features/history/time_option.ts";
 
 const NOW = new Date(2026, 0, 31, 14, 0).getTime();
 

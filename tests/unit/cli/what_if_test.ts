@@ -1,8 +1,8 @@
 /** "What if this fails now?", as the console asks it. */
 import assert from "node:assert/strict";
-import { foresee } from "../../../core/cli/what_if/foresee.ts";
-import { faultsIn, type Foreseen } from "../../../core/http/console/what_if.ts";
-import { DEFAULT_TIMES } from "../../../core/whatif/question.ts";
+import { foresee } from "../../../core/features/whatif/foresee.ts";
+import { faultsIn, type Foreseen } from "../../../core/features/whatif/question.ts";
+import { DEFAULT_TIMES } from "../../../core/features/whatif/model/question.ts";
 import { Recorded } from "../history/recorded.ts";
 import { endpointOf } from "../http/endpoint.ts";
 

@@ -1,7 +1,7 @@
 /** The stack follows from the whole file: its ids, its paths, and all that it names. */
 import assert from "node:assert/strict";
-import { networkTemplate } from "../../../core/cli/template/template.ts";
-import { templateData } from "../../../core/cli/template/yaml.ts";
+import { networkTemplate } from "../../../core/features/cloudformation/template.ts";
+import { templateData } from "../../../core/features/cloudformation/yaml.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { fromText } from "../config/from_text.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { localClock } from "../../../core/base/local_time.ts";
 import type { ToldGroup, ToldView } from "../../../core/sentences/view.ts";
-import { type Fate, fateOf, type Wish } from "../../../core/cli/wish.ts";
+import { type Fate, fateOf, type Wish } from "../../../core/cli/operations/progress.ts";
 
 const NOW = Date.parse("2026-01-01T14:15:05.000Z");
 

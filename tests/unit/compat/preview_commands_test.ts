@@ -1,7 +1,7 @@
 /** The options and the JSON of the preview's commands. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { simulated, simulateOptions } from "../../../core/cli/simulate.ts";
+import { simulated, simulateOptions } from "../../../core/features/whatif/command.ts";
 import { styleFor } from "../../../core/cli/style.ts";
 import { presentWord, withPreviewWords } from "../../../core/compat/journal.ts";
 import { REASONS } from "../../../core/explain/reasons.ts";

@@ -1,7 +1,7 @@
 /** The receivers of notifications. */
 import assert from "node:assert/strict";
 import { changeOf } from "../../../core/config/change.ts";
-import { iamPolicy } from "../../../core/preflight/iam_policy.ts";
+import { iamPolicy } from "../../../core/features/cloudformation/iam_policy.ts";
 import { problemsOf, read, yaml } from "./fakes.ts";
 
 const withReceiver = (text: string) => yaml({ top: `notify: { ops: { ${text} } }` });

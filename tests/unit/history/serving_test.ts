@@ -1,7 +1,7 @@
 /** An outage lasts from the last check that has passed to the next one that does. */
 import assert from "node:assert/strict";
-import { changesOf, tellStory } from "../../../core/history/story.ts";
-import { toldStory } from "../../../core/sentences/story.ts";
+import { changesOf, tellStory } from "../../../core/features/history/story/story.ts";
+import { toldStory } from "../../../core/features/history/story/text.ts";
 
 const ONLINE = { kind: "online", tookMs: 0 };
 const STOPS = { kind: "deactivating", again: true, why: { kind: "never-active" } };

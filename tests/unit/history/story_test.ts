@@ -1,9 +1,9 @@
 /** Stories over the histories of simulated clusters. In these, a resource takes 10 ms, and a packet 1 ms. */
 import assert from "node:assert/strict";
 import { info } from "../../../core/cluster/reasons.ts";
-import { type Story, tellStory } from "../../../core/history/story.ts";
+import { type Story, tellStory } from "../../../core/features/history/story/story.ts";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
-import { beginningText, phaseText, storyTitle } from "../../../core/sentences/story.ts";
+import { beginningText, phaseText, storyTitle } from "../../../core/features/history/story/text.ts";
 import { APART_MS, BEGIN_MS, Recorded } from "./recorded.ts";
 
 const FILE = ["cluster servers=server1,server2 tie-breaker", "group failover1", "start all", "run 15s"];

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { PeerClocks } from "../../../core/agent/history/peer_clocks.ts";
-import { inTimeOf } from "../../../core/agent/history/questions.ts";
-import type { HistoryEvent, HistoryRecord } from "../../../core/history/record.ts";
-import { timelineOf } from "../../../core/history/timeline.ts";
+import { PeerClocks } from "../../../core/features/history/peer_clocks.ts";
+import { inTimeOf } from "../../../core/features/history/questions.ts";
+import type { HistoryEvent, HistoryRecord } from "../../../core/features/history/story/record.ts";
+import { timelineOf } from "../../../core/features/history/story/timeline.ts";
 
 const said = (message: string): HistoryEvent => ({
   type: "reason",

@@ -1,6 +1,6 @@
-import type { ApplyRequest } from "../../../core/agent/apply/apply_request.ts";
+import type { ApplyRequest } from "../../../core/features/apply/apply_request.ts";
 import assert from "node:assert/strict";
-import { type ApplyOutcome, ApplyRefused } from "../../../core/agent/apply/coordinator.ts";
+import { type ApplyOutcome, ApplyRefused } from "../../../core/features/apply/coordinator.ts";
 import { endpointOf, TOKEN } from "./endpoint.ts";
 
 const OUTCOME: ApplyOutcome = { generation: 3, digest: "d", reach: "agent", order: ["a"], late: [], warnings: [] };

@@ -1,8 +1,8 @@
 /** The sessions of browsers, the files of the console, and its search. */
 import assert from "node:assert/strict";
-import type { HistoryRecord } from "../../../core/history/record.ts";
+import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
 import { Access } from "../../../core/http/access.ts";
-import { search } from "../../../core/http/console/search.ts";
+import { search } from "../../../core/features/history/search.ts";
 import { Sessions } from "../../../core/http/console/sessions.ts";
 import { hashOf, newToken } from "../../../core/http/tokens.ts";
 import { endpointOf } from "./endpoint.ts";

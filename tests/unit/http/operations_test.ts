@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ApplyRefused } from "../../../core/agent/apply/coordinator.ts";
+import { ApplyRefused } from "../../../core/features/apply/coordinator.ts";
 import type { PassedRequest } from "../../../core/agent/operations.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import type { Why } from "../../../core/cluster/reasons/why.ts";

@@ -1,4 +1,4 @@
-import type { Told } from "../../../core/history/story.ts";
+import type { Told } from "../../../core/features/history/story/story.ts";
 
 /** When the outage of {@linkcode toldOf} began, in milliseconds since 1970. */
 export const BEGAN_MS: number = Date.parse("2026-01-01T14:02:03.400Z");

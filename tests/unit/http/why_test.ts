@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { WantedStory } from "../../../core/agent/history/find_story.ts";
-import type { Told } from "../../../core/history/story.ts";
-import { WHY } from "../../../core/http/schemas/story.ts";
+import type { WantedStory } from "../../../core/features/history/find_story.ts";
+import type { Told } from "../../../core/features/history/story/story.ts";
+import { WHY } from "../../../core/features/history/story_schema.ts";
 import { viewOf } from "./agent_view.ts";
 import { endpointOf, TOKEN } from "./endpoint.ts";
 import { toldOf } from "./told.ts";

@@ -1,6 +1,6 @@
 /** Alerts and receivers for tests. */
 import type { Destination, ReceiverConfig } from "../../../core/config/receiver.ts";
-import { type Alert, type Notification, notificationOf } from "../../../core/notify/alert.ts";
+import { type Alert, type Notification, notificationOf } from "../../../core/features/notify/alert.ts";
 
 export function alert(name: string, more: Partial<Alert> = {}): Alert {
   return {

@@ -1,8 +1,8 @@
 /** The names of events, over the journals of simulated clusters. */
 import assert from "node:assert/strict";
 import type { JournalLine } from "../../../core/agent/journal.ts";
-import { reasonIn } from "../../../core/history/serving.ts";
-import { Events } from "../../../core/notify/events.ts";
+import { reasonIn } from "../../../core/features/history/story/serving.ts";
+import { Events } from "../../../core/features/notify/events.ts";
 import { Recorded } from "../history/recorded.ts";
 
 /** Returns the kinds of the events that server2 tells after `commands`. server1 carried the group before. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Alert } from "../../../core/notify/alert.ts";
-import { Ledger } from "../../../core/notify/ledger.ts";
+import type { Alert } from "../../../core/features/notify/alert.ts";
+import { Ledger } from "../../../core/features/notify/ledger.ts";
 import { alert, brief } from "./alerts.ts";
 
 /** Lets a server look, merge, and deliver what is due. */

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { farewellMs } from "../../../core/agent/ending.ts";
 import type { JournalLine } from "../../../core/agent/journal.ts";
-import type { Notification } from "../../../core/notify/alert.ts";
-import { KeptMemory } from "../../../core/notify/memory.ts";
-import { Notifier } from "../../../core/notify/notifier.ts";
+import type { Notification } from "../../../core/features/notify/alert.ts";
+import { KeptMemory } from "../../../core/features/notify/memory.ts";
+import { Notifier } from "../../../core/features/notify/notifier.ts";
 import { sleep } from "../agent/helpers.ts";
 import { timerTest } from "../fake_clock.ts";
 import { healthy } from "../problems/healthy.ts";

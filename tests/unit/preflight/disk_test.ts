@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { slowMs } from "../../../core/cluster/votes/disk.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { CODES } from "../../../core/explain/codes.ts";
-import { speedFindings } from "../../../core/preflight/machine.ts";
+import { speedFindings } from "../../../core/features/preflight/machine.ts";
 
 Deno.test("a synced write that takes longer than a quarter of a lease is a warning, with a number that explain knows", () => {
   const limitMs = slowMs(TIMING_PRESETS.standard);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { machineFindings } from "../../../core/preflight/machine.ts";
+import { machineFindings } from "../../../core/features/preflight/machine.ts";
 import { inFolder } from "../agent/helpers.ts";
 
 const look = async (dir: string, running: boolean) => {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import type { Os } from "../../../core/os/os.ts";
-import { judgedUnit, unitFindings, type UnitProperties } from "../../../core/preflight/unit.ts";
+import { judgedUnit, unitFindings, type UnitProperties } from "../../../core/features/preflight/unit.ts";
 import { unitText } from "../../../core/os/linux/systemd_unit.ts";
 
 const GOOD: UnitProperties = {

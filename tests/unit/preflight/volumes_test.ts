@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import type { VolumeSize } from "../../../core/plugin/finding.ts";
 import { fine } from "../../../core/plugin/finding.ts";
-import type { PeerAnswer } from "../../../core/preflight/peers.ts";
-import type { PreflightReport, ReportedFinding } from "../../../core/preflight/report.ts";
-import { volumeFindings } from "../../../core/preflight/volumes.ts";
+import type { PeerAnswer } from "../../../core/features/preflight/peers.ts";
+import type { PreflightReport, ReportedFinding } from "../../../core/features/preflight/report.ts";
+import { volumeFindings } from "../../../core/features/preflight/volumes.ts";
 
 const found = (volume: VolumeSize): ReportedFinding[] => [{ ...fine("md", "ok"), group: "failover1", volume }];
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import type { ClusterSpec, MonitorSpec } from "../../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
-import { advise } from "../../../core/whatif/advice.ts";
-import { answer } from "../../../core/whatif/outcome.ts";
-import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/whatif/question.ts";
-import { gather, report } from "../../../core/whatif/report.ts";
+import { advise } from "../../../core/features/whatif/model/advice.ts";
+import { answer } from "../../../core/features/whatif/model/outcome.ts";
+import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/features/whatif/model/question.ts";
+import { gather, report } from "../../../core/features/whatif/model/report.ts";
 import { CRASH, CUT, specOf, whatIf } from "./bench.ts";
 
 /** Key -> the changes that were tried and helped. */

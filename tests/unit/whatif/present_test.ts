@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { OperatorRequest } from "../../../core/cluster/events.ts";
 import { World } from "../../../core/simulation/world.ts";
-import { answer } from "../../../core/whatif/outcome.ts";
-import { presentOf } from "../../../core/whatif/present.ts";
-import { DEFAULT_TIMES, type Fault } from "../../../core/whatif/question.ts";
+import { answer } from "../../../core/features/whatif/model/outcome.ts";
+import { presentOf } from "../../../core/features/whatif/model/present.ts";
+import { DEFAULT_TIMES, type Fault } from "../../../core/features/whatif/model/question.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 
 /** Lets a cluster run, and then asks what a fault would do to it. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { nameOf } from "../../../core/whatif/question.ts";
-import { askedServers, MAX_ASKED, standardFaults } from "../../../core/whatif/standard.ts";
+import { nameOf } from "../../../core/features/whatif/model/question.ts";
+import { askedServers, MAX_ASKED, standardFaults } from "../../../core/features/whatif/model/standard.ts";
 import { specOf } from "./bench.ts";
 
 function names(kind: Parameters<typeof specOf>[0], zones = new Map<string, string[]>()): string[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { replaceSynced } from "../../../core/agent/apply/file_text.ts";
+import { replaceSynced } from "../../../core/base/synced_files.ts";
 import { readKeys } from "../../../core/agent/keys/key.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
 import { exposed } from "../../../core/base/ownership.ts";

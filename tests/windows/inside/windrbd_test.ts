@@ -1,6 +1,6 @@
 /** The programs of a mirror as `cmd` starts them. Wine has no WinDRBD, so the test plays its part. */
 import assert from "node:assert/strict";
-import { Questions } from "../../../core/agent/mirror/questions.ts";
+import { Questions } from "../../../core/features/mirror/questions.ts";
 import { ownCommand, WINDRBD_COMMAND } from "../../../core/base/own_command.ts";
 import { handlerBatch, handlerIn, removalBatch } from "../../../plugins/mirror-disk/windows/batch.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";

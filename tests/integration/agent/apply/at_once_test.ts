@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Busy, Hold } from "../../../../core/agent/apply/hold.ts";
+import { Busy, Hold } from "../../../../core/features/apply/hold.ts";
 import { fileWith, withServers } from "./servers.ts";
 
 function request(interval: number, by: string) {

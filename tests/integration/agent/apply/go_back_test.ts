@@ -1,9 +1,9 @@
 /** A server that can't start with a new file has all servers go back to the one before. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Applying } from "../../../../core/agent/apply/applying.ts";
-import { ConfigStore } from "../../../../core/agent/apply/config_store.ts";
-import { digestOf } from "../../../../core/agent/apply/file_text.ts";
+import { Applying } from "../../../../core/features/apply/participant.ts";
+import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
+import { digestOf } from "../../../../core/base/synced_files.ts";
 import type { Reason } from "../../../../core/cluster/reasons.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import { eventually, inFolder, sleep } from "../../../unit/agent/helpers.ts";

@@ -2,9 +2,9 @@
  * Servers that give each other files, without agents around them: their files are real, what is between them is not.
  */
 import { join } from "node:path";
-import { Applying } from "../../../../core/agent/apply/applying.ts";
-import { Coordinator } from "../../../../core/agent/apply/coordinator.ts";
-import { digestOf } from "../../../../core/agent/apply/file_text.ts";
+import { Applying } from "../../../../core/features/apply/participant.ts";
+import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
+import { digestOf } from "../../../../core/base/synced_files.ts";
 import type { Reason } from "../../../../core/cluster/reasons.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import type { ClusterConfig } from "../../../../core/config/config.ts";

@@ -2,10 +2,10 @@
  * A server that applies a file, with nothing around it: what it sees, and what every server would have to do for the
  * file.
  */
-import type { Applied } from "../../../../core/agent/apply/config_store.ts";
-import type { Applying } from "../../../../core/agent/apply/applying.ts";
-import { Coordinator } from "../../../../core/agent/apply/coordinator.ts";
-import { commitFile, type FileVersion, prepareFile } from "../../../../core/agent/apply/questions.ts";
+import type { Applied } from "../../../../core/features/apply/config_store.ts";
+import type { Applying } from "../../../../core/features/apply/participant.ts";
+import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
+import { commitFile, type FileVersion, prepareFile } from "../../../../core/features/apply/questions.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import type { Change } from "../../../../core/config/change.ts";
 

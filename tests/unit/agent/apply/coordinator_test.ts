@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Applied } from "../../../../core/agent/apply/config_store.ts";
+import type { Applied } from "../../../../core/features/apply/config_store.ts";
 import { coordinating } from "./coordinating.ts";
 
 /** The file that server1 has every server prepare, when `others` is the highest generation that it has heard of. */

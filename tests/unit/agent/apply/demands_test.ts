@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { demands } from "../../../../core/agent/apply/demands.ts";
+import { demands } from "../../../../core/features/apply/demands.ts";
 import type { FileObstacle } from "../../../../core/cluster/reasons/file.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import { changeOf } from "../../../../core/config/change.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { ConfigStore } from "../../../../core/agent/apply/config_store.ts";
-import { installDropIns, stageDropIns } from "../../../../core/agent/apply/drop_in_files.ts";
+import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
+import { installDropIns, stageDropIns } from "../../../../core/features/apply/drop_in_files.ts";
 import { inFolder } from "../helpers.ts";
 
 Deno.test("drop-ins that travel: they are in place only after the commit, and other files stay", () =>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { ConfigStore } from "../../../../core/agent/apply/config_store.ts";
-import { digestOf } from "../../../../core/agent/apply/file_text.ts";
+import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
+import { digestOf } from "../../../../core/base/synced_files.ts";
 import { inFolder } from "../helpers.ts";
 import { withSlowSyncs } from "../slow_syncs.ts";
 import { writePrivate } from "../../../../core/base/private_files.ts";

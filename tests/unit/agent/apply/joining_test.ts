@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ownAddresses, withAddresses } from "../../../../core/agent/apply/joining.ts";
+import { ownAddresses, withAddresses } from "../../../../core/features/apply/joining.ts";
 
 const at = (...hosts) => hosts.map((host) => ({ host, port: 29_001 }));
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type Reason, warning } from "../../../../core/cluster/reasons.ts";
-import { ConfigStore } from "../../../../core/agent/apply/config_store.ts";
-import { digestOf } from "../../../../core/agent/apply/file_text.ts";
-import { ReadFile } from "../../../../core/agent/apply/read_file.ts";
+import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
+import { digestOf } from "../../../../core/base/synced_files.ts";
+import { ReadFile } from "../../../../core/features/apply/read_file.ts";
 
 Deno.test("a file that was changed by hand is told, and what runs becomes the file before it, not what was written over it", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { Applied } from "../../../../core/agent/apply/config_store.ts";
-import { FileNewsBoard } from "../../../../core/agent/apply/file_news.ts";
-import { TakeUp, type TakeUpHost } from "../../../../core/agent/apply/take_up.ts";
+import type { Applied } from "../../../../core/features/apply/config_store.ts";
+import { FileNewsBoard } from "../../../../core/features/apply/file_news.ts";
+import { TakeUp, type TakeUpHost } from "../../../../core/features/apply/take_up.ts";
 import { info, type Reason, warning } from "../../../../core/cluster/reasons.ts";
 import type { FileWait } from "../../../../core/cluster/reasons/file.ts";
 import type { View } from "../../../../core/cluster/view.ts";

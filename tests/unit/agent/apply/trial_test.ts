@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type Applied, ConfigStore } from "../../../../core/agent/apply/config_store.ts";
-import { digestOf } from "../../../../core/agent/apply/file_text.ts";
-import { Trial, trialPath } from "../../../../core/agent/apply/trial.ts";
+import { type Applied, ConfigStore } from "../../../../core/features/apply/config_store.ts";
+import { digestOf } from "../../../../core/base/synced_files.ts";
+import { Trial, trialPath } from "../../../../core/features/apply/trial.ts";
 
 const NEW = "cluster: new\n";
 

@@ -1,0 +1,51 @@
+/**
+ * Writes small files of which every byte counts, so that they survive a power loss, and computes their digests.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { rename } from "./held_files.ts";
+import { copyRights } from "../os/windows/win32/security.ts";
+import { writePrivate } from "./private_files.ts";
+
+/** Returns the SHA-256 of a text in hex, as in `ClusterConfig.digest`. */
+export async function digestOf(text: string): Promise<string> {
+  return Buffer.from(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text))).toString("hex");
+}
+
+/**
+ * Replaces a small file in one step, as `writePrivate` writes it. If the disk is full, or the agent dies meanwhile, the
+ * file is as it was.
+ */
+export async function replaceSynced(path: string, text: string): Promise<void> {
+  const next = `${path}.next`;
+  await writePrivate(next, text);
+  await rename(next, path);
+}
+
+/**
+ * Gives a file the mode and the owner of the one that it is to replace, so that the same accounts can read it. Throws
+ * if this agent may not.
+ */
+export async function sameRights(path: string, like: string): Promise<void> {
+  if (Deno.build.os === "windows") return await copyRights(like, path);
+  const [is, was] = await Promise.all([Deno.stat(path), Deno.stat(like)]);
+  if (is.uid !== was.uid || is.gid !== was.gid) {
+    try {
+      await Deno.chown(path, was.uid, was.gid);
+    } catch (error) {
+      throw new Error(
+        `${like} belongs to user ${was.uid} and group ${was.gid}, and this agent can't give its new version to them ` +
+          `(${(error as Error).message}): let the agent run as root or as they, or chown the file to those it runs as`,
+      );
+    }
+  }
+  if (was.mode !== null) await Deno.chmod(path, was.mode & 0o7777);
+}
+
+/** The rename itself must survive as well. Windows has no handle of a folder to sync, and journals renames. */
+export async function syncFolder(path: string): Promise<void> {
+  if (Deno.build.os === "windows") return;
+  using folder = await Deno.open(path);
+  await folder.sync();
+}

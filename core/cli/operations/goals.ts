@@ -1,0 +1,107 @@
+/**
+ * Waits for the results of operations. Reports progress, and at the end what became true, what did not, and why.
+ *
+ * @module
+ */
+import { duration, measured } from "../../base/durations.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import type { ToldView } from "../../sentences/view.ts";
+import type { AgentClient } from "../agent_client.ts";
+import { printMessage, UsageError, WorkError } from "../command.ts";
+import type { Options } from "../options.ts";
+import { printStep, printWhole, type Result } from "../result.ts";
+import { QUIET_MS } from "../waiting.ts";
+import type { Fate } from "./progress.ts";
+
+/** The time between two checks of the outcome, in milliseconds. */
+const POLL_MS = 100;
+/** A state that may be temporary counts as the outcome after this many checks in a row. */
+const LOOKS = 5;
+
+/** The result that a command waits for. */
+export interface Goal {
+  /** The group or server that it is about. */
+  about: string;
+  /** The missing condition as a clause: `web is not online`. */
+  missing: string;
+  /** Returns the state of the operation. `nowMs` is the wall clock time of the view. */
+  fate(view: ToldView, nowMs: number): Fate;
+}
+
+/** The lines of the options that every operation has. */
+export const OPERATION_HELP = `  --on SERVER        the server that is asked; default: this one
+  --wait SECONDS     how long to wait for the result; 0: not at all; default 60`;
+
+/** Returns the time that `--wait` gives, in milliseconds. Throws a {@linkcode UsageError}. */
+export function waitOf(options: Options): number {
+  const waitMs = Number(options.string("wait") ?? 60) * 1_000;
+  if (Number.isFinite(waitMs) && waitMs >= 0) return waitMs;
+  throw new UsageError(`--wait ${options.string("wait")}: give a number of seconds, such as 60`);
+}
+
+/**
+ * Waits until each goal is reached or can't be reached any more, for at most `waitMs`, and prints the results. Returns
+ * the exit status 0. Throws a {@linkcode WorkError} that names the goals that were not reached, after those in
+ * `refused`.
+ */
+export async function reach(
+  client: Pick<AgentClient, "status">,
+  goals: readonly Goal[],
+  waitMs: number,
+  options: Pick<Options, "boolean">,
+  refused: readonly Result[] = [],
+): Promise<number> {
+  printWhole(options, { results: await awaitGoals(client, goals, waitMs, options, refused) });
+  return 0;
+}
+
+/** The same for a part of a command: it prints only the steps, and returns the results. */
+export async function awaitGoals(
+  client: Pick<AgentClient, "status">,
+  goals: readonly Goal[],
+  waitMs: number,
+  options: Pick<Options, "boolean">,
+  refused: readonly Result[] = [],
+): Promise<Result[]> {
+  const startedMs = performance.now();
+  const passedMs = () => performance.now() - startedMs;
+  const results = [...refused];
+  const end = (about: string, state: Result["state"], text: string) =>
+    results.push({ about, state, text, afterMs: Math.round(passedMs()) });
+  let left = goals.map((goal) => ({ goal, text: "the operation was requested", told: "", looks: 0 }));
+  while (left.length > 0 && passedMs() < waitMs) {
+    const { view } = await client.status();
+    left = left.filter((one) => {
+      const { about } = one.goal;
+      const fate = one.goal.fate(view, Date.now());
+      one.looks = fate.is === "over" ? one.looks + 1 : 0;
+      one.text = fate.text;
+      if (fate.is === "done") {
+        end(about, "done", fate.text);
+        printStep(options, `${fate.text}, after ${measured(passedMs())}`);
+      }
+      if (fate.is !== "over") return fate.is !== "done";
+      if (fate.final || one.looks >= LOOKS) end(about, "failed", fate.text);
+      return !fate.final && one.looks < LOOKS;
+    });
+    if (passedMs() >= QUIET_MS) left.forEach((one) => showProgress(one, passedMs()));
+    if (left.length > 0) await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  }
+  for (const { goal: { about, missing }, text } of left) {
+    if (waitMs > 0) end(about, "unfinished", `${missing} after ${duration(waitMs)}: ${text}`);
+    else results.push({ about, state: "accepted", text });
+  }
+  const failures = results.filter(({ state }) => state !== "done" && state !== "accepted");
+  if (failures.length > 0) {
+    throw new WorkError(failures.map(({ text }) => text).join("\n"), FAULT_CODES.refused, { results });
+  }
+  return results;
+}
+
+/** Prints the state of an operation if more than its numbers have changed. */
+function showProgress(one: { goal: Goal; text: string; told: string }, passedMs: number): void {
+  const kind = one.text.replace(/[\d.]+ (?:ms|s|min|h|days)\b/g, "");
+  if (kind === one.told) return;
+  one.told = kind;
+  printMessage(`${measured(passedMs).padStart(7)}  ${one.goal.about}: ${one.text}`);
+}

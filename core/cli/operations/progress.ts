@@ -1,0 +1,103 @@
+/**
+ * Determines the state of an operation on a group as the asked server sees it: done, in progress, or overruled. So a
+ * command stops waiting when the goal can't be reached any more.
+ *
+ * @module
+ */
+import { mayBeActive } from "../../cluster/groups/status.ts";
+import { clause } from "../../sentences/why.ts";
+import type { ToldGroup, ToldView } from "../../sentences/view.ts";
+import { whereIs } from "../../explain/where.ts";
+
+/** The requested operation. */
+export type Wish = { op: "start" } | { op: "stop" } | { op: "move"; to: string } | { op: "freeze" } | { op: "thaw" };
+
+/** The state of the operation; texts are without their full stop. */
+export type Fate =
+  | { is: "done"; text: string }
+  /** `final`: the state is not temporary. */
+  | { is: "over"; text: string; final: boolean }
+  | { is: "in progress"; text: string };
+
+/** The conditions of a server that do not end by themselves. */
+const LASTING: readonly string[] = ["drained", "left", "removed", "stuck", "excluded"];
+
+/** Returns the state. `nowMs` is the wall clock time of the view. */
+export function fateOf({ groups }: ToldView, name: string, wish: Wish, nowMs: number): Fate {
+  const group = groups.find((candidate) => candidate.name === name);
+  if (!group) return { is: "over", text: `there is no group ${name} any more: another file is in use`, final: true };
+  const status = group.servers.find((server) => server.name === group.carrier)?.status ?? "offline";
+  const where = group.carrier === null ? "" : ` on ${group.carrier}, epoch ${group.epoch}`;
+  if (wish.op === "freeze" || wish.op === "thaw") return freezeFate(group, wish.op);
+  if (isDone(group, wish, status)) return { is: "done", text: `${name} is ${status}${where}` };
+  const replaced = replacement(group, wish);
+  if (replaced !== undefined) return { is: "over", text: replaced, final: true };
+  const failed = failure(group, wish, status, nowMs);
+  if (failed !== undefined) return { is: "over", text: failed, final: false };
+  const held = wish.op === "stop" || group.carrier !== null ? undefined : heldBy(group, groups);
+  if (held !== undefined) return { is: "over", text: held, final: false };
+  const place = group.carrier === null ? whereIs(group, nowMs) : `${status} on ${group.carrier}`;
+  return { is: "in progress", text: `${place}; ${(group.waiting ?? group.why).text}` };
+}
+
+/** Returns the state of a freeze or a thaw. */
+function freezeFate({ name, frozen, intent, waiting }: ToldGroup, op: "freeze" | "thaw"): Fate {
+  if (op === "thaw") {
+    if (frozen === undefined) return { is: "done", text: `${name} is not frozen any more` };
+    if (!frozen.ending) return { is: "over", text: `${intent.by} has frozen ${name} meanwhile`, final: true };
+    return { is: "in progress", text: waiting?.text ?? `${name} is still frozen on ${frozen.server}` };
+  }
+  if (frozen === undefined || frozen.ending) {
+    const { because, by } = intent;
+    const refused = because?.kind === "freeze-refused";
+    const text = refused ? `${name} can't be frozen: ${clause(because.why)}` : `${by} has thawed ${name} meanwhile`;
+    return { is: "over", text, final: true };
+  }
+  const where = `${name} is frozen on ${frozen.server}`;
+  if (frozen.confirmed) return { is: "done", text: `${where}: its agent may be stopped and started` };
+  return { is: "in progress", text: waiting?.text ?? "the server that carries it has not answered yet" };
+}
+
+/** An operation that changes where the group runs. */
+export type Placing = Exclude<Wish, { op: "freeze" | "thaw" }>;
+
+function isDone({ carrier, known, intent }: ToldGroup, wish: Placing, status: string): boolean {
+  // A server in a minority that sees no carrier can't know that there is none.
+  if (wish.op === "stop") return carrier === null && known && !intent.run;
+  return status === "online" && carrier !== null && (wish.op === "start" || carrier === wish.to);
+}
+
+/** Returns a later request that overrules this one. */
+function replacement({ name, intent: { run, to, by } }: ToldGroup, wish: Placing): string | undefined {
+  if (run !== (wish.op !== "stop")) return `${by} has ${run ? "started" : "stopped"} ${name} meanwhile`;
+  if (wish.op !== "move" || to === wish.to) return undefined;
+  return to === undefined
+    ? `${by} has started ${name} meanwhile, on any server`
+    : `${by} has asked for ${name} to move to ${to} meanwhile`;
+}
+
+/** Returns what keeps a group from starting until an operator does something else. */
+function heldBy({ name, startAfter, servers }: ToldGroup, groups: ToldView["groups"]): string | undefined {
+  const stopped = groups.find((other) => startAfter.includes(other.name) && !other.intent.run);
+  const waits = groups.find((one) => one.name === name)?.waiting;
+  if (stopped && (waits?.kind === "starts-after" || servers.every(({ ready }) => ready))) {
+    return `${name} starts after ${stopped.name}, which ${stopped.intent.by} has stopped: type baton start ${stopped.name}`;
+  }
+  if (!servers.every(({ ready, why }) => !ready && why !== null && LASTING.includes(why.kind))) return undefined;
+  return `no server can start ${name}: ${servers.map(({ name, why }) => `${name} ${why!.text}`).join("; ")}`;
+}
+
+/** Returns why the operation was tried and can't succeed. */
+function failure(group: ToldGroup, wish: Placing, status: string, nowMs: number): string | undefined {
+  const { name, carrier, servers } = group;
+  if (wish.op === "stop") {
+    return status === "offline-failure"
+      ? `${name} could not be stopped on ${carrier}: see baton explain ${name} there`
+      : undefined;
+  }
+  if (wish.op === "start") return undefined;
+  const target = servers.find((server) => server.name === wish.to);
+  if (!target || target.ready || (target.status !== "unknown" && mayBeActive(target.status))) return undefined;
+  return `${name} can't move to ${wish.to}, which ${target.why?.text ?? "is not ready"}; ${name} is ` +
+    `${whereIs(group, nowMs)}`;
+}

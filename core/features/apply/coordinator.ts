@@ -1,0 +1,282 @@
+/**
+ * Applies a file to all servers, from the server where the operator asked for it. Either every server prepares it, or
+ * none has it.
+ *
+ * @module
+ */
+import type { Proposal } from "../../cluster/files/edition.ts";
+import type { Proposals, Stamping } from "../../cluster/files/proposals.ts";
+import type { ApplyRequest } from "./apply_request.ts";
+import { isTimeout } from "../../base/deadline.ts";
+import { hasNext } from "../../cluster/numbers.ts";
+import type { FileObstacle, FileRefusal } from "../../cluster/reasons/file.ts";
+import type { View } from "../../cluster/view.ts";
+import type { Reach } from "../../config/change.ts";
+import { ConfigError } from "../../config/problem.ts";
+import { elapsed } from "../../base/pause.ts";
+import { fileRefusalText } from "../../sentences/file.ts";
+import type { Question } from "../../agent/channel/question.ts";
+import type { Applying, Prepared } from "./participant.ts";
+import type { Applied } from "./config_store.ts";
+import { demands, interrupted } from "./demands.ts";
+import { digestOf } from "../../base/synced_files.ts";
+import { Busy } from "./hold.ts";
+import { waitsForAbsent } from "./absent.ts";
+import { abortFile, commitFile, type FileVersion, prepareFile } from "./questions.ts";
+
+/** The outcome of an apply. */
+export interface ApplyOutcome {
+  generation: number;
+  digest: string;
+  reach: Reach;
+  /** The order in which the agents start again. */
+  order: string[];
+  /** Servers that have prepared the file but did not confirm the commit, and why. They fetch it by themselves. */
+  late: { server: string; why: string }[];
+  warnings: string[];
+  /** The groups that stop for it, and where. No other group does. */
+  stops: { group: string; server: string }[];
+}
+
+/** The refusal of a file, as data and as a sentence. */
+export class ApplyRefused extends Error {
+  override name = "ApplyRefused";
+
+  constructor(readonly why: FileRefusal) {
+    super(fileRefusalText(why));
+  }
+}
+
+/** Every server has this time to check the file. */
+const PREPARE_MS = 20_000;
+/** Every server has this time to put the file in place. */
+const COMMIT_MS = 10_000;
+/** A server that was busy with another file is asked again after this time. */
+const AGAIN_MS = 200;
+
+/**
+ * The witness has this time for its stamps: if all servers take part and they are only tried, and if they are needed.
+ */
+const STAMP_MS = { tried: 2_000, needed: 10_000 };
+/** The work that is left for the file before gets this time to end. */
+const SETTLE_MS = 3_000;
+/** The time between two looks at both. */
+const LOOK_MS = 25;
+
+/** Obstacles that the cluster clears by itself. */
+const PASSING: readonly FileObstacle["kind"][] = ["not-seen-down", "still-retimes", "file-behind"];
+
+/** Applies files, one at a time. */
+export class Coordinator {
+  /** The operator whose file is being applied. */
+  #busy: string | null = null;
+
+  constructor(private readonly applying: Applying, private readonly proposals: () => Proposals) {}
+
+  /**
+   * Applies a file. Resolves once the file counts, or for a dry run once it is decided; throws an {@linkcode
+   * ApplyRefused} if it does not.
+   */
+  async apply(request: ApplyRequest, signal: AbortSignal): Promise<ApplyOutcome> {
+    if (this.#busy !== null) throw new ApplyRefused({ kind: "applying", by: this.#busy });
+    this.#busy = request.by;
+    try {
+      return await this.#apply(request, signal);
+    } finally {
+      this.#busy = null;
+    }
+  }
+
+  async #apply(request: ApplyRequest, signal: AbortSignal): Promise<ApplyOutcome> {
+    const { applying } = this;
+    const { host } = applying;
+    const { text, dropIns, mayMove, by } = request;
+    const latest = Math.max(applying.applied.generation, applying.board.generation);
+    if (!hasNext(latest)) throw new ApplyRefused({ kind: "generations-ended", generation: latest });
+    const without = [...new Set([...request.without, ...request.gone ?? []])];
+    checkAbsent(host.view(), without);
+    const digest = await digestOf(text);
+    const draft: Applied = {
+      generation: latest + 1,
+      digest,
+      order: [],
+      mayMove,
+      by,
+      ...(request.back && { back: true }),
+    };
+    let own: Prepared;
+    try {
+      own = await applying.prepare(host.server, { applied: draft, text, dropIns });
+    } catch (error) {
+      throw new ApplyRefused(refusalOf(error));
+    }
+    const { change } = own;
+    let plan = this.#plan(own, request, without);
+    for (
+      const untilMs = performance.now() + SETTLE_MS;
+      performance.now() < untilMs;
+      plan = this.#plan(own, request, without)
+    ) {
+      if (!plan.obstacles.some(({ kind }) => PASSING.includes(kind)) || !await elapsed(LOOK_MS, signal)) break;
+    }
+    const { generation, proposal, obstacles, others, order, stops } = plan;
+    const outcome = { generation, digest, reach: change.reach, order, late: [], warnings: change.warnings, stops };
+    if (obstacles.length > 0 || request.dryRun) await applying.abort(digest);
+    if (obstacles.length > 0) throw new ApplyRefused({ kind: "obstacles", obstacles });
+    if (request.dryRun) return outcome;
+    const applied: Applied = { ...draft, generation, order, ...(proposal && { edition: proposal.edition }) };
+    const abort = async () => {
+      host.handle({ type: "proposal", proposal: null });
+      await applying.abort(digest);
+      await this.#ask(others, abortFile, digest, COMMIT_MS, signal);
+    };
+    const prepared = await this.#prepareAll(others, { applied, text, dropIns }, signal);
+    if (prepared.size > 0 || signal.aborted) {
+      await abort();
+      const servers = [...prepared.keys()].sort().map((server) => ({ server, why: prepared.get(server)! }));
+      throw new ApplyRefused({ kind: "not-accepted", servers });
+    }
+    const stamping = proposal ? await this.#stamp(proposal, signal) : "done";
+    if (stamping === "overtaken" || (stamping === "waits" && proposal?.strict)) {
+      await abort();
+      throw new ApplyRefused({ kind: "not-stamped", overtaken: stamping === "overtaken" });
+    }
+    // From here on the file counts. A server that does not hear of it fetches it.
+    try {
+      await applying.commit(applied);
+    } catch (error) {
+      await abort();
+      throw new ApplyRefused({ kind: "not-in-place", message: said(error) });
+    }
+    for (const server of request.gone ?? []) host.handle({ type: "gone", server });
+    const committed = await this.#ask(others, commitFile, applied, COMMIT_MS, signal);
+    return {
+      ...outcome,
+      late: [...committed].flatMap(([server, { why }]) =>
+        why === undefined ? [] : [{ server, why: fileRefusalText(why) }]
+      ),
+    };
+  }
+
+  /** Decides about a file as things are now. The dry run and the real one have nothing else. */
+  #plan(
+    { change, digest, difference, servers }: Prepared,
+    { gone = [], mayMove }: ApplyRequest,
+    without: readonly string[],
+  ) {
+    const { host, applied, board } = this.applying;
+    const view = host.view();
+    // A server that is removed takes part only if it is heard.
+    const absent = view.servers.filter(({ name, status }) =>
+      without.includes(name) || (change.gone.includes(name) && status !== "online")
+    ).map(({ name }) => name);
+    const asked = view.servers.map(({ name }) => name).filter((name) => !absent.includes(name));
+    const others = asked.filter((server) => server !== host.server);
+    const known = board.all().filter(({ server }) => !gone.includes(server)).map(({ generation }) => generation);
+    const decision = this.proposals().decide({
+      digest,
+      difference,
+      servers,
+      absent,
+      gone,
+      generation: Math.max(applied.generation, ...known),
+    });
+    const obstacles = [
+      ...unheard(view, others),
+      ...demands(view, change, mayMove, undefined, decision.proposal ? undefined : decision.old),
+      ...waitsForAbsent(view, change, without),
+      ...decision.obstacles,
+    ];
+    const order = inTurn(view, asked.filter((server) => !change.gone.includes(server)));
+    return { ...decision, obstacles, others, order, stops: interrupted(view, change) };
+  }
+
+  /** Has the engine stamp the records of the witness. Resolves with how far it has come in its time. */
+  async #stamp(proposal: Proposal, signal: AbortSignal): Promise<Stamping> {
+    this.applying.host.handle({ type: "proposal", proposal });
+    const untilMs = performance.now() + (proposal.strict ? STAMP_MS.needed : STAMP_MS.tried);
+    while (this.proposals().stamping === "waits" && performance.now() < untilMs && await elapsed(LOOK_MS, signal));
+    return this.proposals().stamping;
+  }
+
+  /**
+   * Asks all servers to prepare the file. Resolves with those that refused or did not answer, and why.
+   *
+   * If two servers apply at the same time, each may have the consent of some. The one that comes later by name gives
+   * up, since the other refuses it too. So the earlier one asks those again that were busy with the later one.
+   */
+  async #prepareAll(
+    servers: readonly string[],
+    file: FileVersion,
+    signal: AbortSignal,
+  ): Promise<Map<string, FileRefusal>> {
+    const { host } = this.applying;
+    const untilMs = performance.now() + PREPARE_MS;
+    const failed = new Map<string, FileRefusal>();
+    for (let asked = servers; asked.length > 0;) {
+      const again: string[] = [];
+      const answers = await this.#ask(asked, prepareFile, file, Math.max(1, untilMs - performance.now()), signal);
+      for (const [server, { why, answer }] of answers) {
+        const refused = why ?? answer?.refused ?? null;
+        const passes = refused?.kind === "busy" && host.server < refused.by && performance.now() < untilMs;
+        if (passes) again.push(server);
+        else if (refused !== null) failed.set(server, refused);
+      }
+      if (failed.size > 0 || again.length === 0 || !await elapsed(AGAIN_MS, signal)) break;
+      asked = again;
+    }
+    return failed;
+  }
+
+  /** Asks all servers at once. Resolves with the answer of each, or with why it has not answered. */
+  async #ask<Asked, Answered>(
+    servers: readonly string[],
+    question: Question<Asked, Answered>,
+    asked: Asked,
+    ms: number,
+    signal: AbortSignal,
+  ): Promise<Map<string, { why?: FileRefusal; answer?: Answered }>> {
+    const answers = new Map<string, { why?: FileRefusal; answer?: Answered }>();
+    await Promise.all(servers.map(async (server) => {
+      try {
+        const within = AbortSignal.any([signal, AbortSignal.timeout(ms)]);
+        answers.set(server, { answer: await this.applying.host.ask(server, question, asked, within) });
+      } catch (error) {
+        answers.set(server, { why: isTimeout(error) ? { kind: "silent", withinMs: ms } : refusalOf(error) });
+      }
+    }));
+    return answers;
+  }
+}
+
+/** Throws unless the servers that are left out are not heard, and the others are a majority. */
+function checkAbsent(view: View, without: readonly string[]): void {
+  for (const server of without) {
+    const seen = view.servers.find(({ name }) => name === server);
+    if (!seen) throw new ApplyRefused({ kind: "no-such-server", server });
+    if (seen.status === "online") throw new ApplyRefused({ kind: "not-absent", server });
+  }
+  if (!view.votes.quorum) throw new ApplyRefused({ kind: "no-majority" });
+}
+
+/** Sorts servers: standbys first, carriers last. */
+function inTurn(view: View, servers: readonly string[]): string[] {
+  const carriers = new Set(view.groups.map(({ carrier }) => carrier));
+  return [...servers.filter((name) => !carriers.has(name)), ...servers.filter((name) => carriers.has(name))];
+}
+
+function unheard(view: View, servers: readonly string[]): FileObstacle[] {
+  return view.servers.filter(({ name, status }) => servers.includes(name) && status !== "online").map(({ name }) => ({
+    kind: "unheard",
+    server: name,
+  }));
+}
+
+function refusalOf(error: unknown): FileRefusal {
+  return error instanceof Busy ? error.why : { kind: "failed", message: said(error) };
+}
+
+function said(error: unknown): string {
+  if (error instanceof ConfigError) return error.toString();
+  return error instanceof Error ? error.message : String(error);
+}

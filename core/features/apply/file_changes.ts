@@ -1,0 +1,138 @@
+/**
+ * Puts together all parts of an agent that deal with new versions of its `cluster.yaml`.
+ *
+ * @module
+ */
+import type { Engine } from "../../cluster/engine.ts";
+import { EDITIONS_VERSION } from "../../cluster/votes/durable.ts";
+import type { Endpoint } from "../../plugin/options.ts";
+import type { ApplyRequest } from "./apply_request.ts";
+import type { FileView } from "./file_news.ts";
+import type { FileNews, Heartbeat } from "../../cluster/protocol/message.ts";
+import type { Reason } from "../../cluster/reasons.ts";
+import type { Why } from "../../cluster/reasons/why.ts";
+import type { View } from "../../cluster/view.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { type Ask, type Handler, handler } from "../../agent/channel/question.ts";
+import { Applying, type ApplyingHost } from "./participant.ts";
+import { type ApplyOutcome, ApplyRefused, Coordinator } from "./coordinator.ts";
+import { digestOf } from "../../base/synced_files.ts";
+import { type Admission, joinQuestion, withAddresses } from "./joining.ts";
+import type { Rejected } from "./trial.ts";
+
+/** The agent's side of file changes. */
+export interface FileChangesParts extends Pick<ApplyingHost, "load" | "handle" | "renewDropIns" | "expect" | "retire"> {
+  config: ClusterConfig;
+  server: string;
+  engine: Pick<Engine, "proposals" | "isGone" | "state">;
+  view(): View;
+  record(reasons: readonly Reason[]): void;
+  ask: Ask;
+  /** Goes on with another file in the running agent. Resolves with the configuration that runs then. */
+  goOn(before: ClusterConfig, after: ClusterConfig): Promise<ClusterConfig>;
+  /** Moves a group in order. Returns why it can't, or undefined if it does. */
+  move(group: string, to: string, by: string): Why | undefined;
+  /** Leaves in order, then starts again with the file. */
+  restart(by: string): void;
+  /** Set if no agent could start here with the file on disk; `config` is then the one before. */
+  rejected?: Rejected | undefined;
+}
+
+/** Handles the file changes of one agent. */
+export class FileChanges {
+  readonly #stop = new AbortController();
+
+  private constructor(
+    private readonly applying: Applying,
+    private readonly coordinator: Coordinator,
+    private readonly engine: FileChangesParts["engine"],
+  ) {}
+
+  static async open(parts: FileChangesParts): Promise<FileChanges> {
+    let running = parts.config;
+    const applying = await Applying.open({
+      server: parts.server,
+      running: () => running,
+      load: parts.load,
+      view: parts.view,
+      edition: () => parts.engine.state().durable.editions?.edition,
+      handle: parts.handle,
+      renewDropIns: parts.renewDropIns,
+      vacate: (groups) => parts.handle({ type: "vacate", groups }),
+      expect: parts.expect,
+      retire: parts.retire,
+      record: parts.record,
+      ask: parts.ask,
+      swap: async (config) => void (running = await parts.goOn(running, config)),
+      move: parts.move,
+      restart: (_config, by) => parts.restart(by),
+      goBack: async (request) => void await changes.apply(request),
+      rejected: parts.rejected,
+    });
+    const changes = new FileChanges(applying, new Coordinator(applying, () => parts.engine.proposals), parts.engine);
+    return changes;
+  }
+
+  /** Tells the engine which files there are, and begins to look for new ones. */
+  start(): void {
+    this.applying.tell();
+    this.applying.start();
+  }
+
+  /** Returns what the heartbeats say about the file. */
+  get news(): FileNews {
+    return this.applying.news;
+  }
+
+  get view(): FileView {
+    return this.applying.view;
+  }
+
+  receive({ from, file }: Heartbeat): void {
+    this.applying.board.receive(from, file);
+  }
+
+  /** Returns the handlers for the questions of other servers about the file. */
+  get handlers(): Handler[] {
+    return [
+      ...this.applying.handlers,
+      handler(joinQuestion, (endpoints, { server }) => this.#admit(server, endpoints)),
+    ];
+  }
+
+  /** Gives a new instance the place of `server` if the old one is proven gone. */
+  async #admit(server: string, endpoints: readonly Endpoint[]): Promise<Admission> {
+    const { applying, applying: { host } } = this;
+    const text = withAddresses(await applying.ownText(), server, endpoints);
+    // The answer to its question before may have been lost.
+    if (await digestOf(text) === applying.news.digest) return { file: await applying.version() };
+    const { servers, version } = host.view();
+    if (servers.some(({ name, status }) => name === server && status === "online")) {
+      return { refused: `${server} runs on another machine`, waits: false };
+    }
+    if ((version?.uses ?? 0) < EDITIONS_VERSION) return { refused: "first type baton raise-version", waits: false };
+    host.handle({ type: "joins", server });
+    if (!this.engine.isGone(server)) {
+      const todo = `when it is off for good, type baton confirm-stopped ${server} --yes on ${host.server}`;
+      return { refused: `the old machine is not proven gone; ${todo}`, waits: true };
+    }
+    try {
+      await this.apply({ text, without: [], gone: [server], mayMove: false, by: `the new machine of ${server}` });
+      return { file: await applying.version() };
+    } catch (error) {
+      if (error instanceof ApplyRefused) return { refused: error.message, waits: true };
+      throw error;
+    }
+  }
+
+  /** Applies a file to all servers; throws an {@linkcode ApplyRefused}. */
+  async apply(request: ApplyRequest): Promise<ApplyOutcome> {
+    if (this.#stop.signal.aborted) throw new ApplyRefused({ kind: "agent-stopping" });
+    return await this.coordinator.apply(request, this.#stop.signal);
+  }
+
+  async close(): Promise<void> {
+    this.#stop.abort(new DOMException("the agent stops", "AbortError"));
+    await this.applying.close();
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * A new instance with the name of a server and another address, as an Auto Scaling group starts one. It asks the others
+ * to write its address into the file. They do so when the old instance is proven gone
+ * (`core/cluster/files/replacements.ts`), with an ordinary `baton apply`.
+ *
+ * @module
+ */
+import { isIP } from "node:net";
+import * as z from "zod/mini";
+import { elapsed } from "../../base/pause.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { editedText, valuesIn } from "../../config/edited_text.ts";
+import { endpointText } from "../../config/servers.ts";
+import type { Endpoint } from "../../plugin/options.ts";
+import type { Question } from "../../agent/channel/question.ts";
+import { Interconnect, interconnectOf } from "../../agent/interconnect/interconnect.ts";
+import type { KeyRing } from "../../agent/keys/key_ring.ts";
+import { ConfigStore } from "./config_store.ts";
+import { type FileVersion, versionSchema } from "./questions.ts";
+
+/** The answer: the file with the new address, or why there is none yet. `waits`: that will pass. */
+export type Admission = { file: FileVersion } | { refused: string; waits: boolean };
+
+/** "Give me the place of the server with my name, at these addresses." */
+export const joinQuestion: Question<Endpoint[], Admission> = {
+  name: "join",
+  asked: z.array(z.object({
+    host: z.string().check(z.refine((host) => isIP(host) !== 0)),
+    port: z.int().check(z.minimum(1), z.maximum(65_535)),
+  })).check(z.minLength(1), z.maxLength(8)),
+  answered: z.union([z.object({ file: versionSchema }), z.object({ refused: z.string(), waits: z.boolean() })]),
+};
+
+/** A server that has answered has this time to apply the file; one that has not yet has the shorter one. */
+const ANSWER_MS = { first: 3_000, later: 45_000 };
+/** The pause between two rounds of questions. */
+const AGAIN_MS = 500;
+
+/** Returns `text` with other addresses for a server. */
+export function withAddresses(text: string, server: string, endpoints: readonly Endpoint[]): string {
+  const values = valuesIn(text) as { servers: Record<string, object> };
+  const [first, ...more] = endpoints.map(endpointText);
+  const interconnect = more.length === 0 ? first : [first, ...more];
+  return editedText(text, {
+    ...values,
+    servers: { ...values.servers, [server]: { ...values.servers[server], interconnect } },
+  });
+}
+
+/**
+ * Returns the addresses of this machine that take the place of those in the file: for each of these, the one with the
+ * longest common beginning. Empty if the machine has one of those in the file.
+ */
+export function ownAddresses(listed: readonly Endpoint[], present: readonly string[]): Endpoint[] {
+  const isLocal = (host: string) => /^(?:127\.|169\.254\.|::1$|fe80:)/i.test(host);
+  if (listed.some(({ host }) => present.includes(host) || isLocal(host))) return [];
+  const left = present.filter((host) => !isLocal(host));
+  return listed.flatMap(({ host: old, port }) => {
+    const common = (host: string) => [...old].findIndex((letter, index) => letter !== host[index]);
+    const [host] = left.filter((one) => isIP(one) === isIP(old)).sort((a, b) => common(b) - common(a));
+    return host === undefined ? [] : left.splice(left.indexOf(host), 1).map(() => ({ host, port }));
+  });
+}
+
+/** The instance that wants to join. */
+export interface Newcomer {
+  config: ClusterConfig;
+  server: string;
+  keys: KeyRing;
+  own: Endpoint[];
+  /** Gets each new refusal of a server. */
+  refused(peer: string, answer: { refused: string }): void;
+  signal: AbortSignal;
+}
+
+/**
+ * Asks until it has the file with its addresses. Resolves with false if no server answers, or if they refuse for good.
+ */
+export async function join({ config, server, keys, own, refused, signal }: Newcomer): Promise<boolean> {
+  const nothing = () => {};
+  const settings = { ...interconnectOf(config, server), own, keys };
+  const interconnect = await Interconnect.open({
+    ...settings,
+    onHeartbeat: nothing,
+    onUnclear: nothing,
+    onTrouble: nothing,
+  });
+  const said = new Map<string, string>();
+  try {
+    for (let waits = true; waits && await elapsed(AGAIN_MS, signal);) {
+      waits = false;
+      for (const peer of settings.peers.keys()) {
+        interconnect.knock(peer);
+        const within = AbortSignal.any([
+          signal,
+          AbortSignal.timeout(said.has(peer) ? ANSWER_MS.later : ANSWER_MS.first),
+        ]);
+        const answer = await interconnect.ask(peer, joinQuestion, own, within).catch(() => undefined);
+        if (answer === undefined) continue;
+        if ("file" in answer) return await install(config, answer.file).then(() => true);
+        if (said.get(peer) !== answer.refused) {
+          refused(peer, answer);
+        }
+        said.set(peer, answer.refused);
+        waits ||= answer.waits;
+      }
+    }
+    return false;
+  } finally {
+    await interconnect.close();
+  }
+}
+
+async function install({ path, stateDir }: ClusterConfig, { applied, text, dropIns }: FileVersion): Promise<void> {
+  const store = new ConfigStore(path, stateDir);
+  await store.writeNext(text, dropIns);
+  await store.commit(applied, false);
+}

@@ -1,0 +1,51 @@
+/**
+ * The questions that servers ask each other about the file.
+ *
+ * @module
+ */
+import * as z from "zod/mini";
+import type { FileRefusal } from "../../cluster/reasons/file.ts";
+import { done, type Question } from "../../agent/channel/question.ts";
+import { reasonSchema } from "../../agent/reason_schema.ts";
+import { type Applied, appliedSchema } from "./config_store.ts";
+import { type DropInFiles, dropInFilesSchema } from "./drop_in_files.ts";
+
+/** The longest `cluster.yaml`, in characters. */
+const MAX_TEXT = 256 * 1024;
+
+/** A file with its version. */
+export interface FileVersion {
+  applied: Applied;
+  text: string;
+  /** Left out: none came with it. */
+  dropIns?: DropInFiles | undefined;
+}
+
+/** The schema of a file with its version. */
+export const versionSchema: z.ZodMiniType<FileVersion> = z.object({
+  applied: appliedSchema,
+  text: z.string().check(z.maxLength(MAX_TEXT)),
+  dropIns: z.optional(dropInFilesSchema),
+});
+
+/**
+ * Asks a server to check a file and keep it, and to change nothing yet. The answer says why it refuses, if it does.
+ */
+export const prepareFile: Question<FileVersion, { refused: FileRefusal | null }> = {
+  name: "prepare file",
+  asked: versionSchema,
+  answered: z.object({ refused: z.nullable(reasonSchema<FileRefusal>()) }),
+};
+
+/** Tells a server that the prepared file counts. */
+export const commitFile: Question<Applied, null> = { name: "commit file", asked: appliedSchema, answered: done };
+
+/** Tells a server to forget the file with this digest. */
+export const abortFile: Question<string, null> = {
+  name: "abort file",
+  asked: z.string().check(z.maxLength(64)),
+  answered: done,
+};
+
+/** Asks a server for the file that it has. */
+export const fetchFile: Question<null, FileVersion> = { name: "fetch file", asked: done, answered: versionSchema };

@@ -1,0 +1,88 @@
+/**
+ * Lets a running agent go on with another `cluster.yaml`: other monitors, rules, tie-breakers, servers and times, and
+ * other resources of groups that are down here. `core/config/change.ts` finds the changes that need more.
+ *
+ * @module
+ */
+import type { Event } from "../../cluster/events.ts";
+import { changeOf } from "../../config/change.ts";
+import type { ClusterConfig, GroupConfig, MonitorConfig } from "../../config/config.ts";
+import { toSpec } from "../../config/spec.ts";
+import type { Groups } from "../../agent/groups/groups.ts";
+import type { TieBreakers } from "../../agent/votes/tie_breakers.ts";
+import type { Monitors } from "../../agent/monitors/monitors.ts";
+
+/** The agent's side of going on. */
+export interface GoOnParts {
+  /** Reads the file again, with plugins that can be called for as long as the agent runs. */
+  load(path: string): Promise<ClusterConfig>;
+  monitors: Pick<Monitors, "add" | "change" | "remove">;
+  tieBreakers: Pick<TieBreakers, "others">;
+  groups: Pick<Groups, "add" | "startUp" | "change" | "keep" | "remove">;
+  server: string;
+  handle(event: Event): void;
+  /** Returns the groups of which nothing is up on this server. */
+  down(): readonly string[];
+  /** Notes that the agent runs this configuration now. */
+  changed(config: ClusterConfig): void;
+  signal: AbortSignal;
+}
+
+/** Goes on with `after`. Rejects with a sentence if that can't be done now; then nothing has changed. */
+export async function goOn(before: ClusterConfig, after: ClusterConfig, parts: GoOnParts): Promise<ClusterConfig> {
+  const read = await parts.load(after.path);
+  if (read.digest !== after.digest) throw new Error(`${after.path} was changed while it was read`);
+  const next: ClusterConfig = { ...read, path: before.path };
+  const change = changeOf(before, next);
+  const others = change.tieBreakers ? await parts.tieBreakers.others(next, parts.signal) : undefined;
+  const down = parts.down();
+  const { server, groups } = parts;
+  const moves = change.movesOn[server]!;
+  const up = moves.find((group) => !down.includes(group));
+  if (up !== undefined) {
+    await others?.drop();
+    throw new Error(`${up} came up here meanwhile`);
+  }
+  // Everything from here on happens in one step, because the checks above must still hold.
+  const were = new Map(before.monitors.map((monitor) => [monitor.name, monitor]));
+  const are = new Map(next.monitors.map((monitor) => [monitor.name, monitor]));
+  const partsOf = ({ groups }: ClusterConfig, name: string) => {
+    const group = groups.find((one) => one.name === name);
+    return JSON.stringify([group?.servers.includes(server), group?.resources.map(({ name, type }) => [name, type])]);
+  };
+  const isRebuilt = ({ name }: GroupConfig) => partsOf(before, name) !== partsOf(next, name);
+  const [rebuilt, added] = [before.groups.filter(isRebuilt).map(({ name }) => name), next.groups.filter(isRebuilt)];
+  parts.changed(next);
+  for (const name of rebuilt) groups.remove(name);
+  for (const group of added) groups.add(group);
+  for (const group of next.groups) if (moves.includes(group.name) && !isRebuilt(group)) groups.change(group);
+  for (const monitor of next.monitors) if (!were.has(monitor.name)) parts.monitors.add(monitor);
+  parts.handle({ type: "file", spec: toSpec(next), rebuilt, ...(others ? { tieBreakers: true } : {}) });
+  others?.take();
+  for (const { name } of added) groups.startUp(name);
+  const peersOf = ({ servers, groups }: ClusterConfig, group: GroupConfig) =>
+    JSON.stringify([servers, groups.find(({ name }) => name === group.name)?.servers]);
+  for (const group of next.groups) {
+    if (!moves.includes(group.name) && !isRebuilt(group)) {
+      groups.keep(group, peersOf(before, group) !== peersOf(next, group));
+    }
+  }
+  for (const name of change.monitors) {
+    const monitor = are.get(name);
+    if (monitor === undefined) await parts.monitors.remove(name);
+    else if (checksOtherwise(were.get(name), monitor, server)) await parts.monitors.change(monitor);
+  }
+  return next;
+}
+
+/** Returns true if the check of the monitor itself differs, and not only its consequences. */
+function checksOtherwise(before: MonitorConfig | undefined, after: MonitorConfig, server: string): boolean {
+  return before !== undefined && checked(before, server) !== checked(after, server);
+}
+
+function checked(
+  { type, options, intervalMs, timeoutMs, startDelayMs, recovery: { target } }: MonitorConfig,
+  server: string,
+): string {
+  return JSON.stringify({ type, options: options.get(server), intervalMs, timeoutMs, startDelayMs, target });
+}

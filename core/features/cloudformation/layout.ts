@@ -1,0 +1,316 @@
+/**
+ * Derives a network from a `cluster.yaml`: the subnets of its addresses, the ports that its servers use, and the
+ * services that they ask.
+ *
+ * @module
+ */
+import { given } from "../../base/defined.ts";
+import { isLoopback } from "../../base/loopback.ts";
+import { type ClusterConfig, type PerServer, volumesOn } from "../../config/config.ts";
+import { canonicalIp, cidrContains } from "../../base/ip_address.ts";
+import { iamPolicy } from "./iam_policy.ts";
+import { WorkError } from "../../cli/command.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { type LaidRouteServer, routeServersOf } from "./route_servers.ts";
+import { witnessBucket, witnessTable } from "./witness.ts";
+
+/** A subnet, with its place. */
+export interface Subnet {
+  /** The prefix of its resources in the template: `ServerSubnet1`. */
+  id: string;
+  block: string;
+  /** The zone in the file, for the parameter Zone1 and so on. Absent: the region's zone with this number. */
+  zone?: string;
+  number: number;
+}
+
+/** A server. */
+export interface LaidServer {
+  name: string;
+  /** The prefix of its resources in the template: `Server1`. */
+  id: string;
+  ip: string;
+  subnet: Subnet;
+  /** The network interface in the file, which the template's own replaces. */
+  eni?: string;
+  /** Its instance in the file. */
+  instance?: string;
+  /** Its further addresses in the interconnect. Each gets a network interface. */
+  paths: { ip: string; subnet: Subnet }[];
+  /** The further private addresses of its first interface, to which Elastic IPs lead. */
+  secondaries: string[];
+}
+
+/** A data volume of a mirror disk. */
+export interface DataVolume {
+  /** The name of the resource in the file. */
+  mirror: string;
+  server: LaidServer;
+  /** The prefix of its resources in the template: `Server1Data1`. */
+  id: string;
+  /** Counts the volumes of the server, from 1. */
+  number: number;
+}
+
+/** The whole network. */
+export interface Layout {
+  cluster: string;
+  block: string;
+  servers: LaidServer[];
+  serverSubnets: Subnet[];
+  /** The zones in the file; Zone1 is the first. */
+  zones: string[];
+  /** The virtual addresses whose routes Baton changes. */
+  vips: string[];
+  routeServers: LaidRouteServer[];
+  /** True if route tables lead a virtual address to the servers, in either way. */
+  isRouted: boolean;
+  /** The allocations of Elastic IPs in the file. */
+  allocations: string[];
+  vpcId?: string;
+  /** The NAT instances that the file pings, each with its subnet. */
+  nats: { id: string; ip: string; subnet: Subnet }[];
+  /** The subnets for NAT gateways, when no NAT instance is pinged. */
+  gatewaySubnets: Subnet[];
+  /** The ports of the interconnect, for UDP and TCP. */
+  interconnectPorts: number[];
+  /** The volumes of the mirror disks, and their TCP ports. */
+  dataVolumes: DataVolume[];
+  mirrorPorts: number[];
+  /** The TCP ports that servers connect to, besides 443. */
+  askedPorts: number[];
+  /** True if a tie-breaker or a monitor pings. */
+  isPinging: boolean;
+  /** The services of AWS that servers without a public address can reach only through an endpoint in the VPC. */
+  gatewayEndpoints: ("s3" | "dynamodb")[];
+  /** The bucket or the table of the witness, if it is one of AWS. */
+  bucket?: string;
+  table?: { name: string; key: string };
+  /** The route tables in the file. */
+  tables: string[];
+  /** The services of AWS that the file uses and that have an endpoint with an interface, such as `sns`. */
+  services: string[];
+  /** The hosts that the file names outside of the VPC and of these services, for people. */
+  beyond: string[];
+}
+
+/**
+ * Returns the network of a configuration. Throws a {@linkcode WorkError} when the configuration does not describe one.
+ */
+export function layoutOf(config: ClusterConfig): Layout {
+  const addresses = config.servers.map(({ interconnect }) => interconnect[0]!.host);
+  const resources = config.groups.flatMap((group) => group.resources);
+  const vips = resources.filter(({ type }) => type === "aws-vip");
+  const eips = resources.filter(({ type }) => type === "aws-eip");
+  const announced = resources.filter(({ type, options }) => type === "bgp" && first(options).routeServer !== undefined);
+  if (vips.length + eips.length + announced.length === 0) {
+    throw new WorkError(
+      "the file has no resource of the type aws-vip or aws-eip, and no bgp with a routeServer, so there is no network to create",
+      FAULT_CODES.output,
+    );
+  }
+  const block = `${addresses[0]!.split(".").slice(0, 2).join(".")}.0.0/16`;
+  const odd = addresses.find((ip) => !cidrContains(block, ip));
+  if (odd !== undefined) {
+    throw new WorkError(
+      `${odd} is not in ${block} as ${addresses[0]} is: a template for one VPC needs IPv4 addresses in one /16`,
+      FAULT_CODES.output,
+    );
+  }
+  const ips = vips.map(({ options }) => String(first(options).ip));
+  const inside = [...ips, ...announced.map(({ options }) => String(first(options).ip))].find((ip) =>
+    cidrContains(block, ip)
+  );
+  if (inside !== undefined) {
+    throw new WorkError(
+      `the virtual address ${inside} is in ${block}, the network of the servers`,
+      FAULT_CODES.address,
+    );
+  }
+  const zones = config.monitors.find(({ type }) => type === "aws-az")?.options;
+  const [serverSubnets, pathSubnets]: [Subnet[], Subnet[]] = [[], []];
+  const servers = config.servers.map(({ name }, at): LaidServer => {
+    const ip = addresses[at]!;
+    const zone = zones?.get(name)?.zone;
+    const subnet = subnetOf(serverSubnets, "ServerSubnet", ip, typeof zone === "string" ? zone : undefined);
+    const eni = [...vips, ...eips].map(({ options }) => options.get(name)?.eni).find((one) => one !== undefined);
+    const own = [...config.fence ? [config.fence] : [], ...resources].map(({ options }) => options.get(name) ?? {});
+    const instance = own.map(({ instance }) => instance).find((one) => /^i-/.test(String(one)));
+    const hosts = new Set(config.servers[at]!.interconnect.map(({ host }) => host));
+    const paths = [...hosts].slice(1).map((ip) => {
+      if (!cidrContains(block, ip)) {
+        throw new WorkError(
+          `${ip} of ${name} is not in ${block}, so the stack can't make its path`,
+          FAULT_CODES.output,
+        );
+      }
+      const beside = cidrContains(subnet.block, ip) ? subnet : subnetOf(pathSubnets, "PathSubnet", ip, subnet.zone);
+      if (beside !== subnet) beside.number = subnet.number;
+      return { ip, subnet: beside };
+    });
+    const secondaries = eips.map(({ options }) => String(options.get(name)?.privateIp ?? ip)).filter((one) =>
+      one !== ip
+    );
+    const ids = given({ eni, instance }) as Pick<LaidServer, "eni" | "instance">;
+    return { name, id: `Server${at + 1}`, ip, subnet, paths, secondaries: [...new Set(secondaries)], ...ids };
+  });
+  const natSubnets: Subnet[] = [];
+  // A monitor that checks whether this server can leave its subnet pings the same instances as a tie-breaker.
+  const pingers = [
+    ...config.quorum.filter(({ type }) => type === "ping"),
+    ...config.monitors.filter(({ type }) => type === "ip"),
+  ];
+  const pinged = eips.length > 0
+    ? []
+    : pingers.flatMap(({ options }) => first(options).addresses as string[]).filter((ip) => cidrContains(block, ip));
+  const nats = [...new Set(pinged)].map((ip, at) => {
+    if (serverSubnets.some((subnet) => cidrContains(subnet.block, ip))) {
+      throw new WorkError(
+        `${ip} is pinged as a NAT instance, but is in a subnet of the servers; a NAT needs a public one`,
+        FAULT_CODES.output,
+      );
+    }
+    return { id: `Nat${at + 1}`, ip, subnet: subnetOf(natSubnets, "PublicSubnet", ip, serverSubnets[at]?.zone) };
+  });
+  const bucket = witnessBucket(config);
+  const vpc = vips.map(({ options }) => first(options).vpc).find((one) => one !== undefined);
+  return {
+    cluster: config.cluster,
+    block,
+    servers,
+    serverSubnets,
+    zones: [...new Set(serverSubnets.flatMap(({ zone }) => zone ?? []))],
+    vips: [...new Set(ips)],
+    routeServers: routeServersOf(announced, servers),
+    isRouted: vips.length + announced.length > 0,
+    allocations: [...new Set(eips.map(({ options }) => String(first(options).allocation)))],
+    ...(vpc === undefined ? {} : { vpcId: String(vpc) }),
+    nats,
+    gatewaySubnets: eips.length > 0 || nats.length > 0 ? [] : freeSubnets(block, serverSubnets, pathSubnets),
+    interconnectPorts: [...new Set(config.servers.flatMap(({ interconnect }) => interconnect.map(({ port }) => port)))],
+    ...mirrorsOf(config, servers),
+    askedPorts: askedPorts(config),
+    isPinging: pingers.length > 0,
+    gatewayEndpoints: config.witness?.type === "s3" || config.witness?.type === "dynamodb" ? [config.witness.type] : [],
+    ...given({ bucket, table: witnessTable(config) }),
+    tables: vips.flatMap(({ options }) => first(options).tables as string[] | undefined ?? []),
+    ...destinationsOf(config, block),
+  };
+}
+
+/** Returns where the servers have to get to, besides each other and the store of the witness. */
+function destinationsOf(config: ClusterConfig, block: string): Pick<Layout, "services" | "beyond"> {
+  const prefixes = new Set(iamPolicy(config, {}).actions.map(({ action }) => action.split(":")[0]!));
+  const hosts = [...config.quorum, ...config.witness ? [config.witness] : [], ...config.monitors]
+    .flatMap(({ options }) => [...options.values()])
+    .flatMap(({ host, url, endpoint, endpoints, addresses }) => [host, url, endpoint, endpoints, addresses].flat());
+  const told = config.notify.map(({ name, to }) =>
+    to.kind === "smtp"
+      ? to.server.host
+      : to.kind === "webhook" && (typeof to.url === "string" ? to.url : `the receiver ${name}`)
+  );
+  const beyond = [...hosts, ...told].filter((one) => typeof one === "string")
+    .map((one) => /^https?:/.test(one) && URL.canParse(one) ? new URL(one).hostname : one)
+    .filter((host) => !isLoopback(host) && !(canonicalIp(host) && cidrContains(block, host)));
+  return {
+    services: ["ec2", "kms", "secretsmanager", "sns", "sts"].filter((one) => prefixes.has(one)),
+    beyond: [...new Set([...beyond, ...prefixes.has("route53") ? ["Route 53"] : []])],
+  };
+}
+
+/** Throws a {@linkcode WorkError} if a new network could not be created, or would not be enough for the file. */
+export function refuseImpossible({ servers, nats, serverSubnets, allocations, beyond }: Layout): void {
+  const fourth = serverSubnets.find(({ zone, number }) => zone === undefined && number > 2);
+  if (fourth !== undefined) {
+    throw new WorkError(
+      `${fourth.block} would need a fourth zone, which many regions lack; name the zone of each server in a monitor ` +
+        "of the type aws-az",
+      FAULT_CODES.output,
+    );
+  }
+  const shut = allocations.length > 0 && beyond.length > 0 &&
+    servers.find(({ secondaries }) => secondaries.length === 0);
+  if (shut) {
+    throw new WorkError(
+      `without the Elastic IP, ${shut.name} could not reach ${beyond.join(", ")}. Give aws-eip a second address of ` +
+        "each server as privateIp: then each gets a public address of its own. Or use --network existing",
+      FAULT_CODES.output,
+    );
+  }
+  const reserved = [...servers, ...servers.flatMap(({ paths }) => paths), ...nats].find(({ ip }) =>
+    /\.(?:[0-3]|255)$/.test(ip)
+  );
+  if (reserved === undefined) return;
+  throw new WorkError(
+    `AWS keeps ${reserved.ip} for itself in a subnet of /24; choose an address from .4 to .254`,
+    FAULT_CODES.address,
+  );
+}
+
+/** Returns the volumes that the mirrors of a file need, and the TCP ports between their servers. */
+function mirrorsOf(config: ClusterConfig, servers: readonly LaidServer[]) {
+  const mirrors = config.groups.flatMap((group) =>
+    group.resources.filter(({ type }) => type === "mirror-disk").map((resource) => ({ ...resource, on: group.servers }))
+  );
+  const dataVolumes = servers.flatMap((server) =>
+    mirrors.filter(({ on }) => on.includes(server.name)).flatMap((mirror) =>
+      volumesOn(mirror, server.name).map((_, index) => index === 0 ? mirror.name : `${mirror.name}-${index + 1}`)
+    ).map((mirror, at): DataVolume => ({
+      mirror,
+      server,
+      id: `${server.id}Data${at + 1}`,
+      number: at + 1,
+    }))
+  );
+  const ports = mirrors.flatMap(({ options }) => [...options.values()].map(({ port }) => Number(port)));
+  return { dataVolumes, mirrorPorts: [...new Set(ports)] };
+}
+
+/** Returns the /24 of an address, and adds it if it does not exist yet. */
+function subnetOf(subnets: Subnet[], prefix: string, ip: string, zone: string | undefined): Subnet {
+  const block = `${ip.split(".").slice(0, 3).join(".")}.0/24`;
+  const found = subnets.find((one) => one.block === block);
+  if (found) return found;
+  const number = subnets.length;
+  const subnet = { id: `${prefix}${number + 1}`, block, number, ...given({ zone }) };
+  subnets.push(subnet);
+  return subnet;
+}
+
+/** Returns a public subnet for each subnet of the servers. */
+function freeSubnets(block: string, taken: readonly Subnet[], others: readonly Subnet[]): Subnet[] {
+  const base = block.split(".").slice(0, 2).join(".");
+  const used = new Set([...taken, ...others].map((subnet) => subnet.block));
+  const free = Array.from({ length: 256 }, (_, third) => `${base}.${third}.0/24`).filter((one) => !used.has(one));
+  return taken.map(({ zone, number }) => ({
+    id: `PublicSubnet${number + 1}`,
+    block: free[number]!,
+    number,
+    ...given({ zone }),
+  }));
+}
+
+function askedPorts(config: ClusterConfig): number[] {
+  const asked = [...config.quorum, ...(config.witness ? [config.witness] : []), ...config.monitors].flatMap(
+    ({ options }) => [...options.values()],
+  ).flatMap(({ host, port, url, endpoint, endpoints }): unknown[] => {
+    const urls = [url, endpoint, endpoints].flat().filter((one) => typeof one === "string");
+    return [...(host === undefined ? [] : [port]), ...urls.map(portOf)];
+  });
+  const told = config.notify.map(({ to }) =>
+    to.kind === "smtp" ? to.server.port : to.kind === "webhook" && typeof to.url === "string" && portOf(to.url)
+  );
+  return [...new Set([...asked, ...told])].filter((port): port is number =>
+    typeof port === "number" && port > 0 && port !== 443
+  );
+}
+
+function portOf(url: string): number | undefined {
+  if (!URL.canParse(url)) return undefined;
+  const { port, protocol } = new URL(url);
+  return port === "" ? (protocol === "https:" ? 443 : 80) : Number(port);
+}
+
+function first(options: PerServer): Readonly<Record<string, unknown>> {
+  return [...options.values()][0] ?? {};
+}

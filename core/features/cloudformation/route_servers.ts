@@ -1,0 +1,119 @@
+/**
+ * The VPC Route Servers of resources of the type `bgp`, with their endpoints, peers and propagations.
+ *
+ * @module
+ */
+import { FAULT_CODES } from "../../base/fault.ts";
+import { cidrContains } from "../../base/ip_address.ts";
+import type { ResourceConfig } from "../../config/config.ts";
+import { WorkError } from "../../cli/command.ts";
+import { attribute, ref } from "./intrinsic.ts";
+import type { Section, Value } from "./yaml.ts";
+
+/** A server, as far as a route server needs it. */
+interface Neighbour {
+  name: string;
+  id: string;
+  ip: string;
+  subnet: { id: string; block: string };
+}
+
+/** A route server. Each `id` is a name in the template. */
+export interface LaidRouteServer {
+  id: string;
+  /** Its id in the file, which the template's own replaces. */
+  written: string;
+  asn: number;
+  /** `written` is the address in the file; AWS chooses the real one. `beside` is a server in its subnet. */
+  endpoints: { id: string; written: string; beside: Neighbour }[];
+  peers: { id: string; endpoint: string; ip: string; asn: number; bfd: boolean; isMultihop: boolean }[];
+}
+
+/** Returns the route servers that resources name. Throws a {@linkcode WorkError} if an endpoint has no place. */
+export function routeServersOf(resources: readonly ResourceConfig[], servers: readonly Neighbour[]): LaidRouteServer[] {
+  const all: LaidRouteServer[] = [];
+  const sessions = resources.filter(({ type }) => type === "bgp").flatMap(({ options }) =>
+    servers.map((server) => ({ server, options: options.get(server.name) ?? {} }))
+  );
+  for (const { server, options: { routeServer: written, peers, asn, peerAsn, bfd, source } } of sessions) {
+    if (typeof written !== "string") continue;
+    const fresh = { id: `RouteServer${all.length + 1}`, written, asn: Number(peerAsn), endpoints: [], peers: [] };
+    const laid = found(all, (one) => one.written === written, fresh);
+    for (const address of peers as string[]) {
+      const beside = servers.find(({ subnet }) => cidrContains(subnet.block, address));
+      if (beside === undefined) {
+        throw new WorkError(
+          `the peer ${address} is in no subnet of the servers, so the template has no place for its endpoint; ` +
+            `write any address of ${server.subnet.block} until AWS has chosen one`,
+          FAULT_CODES.output,
+        );
+      }
+      const next = { id: `${laid.id}Endpoint${laid.endpoints.length + 1}`, written: address, beside };
+      const endpoint = found(laid.endpoints, (one) => one.written === address, next).id;
+      const [id, ip] = [`${endpoint}${server.id}`, String(source ?? server.ip)];
+      const peer = { id, endpoint, ip, asn: Number(asn), bfd: bfd === true, isMultihop: source !== undefined };
+      found(laid.peers, (one) => one.id === id, peer);
+    }
+  }
+  return all;
+}
+
+/** Returns the first item that fits; or adds `fresh`, and returns that. */
+function found<Item>(items: Item[], fits: (item: Item) => boolean, fresh: Item): Item {
+  if (!items.some(fits)) items.push(fresh);
+  return items.find(fits)!;
+}
+
+/** The names in the template of what a route server is attached to. */
+export interface Attachments {
+  vpc: string;
+  tables: readonly string[];
+  subnetOf(server: Neighbour): string;
+}
+
+/** Returns their resources. */
+export function routeServerSection(all: readonly LaidRouteServer[], { vpc, tables, subnetOf }: Attachments): Section {
+  const entries: Section["entries"] = {};
+  const put = (id: string, kind: string, Properties: Value, after?: string) =>
+    entries[id] = { Type: `AWS::EC2::RouteServer${kind}`, ...after && { DependsOn: [after] }, Properties };
+  for (const { id, asn, endpoints, peers } of all) {
+    const [RouteServerId, association] = [attribute(id, "Id"), `${id}Association`];
+    put(id, "", { AmazonSideAsn: asn, PersistRoutes: "disable" });
+    put(association, "Association", { RouteServerId, VpcId: ref(vpc) });
+    for (const table of tables) {
+      put(id + table, "Propagation", { RouteServerId, RouteTableId: ref(table) }, association);
+    }
+    for (const one of endpoints) {
+      put(one.id, "Endpoint", { RouteServerId, SubnetId: ref(subnetOf(one.beside)) }, association);
+    }
+    for (const { id, endpoint, ip, asn, bfd } of peers) {
+      put(id, "Peer", {
+        RouteServerEndpointId: attribute(endpoint, "Id"),
+        PeerAddress: ip,
+        BgpOptions: { PeerAsn: asn, PeerLivenessDetection: bfd ? "bfd" : "bgp-keepalive" },
+      });
+    }
+  }
+  return { comment: "The route server. AWS charges for each hour of each endpoint", entries };
+}
+
+/** Returns the rules of the servers' security group for BGP and BFD, in one direction. */
+export function routeServerRules(all: readonly LaidRouteServer[], direction: "in" | "out"): Value[] {
+  const rules = all.flatMap(({ endpoints, peers }) =>
+    peers.flatMap(({ endpoint, bfd, isMultihop }) => {
+      const CidrIp = endpoints.find(({ id }) => id === endpoint)!.beside.subnet.block;
+      const rule = (what: string, IpProtocol: string, port: number) => ({
+        Description: `${what} with the route server`,
+        IpProtocol,
+        FromPort: port,
+        ToPort: port,
+        CidrIp,
+      });
+      return [
+        ...direction === "out" ? [rule("BGP", "tcp", 179)] : [],
+        ...bfd ? [rule("BFD", "udp", isMultihop ? 4784 : 3784)] : [],
+      ];
+    })
+  );
+  return [...new Map(rules.map((rule) => [JSON.stringify(rule), rule])).values()];
+}

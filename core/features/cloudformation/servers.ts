@@ -1,0 +1,172 @@
+/**
+ * The servers: their network interfaces, their role, the Elastic IPs, and on request the instances.
+ *
+ * @module
+ */
+import type { PolicyStatement } from "./iam_policy.ts";
+import { attribute, literal, ref, sub } from "./intrinsic.ts";
+import type { Layout } from "./layout.ts";
+import { tags } from "./network.ts";
+import type { Section, Value } from "./yaml.ts";
+
+/** Returns the network interfaces. For a virtual address they have to accept packets that are not addressed to them. */
+export function interfaces(layout: Layout, ours: boolean): Section {
+  const entries: Section["entries"] = {};
+  for (const [at, server] of layout.servers.entries()) {
+    entries[`${server.id}Interface`] = {
+      Type: "AWS::EC2::NetworkInterface",
+      Properties: {
+        Description: `${server.name} of ${layout.cluster}`,
+        SubnetId: ref(ours ? server.subnet.id : `Subnet${at + 1}`),
+        ...server.secondaries.length === 0 ? { PrivateIpAddress: server.ip } : {
+          PrivateIpAddresses: [server.ip, ...server.secondaries].map((ip) => ({
+            PrivateIpAddress: ip,
+            Primary: ip === server.ip,
+          })),
+        },
+        GroupSet: [attribute("ServerSecurityGroup", "GroupId")],
+        ...(layout.isRouted ? { SourceDestCheck: false } : {}),
+        Tags: tags(layout, server.name),
+      },
+    };
+    for (const [index, { ip, subnet }] of server.paths.entries()) {
+      entries[`${server.id}Interface${index + 2}`] = {
+        Type: "AWS::EC2::NetworkInterface",
+        Properties: {
+          Description: `${server.name} of ${layout.cluster}, path ${index + 2}`,
+          SubnetId: ref(ours ? subnet.id : `Subnet${at + 1}Path${index + 2}`),
+          PrivateIpAddress: ip,
+          GroupSet: [attribute("ServerSecurityGroup", "GroupId")],
+        },
+      };
+    }
+  }
+  const off = layout.isRouted ? "; the source/destination check is off, for the virtual address" : "";
+  return { comment: `The servers' network interfaces${off}`, entries };
+}
+
+/** Returns the Elastic IPs without an association, because Baton associates them. */
+export function elasticIps(layout: Layout, ours: boolean): Section {
+  const entries: Section["entries"] = Object.fromEntries(layout.allocations.map((_, at) => [`ElasticIp${at + 1}`, {
+    Type: "AWS::EC2::EIP",
+    ...(ours ? { DependsOn: ["InternetGatewayAttachment"] } : {}),
+    Properties: { Domain: "vpc", Tags: tags(layout, `eip${at + 1}`) },
+  }]));
+  for (const { id, ip, name } of layout.servers.filter(({ secondaries }) => ours && secondaries.length > 0)) {
+    entries[`${id}Address`] = {
+      Type: "AWS::EC2::EIP",
+      DependsOn: ["InternetGatewayAttachment"],
+      Properties: { Domain: "vpc", Tags: tags(layout, name) },
+    };
+    entries[`${id}AddressAssociation`] = {
+      Type: "AWS::EC2::EIPAssociation",
+      Properties: {
+        AllocationId: attribute(`${id}Address`, "AllocationId"),
+        NetworkInterfaceId: ref(`${id}Interface`),
+        PrivateIpAddress: ip,
+      },
+    };
+  }
+  return { comment: "Elastic IPs. Those of the file have no association, because Baton associates them", entries };
+}
+
+/** The parts that the stack creates, and the names of the route tables in it. */
+interface Surroundings {
+  ours: boolean;
+  instances: boolean;
+  tables: readonly string[];
+}
+
+/** Returns the role with the smallest policy, and its instance profile. */
+export function role(
+  layout: Layout,
+  all: readonly PolicyStatement[],
+  { ours, tables, instances }: Surroundings,
+): Section {
+  const known = idsOf(layout, ours);
+  // A table of the file stands for all tables of the stack. In an existing network it may be a real one too.
+  const withTables = (arn: string) => {
+    const written = layout.tables.find((id) => arn.endsWith(`/${id}`));
+    return written ? [...ours ? [] : [arn], ...tables.map((table) => arn.replace(written, `<${table}>`))] : [arn];
+  };
+  known.push(...tables.map((table): [string, string] => [`<${table}>`, `\${${table}}`]));
+  const complete = all.map((one) => {
+    const resources = [...new Set([one.Resource].flat().flatMap(withTables))];
+    return { ...one, Resource: resources.length === 1 ? resources[0]! : resources };
+  });
+  // An instance waits for its role, so the role can't wait for the id of the instance.
+  const later = complete.filter(({ Resource }) => instances && String(Resource).includes(":instance/i-"));
+  const statements = complete.filter((one) => !later.includes(one));
+  const filled = (value: unknown): Value => {
+    if (typeof value === "string") {
+      return sub(known.reduce((text, [id, now]) => text.replace(whole(id), () => now), literal(value)));
+    }
+    if (Array.isArray(value)) return value.map(filled);
+    if (typeof value === "object" && value !== null) {
+      return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, filled(inner)]));
+    }
+    return value as Value;
+  };
+  const entries: Section["entries"] = {
+    ServerRole: {
+      Type: "AWS::IAM::Role",
+      Properties: {
+        AssumeRolePolicyDocument: {
+          Version: "2012-10-17",
+          Statement: [{ Effect: "Allow", Principal: { Service: ["ec2.amazonaws.com"] }, Action: ["sts:AssumeRole"] }],
+        },
+        ...(statements.length === 0 ? {} : {
+          Policies: [{
+            PolicyName: "baton",
+            PolicyDocument: { Version: "2012-10-17", Statement: statements.map((one) => filled(one)) },
+          }],
+        }),
+        Tags: tags(layout, "role"),
+      },
+    },
+    ServerProfile: { Type: "AWS::IAM::InstanceProfile", Properties: { Roles: [ref("ServerRole")] } },
+  };
+  if (later.length > 0) {
+    const PolicyDocument = { Version: "2012-10-17", Statement: later.map((one) => filled(one)) };
+    const Properties = { PolicyName: "baton-instances", Roles: [ref("ServerRole")], PolicyDocument };
+    entries.InstancePolicy = { Type: "AWS::IAM::Policy", Properties };
+  }
+  return { comment: "The role of the servers: the policy of baton iam-policy, and nothing else", entries };
+}
+
+/** Invented ids may begin like each other: i-1 and i-10. */
+function whole(id: string): RegExp {
+  return new RegExp(RegExp.escape(id) + (/\w$/.test(id) ? "(?!\\w)" : ""), "g");
+}
+
+/** Returns the replacements for the ids in the file: resources of this template, or parameters. */
+function idsOf(layout: Layout, ours: boolean): [id: string, now: string][] {
+  return [
+    ["arn:aws:", "arn:${AWS::Partition}:"],
+    ...(layout.vpcId === undefined ? [] : [[layout.vpcId, ours ? "${Vpc}" : "${VpcId}"] as [string, string]]),
+    ...layout.servers.flatMap(({ eni, id }): [string, string][] =>
+      eni === undefined ? [] : [[eni, `\${${id}Interface}`]]
+    ),
+    ...layout.servers.flatMap(({ instance, id }): [string, string][] => instance ? [[instance, `\${${id}}`]] : []),
+    ...layout.routeServers.map(({ id, written }): [string, string] => [written, `\${${id}.Id}`]),
+    ...layout.allocations.map((id, at): [string, string] => [id, `\${ElasticIp${at + 1}.AllocationId}`]),
+  ];
+}
+
+/** Returns the instances, for users who want the template to create them. */
+export function instances(layout: Layout): Section {
+  const entries = Object.fromEntries(layout.servers.map(({ name, id, paths }) => [id, {
+    Type: "AWS::EC2::Instance",
+    Properties: {
+      ImageId: ref("ImageId"),
+      InstanceType: ref("InstanceType"),
+      IamInstanceProfile: ref("ServerProfile"),
+      NetworkInterfaces: ["", ...paths.map((_, index) => index + 2)].map((path, index) => ({
+        DeviceIndex: String(index),
+        NetworkInterfaceId: ref(`${id}Interface${path}`),
+      })),
+      Tags: [{ Key: "Name", Value: name }],
+    },
+  }]));
+  return { comment: "The servers", entries };
+}

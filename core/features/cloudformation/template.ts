@@ -1,0 +1,203 @@
+/**
+ * Converts a `cluster.yaml` to a CloudFormation template.
+ *
+ * @module
+ */
+import type { ClusterConfig } from "../../config/config.ts";
+import { iamPolicy } from "./iam_policy.ts";
+import { attribute, ref } from "./intrinsic.ts";
+import { type Layout, layoutOf, refuseImpossible } from "./layout.ts";
+import { partitionName, volumeParameters, volumes } from "./mirrors.ts";
+import { newNetwork, newTables, rowsInParameters } from "./network.ts";
+import { routeServerSection } from "./route_servers.ts";
+import { securityGroups } from "./security.ts";
+import { elasticIps, instances, interfaces, role } from "./servers.ts";
+import {
+  BUCKET_CONDITION,
+  bucketSection,
+  ENDPOINT_CONDITION,
+  ENDPOINT_TABLES,
+  MAKE_BUCKET,
+  MAKE_TABLE,
+  optionalEndpoint,
+  TABLE_CONDITION,
+  tableSection,
+} from "./witness.ts";
+import type { Section, Template, Value } from "./yaml.ts";
+
+/** Options of a template. */
+export interface TemplateOptions {
+  /** True to create the VPC, its subnets and gateways; otherwise they are parameters. */
+  newNetwork: boolean;
+  /** True to create the servers' instances. */
+  instances: boolean;
+  /** The number of existing route tables that get routes; only without a new network. */
+  tables: number;
+}
+
+/** Returns the template. Throws a `WorkError` when the file does not describe a network. */
+export function networkTemplate(config: ClusterConfig, options: TemplateOptions): Template {
+  const layout = layoutOf(config);
+  const ours = options.newNetwork;
+  if (ours) refuseImpossible(layout);
+  const { document } = iamPolicy(config, { region: "${AWS::Region}", account: "${AWS::AccountId}" });
+  const tables = ours ? newTables(layout) : Array.from({ length: options.tables }, (_, at) => `RouteTable${at + 1}`);
+  const resources: Section[] = [
+    ...(ours ? newNetwork(layout) : []),
+    securityGroups(layout, ours),
+    interfaces(layout, ours),
+    ...(ours ? [] : [rowsInParameters(layout, layout.vips.length > 0 ? options.tables : 0)]),
+    routeServerSection(layout.routeServers, {
+      vpc: ours ? "Vpc" : "VpcId",
+      tables,
+      subnetOf: ({ id, subnet }) => ours ? subnet.id : `Subnet${layout.servers.findIndex((one) => one.id === id) + 1}`,
+    }),
+    elasticIps(layout, ours),
+    ...witness(layout, ours),
+    role(layout, document.Statement, { ours, tables, instances: options.instances }),
+    ...(options.instances ? [instances(layout)] : []),
+    volumes(layout, ours, options.instances),
+  ];
+  return {
+    description: description(layout),
+    Parameters: parameters(layout, options),
+    Conditions: conditions(layout, ours),
+    Resources: resources,
+    Outputs: [{ comment: "Values for cluster.yaml", entries: outputs(layout, options, tables) }],
+  };
+}
+
+/** Returns the resources for the vote. A new network already has the endpoint. */
+function witness({ bucket, table, gatewayEndpoints }: Layout, ours: boolean): Section[] {
+  return [
+    ...(bucket === undefined ? [] : [bucketSection(bucket)]),
+    ...(table === undefined ? [] : [tableSection(table)]),
+    ...(ours ? [] : [{
+      comment: "The route to the witness, which needs no NAT",
+      entries: Object.assign({}, ...gatewayEndpoints.map(optionalEndpoint)),
+    }]),
+  ];
+}
+
+function conditions({ bucket, table, gatewayEndpoints }: Layout, ours: boolean): Section[] {
+  return [{
+    comment: "Created resources",
+    entries: {
+      ...(bucket === undefined ? {} : BUCKET_CONDITION),
+      ...(table === undefined ? {} : TABLE_CONDITION),
+      ...(ours || gatewayEndpoints.length === 0 ? {} : ENDPOINT_CONDITION),
+    },
+  }];
+}
+
+function description({ cluster, isRouted, servers }: Layout): string {
+  const kind = isRouted ? "a virtual address" : "an Elastic IP";
+  return `Network and role of the cluster ${cluster}: ${servers.length} servers behind ${kind}`;
+}
+
+function parameters(layout: Layout, options: TemplateOptions): Section[] {
+  const image = options.instances || (options.newNetwork && layout.nats.length > 0);
+  const service: Section["entries"] = {
+    ServicePort: {
+      Type: "Number",
+      Default: 443,
+      MinValue: 1,
+      MaxValue: 65_535,
+      Description: "TCP port of the service",
+    },
+    ClientBlock: {
+      Type: "String",
+      Default: layout.allocations.length > 0 ? "0.0.0.0/0" : layout.block,
+      Description: "Clients of the service, as a CIDR block",
+    },
+    ...(image
+      ? {
+        ImageId: {
+          Type: "AWS::SSM::Parameter::Value<AWS::EC2::Image::Id>",
+          Default: "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64",
+          Description: "Image of the instances",
+        },
+      }
+      : {}),
+    ...(options.instances
+      ? { InstanceType: { Type: "String", Default: "t3.small", Description: "Type of the servers" } }
+      : {}),
+    ...(options.newNetwork && layout.nats.length > 0
+      ? { NatInstanceType: { Type: "String", Default: "t3.micro", Description: "Type of the NAT instances" } }
+      : {}),
+  };
+  const sections: Section[] = [
+    { comment: "The service", entries: service },
+    { comment: "The mirror disks", entries: volumeParameters(layout, options.newNetwork) },
+    { comment: "The witness", entries: layout.bucket ? MAKE_BUCKET : layout.table ? MAKE_TABLE : {} },
+    {
+      comment: "The instances, which the role may stop or give a volume",
+      entries: instanceParameters(layout, options),
+    },
+  ];
+  if (options.newNetwork) {
+    const zones = layout.zones.map((zone, at) => [`Zone${at + 1}`, {
+      Type: "AWS::EC2::AvailabilityZone::Name",
+      Default: zone,
+      Description: `Zone that cluster.yaml calls ${zone}`,
+    }]);
+    return [...sections, { comment: "The zones", entries: Object.fromEntries(zones) }];
+  }
+  const network: Section["entries"] = {
+    VpcId: { Type: "AWS::EC2::VPC::Id", Description: "VPC of the servers" },
+  };
+  for (const [at, server] of layout.servers.entries()) {
+    for (const [path, { ip }] of [server, ...server.paths].entries()) {
+      network[`Subnet${at + 1}${path === 0 ? "" : `Path${path + 1}`}`] = {
+        Type: "AWS::EC2::Subnet::Id",
+        Description: `Subnet of ${server.name}, which must hold ${ip}`,
+      };
+    }
+  }
+  for (let at = 1; layout.isRouted && at <= options.tables; at++) {
+    network[`RouteTable${at}`] = {
+      Type: "String",
+      AllowedPattern: "^rtb-[0-9a-f]+$",
+      Description: "A route table of clients or servers, which gets the route of the virtual address",
+    };
+  }
+  if (layout.gatewayEndpoints.length > 0) Object.assign(network, ENDPOINT_TABLES);
+  return [{ comment: "The existing network", entries: network }, ...sections];
+}
+
+/** Instances that the stack does not create get their ids later: update the stack then. */
+function instanceParameters({ servers }: Layout, { instances }: TemplateOptions): Section["entries"] {
+  return Object.fromEntries(
+    servers.filter(({ instance }) => instance && !instances).map(({ id, name, instance }) => [
+      id,
+      { Type: "String", Default: instance!, AllowedPattern: "^i-[0-9a-z]+$", Description: `Instance of ${name}` },
+    ]),
+  );
+}
+
+function outputs(layout: Layout, options: TemplateOptions, tables: readonly string[]): Section["entries"] {
+  const ours = options.newNetwork;
+  const entries: Section["entries"] = {};
+  const put = (name: string, what: string, value: Value) => entries[name] = { Description: what, Value: value };
+  put("Vpc", "vpc of aws-vip", ref(ours ? "Vpc" : "VpcId"));
+  for (const { name, id } of layout.servers) {
+    put(`${id}Interface`, `eni of ${name}`, ref(`${id}Interface`));
+    if (options.instances) put(`${id}Instance`, `instance of ${name}`, ref(id));
+  }
+  if (layout.tables.length > 0) put("Tables", "tables of aws-vip", { "Fn::Join": [", ", tables.map(ref)] });
+  for (const at of layout.allocations.keys()) {
+    put(`Allocation${at + 1}`, "allocation of aws-eip", attribute(`ElasticIp${at + 1}`, "AllocationId"));
+    put(`Address${at + 1}`, "The Elastic IP", ref(`ElasticIp${at + 1}`));
+  }
+  for (const { id, endpoints } of layout.routeServers) {
+    put(id, "routeServer of bgp", attribute(id, "Id"));
+    for (const one of endpoints) {
+      put(one.id, `peer of bgp, in place of ${one.written}`, attribute(one.id, "EniAddress"));
+    }
+  }
+  for (const { id, mirror, server } of layout.dataVolumes) {
+    put(`${id}Partition`, `dataPartition of ${mirror} on ${server.name}`, partitionName(id));
+  }
+  put("Profile", "Instance profile of the servers", ref("ServerProfile"));
+  return entries;
+}

@@ -1,0 +1,90 @@
+/**
+ * Whether a drill of a group may begin: it takes the group from its carrier, so the cluster has to be well enough for a
+ * failover.
+ *
+ * @module
+ */
+import type { DrillHow } from "../../cluster/reasons/drill.ts";
+import type { Why } from "../../cluster/reasons/why.ts";
+import type { GroupView } from "../../cluster/view.ts";
+import type { Problem, ProblemKind } from "../../problems/problem.ts";
+import { problemsOf } from "../../problems/problems.ts";
+import { reserveOf } from "../../problems/reserve.ts";
+import type { Seen } from "../../problems/seen.ts";
+
+/** The reason why no drill may begin. */
+export type DrillHindrance =
+  | { kind: "no-group"; group: string; groups: string[] }
+  /** The drill that `by` has begun may take another server, so it has to be over first. */
+  | { kind: "other-drill"; group: string; by: string; leftMs: number }
+  | { kind: "problem"; problem: Problem }
+  /** No other server may have the group now. */
+  | { kind: "alone"; group: string; carrier: string }
+  /** Without `carrier`, only these votes are left of `total`, and a failover needs more. */
+  | { kind: "votes"; carrier: string; left: string[]; needed: number; total: number }
+  /** No server takes the group over by itself (`failover: manual`). */
+  | { kind: "by-hand"; group: string }
+  /** The silence of `carrier` would end its machine: the fence stops it, or its watchdog resets it. */
+  | { kind: "power"; carrier: string; by: "fence" | "watchdog" }
+  | { kind: "no-fence" }
+  /** Servers run with `--no-power`, so nothing stops a machine. */
+  | { kind: "no-power" }
+  | { kind: "request"; why: Why };
+
+/** The servers of a drill. */
+export interface DrillPlan {
+  carrier: string;
+  /** The servers that could take the group, in the order of its policy. */
+  reserve: string[];
+}
+
+/** Problems of a group, without being critical, that speak against a drill of it. */
+const OF_GROUPS: readonly ProblemKind[] = ["no-reserve", "group-stopped", "group-frozen"];
+/** Problems of any server that speak against a drill, because somebody maintains it. */
+const OF_SERVERS: readonly ProblemKind[] = ["server-drained", "leaving"];
+/** Problems that speak against the loss of a server, because a vote or the fence may be missing then. */
+const OF_LOSSES: readonly ProblemKind[] = [
+  "vote-unreachable",
+  "fence-failed",
+  "fence-unready",
+  "server-unclear",
+  "server-silent",
+  "server-left",
+  "disk-slow",
+  "server-late",
+  "answers-late",
+];
+
+/** Returns the servers of a drill, or why it may not begin. */
+export function planDrill(seen: Seen, name: string, how: DrillHow): DrillPlan | DrillHindrance {
+  const { groups } = seen.view;
+  const group = groups.find((each) => each.name === name);
+  if (group === undefined) return { kind: "no-group", group: name, groups: groups.map((each) => each.name) };
+  const carrier = onlineOn(group);
+  // Whatever ends a server takes all its groups with it.
+  const lost = how === "move" ? [group] : groups.filter((each) => each === group || onlineOn(each) === carrier);
+  const problem = problemsOf(seen).find(({ kind, severity, subject }) =>
+    severity === "critical" || OF_SERVERS.includes(kind) || (how !== "move" && OF_LOSSES.includes(kind)) ||
+    (OF_GROUPS.includes(kind) && lost.some((each) => each.name === subject.name))
+  );
+  if (problem !== undefined) return { kind: "problem", problem };
+  if (carrier === undefined) return { kind: "request", why: { kind: "not-online", group: name } };
+  const votes = how === "move" ? undefined : votesWithout(seen, carrier);
+  if (votes !== undefined) return votes;
+  const byHand = how === "move" ? undefined : lost.find((each) => each.byHand);
+  if (byHand !== undefined) return { kind: "by-hand", group: byHand.name };
+  const reserve = reserveOf(seen, group, carrier);
+  return reserve.length === 0 ? { kind: "alone", group: name, carrier } : { carrier, reserve };
+}
+
+/** Returns the votes that are left without `carrier`, if they are too few. A fence makes up for a missing vote. */
+function votesWithout({ view: { votes, servers, fence } }: Seen, carrier: string): DrillHindrance | undefined {
+  const lost = servers.find(({ name }) => name === carrier)?.votes ?? [];
+  const left = votes.visible.filter((vote) => !lost.includes(vote));
+  if (fence !== null || left.length >= votes.majority) return undefined;
+  return { kind: "votes", carrier, left, needed: votes.majority, total: votes.total };
+}
+
+function onlineOn({ servers }: GroupView): string | undefined {
+  return servers.find(({ status }) => status === "online")?.name;
+}

@@ -1,0 +1,198 @@
+/**
+ * Carries out a drill from the command line: begins it, waits until the group is back, and gets what was measured and
+ * what the servers recorded.
+ *
+ * @module
+ */
+import type { JoinedHistory } from "../history/joined_history.ts";
+import { recordsIn } from "../history/record_schema.ts";
+import type { DrillBegun } from "./drills.ts";
+import type { DrillHow } from "../../cluster/reasons/drill.ts";
+import { until } from "../../base/deadline.ts";
+import { duration, measured, noLess } from "../../base/durations.ts";
+import { pause } from "../../base/pause.ts";
+import { tellStory, type Told } from "../history/story/story.ts";
+import type { AgentClient } from "../../cli/agent_client.ts";
+import { printMessage, WorkError } from "../../cli/command.ts";
+import { type MeasuredOutage, measuredOutage } from "./measured_outage.ts";
+import type { Probe } from "./probe.ts";
+
+/** The drill that somebody wants. */
+export interface DrillWish {
+  group: string;
+  how: DrillHow;
+  consentPower: boolean;
+  /** The drill ends early when clients are without the group for so long, in milliseconds; null: it does not. */
+  maxOutageMs: number | null;
+  /** The outage that `baton check` promises, in milliseconds. */
+  promisedMs: number;
+}
+
+/** The result of a drill. */
+export interface Rehearsed {
+  /** The server that lost the group. */
+  carrier: string;
+  /** The measurement of the probe; null without one. */
+  probe: MeasuredOutage | null;
+  /** The story that the servers recorded; null if it is not known here. */
+  told: Omit<Told, "earlier"> | null;
+  missing: JoinedHistory["missing"];
+  /** True if the group was moved back, because the outage was too long. */
+  movedBack: boolean;
+  /** True if the isolation ended early, because of `--max-outage`. */
+  shortened: boolean;
+}
+
+/** The part of an agent that a drill needs. */
+type Client = Pick<AgentClient, "status" | "drill" | "operate" | "history" | "waiting">;
+
+/** The time between two looks, in milliseconds. */
+const LOOK_MS = 100;
+/** A group may need so much longer than promised before the drill is given up, in milliseconds. */
+const PATIENCE_MS = 15_000;
+/** An agent that was killed on this server is started again within this time, in milliseconds. */
+const BACK_MS = 15_000;
+/** The histories have the end of the drill within this time, in milliseconds. */
+const TELL_MS = 10_000;
+/** The time from the end of an isolation until all servers can ask each other, in milliseconds. */
+const AFTER_MS = 1_000;
+/** The most records of each server that are read. */
+const RECORDS = 1_000;
+
+/** How far a drill has come. */
+interface Progress {
+  /** True once the agent has got the request. */
+  asked: boolean;
+  begun: DrillBegun | null;
+  /** True once the group moves back, because the outage was too long. */
+  movedBack: boolean;
+}
+
+/**
+ * Carries out a drill. Throws a {@linkcode WorkError} if it is refused. If `signal` aborts, the error says what goes on
+ * without this command.
+ */
+export async function rehearse(
+  client: Client,
+  wish: DrillWish,
+  probe: Probe | undefined,
+  signal: AbortSignal,
+): Promise<Rehearsed> {
+  const { group, how, consentPower, maxOutageMs } = wish;
+  const progress: Progress = { asked: false, begun: null, movedBack: false };
+  try {
+    const { epoch } = await until(stateOf(client, group), signal) ?? { epoch: 0 };
+    if (probe !== undefined && !await until(probe.start(), signal)) {
+      throw new WorkError(`no drill: clients are not served now, says the probe ${probe.text}: ${probe.said}`);
+    }
+    const limit = maxOutageMs === null ? {} : { maxMs: maxOutageMs };
+    progress.asked = true;
+    const begun = await until(client.drill({ group, how, consentPower, dryRun: false, ...limit }), signal);
+    progress.begun = begun;
+    const { carrier, to, isolationMs, shortened } = begun;
+    printMessage(`The drill of ${group} has begun: ${carrier} loses it, ${to} comes next.`);
+    const begunMs = performance.now();
+    const what = `${group} to serve again: at most ${noLess(wish.promisedMs)}, says baton check`;
+    await client.waiting.for(what, () => untilBack(client, wish, { epoch, carrier, probe, progress, signal }));
+    await probe?.stop();
+    // An isolated server tells its part afterwards.
+    const silentMs = isolationMs === null ? 0 : begunMs + isolationMs + AFTER_MS - performance.now();
+    await client.waiting.for(`the isolation of ${carrier} to end`, () => pause(silentMs, signal));
+    const { told, missing } = await client.waiting.for(
+      "the histories of the servers",
+      () => until(historyOf(client, group, epoch, signal), signal),
+    );
+    const seen = probe === undefined ? null : measuredOutage(probe.checks);
+    return { carrier, probe: seen, told, missing, movedBack: progress.movedBack, shortened };
+  } catch (thrown) {
+    throw signal.aborted ? new WorkError(leftAlone(wish, progress)) : thrown;
+  } finally {
+    await probe?.stop(signal.aborted);
+  }
+}
+
+/** Says what goes on, and what does not happen any more, after somebody has ended the command. */
+function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, movedBack }: Progress): string {
+  if (!asked) return `interrupted before the drill of ${group} began: nothing was done`;
+  if (begun === null) return `interrupted: the drill of ${group} may have begun; baton status shows where the group is`;
+  const { carrier, to, isolationMs } = begun;
+  const unlimited = maxOutageMs === null
+    ? ""
+    : `, and nobody moves it back any more if clients are without it for ${duration(maxOutageMs)}`;
+  const goesOn: Record<DrillHow, string> = {
+    move: movedBack ? `${group} goes back to ${carrier}` : `${group} goes on to ${to}${unlimited}`,
+    agent: `${group} goes on to ${to}`,
+    isolation: `${group} goes on to ${to}, and the isolation of ${carrier} ends by itself after ` +
+      measured(isolationMs ?? 0),
+    power: `${group} goes on to ${to}, and the machine of ${carrier} stays off until you start it`,
+  };
+  return `interrupted: ${goesOn[how]}. The outage is not measured any more; baton why ${group} tells it later`;
+}
+
+/** A group as the asked agent sees it. */
+interface Seen {
+  epoch: number;
+  online: boolean;
+}
+
+/** Returns undefined if the agent does not answer: the drill may have killed it. */
+async function stateOf(client: Client, name: string): Promise<Seen | undefined> {
+  const status = await client.status().catch(() => undefined);
+  const group = status?.view.groups.find((each) => each.name === name);
+  return group && { epoch: group.epoch, online: group.servers.some(({ status }) => status === "online") };
+}
+
+/** Waits until clients are served again. Moves the group back if that takes too long. */
+async function untilBack(
+  client: Client,
+  { group, how, maxOutageMs, promisedMs }: DrillWish,
+  { epoch, carrier, probe, progress, signal }: {
+    epoch: number;
+    carrier: string;
+    probe: Probe | undefined;
+    progress: Progress;
+    signal: AbortSignal;
+  },
+): Promise<void> {
+  const startedMs = performance.now();
+  let answeredMs = startedMs;
+  let servedMs = startedMs;
+  /** Since when another server carries the group, or the same one again. */
+  let backMs: number | undefined;
+  for (let nowMs = startedMs; nowMs - startedMs < promisedMs + PATIENCE_MS; nowMs = performance.now()) {
+    const seen = await until(stateOf(client, group), signal);
+    if (seen !== undefined) answeredMs = nowMs;
+    backMs = seen?.online && seen.epoch > epoch ? backMs ?? nowMs : undefined;
+    // An agent that was killed on this server may stay away, and then only the probe knows more.
+    if (nowMs - answeredMs > BACK_MS) backMs = answeredMs;
+    if (backMs !== undefined && (probe === undefined || probe.servedSince(backMs))) return;
+    if (probe === undefined ? seen?.online : probe.servedSince(0)) servedMs = nowMs;
+    const downMs = nowMs - servedMs;
+    if (how === "move" && !progress.movedBack && downMs > (maxOutageMs ?? Infinity)) {
+      progress.movedBack = true;
+      printMessage(`Clients are without ${group} for ${measured(downMs)}. It moves back to ${carrier}.`);
+      const moved = client.operate("move", { group, to: carrier });
+      await until(moved.catch((thrown: Error) => printMessage(thrown.message)), signal);
+    }
+    await pause(LOOK_MS, signal);
+  }
+}
+
+/** Returns the story of the drill, once the servers have written down its end. */
+async function historyOf(
+  client: Client,
+  group: string,
+  epoch: number,
+  signal: AbortSignal,
+): Promise<Pick<Rehearsed, "told" | "missing">> {
+  const startedMs = performance.now();
+  while (performance.now() - startedMs < TELL_MS) {
+    const history = await client.history({ limit: RECORDS }).catch(() => undefined);
+    if (history !== undefined) {
+      const told = tellStory(recordsIn(history.records), history.server, { group, nowMs: history.nowMs });
+      if (told.story?.drill && (told.story.to?.epoch ?? 0) > epoch) return { told, missing: history.missing };
+    }
+    await pause(LOOK_MS, signal);
+  }
+  return { told: null, missing: [] };
+}

@@ -1,0 +1,67 @@
+/**
+ * The result of a drill: the outage that counts, whether it is within the promise, and its text.
+ *
+ * @module
+ */
+import { duration, exactly, noLess } from "../../base/durations.ts";
+import { renderTold } from "../history/why_text.ts";
+import type { Style } from "../../cli/style.ts";
+import { wrapped } from "../../cli/wrapped.ts";
+import type { DrillWish, Rehearsed } from "./rehearsal.ts";
+
+/** The verdict of a drill. */
+export interface DrillVerdict {
+  /**
+   * The outage for clients: as the probe has measured it, or else as the servers recorded it. In milliseconds; null:
+   * unknown.
+   */
+  outageMs: number | null;
+  /** The longest outage with which the drill counts as passed, in milliseconds. */
+  limitMs: number;
+  passed: boolean;
+}
+
+/** Returns whether the outage was within the promise, and within `--max-outage`. */
+export function verdictOf({ promisedMs, maxOutageMs }: DrillWish, { probe, told }: Rehearsed): DrillVerdict {
+  const measuredMs = probe === null ? told?.story?.outageMs ?? null : probe.outageMs;
+  const outageMs = measuredMs && Math.round(measuredMs);
+  const limitMs = Math.min(promisedMs, maxOutageMs ?? Infinity);
+  return { outageMs, limitMs, passed: outageMs !== null && outageMs <= limitMs };
+}
+
+/** Returns the report. */
+export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): string {
+  const { group, how, promisedMs, maxOutageMs } = wish;
+  const { probe, told, missing, movedBack, shortened, carrier } = rehearsed;
+  const { outageMs, limitMs, passed } = verdictOf(wish, rehearsed);
+  const { story } = told ?? {};
+  const tooLong = maxOutageMs !== null && (outageMs ?? Infinity) > maxOutageMs;
+  const limit = limitMs < promisedMs ? "--max-outage allows" : "baton check promises";
+  const found = outageMs === null ? "How long clients were without it is not known" : `It was ${exactly(outageMs)}`;
+  const paragraphs = [
+    ...(story ? [] : [
+      `What the servers did is not known here. Type on another server, or later: baton why ${group}`,
+    ]),
+    ...(probe === null ? [] : [
+      `${
+        probe.outageMs === null
+          ? "The probe is still not served"
+          : probe.outageMs === 0
+          ? "The probe was served all the time"
+          : `The probe was not served for ${exactly(probe.outageMs)}`
+      }: ${probe.failed} of ${probe.checks} checks failed.`,
+    ]),
+    ...(movedBack
+      ? [`The drill ended early: after ${duration(maxOutageMs!)}, ${group} was moved back to ${carrier}.`]
+      : []),
+    ...(shortened ? ["The isolation ended early, because of --max-outage."] : []),
+    ...(tooLong && (how === "agent" || how === "power") ? ["This kind of drill can't end early."] : []),
+    ...(how === "power" ? [`The machine of ${carrier} is off. Start it again.`] : []),
+  ];
+  const verdict = `${passed ? style.good("passed") : style.bad("not passed")}: ${limit} an outage of at most ` +
+    `${noLess(limitMs)}. ${found}.`;
+  return [
+    ...(story ? [renderTold(told!, missing, group, style), ""] : []),
+    ...[...paragraphs, verdict].flatMap((text) => wrapped(text, "")),
+  ].join("\n");
+}

@@ -1,0 +1,223 @@
+/**
+ * The history of one agent: it writes its own part, and joins the parts of all servers when somebody asks.
+ *
+ * @module
+ */
+import type { Engine } from "../../cluster/engine.ts";
+import type { HistoryTrouble } from "../../cluster/reasons/happening.ts";
+import { error, info, type Reason, warning } from "../../cluster/reasons.ts";
+import type { HistoryRecord } from "./story/record.ts";
+import type { Change } from "./story/story.ts";
+import { bounded } from "../../base/deadline.ts";
+import { elapsed } from "../../base/pause.ts";
+import type { AgentParts } from "../../agent/agent_parts.ts";
+import { type Ask, type Handler, handler } from "../../agent/channel/question.ts";
+import type { Clock } from "../../agent/clock.ts";
+import type { Interconnect } from "../../agent/interconnect/interconnect.ts";
+import type { Journal } from "../../agent/journal.ts";
+import { stay, watchEnd } from "./end_watch.ts";
+import { Checking } from "./checking.ts";
+import { findStory, type FoundStory, type WantedStory } from "./find_story.ts";
+import { HistoryFile } from "./history_file.ts";
+import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
+import { LatestChanges, type LatestChangesParts } from "./latest_changes.ts";
+import { historyQuestion, inTimeOf, MOST_RECORDS, stayQuestion } from "./questions.ts";
+import { Recorder, type RecorderParts } from "./recorder.ts";
+import type { HistoryQuery } from "./store.ts";
+
+/** The parts of a history. */
+interface AgentHistoryParts extends Omit<RecorderParts, "add"> {
+  stateDir: string;
+  /** The other servers. */
+  others: readonly string[];
+  record(reasons: readonly Reason[]): void;
+  view: LatestChangesParts["view"];
+}
+
+/** The time that another server has to answer, in milliseconds. */
+const ANSWER_MS = 3_000;
+/** The most records of all servers together that a story is looked for in. */
+const MOST_TOLD = 8_000;
+/** The pause between two signs of life, in milliseconds. */
+const ALIVE_MS = 30_000;
+/** The most characters that the records have together that one server gives at once. */
+const MOST_LENGTH = 1_500_000;
+
+/** Returns the history of a new agent. From now on it also gets what the journal gets. */
+export function historyOf(
+  agent: Pick<AgentParts, "config" | "server">,
+  engine: Pick<Engine, "state" | "view" | "timingInUse">,
+  journal: Pick<Journal, "follow" | "record">,
+  clock: Pick<Clock, "nowMs">,
+): AgentHistory {
+  const { config, server } = agent;
+  const { incarnation } = engine.state().local;
+  const history = new AgentHistory({
+    stateDir: config.stateDir,
+    server,
+    incarnation,
+    nowMs: () => clock.nowMs(),
+    wallMs: () => Date.now(),
+    get intervalMs() {
+      return engine.timingInUse.intervalMs;
+    },
+    get others() {
+      return [...engine.state().peers.keys()];
+    },
+    sendsClients: (group, resource) =>
+      agent.config.groups.find(({ name }) => name === group)?.resources.find(({ name }) => name === resource)?.plugin
+        .address ?? false,
+    heartbeat: (server) => engine.state().peers.get(server)?.heartbeat ?? null,
+    record: (reasons) => journal.record(reasons),
+    view: () => engine.view(),
+  });
+  journal.follow(history.recorder.reason);
+  return history;
+}
+
+/** The history of one agent. */
+export class AgentHistory {
+  readonly recorder: Recorder;
+  /** The latest change of each group. */
+  readonly changes: LatestChanges;
+  readonly #file: HistoryFile;
+  readonly #checking = new Checking();
+  /** Aborts when the agent stops. */
+  #signal = new AbortController().signal;
+  #ask: Ask = () => Promise.reject(new Error("the interconnect is not open"));
+  /** Answer the questions of other servers. */
+  readonly handlers: readonly Handler[] = [
+    handler(historyQuestion, (query, { signal }) => this.#own(inTimeOf(Date.now(), query), signal)),
+    handler(stayQuestion, stay),
+  ];
+
+  readonly #watched = new Set<string>();
+
+  constructor(private readonly parts: AgentHistoryParts) {
+    this.changes = new LatestChanges({
+      ...parts,
+      changes: (group, query, others) => this.#changes(group, query, others),
+    });
+    this.recorder = new Recorder({
+      ...parts,
+      get intervalMs() {
+        return parts.intervalMs;
+      },
+      servingChanged: (group) => this.changes.changed(group),
+      add: (record) => {
+        this.#file.add(record);
+        this.changes.addRecord(record);
+      },
+    });
+    this.#file = new HistoryFile({
+      dir: parts.stateDir,
+      lost: (count) => this.recorder.lost(count),
+      onProblem: (problem) =>
+        parts.record([
+          problem === null ? info({ kind: "history-back" }) : warning({ kind: "history-waits", problem }),
+        ]),
+      onSetAside: (path) => parts.record([error({ kind: "history-damaged", path })]),
+    });
+  }
+
+  /** The reason why the records are not written now; null while they are. */
+  get problem(): HistoryTrouble | null {
+    return this.#file.problem;
+  }
+
+  /** Notices the ends of the other agents, and from now on asks them over `interconnect`. */
+  async watch(interconnect: Pick<Interconnect, "ask" | "hold">, signal: AbortSignal): Promise<void> {
+    this.#ask = interconnect.ask;
+    this.#signal = signal;
+    await Promise.all([
+      this.#live(signal),
+      this.changes.watch(signal),
+      this.watchEnds(interconnect, signal),
+    ]);
+  }
+
+  /** Watches the agents of the servers that are not watched yet, until `signal` aborts. */
+  async watchEnds(interconnect: Pick<Interconnect, "hold">, signal: AbortSignal): Promise<void> {
+    await Promise.all(
+      this.parts.others.filter((server) => !this.#watched.has(server)).map((server) => {
+        this.#watched.add(server);
+        return watchEnd(
+          (within) => interconnect.hold(server, stayQuestion, within),
+          () => this.recorder.connectionClosed(server),
+          signal,
+        );
+      }),
+    );
+  }
+
+  /** Joins the records of several servers. Servers that don't answer, or don't exist, are named. */
+  async read({ servers, ...query }: JoinedQuery): Promise<JoinedHistory> {
+    const known = [this.parts.server, ...this.parts.others];
+    const unknown = servers?.filter((name) => !known.includes(name)) ?? [];
+    const why = `the cluster has only ${known.toSorted().join(", ")}`;
+    const missing: JoinedHistory["missing"] = unknown.map((server) => ({ server, why }));
+    const parts = await Promise.all(known.map(async (server) => {
+      if (servers?.includes(server) === false) return [];
+      try {
+        if (server === this.parts.server) {
+          return await bounded(this.#signal, ANSWER_MS, (within) => this.#own(query, within));
+        }
+        const asked = { ...query, nowMs: Date.now() };
+        const told = await bounded(
+          this.#signal,
+          ANSWER_MS,
+          (within) => this.#ask(server, historyQuestion, asked, within),
+        );
+        return await this.#checking.check(told, this.#signal);
+      } catch (thrown) {
+        missing.push({ server, why: thrown instanceof Error ? thrown.message : String(thrown) });
+        return [];
+      }
+    }));
+    return { server: this.parts.server, nowMs: Date.now(), records: parts.flat(), missing };
+  }
+
+  /** Finds the story that somebody wants in the records of all servers. */
+  async why(wanted: WantedStory): Promise<FoundStory> {
+    // The more servers there are, the less each of them tells, because all of it has to pass this thread.
+    const limit = Math.ceil(MOST_TOLD / (this.parts.others.length + 1));
+    const ask = (query: HistoryQuery) => this.read({ ...query, limit: Math.min(query.limit, limit) });
+    return await findStory(
+      ask,
+      wanted,
+      (records, reference, wanted) =>
+        bounded(this.#signal, ANSWER_MS, (within) => this.#file.findStory({ records, reference, wanted }, within)),
+    );
+  }
+
+  /** Writes the last records, if the disk takes them at once. */
+  close(): Promise<void> {
+    return this.#file.close();
+  }
+
+  /** Ends at once. */
+  end(): void {
+    this.#file.end();
+  }
+
+  /** Writes down from time to time that the agent is alive, in case that nobody survives who could tell its end. */
+  async #live(signal: AbortSignal): Promise<void> {
+    do this.#file.add(this.recorder.alive()); while (await elapsed(ALIVE_MS, signal));
+  }
+
+  async #changes(group: string, query: HistoryQuery, servers: readonly string[]): Promise<Change[]> {
+    const { records } = servers.length === 0 ? { records: [] } : await this.read({ ...query, servers });
+    const asked = { group, reference: this.parts.server, query, others: [...records, this.recorder.alive()] };
+    return await bounded(this.#signal, ANSWER_MS, (within) => this.#file.changes(asked, within));
+  }
+
+  async #own(query: HistoryQuery, signal: AbortSignal): Promise<HistoryRecord[]> {
+    const limit = Math.min(query.limit, MOST_RECORDS);
+    const records = await this.#file.select({ ...query, limit }, signal);
+    let length = 0;
+    const first = records.findLastIndex((record) =>
+      (length += JSON.stringify(record.event).length + 200) > MOST_LENGTH
+    );
+    return [...records.slice(first + 1), this.recorder.alive()];
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * Finds the story that `baton why` is asked for: first among the latest records, and if much has happened since, among
+ * those of its time.
+ *
+ * @module
+ */
+import type { HistoryRecord } from "./story/record.ts";
+import type { Told, Wanted } from "./story/story.ts";
+import type { JoinedHistory } from "./joined_history.ts";
+import type { HistoryQuery } from "./store.ts";
+
+/** The story that somebody wants. */
+export type WantedStory = Omit<Wanted, "nowMs">;
+
+/** A story, and the servers whose records are missing. */
+export interface FoundStory {
+  told: Told;
+  missing: JoinedHistory["missing"];
+}
+
+/** Makes a story of records: `core/features/history/story/story.ts`, or a thread that has it. */
+export type Teller = (records: HistoryRecord[], reference: string, wanted: Wanted) => Told | Promise<Told>;
+
+/** The number of records of each server that a story is looked for in. */
+const RECORDS = 1_000;
+/** Records up to this time after a story may belong to it, in milliseconds. */
+const AFTER_MS = 60_000;
+/** The same time, computed from other records, differs by less than this. In milliseconds. */
+const SAME_MS = 10;
+
+/** Finds the story in the records that `ask` gets. */
+export async function findStory(
+  ask: (query: HistoryQuery) => Promise<JoinedHistory>,
+  wanted: WantedStory,
+  tellStory: Teller,
+): Promise<FoundStory> {
+  const { atMs } = wanted;
+  const about = async ({ records, server, nowMs }: JoinedHistory, atMs: number | undefined) =>
+    await tellStory(records, server, { ...wanted, ...(atMs === undefined ? {} : { atMs }), nowMs });
+  const history = await ask({ limit: RECORDS, ...(atMs === undefined ? {} : { toMs: atMs + AFTER_MS }) });
+  const first = await about(history, atMs);
+  // A file does not say what is the case now.
+  const told = history.fromFile ? { ...first, now: [] } : first;
+  const endMs = told.story?.servedMs;
+  const until = history.records.filter(({ wallMs }) => wallMs <= (endMs ?? Infinity) + AFTER_MS);
+  if (!endMs || until.length >= history.records.length / 2) return { told, missing: history.missing };
+  // Much has happened since, so the records of that time may not be among the latest ones. Those do not say how it went
+  // on.
+  const then = await ask({ limit: RECORDS, toMs: Math.round(endMs + AFTER_MS) });
+  return { told: { ...await about(then, endMs + SAME_MS), now: told.now }, missing: then.missing };
+}

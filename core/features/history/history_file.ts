@@ -1,0 +1,230 @@
+/**
+ * Writes and reads the history of this server without ever waiting for the disk in the thread that renews leases.
+ * Records wait in a bounded queue. What does not fit is dropped and counted, and the count becomes a record.
+ *
+ * @module
+ */
+import { later, onAbort, soon } from "../../base/callbacks.ts";
+import { atMost } from "../../base/deadline.ts";
+import type { HistoryTrouble } from "../../cluster/reasons/happening.ts";
+import { type HistoryRecord, recordKey } from "./story/record.ts";
+import type { Change, Told } from "./story/story.ts";
+import type { HistoryQuery, StoreLimits } from "./store.ts";
+import type { ChangesQuery, FromStore, StoreStart, StoryQuery, ToStore } from "./thread_messages.ts";
+
+/** The largest number of records that wait for the disk. */
+const MAX_WAITING = 5_000;
+/** The number of records that are written together. */
+const BATCH = 500;
+/** The first records wait so long, because an agent that starts needs its processor and its disk. In milliseconds. */
+const FIRST_MS = 5_000;
+/** The pause after a failed write, and the time after which a write counts as slow. In milliseconds. */
+const AGAIN_MS = 5_000;
+const SLOW_MS = 5_000;
+/** The first write may take so many times as long. */
+const STARTS = 6;
+/** The last records get this time at the end of the agent, in milliseconds. */
+const CLOSE_MS = 500;
+
+/** The parts of a history file. */
+export interface HistoryFileParts {
+  /** The state folder. */
+  dir: string;
+  limits?: StoreLimits;
+  /** Makes the record that says how many were lost. */
+  lost(count: number): HistoryRecord;
+  /** Called when a problem begins, and with null when it is over. */
+  onProblem(problem: HistoryTrouble | null): void;
+  /** Called when a damaged file was set aside; `path` is its new path. */
+  onSetAside(path: string): void;
+  /** The times above, for tests. */
+  firstMs?: number;
+  againMs?: number;
+  slowMs?: number;
+}
+
+type Asked = ToStore extends infer One ? One extends unknown ? Omit<One, "id"> : never : never;
+
+type Answer = FromStore | { ok: false; fault: HistoryTrouble };
+
+/** The file of one agent. */
+export class HistoryFile {
+  #thread: Worker | undefined;
+  readonly #open = new Map<number, (answer: Answer) => void>();
+  #waiting: HistoryRecord[] = [];
+  #lost = 0;
+  #asked = 0;
+  #writing: Promise<void> | undefined;
+  #again: ReturnType<typeof setTimeout> | undefined;
+  #slow: ReturnType<typeof setTimeout> | undefined;
+  #closed = false;
+  /** True once the agent ends. Its last words are about something else. */
+  #ending = false;
+  readonly #ended = Promise.withResolvers<void>();
+  /** True once the thread has answered. */
+  #answered = false;
+  #problem: HistoryTrouble | null = null;
+
+  constructor(private readonly parts: HistoryFileParts) {}
+
+  get problem(): HistoryTrouble | null {
+    return this.#problem;
+  }
+
+  /** Writes a record soon. */
+  add(record: HistoryRecord): void {
+    if (this.#closed || this.#waiting.length >= MAX_WAITING) this.#lost += 1;
+    else this.#waiting.push(record);
+    if (this.#writing !== undefined || this.#again !== undefined) return;
+    if (this.#thread === undefined) this.#writeIn(this.parts.firstMs ?? FIRST_MS);
+    else this.#writing = this.#write();
+  }
+
+  /**
+   * Returns records, the oldest first, also those that still wait for the disk. Rejects when the file can't be read, or
+   * when `signal` aborts.
+   */
+  async select(query: HistoryQuery, signal: AbortSignal): Promise<HistoryRecord[]> {
+    const answer = await this.#ask({ do: "select", query }, signal);
+    if (!answer.ok) throw new Error(answer.fault.message);
+    const written = answer.records ?? [];
+    // Some of them may have been written before the file was read.
+    const known = new Set(written.map(recordKey));
+    const { toMs = Infinity } = query;
+    return [...written, ...this.#waiting.filter((one) => one.wallMs <= toMs && !known.has(recordKey(one)))];
+  }
+
+  /** Returns the changes of a group, the latest last. The thread finds them. Rejects like {@linkcode select}. */
+  async changes(asked: ChangesQuery, signal: AbortSignal): Promise<Change[]> {
+    const answer = await this.#ask({ do: "changes", ...asked }, signal);
+    if (!answer.ok) throw new Error(answer.fault.message);
+    return answer.changes ?? [];
+  }
+
+  /** Makes a story of records. The thread does the work. Rejects like {@linkcode select}. */
+  async findStory(asked: StoryQuery, signal: AbortSignal): Promise<Told> {
+    const answer = await this.#ask({ do: "find-story", ...asked }, signal);
+    if (!answer.ok) throw new Error(answer.fault.message);
+    return answer.told!;
+  }
+
+  /** Writes what is left if the disk takes it at once, and ends the thread. */
+  async close(): Promise<void> {
+    this.#ending = true;
+    clearTimeout(this.#again);
+    this.#again = undefined;
+    const last = async () => {
+      await this.#writing;
+      await this.#write();
+      await this.#ask({ do: "close" });
+    };
+    if (!this.#closed) await atMost(CLOSE_MS, Promise.race([last(), this.#ended.promise]));
+    this.end();
+  }
+
+  /** Ends the thread at once, whatever is left to write. */
+  end(): void {
+    this.#ending = this.#closed = true;
+    clearTimeout(this.#again);
+    clearTimeout(this.#slow);
+    this.#thread?.terminate();
+    this.#ended.resolve();
+  }
+
+  #writeIn(ms: number): void {
+    this.#again = later("the next write", ms, () => {
+      this.#again = undefined;
+      this.#writing = this.#write();
+    });
+  }
+
+  #start(): Worker {
+    const { parts } = this;
+    const thread = new Worker(threadUrl(), { type: "module", name: "history" });
+    thread.onmessage = ({ data }: MessageEvent<FromStore>) => {
+      this.#answered = true;
+      if (data.setAside !== undefined) parts.onSetAside(data.setAside);
+      this.#open.get(data.id)?.(data);
+      this.#open.delete(data.id);
+    };
+    thread.onerror = (raised) => {
+      raised.preventDefault();
+      thread.terminate();
+      if (this.#thread !== thread) return;
+      // The next question starts another thread. Records that this one has written already are only replaced.
+      this.#thread = undefined;
+      this.#answered = false;
+      for (const answer of this.#open.values()) {
+        answer({ ok: false, fault: { kind: "no-thread", message: raised.message } });
+      }
+      this.#open.clear();
+    };
+    thread.postMessage({ dir: parts.dir, ...(parts.limits ? { limits: parts.limits } : {}) } satisfies StoreStart);
+    return thread;
+  }
+
+  async #write(): Promise<void> {
+    // Records of the same step go into the file together.
+    await Promise.resolve();
+    while (this.#waiting.length > 0 && !this.#closed) {
+      const lost = this.#lost;
+      const batch = this.#waiting.slice(0, BATCH);
+      const records = lost > 0 ? [this.parts.lost(lost), ...batch] : batch;
+      const { slowMs = SLOW_MS, againMs = AGAIN_MS } = this.parts;
+      // The thread itself has to start first, which takes a while on a busy machine.
+      const patienceMs = this.#answered ? slowMs : STARTS * slowMs;
+      this.#slow = later("a slow write", patienceMs, () => this.#reportTrouble({ kind: "slow", message: "" }));
+      const answer = await this.#ask({ do: "append", records });
+      clearTimeout(this.#slow);
+      if (!answer.ok) {
+        this.#reportTrouble(answer.fault);
+        this.#writeIn(againMs);
+        break;
+      }
+      this.#waiting.splice(0, batch.length);
+      this.#lost -= lost;
+      this.#reportTrouble(null);
+    }
+    // This happens in the same step as the last look at the queue, so that a later record starts the next writing.
+    this.#writing = undefined;
+  }
+
+  #ask(asked: Asked, signal?: AbortSignal): Promise<Answer> {
+    const id = ++this.#asked;
+    const failed = (kind: HistoryTrouble["kind"], message: string) =>
+      Promise.resolve({ ok: false as const, fault: { kind, message } });
+    if (this.#closed) return failed("failed", "the history is closed");
+    let thread: Worker;
+    try {
+      thread = this.#thread ??= this.#start();
+    } catch (thrown) {
+      // The system gives no further thread, for instance because of a limit on processes. It may later.
+      return failed("no-thread", (thrown as Error).message);
+    }
+    return new Promise((resolve, reject) => {
+      const off = signal &&
+        onAbort("a question to the history", signal, () => {
+          this.#open.delete(id);
+          reject(signal.reason);
+        });
+      this.#open.set(id, (answer) => {
+        off?.();
+        resolve(answer);
+      });
+      thread.postMessage({ ...asked, id });
+    });
+  }
+
+  #reportTrouble(problem: HistoryTrouble | null): void {
+    if (this.#ending || problem?.kind === this.#problem?.kind) return;
+    this.#problem = problem;
+    // The report makes a record, which must not change the queue that is being written.
+    soon("a report about the history", () => this.parts.onProblem(problem));
+  }
+}
+
+function threadUrl(): URL {
+  // The bundler keeps the folders of its entries.
+  if (Deno.build.standalone) return new URL("./core/agent/history/store_thread.js", Deno.mainModule);
+  return new URL("./store_thread.ts", import.meta.url);
+}

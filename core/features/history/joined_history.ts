@@ -1,0 +1,20 @@
+import type { HistoryRecord } from "./story/record.ts";
+import type { HistoryQuery } from "./store.ts";
+
+/** The records of several servers. */
+export interface JoinedHistory {
+  /** The server that was asked. */
+  server: string;
+  /** Its wall clock, in milliseconds since 1970. */
+  nowMs: number;
+  records: HistoryRecord[];
+  /** Servers whose records are missing, with the reason. */
+  missing: { server: string; why: string }[];
+  /** Present if no agent was asked, and the records come from the file of `server`. */
+  fromFile?: true;
+}
+
+/** Selects records of servers; no `servers` means all. */
+export interface JoinedQuery extends HistoryQuery {
+  servers?: readonly string[];
+}

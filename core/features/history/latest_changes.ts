@@ -1,0 +1,244 @@
+/**
+ * Knows the latest change of each group, and how long clients were without it, for the status and the metrics. It is
+ * what `baton why` tells, so it is also known of the time before the agent started.
+ *
+ * After something has happened to a group, it looks twice: soon, and again when the servers have written down and
+ * measured everything. It asks only the two servers between which the group went. The thread of the history does the
+ * work.
+ *
+ * @module
+ */
+import { elapsed } from "../../base/pause.ts";
+import type { View } from "../../cluster/view.ts";
+import { groupOf, type HistoryRecord } from "./story/record.ts";
+import type { Change } from "./story/story.ts";
+import type { HistoryQuery } from "./store.ts";
+
+/** The changes of a group. */
+export interface GroupChanges {
+  /** Null if the history has none. */
+  latest: LatestChange | null;
+  /** How often the group was down since the agent started, and for how long all in all, in milliseconds. */
+  outages: number;
+  outagesMs: number;
+  /** How often another server took it since the agent started. */
+  failovers: number;
+}
+
+/** The latest change of a group. */
+export interface LatestChange {
+  /** The server that carried it before; null if the history knows none. */
+  from: string | null;
+  /** The server that carries it since; null if it is down. */
+  to: string | null;
+  /** How long clients have been served again, or without the group. In milliseconds. */
+  agoMs: number;
+  /** The longest that clients can have been without it, in milliseconds; null if this is not known, or not over. */
+  outageMs: number | null;
+  /** How much shorter that may have been, in milliseconds; null if nobody knows. */
+  laterMs: number | null;
+  /**
+   * How much longer clients were without it that could not reach `from` either while no majority heard it. In
+   * milliseconds; 0 if one heard it all the time.
+   */
+  cutOffMs: number;
+  /** The operator whose drill caused it; null if no drill did. */
+  drill: string | null;
+  /** The evidence for the beginning of the outage (`core/features/history/story/serving.ts`); null if it is not known. */
+  how: NonNullable<Change["began"]>["how"] | null;
+}
+
+/** The surroundings. */
+export interface LatestChangesParts {
+  server: string;
+  /** Returns the time on a monotonic clock, in milliseconds. */
+  nowMs(): number;
+  /** Returns the time on the wall clock, in milliseconds since 1970. */
+  wallMs(): number;
+  view(): Pick<View, "servers" | "groups">;
+  /** Returns the changes that the records of this server and of `others` show, the latest last. */
+  changes(group: string, query: HistoryQuery, others: readonly string[]): Promise<Change[]>;
+}
+
+/** The pause between two looks, and that after a look that has failed. In milliseconds. */
+const PAUSE_MS = 2_000;
+const AGAIN_MS = 30_000;
+/** An agent that starts needs its processor and its disk for other things. In milliseconds. */
+const FIRST_MS = 6_000;
+/** By then the servers have written down and measured what they know of something. In milliseconds. */
+const SETTLED_MS = 10_000;
+/** The number of records of each server in which a change is looked for. */
+const RECORDS = 500;
+/** Records belong to a change so long before its beginning and after its end, in milliseconds. */
+const AROUND_MS = 10_000;
+/** Outages that end within this time are one, told twice. In milliseconds. */
+const SAME_MS = 1_000;
+
+type Timed = Omit<LatestChange, "agoMs"> & { ms: number };
+
+interface Known {
+  /** When something last happened to the group, and when it was last looked at. */
+  changedMs: number;
+  lookedMs: number;
+  latest: Timed | null;
+  outages: Tally;
+  failovers: Tally;
+}
+
+/** Counts what is told again at every look. Times are in milliseconds, on the monotonic clock. */
+class Tally {
+  count = 0;
+  sumMs = 0;
+
+  /** `latestMs`: the time of the latest one that counts, or of what came before all that count. */
+  constructor(private latestMs: number) {}
+
+  /** Counts one of the time `atMs`, which lasted `forMs`, unless it has been counted. */
+  add(atMs: number, forMs = 0): void {
+    if (atMs < this.latestMs + SAME_MS) return;
+    this.latestMs = atMs;
+    this.count += 1;
+    this.sumMs += forMs;
+  }
+}
+
+/** The latest changes of all groups, as one server knows them. */
+export class LatestChanges {
+  readonly #groups = new Map<string, Known>();
+  readonly #startedMs: number;
+  #hasLooked = false;
+
+  constructor(private readonly parts: LatestChangesParts) {
+    this.#startedMs = parts.nowMs();
+  }
+
+  /** Takes notice of a record of this server. */
+  addRecord(record: HistoryRecord): void {
+    const { event } = record;
+    const group = groupOf(record);
+    const nowMs = this.parts.nowMs();
+    if (group !== undefined) this.#of(group).changedMs = nowMs;
+    // A server that is back can tell what it did meanwhile.
+    else if (event.type === "reason" && /^peer-(heard|silent|left)$/.test(event.reason.kind)) {
+      for (const known of this.#groups.values()) known.changedMs = nowMs;
+    }
+  }
+
+  /** Notes that something has happened to a group on another server. */
+  changed(group: string): void {
+    this.#of(group).changedMs = this.parts.nowMs();
+  }
+
+  /** Returns what is known of each group. */
+  view(): Record<string, GroupChanges> {
+    const nowMs = this.parts.nowMs();
+    return Object.fromEntries(
+      [...this.#groups].map(([group, { latest, outages, failovers }]) => [group, {
+        latest: latest && withAge(latest, nowMs),
+        outages: outages.count,
+        outagesMs: Math.round(outages.sumMs),
+        failovers: failovers.count,
+      }]),
+    );
+  }
+
+  /** Looks again and again until `signal` aborts. */
+  async watch(signal: AbortSignal): Promise<void> {
+    for (let pauseMs = FIRST_MS; await elapsed(pauseMs, signal);) {
+      // Without its file the history knows nothing; the list of problems says so.
+      pauseMs = await this.look() ? PAUSE_MS : AGAIN_MS;
+    }
+  }
+
+  /** Looks at each group to which something has happened. Returns false if the history can't be read. */
+  async look(): Promise<boolean> {
+    // The view of a large cluster is dear. A group that is new to the file brings records.
+    if (this.#hasLooked && ![...this.#groups.values()].some((known) => this.#isDue(known))) return true;
+    const { groups, servers } = this.parts.view();
+    this.#hasLooked = true;
+    const names = groups.map(({ name }) => name);
+    for (const group of this.#groups.keys()) if (!names.includes(group)) this.#groups.delete(group);
+    const online = servers.filter(({ status }) => status === "online").map(({ name }) => name);
+    for (const { name, known } of groups) {
+      // A server that can't know where the group is has nothing new to tell.
+      if (known && this.#isDue(this.#of(name)) && !await this.#lookAt(name, online)) return false;
+    }
+    return true;
+  }
+
+  #isDue({ changedMs, lookedMs }: Known): boolean {
+    const settledMs = changedMs + SETTLED_MS;
+    return lookedMs <= changedMs || (lookedMs < settledMs && this.parts.nowMs() >= settledMs);
+  }
+
+  async #lookAt(group: string, online: readonly string[]): Promise<boolean> {
+    const known = this.#of(group);
+    const atMs = this.parts.nowMs();
+    const changes = await this.#changes(group, online).catch(() => null);
+    if (changes === null) return false;
+    known.lookedMs = atMs;
+    // From the wall clock, which may be set, to the other one.
+    const aheadMs = this.parts.wallMs() - this.parts.nowMs();
+    for (const { from, to, servedMs, outageMs } of changes) {
+      if (servedMs === null) continue;
+      if (outageMs !== null && outageMs > 0) known.outages.add(servedMs - aheadMs, outageMs);
+      if (from !== null && to !== null && from.server !== to.server) known.failovers.add(servedMs - aheadMs);
+    }
+    const latest = changes.at(-1);
+    const ms = latest?.servedMs ?? latest?.began?.ms;
+    if (latest === undefined || ms === undefined) return true;
+    const { from, to, drill, outageMs, began } = latest;
+    known.latest = {
+      from: from?.server ?? null,
+      to: to?.server ?? null,
+      ms: ms - aheadMs,
+      outageMs: outageMs && Math.round(outageMs),
+      laterMs: began && (began.laterMs && Math.round(began.laterMs)),
+      cutOffMs: Math.round(began?.cutOffMs ?? 0),
+      drill: drill?.by ?? null,
+      how: began?.how ?? null,
+    };
+    return true;
+  }
+
+  /**
+   * Returns the changes, the latest last. The own records say when the latest one was and between which servers; those
+   * of these servers say the rest.
+   */
+  async #changes(group: string, online: readonly string[]): Promise<Change[]> {
+    const own = await this.parts.changes(group, { limit: RECORDS }, []);
+    const others = this.#others(own.at(-1), online);
+    const beganMs = own.at(-1)?.began?.ms;
+    const since = beganMs === undefined ? {} : { fromMs: Math.floor(beganMs - AROUND_MS) };
+    const changes = others.length === 0 ? own : await this.parts.changes(group, { limit: RECORDS, ...since }, others);
+    const latest = changes.at(-1);
+    if (!latest || latest.servedMs === null || latest.outageMs !== null) return changes;
+    // So much has happened since that its beginning is not among these records.
+    const then = { limit: RECORDS, toMs: Math.ceil(latest.servedMs + AROUND_MS) };
+    const older = await this.parts.changes(group, then, this.#others(latest, online));
+    const same = older.find(({ servedMs }) => Math.abs((servedMs ?? Infinity) - latest.servedMs!) < SAME_MS);
+    return same ? [...changes.slice(0, -1), same] : changes;
+  }
+
+  /** Returns the servers of a change that can be asked. */
+  #others(change: Change | undefined, online: readonly string[]): string[] {
+    const servers = [change?.from?.server, change?.to?.server];
+    return online.filter((server) => server !== this.parts.server && servers.includes(server));
+  }
+
+  #of(group: string): Known {
+    const known = this.#groups.get(group) ?? {
+      changedMs: this.#startedMs,
+      lookedMs: -Infinity,
+      latest: null,
+      outages: new Tally(this.#startedMs - SAME_MS),
+      failovers: new Tally(this.#startedMs - SAME_MS),
+    };
+    this.#groups.set(group, known);
+    return known;
+  }
+}
+
+function withAge({ ms, ...change }: Timed, nowMs: number): LatestChange {
+  return { ...change, agoMs: Math.max(0, Math.round(nowMs - ms)) };
+}

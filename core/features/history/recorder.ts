@@ -1,0 +1,248 @@
+/**
+ * Makes the records of this agent: the lines of its journal, its orders to resources with their outcome, and what it
+ * measures of the other servers. It knows which event led to a step of the engine, and so what led to each record.
+ *
+ * @module
+ */
+import type { Command, Event, Failure, WitnessOutcome } from "../../cluster/events.ts";
+import { decided, type Heartbeat } from "../../cluster/protocol/message.ts";
+import type { Reason } from "../../cluster/reasons.ts";
+import { Causes } from "./story/causes.ts";
+import type { HistoryEvent, HistoryRecord } from "./story/record.ts";
+import { plainValue } from "../../base/plain_text.ts";
+import { cutToSize } from "../../agent/reason_schema.ts";
+import { PeerClocks } from "./peer_clocks.ts";
+
+/** The surroundings of a recorder. */
+export interface RecorderParts {
+  server: string;
+  incarnation: string;
+  /** Returns the time on the clock that heartbeats carry, in milliseconds. */
+  nowMs(): number;
+  /** Returns the time on the wall clock, in milliseconds since 1970. */
+  wallMs(): number;
+  /** The time between two heartbeats, in milliseconds. */
+  intervalMs: number;
+  /** Returns whether a resource sends clients to the server on which it is active. */
+  sendsClients(group: string, resource: string): boolean;
+  /** Returns the latest heartbeat of another server that the engine has admitted; null if there is none. */
+  heartbeat(server: string): Heartbeat | null;
+  add(record: HistoryRecord): void;
+  /** Is told when a group has ceased or begun to serve on another server, which has the records of that. */
+  servingChanged?(group: string): void;
+}
+
+interface OpenOrder {
+  number: number;
+  startedMs: number;
+  group: string;
+  /** Absent for an emergency stop. */
+  resource?: string;
+  starts: boolean;
+  /** When it changed what clients notice, for each change. */
+  changes: { ms: number }[];
+}
+
+/** The record of a group in the witness, as it was last read. Times in milliseconds. */
+interface Page {
+  version: string;
+  /** The incarnation that wrote this version. */
+  writer: string;
+  /** The writer certainly lived then; -Infinity if this is not known. */
+  livedMs: number;
+  seenMs: number;
+}
+
+/** Makes the records of one agent. */
+export class Recorder {
+  readonly #causes = new Causes();
+  readonly #clocks: PeerClocks;
+  /** The latest order of each group that has not ended. */
+  readonly #orders = new Map<string, OpenOrder>();
+  readonly #heard = new Map<string, Heartbeat>();
+  /** The servers whose last heartbeat is recorded. */
+  readonly #silent = new Set<string>();
+  readonly #pages = new Map<string, Page>();
+  #number = 0;
+  /** The cause of the present step, and the latest record about each group in it. */
+  #step: { event: Event; cause?: number; latest: Map<string | undefined, number> } | undefined;
+
+  constructor(private readonly parts: RecorderParts) {
+    this.#clocks = new PeerClocks((peer, clock) => void this.#add({ type: "clock", peer, ...clock }));
+  }
+
+  /** Notes the event that the engine is about to handle. */
+  stepping(event: Event): void {
+    this.#step = { event, latest: new Map() };
+    const answers = event.type === "activated" || event.type === "deactivated" || event.type === "emergency-stopped";
+    if (event.type === "witness") this.#witnessed(event.group, event.outcome);
+    const cause = answers ? this.#ended(event) : undefined;
+    if (cause !== undefined) this.#step.cause = cause;
+  }
+
+  /** Notes the end of the step, and the heartbeat that the engine has admitted in it. */
+  stepped(): void {
+    const { event } = this.#step ?? {};
+    this.#step = undefined;
+    const heartbeat = event?.type === "heartbeat" ? this.parts.heartbeat(event.heartbeat.from) : null;
+    if (heartbeat !== null) this.#heartbeat(heartbeat);
+  }
+
+  /** Records a line of the journal. */
+  readonly reason = (reason: Reason): void => {
+    const { group } = reason;
+    const cause = this.#step?.latest.get(group) ?? this.#step?.cause ?? this.#causes.of(reason) ??
+      this.#step?.latest.get(undefined);
+    const number = this.#add({ type: "reason", reason }, cause);
+    this.#causes.addReason(reason, number);
+    this.#step?.latest.set(group, number);
+    if (reason.kind === "peer-silent" || reason.kind === "peer-died") this.#lastHeartbeat(reason.peer);
+    if (reason.kind === "claim") this.#lastWrite(reason.group);
+  };
+
+  /** Records an order of the engine. */
+  ordered(command: Command): void {
+    if (command.do !== "activate" && command.do !== "deactivate" && command.do !== "emergency-stop") return;
+    const { group, epoch } = command;
+    const order = command.do === "emergency-stop"
+      ? { do: command.do, group, epoch }
+      : { do: command.do, group, epoch, resource: command.resource, cause: command.cause, attempt: command.attempt };
+    const { latest, cause } = this.#step ?? {};
+    const number = this.#add({ type: "order", order }, latest?.get(group) ?? cause ?? latest?.get(undefined));
+    const { resource } = order as { resource?: string };
+    this.#orders.set(group, {
+      number,
+      startedMs: this.parts.nowMs(),
+      group,
+      starts: command.do === "activate",
+      changes: [],
+      ...(resource === undefined ? {} : { resource }),
+    });
+  }
+
+  /**
+   * Notes that a resource is about to change what clients may notice. Returns how to take that back, if the change was
+   * not made.
+   */
+  readonly changing = (group: string, resource: string): () => void => {
+    const order = this.#orders.get(group);
+    if (order === undefined || (order.resource ?? resource) !== resource) return () => {};
+    if (order.starts && !this.parts.sendsClients(group, resource)) return () => {};
+    const change = { ms: this.parts.nowMs() };
+    order.changes.push(change);
+    return () => void (order.changes = order.changes.filter((one) => one !== change));
+  };
+
+  /** Records that the agent of `peer` has closed the connection that it kept open. */
+  connectionClosed(peer: string): void {
+    this.#add({ type: "connection-closed", peer });
+  }
+
+  /** Returns a record that says that this agent is alive. */
+  alive(): HistoryRecord {
+    return this.#record({ type: "alive" }, undefined, 0);
+  }
+
+  /** Returns a record that says how many could not be written. */
+  lost(count: number): HistoryRecord {
+    return this.#record({ type: "lost", count });
+  }
+
+  #ended(event: { group: string; resource?: string; failure?: Failure }): number | undefined {
+    const order = this.#orders.get(event.group);
+    if (order === undefined || order.resource !== event.resource) return undefined;
+    this.#orders.delete(event.group);
+    const { number: of, startedMs, starts } = order;
+    const endedMs = this.parts.nowMs();
+    // A stop that has changed nothing has left clients what they had.
+    // The last change of a start brings clients here, and the first one of a stop sends them away.
+    const changedMs = order.changes.at(starts ? -1 : 0)?.ms ?? (starts ? undefined : endedMs);
+    return this.#add({
+      type: "outcome",
+      of,
+      tookMs: endedMs - startedMs,
+      ...(changedMs === undefined ? {} : { changedMs: changedMs - startedMs }),
+      ...(event.failure === undefined ? {} : { failure: event.failure }),
+    }, of);
+  }
+
+  #heartbeat(heartbeat: Heartbeat): void {
+    const known = this.#heard.get(heartbeat.from);
+    // The engine has refused what came.
+    if (known?.incarnation === heartbeat.incarnation && known.sequence === heartbeat.sequence) return;
+    // An agent that is back within the detection time was never silent.
+    if (known !== undefined && known.incarnation !== heartbeat.incarnation) this.#lastHeartbeat(heartbeat.from);
+    this.#heard.set(heartbeat.from, heartbeat);
+    this.#groupsOf(heartbeat, known);
+    if (heartbeat.troubles !== known?.troubles) {
+      for (const group of unservedIn(heartbeat).symmetricDifference(unservedIn(known))) {
+        this.parts.servingChanged?.(group);
+      }
+    }
+    this.#clocks.heard(heartbeat, this.parts, this.parts.nowMs());
+  }
+
+  #lastHeartbeat(peer: string): void {
+    const heartbeat = this.#heard.get(peer);
+    if (heartbeat === undefined) return;
+    const { incarnation, sentMs } = heartbeat;
+    this.#silent.add(peer);
+    this.#add({ type: "last-heartbeat", peer, incarnation, sentMs, intervalMs: this.parts.intervalMs });
+  }
+
+  /**
+   * Notes who wrote the record of the witness. Its author was alive at the look before, which found another version.
+   */
+  #witnessed(group: string, outcome: WitnessOutcome): void {
+    if (outcome.kind !== "record") return;
+    const { version, record: { writer } } = outcome;
+    const nowMs = this.parts.nowMs();
+    const known = this.#pages.get(group);
+    const livedMs = known === undefined || known.version === version ? known?.livedMs ?? -Infinity : known.seenMs;
+    this.#pages.set(group, { version, writer, livedMs, seenMs: nowMs });
+  }
+
+  /** Records the last sign of life of a server that only the witness still heard. */
+  #lastWrite(group: string): void {
+    const page = this.#pages.get(group);
+    const heartbeat = [...this.#heard.values()].find(({ incarnation }) => incarnation === page?.writer);
+    if (!page || !heartbeat || !this.#silent.has(heartbeat.from) || page.livedMs === -Infinity) return;
+    const agoMs = this.parts.nowMs() - page.livedMs;
+    this.#add({ type: "last-write", peer: heartbeat.from, incarnation: page.writer, agoMs });
+  }
+
+  /** Records which groups have changed their status on another server, in case it can't be asked later. */
+  #groupsOf({ from: peer, incarnation, sentMs, groups }: Heartbeat, known: Heartbeat | undefined): void {
+    const before = known?.incarnation === incarnation ? known.groups : {};
+    // After a silence they are told again, because others may take the server for down.
+    const anew = this.#silent.delete(peer);
+    for (const [group, news] of Object.entries(groups)) {
+      const { status } = news;
+      if (status === (before[group]?.status ?? "offline") && (!anew || status === "offline")) continue;
+      this.#add({ type: "peer-group", peer, incarnation, sentMs, group, epoch: decided(news).epoch, status });
+    }
+  }
+
+  #add(event: HistoryEvent, cause?: number): number {
+    const record = this.#record(event, cause);
+    this.parts.add(record);
+    return record.number;
+  }
+
+  #record(event: HistoryEvent, cause?: number, number = ++this.#number): HistoryRecord {
+    const { server, incarnation } = this.parts;
+    return {
+      server,
+      incarnation,
+      number,
+      atMs: this.parts.nowMs(),
+      wallMs: this.parts.wallMs(),
+      ...(cause === undefined ? {} : { cause }),
+      event: plainValue(cutToSize(event)),
+    };
+  }
+}
+
+function unservedIn(heartbeat: Heartbeat | undefined): Set<string> {
+  return new Set(heartbeat?.troubles?.filter(({ unserved }) => unserved).map(({ group }) => group));
+}

@@ -1,0 +1,40 @@
+/**
+ * Searches the journals of all servers, a part at a time from the present backwards.
+ *
+ * @module
+ */
+import type { JoinedHistory } from "./joined_history.ts";
+import { sentenceOf } from "../../sentences/reason.ts";
+
+/** The largest number of lines in an answer. */
+const MAX_LINES = 200;
+/** Further words are ignored, because the thread that searches also renews the leases. */
+const MAX_WORDS = 12;
+
+/** A part of the result. Times are in milliseconds since 1970, each by the clock of its server. */
+export interface Found {
+  /** The latest first. */
+  lines: { ms: number; server: string; level: "info" | "warning" | "error"; text: string }[];
+  /** The latest time of the next part; null if there is none. */
+  nextMs: number | null;
+  missing: JoinedHistory["missing"];
+}
+
+/** Returns the lines up to `toMs` that have all words of `query`, in any case. `sure`: each server has given at least so many of its latest records, if it has them. */
+export function search({ records, missing }: JoinedHistory, query: string, toMs: number, sure: number): Found {
+  const words = query.toLowerCase().split(/\s+/, MAX_WORDS);
+  // Before the oldest record of a server that had more, the part would lack lines of it.
+  const oldest = [...Map.groupBy(records, ({ server }) => server).values()].map((own) =>
+    own.map(({ wallMs }) => wallMs).sort((a, b) => b - a)[sure - 1] ?? 0
+  );
+  const fromMs = Math.floor(Math.max(0, ...oldest));
+  const all = records.flatMap(({ wallMs: ms, server, event }) => {
+    if (event.type !== "reason" || ms < fromMs || ms > toMs) return [];
+    const { level, code } = event.reason;
+    const text = sentenceOf(event.reason);
+    const searched = `${server} ${level} ${code} ${text}`.toLowerCase();
+    return words.every((word) => searched.includes(word)) ? [{ ms, server, level, text }] : [];
+  }).reverse().sort((a, b) => b.ms - a.ms);
+  const lastMs = Math.floor(all[MAX_LINES - 1]?.ms ?? fromMs);
+  return { lines: all.filter(({ ms }) => ms >= lastMs), nextMs: lastMs > 0 ? lastMs - 1 : null, missing };
+}

@@ -1,0 +1,45 @@
+/** Finds the drill to which an outage belongs, and its result. */
+import type { Reason } from "../../../cluster/reasons.ts";
+import type { DrillHow } from "../../../cluster/reasons/drill.ts";
+import { reasonIn, type Served } from "./serving.ts";
+import type { Placed, Timeline } from "./timeline.ts";
+
+/** A rehearsed failover, and who asked for it. */
+export interface Drill {
+  by: string;
+  how: DrillHow;
+  /** The measurements; null if nobody has waited for it. */
+  result: Extract<Reason, { kind: "drill-ended" }> | null;
+}
+
+/** An outage that begins later than this after a drill has another cause. In milliseconds. */
+const SOON_MS = 60_000;
+/** The error of a comparison between the clocks of two servers is smaller. In milliseconds. */
+const CLOCKS_MS = 500;
+
+/** Returns the drill that ended the time for which `served` lasted; null if none did. `endMs`: when it ended. */
+export function drillOf({ placed }: Timeline, group: string, served: Served, endMs: number): Drill | null {
+  const line = placed.findLast(({ record, ms }) => {
+    const reason = reasonIn(record);
+    if (reason?.kind !== "drill" || reason.carrier !== served.server) return false;
+    // Whatever ends an agent ends all its groups.
+    const concerns = reason.group === group || reason.how !== "move";
+    const withinMs = Math.max(SOON_MS, reason.forMs ?? 0);
+    return concerns && ms > served.onlineMs && ms < endMs + CLOCKS_MS && ms > endMs - withinMs;
+  });
+  const reason = line && reasonIn(line.record);
+  if (reason?.kind !== "drill") return null;
+  const later = placed.slice(placed.indexOf(line!) + 1);
+  return { by: reason.by, how: reason.how, result: resultIn(later, reason.group) };
+}
+
+/** Returns the result that came first after a drill of `group`; null if another drill of it began before. */
+function resultIn(later: readonly Placed[], group: string): Drill["result"] {
+  for (const { record } of later) {
+    const reason = reasonIn(record);
+    if (reason?.group !== group) continue;
+    if (reason.kind === "drill-ended") return reason;
+    if (reason.kind === "drill") return null;
+  }
+  return null;
+}

@@ -1,0 +1,316 @@
+/**
+ * Finds out from the records when a group served clients, and how each of these times ended.
+ *
+ * @module
+ */
+import type { Reason } from "../../../cluster/reasons.ts";
+import type { Why } from "../../../cluster/reasons/why.ts";
+import { type Death, deathOf } from "./death.ts";
+import { type HistoryRecord, recordKey } from "./record.ts";
+import type { Timeline } from "./timeline.ts";
+
+/** A server that carried a group, and under which epoch. */
+export interface Carriage {
+  server: string;
+  epoch: number;
+}
+
+/** A server began to serve a group. */
+export interface Served extends Carriage {
+  /** When Baton knew that everything was up. */
+  onlineMs: number;
+  /** When clients were served, as far as Baton can know: see {@linkcode effectMs}. */
+  ms: number;
+  /** The life of the agent that started it. */
+  incarnation: string;
+  /** Resources that could not be started. */
+  without: readonly string[];
+}
+
+/** The end of a time for which a server served. */
+export interface End {
+  /** On the timeline, in milliseconds. */
+  ms: number;
+  /**
+   * The evidence. `failed`: a check of the service passed at `ms`, and the next one did not. `stopped`: the agent took the group down. `switch`: the agent stood still, so its dead man's switch
+   * did, at `ms` or a little later. `agent-ended`: it died at `ms`. `ended`: it died after this last sign of its life,
+   * and its own records show no other end. `silent`: it can't be asked, so it may also have run on unheard.
+   */
+  how: "failed" | "stopped" | "switch" | "ended" | Death["how"];
+  /** How much later it may have been, in milliseconds; null if nobody knows. */
+  laterMs: number | null;
+  /**
+   * How long before `ms` the server was last heard, if it stopped because of that; else 0. In milliseconds. Nobody
+   * knows whether clients could reach it in this time.
+   */
+  cutOffMs: number;
+  /** The record that shows it. */
+  record: HistoryRecord;
+  /** The record of the stop that has followed a failure. Absent: there is none. */
+  stop?: HistoryRecord;
+  /** True if the checks have failed from the start, so that the server has not served at all. */
+  never?: true;
+}
+
+/** A check that fails so soon after a start, and never passed, shows that the start did not serve. In milliseconds. */
+const AT_ONCE_MS = 2_000;
+
+/**
+ * Returns when the group came online, the earliest first. A server that can't be asked has told others in its
+ * heartbeats.
+ */
+export function servedTimes(timeline: Timeline, group: string): Served[] {
+  const own = timeline.placed.flatMap(({ record, ms }) => {
+    const reason = reasonIn(record);
+    if (reason?.group !== group || (reason.kind !== "online" && reason.kind !== "online-without")) return [];
+    const carriage = { server: record.server, epoch: reason.epoch ?? 0 };
+    const { incarnation } = record;
+    const without = reason.kind === "online-without" ? reason.without : [];
+    const servedMs = Math.max(lastEffectMs(timeline, group, carriage, ms), answeredMs(timeline, group, carriage, ms));
+    return [{ ...carriage, onlineMs: ms, ms: servedMs, incarnation, without }];
+  });
+  const raised = timeline.placed.flatMap(({ record }) => {
+    const reason = reasonIn(record);
+    // A carrier that goes on under a later epoch has served all the time.
+    return reason?.kind === "epoch-raised" ? [{ server: record.server, epoch: reason.epoch ?? 0 }] : [];
+  });
+  const known = new Set([...own, ...raised].map(keyOf));
+  const online = new Set<string>();
+  const told = toldOf(timeline, group).flatMap(({ server, epoch, status, ms, incarnation }) => {
+    if (status !== "online") online.delete(incarnation);
+    if (status !== "online" || online.has(incarnation) || known.has(keyOf({ server, epoch }))) return [];
+    online.add(incarnation);
+    return [{ server, epoch, onlineMs: ms, ms, incarnation, without: [] }];
+  });
+  return [...own, ...told, ...servedAgain(timeline, group)].sort((a, b) => a.onlineMs - b.onlineMs);
+}
+
+/** Returns when a service that had failed came back without a start by Baton. */
+function servedAgain({ placed }: Timeline, group: string): Served[] {
+  const failing = new Set<string>();
+  return placed.flatMap(({ record, ms }) => {
+    const reason = reasonIn(record);
+    if (reason?.group !== group) return [];
+    const { server, incarnation } = record;
+    if (reason.kind === "service-fails") failing.add(server);
+    if (reason.kind === "online" || reason.kind === "online-without") failing.delete(server);
+    // The next agent has looked at each resource of a frozen group.
+    const agoMs = reason.kind === "service-answers" && reason.again
+      ? reason.agoMs
+      : reason.kind === "adopted"
+      ? 0
+      : null;
+    if (agoMs === null || !failing.delete(server)) return [];
+    return [{ server, epoch: reason.epoch ?? 0, onlineMs: ms, ms: ms - agoMs, incarnation, without: [] }];
+  });
+}
+
+/** Returns when the last check began to pass that had to wait for the start of `onlineMs`; -Infinity if none had to. */
+function answeredMs({ placed }: Timeline, group: string, carriage: Carriage, onlineMs: number): number {
+  let latestMs = -Infinity;
+  for (const { record, ms } of placed) {
+    const reason = isOf(record, group, carriage) ? reasonIn(record) : undefined;
+    if (reason?.kind === "service-answers" && !reason.again) latestMs = ms;
+    if (reason?.kind !== "deactivating" && reason?.kind !== "service-fails") continue;
+    if (ms > onlineMs) break;
+    latestMs = -Infinity;
+  }
+  return latestMs;
+}
+
+function keyOf({ server, epoch }: Carriage): string {
+  return `${server} ${epoch}`;
+}
+
+/** Returns what servers have told others about their status of the group, in the order in which they said it. */
+function toldOf({ placed, at }: Timeline, group: string) {
+  return placed.flatMap(({ record, ms }) => {
+    const { event } = record;
+    if (event.type !== "peer-group" || event.group !== group) return [];
+    const { peer: server, epoch, status, incarnation, sentMs } = event;
+    return [{ server, epoch, status, ms: at(incarnation, sentMs) ?? ms, incarnation, record }];
+  }).sort((a, b) => a.ms - b.ms);
+}
+
+/** Returns the latest effect of the activations that led to `online` at `onlineMs`. */
+function lastEffectMs(timeline: Timeline, group: string, carriage: Carriage, onlineMs: number): number {
+  let latestMs = -Infinity;
+  for (const { record, ms } of timeline.placed) {
+    if (ms > onlineMs) break;
+    if (!isOf(record, group, carriage)) continue;
+    // What was active before the group went down counts for nothing.
+    if (reasonIn(record)?.kind === "deactivating") latestMs = -Infinity;
+    const outcome = record.event.type === "order" && record.event.order.do === "activate"
+      ? outcomeOf(timeline, record)
+      : undefined;
+    if (outcome && outcome.ms <= onlineMs && outcome.failure === undefined) {
+      latestMs = Math.max(latestMs, outcome.effectMs);
+    }
+  }
+  return latestMs === -Infinity ? onlineMs : latestMs;
+}
+
+/** The end of an order, with its times on the timeline. */
+export interface Outcome {
+  ms: number;
+  /**
+   * When clients noticed it. A start counts from its end; but a resource that sends clients to a server changes a
+   * cloud, and then reads whether the change is there, so it counts from when the change was sent. A stop counts from
+   * when it first took something from clients.
+   */
+  effectMs: number;
+  failure: { code: number; message: string } | undefined;
+}
+
+/** Returns how the order of `record` has ended; undefined if nobody knows. */
+export function outcomeOf({ outcomes }: Timeline, { incarnation, number, event }: HistoryRecord): Outcome | undefined {
+  const ended = outcomes.get(recordKey({ incarnation, number }));
+  if (ended?.record.event.type !== "outcome") return undefined;
+  const { tookMs, changedMs, failure } = ended.record.event;
+  const starts = event.type === "order" && event.order.do === "activate";
+  return { ms: ended.ms, effectMs: ended.ms - tookMs + (changedMs ?? (starts ? tookMs : 0)), failure };
+}
+
+const stoppedThen = { how: "stopped", laterMs: 0, cutOffMs: 0 } as const;
+
+/**
+ * Returns how the time that began with `served` has ended; undefined if it has not, or if nobody knows. `next`: the
+ * next time for which a server served the group.
+ */
+export function endOf(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
+  const carried = carriedUntil(timeline, group, served, next);
+  const untilMs = next?.server === served.server ? next.onlineMs : Infinity;
+  for (const { record, ms } of timeline.placed) {
+    const reason = ms > served.onlineMs && ms < untilMs && isOf(record, group, served) ? reasonIn(record) : undefined;
+    if (reason?.kind !== "service-fails") continue;
+    const { passedAgoMs, failedAgoMs } = reason;
+    const fromMs = Math.max(served.ms, ms - (passedAgoMs ?? Infinity));
+    if (carried !== undefined && carried.ms < fromMs) break;
+    const laterMs = Math.max(0, ms - failedAgoMs - fromMs);
+    const never = passedAgoMs === null && ms - failedAgoMs < served.onlineMs + AT_ONCE_MS;
+    const stop = carried?.how === "stopped" && carried.ms < untilMs ? { stop: carried.record } : {};
+    return { ms: fromMs, how: "failed", laterMs, cutOffMs: 0, record, ...stop, ...(never ? { never } : {}) };
+  }
+  return carried;
+}
+
+/** Returns how the server has ceased to carry the group, whatever its checks say. */
+function carriedUntil(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
+  // Two servers may have served at once, but one server serves once at a time.
+  const untilMs = next?.incarnation === served.incarnation ? next.onlineMs : Infinity;
+  const { placed } = timeline;
+  const stopped = placed.find(({ record, ms }) =>
+    ms > served.onlineMs && ms < untilMs && isOf(record, group, served) &&
+    (["deactivating", "lease-lost"].includes(reasonIn(record)?.kind ?? "") ||
+      (record.event.type === "order" && record.event.order.do === "emergency-stop"))
+  );
+  if (stopped) {
+    const { ms, record } = stopped;
+    const reason = reasonIn(record);
+    const takenMs = firstTakenMs(timeline, group, served, ms, untilMs);
+    if (reason?.kind === "lease-lost") {
+      const { switchAgoMs } = reason;
+      if (switchAgoMs === null) {
+        const heardAgoMs = cutOffMs(timeline, record, ms, reason.why);
+        return { ms: takenMs, how: "stopped", laterMs: 0, cutOffMs: heardAgoMs && heardAgoMs + takenMs - ms, record };
+      }
+      return { ms: Math.max(served.ms, ms - switchAgoMs), how: "switch", laterMs: null, cutOffMs: 0, record };
+    }
+    // A suspended machine serves nobody.
+    const suspension = placed.find(({ record: { incarnation, number } }) =>
+      incarnation === record.incarnation && number === record.cause
+    );
+    const suspended = suspension && reasonIn(suspension.record);
+    if (suspended?.kind !== "suspended") return { ms: takenMs, ...stoppedThen, record };
+    return { ms: Math.max(served.ms, ms - suspended.forMs), ...stoppedThen, record: suspension!.record };
+  }
+  // A resource that had failed may be started while the others are up. Only the server itself can tell that.
+  const silent = !placed.some(({ record }) => record.incarnation === served.incarnation);
+  const replacedMs = next !== undefined && next.server !== served.server ? next.onlineMs : Infinity;
+  // Once another server had the group, this one was silent. What it says later tells nothing about the time before.
+  const told = toldOf(timeline, group).find(({ incarnation, status, ms }) =>
+    incarnation === served.incarnation && ms > served.onlineMs && ms < Math.min(untilMs, replacedMs) &&
+    (silent ? status !== "online" : status.startsWith("offline"))
+  );
+  if (told) return { ms: told.ms, ...stoppedThen, record: told.record };
+  const life = lifeOf(timeline, group, served);
+  if (life === undefined) return undefined;
+  const death = deathOf(timeline, life, replacedMs);
+  if (death === undefined) return undefined;
+  const ended = death.how === "silent" && toldItsEnd(timeline, life, death.ms);
+  // A frozen group had run on without this agent.
+  const laterMs = lifeOf(timeline, group, served, death.ms) === undefined ? null : death.laterMs;
+  return { ...death, ...(ended ? { how: "ended" } : {}), laterMs, cutOffMs: 0 };
+}
+
+/**
+ * Returns whether the server has told all that it did after `ms`. A fence takes its power, and with it the last
+ * records, which may have been about a stop.
+ */
+function toldItsEnd({ placed }: Timeline, { server, incarnation }: Served, ms: number): boolean {
+  const fenced = placed.some((one) => {
+    const reason = reasonIn(one.record);
+    const isOff = reason?.kind === "fence-confirmed" || reason?.kind === "fence-confirmed-by" ||
+      reason?.kind === "terminated";
+    return one.ms > ms && isOff && reason.peer === server;
+  });
+  return !fenced && placed.some(({ record }) => record.incarnation === incarnation);
+}
+
+/**
+ * Returns when a stop that was decided at `decidedMs` first took something from clients. `untilMs`: when the server
+ * served the group again.
+ */
+function firstTakenMs(timeline: Timeline, group: string, of: Carriage, decidedMs: number, untilMs: number): number {
+  const taken = timeline.placed.flatMap(({ record, ms }) => {
+    const { event } = record;
+    if (ms < decidedMs || ms >= untilMs || !isOf(record, group, of)) return [];
+    if (event.type !== "order" || event.order.do === "activate") return [];
+    return [{ ms, effectMs: outcomeOf(timeline, record)?.effectMs }];
+  });
+  // An order without an outcome has been overtaken by an emergency stop. What it has taken until then, nobody knows.
+  const known = taken.flatMap(({ effectMs }) => effectMs ?? []);
+  const times = known.length > 0 ? known : taken.map(({ ms }) => ms);
+  return times.length === 0 ? decidedMs : Math.max(decidedMs, Math.min(...times));
+}
+
+/** Returns how long before `endMs` a majority last heard the server whose lease has ended; 0 if none ever did. */
+function cutOffMs({ placed, at }: Timeline, { incarnation }: HistoryRecord, endMs: number, why: Why): number {
+  const reason = why.kind === "lease-ended" ? why.why : why;
+  if (reason.kind !== "last-confirmed") return 0;
+  // Others may have heard it after that, and could not answer any more.
+  const heard = placed.flatMap(({ record: { event } }) =>
+    event.type === "last-heartbeat" && event.incarnation === incarnation ? at(incarnation, event.sentMs) ?? [] : []
+  );
+  return Math.min(reason.agoMs, ...heard.filter((ms) => ms < endMs).map((ms) => endMs - ms));
+}
+
+/**
+ * Returns the life of the agent on which the group depends: a later one may have gone on with a frozen group. Undefined
+ * if the group is frozen at `untilMs`, because then it serves without an agent.
+ */
+function lifeOf({ placed }: Timeline, group: string, served: Served, untilMs = Infinity): Served | undefined {
+  let life = served;
+  let frozen = false;
+  for (const { record, ms } of placed) {
+    const reason = reasonIn(record);
+    if (reason?.group !== group || ms < served.onlineMs || ms > untilMs) continue;
+    if (reason.kind === "pin-ended" && reason.peer === served.server) frozen = false;
+    if (record.server !== served.server) continue;
+    if (reason.kind === "adopted") life = { ...served, incarnation: record.incarnation };
+    if (reason.kind === "adopted" || reason.kind === "frozen") frozen = true;
+    if (reason.kind === "thawed") frozen = false;
+  }
+  return frozen ? undefined : life;
+}
+
+/** Returns whether the record is one of `carriage`, written by its server. */
+export function isOf(record: HistoryRecord, group: string, { server, epoch }: Carriage): boolean {
+  const about = record.event.type === "order" ? record.event.order : reasonIn(record);
+  return record.server === server && about?.group === group && about.epoch === epoch;
+}
+
+/** Returns the reason in a record, if it has one. */
+export function reasonIn({ event }: HistoryRecord): Reason | undefined {
+  return event.type === "reason" ? event.reason : undefined;
+}

@@ -1,0 +1,282 @@
+/**
+ * Tells how a group changed hands, or was down: why it began, and what each part of the time was needed for. The story
+ * is data, for the command line as well as for a picture. `core/features/history/story/text.ts` has the words.
+ *
+ * The phases follow each other without a gap, so their lengths add up to the outage.
+ *
+ * @module
+ */
+import type { Failure } from "../../../cluster/events.ts";
+import type { Reason } from "../../../cluster/reasons.ts";
+import { type Drill, drillOf } from "./drill.ts";
+import type { HistoryRecord } from "./record.ts";
+import { type Carriage, type End, endOf, outcomeOf, reasonIn, type Served, servedTimes } from "./serving.ts";
+import { type ClockDifference, type Placed, type Timeline, timelineOf } from "./timeline.ts";
+
+/** A part of an outage. */
+export interface Phase {
+  /**
+   * `stop`, `emergency-stop`: the former carrier took something down. `detection`: the others waited for a silent
+   * server, or for its dead man's switch, or the checks had to fail. `fence`: they made certain that it was off. `agent-start`: the agent of the
+   * next carrier did not run before. `votes`: they chose the next carrier. `start`: it started a resource, or the service needed time to answer. `waiting`:
+   * nothing of that has happened yet.
+   */
+  kind: "stop" | "emergency-stop" | "detection" | "fence" | "agent-start" | "votes" | "start" | "waiting";
+  fromMs: number;
+  toMs: number;
+  /** The server that did it. */
+  server: string;
+  resource?: string;
+  /** The resource could not be started or stopped. */
+  failure?: Failure;
+  /** The line of the journal that ended the phase. */
+  reason?: Reason;
+}
+
+/** A time in which a group served nobody. */
+export interface Story {
+  group: string;
+  /** The server that carried the group before; null if there was none. */
+  from: Carriage | null;
+  /** The server that carried it afterwards; null if nobody does yet. */
+  to: Carriage | null;
+  /** The drill that it belongs to; null if there was none. */
+  drill: Drill | null;
+  /** How it began; null if the records do not show it. */
+  began: Pick<End, "ms" | "how" | "laterMs" | "cutOffMs"> | null;
+  /** Resources that could not be started on the server that carried it afterwards. */
+  without: readonly string[];
+  /** When clients were served again; null if they are not yet. */
+  servedMs: number | null;
+  /** When Baton had confirmed everything; null if it has not yet. */
+  onlineMs: number | null;
+  /**
+   * The longest that the outage can have been, in milliseconds; null if its beginning or its end is not known. `began`
+   * says how exact it is.
+   */
+  outageMs: number | null;
+  phases: Phase[];
+  /** The lines of the journal that led to it, the first cause first. */
+  because: Reason[];
+}
+
+/** Where a group went, and how long clients were without it: a story without its parts. */
+export type Change = Pick<Story, "group" | "from" | "to" | "drill" | "without" | "began" | "servedMs" | "outageMs">;
+
+/** The answer to `baton why`. */
+export interface Told {
+  /** The server whose clock the times are given in. */
+  reference: string;
+  /** The latest story; null if there is none in the records. */
+  story: Story | null;
+  /** Where each group has been online since then. */
+  now: (Carriage & { group: string; sinceMs: number })[];
+  /** The changes before it that the records show, the latest first; at most five. Without the first start of a group. */
+  earlier: Change[];
+  clocks: ClockDifference[];
+}
+
+/** So many changes before a story are told with it. */
+const EARLIER = 5;
+
+/** Selects a story. */
+export interface Wanted {
+  group?: string;
+  /** The story of this time, or else the latest one before it. In milliseconds since 1970, as on the timeline. */
+  atMs?: number;
+  /** The present time, for an outage that goes on. */
+  nowMs: number;
+}
+
+/** The time between two carriers of a group. */
+interface Gap {
+  group: string;
+  before?: Served;
+  end?: End;
+  next?: Served;
+  /** The beginning, or else the latest time that it can't be later than. */
+  beganMs: number;
+}
+
+/** Returns the story that is asked for; without a group, the latest one of all. */
+export function tellStory(records: readonly HistoryRecord[], reference: string, { group, atMs, nowMs }: Wanted): Told {
+  const timeline = timelineOf(records, reference);
+  const known = new Set(timeline.placed.flatMap(({ record }) => reasonIn(record)?.group ?? []));
+  const groups = (group === undefined ? [...known] : [group]).map((name) => gapsOf(timeline, name));
+  const gaps = groups.flat().sort((a, b) => a.beganMs - b.beganMs);
+  const at = gaps.findLastIndex(({ beganMs }) => beganMs <= (atMs ?? Infinity));
+  const gap = gaps[at];
+  const earlier = gaps.slice(0, Math.max(0, at)).filter(({ before }) => before !== undefined).slice(-EARLIER).reverse();
+  const now = groups.flatMap((its) => {
+    const last = its.at(-1);
+    const { next } = last ?? {};
+    return next ? [{ group: last!.group, server: next.server, epoch: next.epoch, sinceMs: next.ms }] : [];
+  });
+  return {
+    reference,
+    story: gap === undefined ? null : storyOf(timeline, gap, nowMs),
+    now,
+    earlier: earlier.map((one) => changeIn(timeline, one)),
+    clocks: timeline.clocks,
+  };
+}
+
+/** Returns every change of a group that the records show, the latest last: the one that {@linkcode tellStory} tells. */
+export function changesOf(records: readonly HistoryRecord[], reference: string, group: string): Change[] {
+  const timeline = timelineOf(records, reference);
+  return gapsOf(timeline, group).sort((a, b) => a.beganMs - b.beganMs).map((gap) => changeIn(timeline, gap));
+}
+
+function gapsOf(timeline: Timeline, group: string): Gap[] {
+  const gaps: Gap[] = [];
+  let before: Served | undefined;
+  let end: End | undefined;
+  /** The time before the latest one. Two servers may have served at once. */
+  let other: { served: Served; end: End | undefined } | undefined;
+  const times = servedTimes(timeline, group);
+  for (const [index, next] of times.entries()) {
+    const ended = endOf(timeline, group, next, times[index + 1]);
+    // A start that has served nobody ends no outage.
+    if (ended?.never && end !== undefined) continue;
+    // A resource that had failed may come up without an outage of the others.
+    const same = end === undefined && before?.incarnation === next.incarnation && before.epoch === next.epoch;
+    if (!same) gaps.push({ group, ...given(before, end), next, beganMs: Math.min(end?.ms ?? next.ms, next.ms) });
+    other = before && { served: before, end };
+    before = next;
+    end = ended;
+  }
+  if (!end || (other && !other.end && isAlive(timeline, other.served, end.ms))) return gaps;
+  const last = other?.end && other.end.ms > end.ms ? given(other.served, other.end) : given(before, end);
+  return [...gaps, { group, ...last, beganMs: last.end!.ms }];
+}
+
+/** Returns whether the agent that started the group has written anything after `ms`. */
+function isAlive({ placed }: Timeline, { incarnation }: Served, ms: number): boolean {
+  return placed.some((one) => one.record.incarnation === incarnation && one.ms > ms);
+}
+
+function given(before: Served | undefined, end: End | undefined): Pick<Gap, "before" | "end"> {
+  return { ...(before ? { before } : {}), ...(end ? { end } : {}) };
+}
+
+function changeIn(timeline: Timeline, { group, before, end, next }: Gap): Change {
+  // Two servers may have carried the group for a while; then clients were always served.
+  const servedMs = next === undefined ? null : Math.max(next.ms, end?.ms ?? -Infinity);
+  return {
+    group,
+    from: before === undefined ? null : { server: before.server, epoch: before.epoch },
+    to: next === undefined ? null : { server: next.server, epoch: next.epoch },
+    without: next?.without ?? [],
+    drill: end === undefined ? null : drillOf(timeline, group, before!, end.ms),
+    began: end === undefined ? null : { ms: end.ms, how: end.how, laterMs: end.laterMs, cutOffMs: end.cutOffMs },
+    servedMs,
+    outageMs: end === undefined || servedMs === null ? null : servedMs - end.ms,
+  };
+}
+
+function storyOf(timeline: Timeline, gap: Gap, nowMs: number): Story {
+  const { group, before, end, next } = gap;
+  const change = changeIn(timeline, gap);
+  const { servedMs } = change;
+  const steps = stepsOf(timeline, group, before, next);
+  const beganMs = end?.ms ?? steps[0]?.toMs ?? servedMs ?? nowMs;
+  const phases: Phase[] = [];
+  let fromMs = beganMs;
+  for (const step of steps) {
+    if (step.toMs <= beganMs || step.toMs > (servedMs ?? Infinity)) continue;
+    phases.push({ ...step, fromMs });
+    fromMs = step.toMs;
+  }
+  const server = next?.server ?? timeline.reference;
+  if (servedMs === null) phases.push({ kind: "waiting", fromMs, toMs: Math.max(fromMs, nowMs), server });
+  else if (servedMs > fromMs) phases.push({ kind: "start", fromMs, toMs: servedMs, server });
+  return {
+    ...change,
+    onlineMs: next?.onlineMs ?? null,
+    phases,
+    because: end === undefined ? [] : causesOf(timeline, end, before!.onlineMs),
+  };
+}
+
+function causesOf({ placed }: Timeline, { how, record, stop }: End, sinceMs: number): Reason[] {
+  if (how === "stopped") return chainOf(placed, record, sinceMs);
+  return how === "failed" ? [reasonIn(record)!, ...(stop ? chainOf(placed, stop, sinceMs) : [])] : [];
+}
+
+type Step = Omit<Phase, "fromMs">;
+
+/** Returns what ended the parts of the time between two carriers, in order. */
+function stepsOf(timeline: Timeline, group: string, before: Served | undefined, next: Served | undefined): Step[] {
+  const { placed } = timeline;
+  const steps: Step[] = [];
+  let detected = false;
+  const first = placed.find(({ record }) => record.incarnation === next?.incarnation);
+  for (const { record, ms: toMs } of placed) {
+    if (toMs <= (before?.onlineMs ?? -Infinity)) continue;
+    if (record === first?.record) steps.push({ kind: "agent-start", server: record.server, toMs });
+    const { server, event } = record;
+    if (event.type === "order" && event.order.group === group) {
+      const { do: done, resource } = event.order;
+      const outcome = outcomeOf(timeline, record);
+      if (!outcome) continue;
+      const kind = done === "activate" ? "start" : done === "deactivate" ? "stop" : done;
+      steps.push({
+        kind,
+        server,
+        toMs: kind === "start" ? outcome.effectMs : outcome.ms,
+        ...(resource === undefined ? {} : { resource }),
+        ...(outcome.failure === undefined ? {} : { failure: outcome.failure }),
+      });
+    } else if (event.type === "reason") {
+      const { reason } = event;
+      if (reason.kind === "service-fails" && reason.group === group) {
+        steps.push({ kind: "detection", server, toMs, reason });
+      }
+      if (reason.kind === "service-answers" && reason.group === group) {
+        steps.push({ kind: "start", server, toMs: toMs - reason.agoMs, reason });
+      }
+      const kind = kindOf(event.reason, group, before?.server);
+      // Every other server notices the silence. Only the one that takes over has to wait for it.
+      const watches = next === undefined ? !detected : server === next.server;
+      if (kind === undefined || (kind !== "votes" && !watches)) continue;
+      detected ||= kind === "detection";
+      steps.push({ kind, server, toMs, reason: event.reason });
+    }
+  }
+  return steps.filter(({ toMs }) => next === undefined || toMs <= Math.max(next.onlineMs, next.ms)).sort((a, b) =>
+    a.toMs - b.toMs
+  );
+}
+
+function kindOf(reason: Reason, group: string, former: string | undefined): Phase["kind"] | undefined {
+  switch (reason.kind) {
+    case "won":
+      return reason.group === group ? "votes" : undefined;
+    case "peer-died":
+      return reason.group === group ? "detection" : undefined;
+    case "peer-silent":
+      return reason.peer === former ? "detection" : undefined;
+    case "fence-confirmed":
+    case "fence-confirmed-by":
+    case "terminated":
+      return reason.peer === former ? "fence" : undefined;
+    default:
+      return undefined;
+  }
+}
+
+/** Returns the reasons after `sinceMs` that led to `record`, and its own, the first cause first. */
+function chainOf(placed: readonly Placed[], record: HistoryRecord, sinceMs: number): Reason[] {
+  const reasons: Reason[] = [];
+  for (let at: HistoryRecord | undefined = record; at !== undefined;) {
+    const reason = reasonIn(at);
+    if (reason) reasons.unshift(reason);
+    const { incarnation, cause }: HistoryRecord = at;
+    // A cause is always older, so this ends.
+    at = placed.find(({ record, ms }) =>
+      record.incarnation === incarnation && record.number === cause && record.number < at!.number && ms > sinceMs
+    )?.record;
+  }
+  // The failure that makes an error adds nothing to it.
+  return reasons.filter(({ kind }, index) => kind !== "monitor-failed" || reasons[index + 1]?.kind !== "monitor-error");
+}

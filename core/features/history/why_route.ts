@@ -1,0 +1,61 @@
+import * as z from "zod/mini";
+import { given } from "../../base/defined.ts";
+import { storyTitle, type ToldStory, toldStory } from "./story/text.ts";
+import type { AgentView } from "../../agent/agent.ts";
+import type { FoundStory } from "./find_story.ts";
+import { may } from "../../http/caller.ts";
+import { type Present, presentOf } from "../../http/present.ts";
+import { Refused } from "../../http/refusal.ts";
+import { json, reply, route } from "../../http/route.ts";
+import { text } from "../../http/schemas/reason.ts";
+
+/** The story of a group, as data with its sentences. */
+export type WhyAnswer = Omit<FoundStory["told"], "story" | "earlier"> & {
+  story: ToldStory | null;
+  /** `ms`: when it began, since 1970 by the clock of the server that answers; null if this is not known. */
+  earlier: { group: string; ms: number | null; outageMs: number | null; title: string }[];
+  missing: FoundStory["missing"];
+  /** Null if the story has an end, or if no agent was asked. */
+  present: Present | null;
+};
+
+/** Adds the sentences to a story. `status`: what the agent knows now; absent if none was asked. */
+export function whyAnswer({ told, missing }: FoundStory, group: string | undefined, status?: AgentView): WhyAnswer {
+  const { story } = told;
+  const open = story === null || story.to === null;
+  const present = open && status ? presentOf(status, story?.group ?? group) : null;
+  const earlier = told.earlier.map((change) => ({
+    group: change.group,
+    ms: change.began?.ms ?? change.servedMs,
+    outageMs: change.outageMs,
+    title: storyTitle(change),
+  }));
+  return { ...told, story: story && toldStory(story, present?.certain), earlier, missing, present };
+}
+
+export const why = route({
+  id: "tellStory",
+  method: "GET",
+  path: "/api/v1/why",
+  right: "view",
+  summary: "what happened to a group, why, and how long it took",
+  description: "The latest change, or that of another time. The parts of an outage add up to its length.",
+  query: {
+    group: z.optional(text("the name of the group; default: the one that changed last")),
+    at: z.optional(
+      z.string().check(
+        z.regex(/^\d{1,15}$/),
+        z.describe("the change at this time, or else the latest one before it, in milliseconds since 1970"),
+      ),
+    ),
+  },
+  answers: { 200: json("The story.", async () => (await import("./story_schema.ts")).WHY) },
+  async handle({ agent, caller, looks, query: { group, at } }) {
+    // All servers have to read their histories for it.
+    if (!may(caller, "operate") && !looks.take(performance.now())) {
+      throw new Refused(429, "too many stories at once; ask again in 5 s", { headers: { "Retry-After": "5" } });
+    }
+    const found = await agent.history.why(given({ group, atMs: at === undefined ? undefined : Number(at) }));
+    return reply(200, whyAnswer(found, group, agent.view()));
+  },
+});

@@ -1,0 +1,155 @@
+/**
+ * Finds the story that `baton why` is asked for, and writes it as text.
+ *
+ * @module
+ */
+import type { JoinedHistory } from "./joined_history.ts";
+import { findStory, type WantedStory } from "./find_story.ts";
+import { given } from "../../base/defined.ts";
+import { exactly, measured as rounded } from "../../base/durations.ts";
+import { bareClock, localTime } from "../../base/local_time.ts";
+import { type Story, tellStory, type Told } from "./story/story.ts";
+import type { Present } from "../../http/present.ts";
+import { type WhyAnswer, whyAnswer } from "./why_route.ts";
+import { sentenceOf } from "../../sentences/reason.ts";
+import { beginningText, phaseText, storyTitle } from "./story/text.ts";
+import { AgentClient } from "../../cli/agent_client.ts";
+import { WorkError } from "../../cli/command.ts";
+import type { Options } from "../../cli/options.ts";
+import { printResult } from "../../cli/result.ts";
+import { type Style, styleFor } from "../../cli/style.ts";
+import { wrapped } from "../../cli/wrapped.ts";
+import { problemLines } from "../../cli/status/text.ts";
+import { ownRecords } from "./client.ts";
+import { wholeTimeOption } from "./time_option.ts";
+
+/** Clocks that differ by more than this are mentioned, in milliseconds. */
+const CLOCKS_MS = 100;
+/** Lengths are shown to a hundredth of a second. In milliseconds. */
+const SHOWN_MS = 10;
+/** Baton confirms what it has done a little later. A shorter time is not mentioned. In milliseconds. */
+const CONFIRMED_MS = 50;
+
+/** Prints the story. Throws a {@linkcode WorkError} if there is none. */
+export async function printStory(options: Options): Promise<void> {
+  const [group] = options.args;
+  const at = options.string("at");
+  const atMs = at === undefined || options.boolean("last") ? undefined : wholeTimeOption("at", at);
+  const client = await AgentClient.find(options);
+  const told = await storyOf(client, given({ group, atMs }));
+  printResult(options, told, () => {
+    if (told.story === null && atMs !== undefined) {
+      const what = `no change of ${group ?? "any group"} before ${localTime(atMs)}`;
+      throw new WorkError(`the history has ${what}; without --at, baton why tells the latest one`);
+    }
+    const text = renderTold(told, told.missing, group, styleFor(Deno.stdout.isTerminal()), told.present);
+    return [text, ...earlierLines(told.earlier)].join("\n");
+  });
+}
+
+/** Returns the changes before the story, each with the time that `--at` takes. */
+export function earlierLines(earlier: WhyAnswer["earlier"]): string[] {
+  if (earlier.length === 0) return [];
+  return [
+    "",
+    "Before that (baton why --at TIME tells all of it):",
+    ...earlier.flatMap(({ ms, title }) => wrapped(`${ms === null ? "" : `${localTime(ms)}: `}${title}`, "    ", "  ")),
+  ];
+}
+
+/**
+ * Returns the story that the agent tells, or else the one in the file on this server. Throws a {@linkcode WorkError}.
+ */
+export async function storyOf(client: AgentClient, wanted: WantedStory): Promise<WhyAnswer> {
+  try {
+    return await client.why(wanted);
+  } catch (thrown) {
+    const own = ownRecords(client, thrown);
+    return whyAnswer(await findStory((query) => Promise.resolve(own(query)), wanted, tellStory), wanted.group);
+  }
+}
+
+/**
+ * Returns the story as text. `present`: what an agent says about a group that is online nowhere. Throws a
+ * {@linkcode WorkError} if there is no story.
+ */
+export function renderTold(
+  { story, now: online, reference, clocks }: Omit<Told, "earlier">,
+  missing: JoinedHistory["missing"],
+  group: string | undefined,
+  style: Style,
+  present: Present | null = null,
+): string {
+  const now = problemLines((present?.problems ?? []).map((problem) => ({ ...problem, since: null })), style, 0);
+  if (story === null) {
+    const none = `the history has no change of ${group ?? "any group"}`;
+    if (now.length === 0) throw new WorkError(`${none}; baton status lists the groups`);
+    return [style.bold(`T${none.slice(1)}.`), ...now].join("\n");
+  }
+  const differing = clocks.filter(({ aheadMs, measured }) => !measured || Math.abs(aheadMs) >= CLOCKS_MS);
+  const beganMs = story.began?.ms ?? story.phases[0]?.fromMs ?? story.servedMs;
+  const title = `${beganMs === null ? "" : `${localTime(beganMs)}: `}${storyTitle(story, present?.certain)}`;
+  const more = [
+    ...(story.drill?.result ? wrapped(sentenceOf(story.drill.result), "") : []),
+    ...online.filter(({ group }) => group === story.group)
+      .flatMap(({ group, server, sinceMs }) =>
+        wrapped(`${group} has been online on ${server} since ${localTime(sinceMs)}.`, "")
+      ),
+    ...differing.flatMap((clock) => wrapped(clockText(clock, reference), "")),
+    ...missing.flatMap(({ server, why }) =>
+      wrapped(
+        `The history of ${server} is missing: ${why}. If ${server} runs, type baton why there for its own part.`,
+        "",
+      )
+    ),
+  ];
+  return [
+    ...wrapped(title, "").map(style.bold),
+    "",
+    ...timesOf(story, style),
+    ...now,
+    ...more.length === 0 ? [] : ["", ...more],
+  ].join("\n");
+}
+
+function clockText({ server, aheadMs, measured }: Told["clocks"][number], reference: string): string {
+  if (!measured) {
+    return `Nobody has compared the clock of ${server} with that of ${reference}, so times of the two don't fit exactly.`;
+  }
+  return `The clock of ${server} is ${rounded(Math.abs(aheadMs))} ${aheadMs > 0 ? "ahead of" : "behind"} that of ` +
+    `${reference}. The times above allow for that.`;
+}
+
+/** Returns one line for each part, with its length; the lengths add up to the last line. */
+function timesOf(story: Story, style: Style): string[] {
+  const { phases, servedMs, onlineMs, began } = story;
+  const line = (left: string, text: string) => {
+    const [first = "", ...others] = wrapped(text, " ".repeat(16), `  ${left.padEnd(14)}`);
+    return [first.replace(left, style.bold(left)), ...others];
+  };
+  const lines: string[] = [];
+  const beganMs = began?.ms ?? phases[0]?.fromMs;
+  const beginning = beginningText(story);
+  // An outage begins with a failure, or else with the stop at the end of the causes.
+  const timed = began?.how === "failed" ? 0 : beginning.length - 1;
+  if (beganMs !== undefined) {
+    for (const [index, text] of beginning.entries()) {
+      lines.push(...line(index === timed ? bareClock(beganMs) : "", text));
+    }
+  }
+  // Their ends are rounded, and not their lengths. So the lengths add up to the last line.
+  const sinceMs = (ms: number) => SHOWN_MS * Math.round((ms - (beganMs ?? 0)) / SHOWN_MS);
+  for (const phase of phases) {
+    lines.push(...line(`+ ${exactly(sinceMs(phase.toMs) - sinceMs(phase.fromMs))}`, phaseText(phase, story)));
+  }
+  if (servedMs !== null) {
+    const measured = beganMs !== undefined && (story.outageMs !== null || story.from === null);
+    const total = measured ? `= ${exactly(sinceMs(servedMs))}` : bareClock(servedMs);
+    const confirmedMs = (onlineMs ?? servedMs) - servedMs;
+    const confirmed = confirmedMs < CONFIRMED_MS ? "" : ` ${exactly(confirmedMs)} later this was confirmed.`;
+    const served = story.without.length > 0 ? `${story.group} was online` : "Clients were served";
+    const again = story.from === null ? "" : " again";
+    lines.push(...line(total, `${served}${again} at ${bareClock(servedMs)}.${confirmed}`));
+  }
+  return lines;
+}

@@ -1,0 +1,207 @@
+/**
+ * Tells the engine what the mirror of one group knows of the copy on this server, and carries out what the engine
+ * orders.
+ *
+ * The engine decides by the order of these reports which server may use the data. So the looks run one after the other.
+ * A look during which the mirror has begun to hold back writes is thrown away: it may have seen the other copy before
+ * its loss.
+ *
+ * @module
+ */
+import type { Copy } from "../../cluster/copies/copy.ts";
+import type { Event } from "../../cluster/events.ts";
+import type { Said } from "../../cluster/reasons/kinds.ts";
+import type { ResourceConfig } from "../../config/config.ts";
+import { bounded } from "../../base/deadline.ts";
+import { elapsed } from "../../base/pause.ts";
+import type { PluginContext } from "../../plugin/contract.ts";
+import type { CopyLook, MirroredData } from "../../plugin/mirrored.ts";
+import { saidOf } from "../../agent/fault_text.ts";
+import type { Questions } from "./questions.ts";
+import { localTime } from "../../base/local_time.ts";
+
+/** The interval of looks when nothing changes in the folder of the mirror, in milliseconds. A look starts programs. */
+const LOOK_MS = 5_000;
+/** The interval at which what is missing of the mirror is brought up, in milliseconds. */
+const KEEP_UP_MS = 15_000;
+/** The pause before an order is tried again, in milliseconds. */
+const AGAIN_MS = 1_000;
+/** The time for a look or an order, in milliseconds. */
+const CALL_MS = 15_000;
+/** The time for bringing the mirror up, in milliseconds. */
+const BRING_UP_MS = 120_000;
+/** The time in which an answered program has to end, in milliseconds. */
+const ENDED_MS = 5_000;
+
+type Mirror = MirroredData<PluginContext>;
+
+/** The surroundings of a runner. */
+export interface CopyRunnerParts {
+  resource: ResourceConfig;
+  questions: Questions;
+  /** Returns the context of a call of the resource. */
+  context(resource: ResourceConfig, signal: AbortSignal): PluginContext;
+  handle(event: Event): void;
+  /** Resolves when no former mirror is left that could have the same partition or device. */
+  cleared: Promise<void>;
+  /** Reports what the mirror fails to do. */
+  reportFailure(failure: Said): void;
+}
+
+/** The mirror holds back writes, because it has lost the other copy. */
+interface Hold {
+  number: number;
+  lostAt: string;
+  /** The programs that have asked. */
+  asked: readonly string[];
+}
+
+/** Runs the mirror of one group. */
+export class CopyRunner {
+  #resource: ResourceConfig;
+  #hold: Hold | undefined;
+  /** The holds so far. */
+  #holds = 0;
+  #volume = "";
+  /** The latest report, as text. Empty: the next look is reported, whatever it sees. */
+  #reported = "";
+  /** A call -> its latest failure, which is reported once. */
+  readonly #failures = new Map<unknown, string>();
+  #looks: Promise<unknown> = Promise.resolve();
+  #soon = new AbortController();
+
+  constructor(private readonly parts: CopyRunnerParts) {
+    this.#resource = parts.resource;
+  }
+
+  /** Goes on with other options. */
+  change(resource: ResourceConfig): void {
+    this.#resource = resource;
+  }
+
+  /** Brings the mirror up and looks at it until `signal` aborts. The mirror itself goes on after that. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { questions } = this.parts;
+    await questions.open();
+    try {
+      await Promise.all([
+        questions.watch(() => this.#soon.abort(), signal),
+        this.#keepUp(signal),
+        this.#keepLooking(signal),
+      ]);
+    } finally {
+      await questions.close();
+    }
+  }
+
+  /** Lets the writes go on that the mirror holds back since hold number `held`. A later hold needs its own order. */
+  async resumeWrites(held: number, signal: AbortSignal): Promise<void> {
+    while (this.#hold?.number === held && !signal.aborted) {
+      await this.parts.questions.allow(this.#hold.asked, ENDED_MS, signal);
+      await this.#next(() => this.#release(held, signal));
+      if (this.#hold?.number === held) await elapsed(AGAIN_MS, signal);
+    }
+  }
+
+  /**
+   * Tells the mirror to go on, right after a look that has seen no later loss: the mirror can't tell one from another.
+   */
+  async #release(held: number, signal: AbortSignal): Promise<void> {
+    await this.#lookNow(signal);
+    if (this.#hold?.number !== held || signal.aborted) return;
+    await this.#call(resumeWrites, CALL_MS, signal);
+    await this.#lookNow(signal);
+  }
+
+  /** Marks the copy of this server as old. If that changes nothing, the next look lets the engine decide again. */
+  async outdate(signal: AbortSignal): Promise<void> {
+    const before = this.#reported;
+    await this.#call(outdate, CALL_MS, signal);
+    await this.#look(signal);
+    // The mirror may not have noticed yet that the other copy is lost. The engine gives an order once for each report.
+    if (this.#reported === before) this.#reported = "";
+  }
+
+  async #keepUp(signal: AbortSignal): Promise<void> {
+    await this.parts.cleared;
+    do await this.#call(bringUp, BRING_UP_MS, signal); while (await elapsed(KEEP_UP_MS, signal));
+  }
+
+  async #keepLooking(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      this.#soon = new AbortController();
+      await this.#look(signal);
+      await elapsed(LOOK_MS, AbortSignal.any([signal, this.#soon.signal]));
+    }
+  }
+
+  #look(signal: AbortSignal): Promise<unknown> {
+    return this.#next(() => this.#lookNow(signal));
+  }
+
+  /** Runs `work` after all earlier looks, and before all later ones. */
+  #next(work: () => Promise<void>): Promise<unknown> {
+    return this.#looks = this.#looks.then(work);
+  }
+
+  async #lookNow(signal: AbortSignal): Promise<void> {
+    const { questions } = this.parts;
+    while (!signal.aborted) {
+      const before = await questions.pending();
+      const seen = await this.#call(look, CALL_MS, signal);
+      const asked = await questions.pending();
+      if (signal.aborted) return;
+      if (asked.every((id) => before.includes(id))) return this.#report(seen, asked);
+    }
+  }
+
+  #report(look: CopyLook | undefined, asked: readonly string[]): void {
+    const known = this.#hold?.asked ?? [];
+    if (asked.some((id) => !known.includes(id)) || (look?.frozen && !this.#hold)) {
+      this.#hold = { number: ++this.#holds, lostAt: localTime(Date.now()), asked };
+    } else if (look && !look.frozen && asked.length === 0) this.#hold = undefined;
+    this.#volume = look?.volume ?? this.#volume;
+    // No look has worked yet. Others refuse a heartbeat without a name, and would take a made-up one for a new volume.
+    if (this.#volume === "") return;
+    const copy: Copy = {
+      volume: this.#volume,
+      state: look?.state ?? "unknown",
+      together: this.#hold ? [] : look?.together ?? [],
+      ...(this.#hold ? { held: this.#hold.number, lostAt: this.#hold.lostAt } : {}),
+    };
+    const text = JSON.stringify(copy);
+    if (text === this.#reported) return;
+    this.#reported = text;
+    this.parts.handle({ type: "copy", group: this.#resource.group, copy });
+  }
+
+  /** Calls the mirror. Returns undefined if that fails, and reports a new failure. */
+  async #call<T>(
+    what: (mirror: Mirror, context: PluginContext) => Promise<T>,
+    withinMs: number,
+    signal: AbortSignal,
+  ) {
+    const resource = this.#resource;
+    try {
+      const done = await bounded(
+        signal,
+        withinMs,
+        (within) => what(resource.plugin.mirrored!, this.parts.context(resource, within)),
+      );
+      this.#failures.delete(what);
+      return done;
+    } catch (thrown) {
+      const said = saidOf(thrown);
+      if (!signal.aborted && this.#failures.get(what) !== said.message) {
+        this.#failures.set(what, said.message);
+        this.parts.reportFailure(said);
+      }
+      return undefined;
+    }
+  }
+}
+
+const bringUp = (mirror: Mirror, context: PluginContext) => mirror.bringUp(context);
+const look = (mirror: Mirror, context: PluginContext) => mirror.look(context);
+const outdate = (mirror: Mirror, context: PluginContext) => mirror.outdate(context);
+const resumeWrites = (mirror: Mirror, context: PluginContext) => mirror.resumeWrites(context);

@@ -1,0 +1,37 @@
+/**
+ * The hidden command `baton __windrbd FOLDER EVENT [ARGUMENT]`.
+ *
+ * @module
+ */
+import { basename } from "node:path";
+import { help, type HelperParts } from "../../../plugins/mirror-disk/windows/helper.ts";
+import { commonEnvironment } from "../../os/environment.ts";
+import { exec } from "../../os/exec.ts";
+import { programOf } from "../../os/windows/processes.ts";
+import { spawn } from "../../os/windows/spawn.ts";
+import { filesOf } from "../../plugin/files.ts";
+import { printToStderr } from "../../cli/command.ts";
+
+/** Longer than any of its own waits, in milliseconds. */
+const LIMIT_MS = 600_000;
+
+/** Runs it. Returns the exit status. */
+export async function main([folder = "", event = "", argument]: readonly string[]): Promise<number> {
+  const signal = AbortSignal.timeout(LIMIT_MS);
+  const parts: HelperParts = {
+    folder,
+    name: basename(folder),
+    signal,
+    files: filesOf(signal),
+    memory: new Map(),
+    exec: (command) => exec(command, { signal }),
+    isRunning: (pid) => programOf(pid) !== undefined,
+    startApart: async (command) => void await spawn(command, { env: commonEnvironment(), apart: true }),
+  };
+  try {
+    return await help(parts, event, argument);
+  } catch (error) {
+    printToStderr((error as Error).message);
+    return 1;
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * The content of notifications. docs/notifications.md has it as JSON, so fields keep their meaning.
+ *
+ * @module
+ */
+import type { ReceiverConfig } from "../../config/receiver.ts";
+import type { Problem, Severity, Subject } from "../../problems/problem.ts";
+import { keyOf } from "../../problems/problems.ts";
+import { tellProblem } from "../../sentences/problems/tell.ts";
+
+/** A problem that has begun or ended, or an event. */
+export interface Alert {
+  /** The same on all servers and for as long as the problem lasts. */
+  key: string;
+  status: "firing" | "resolved" | "event";
+  /** A kind of problem or event, or `test`. */
+  kind: string;
+  severity: Severity;
+  subject: Subject;
+  /** One line without a full stop. */
+  what: string;
+  why: string;
+  todo: string[];
+  /** When it began, in ISO 8601. */
+  since: string;
+}
+
+/** One message to a receiver. */
+export interface Notification {
+  /** The same for each attempt to send it. */
+  id: string;
+  cluster: string;
+  /** The sender. */
+  server: string;
+  /** In ISO 8601. */
+  time: string;
+  link: string | null;
+  /** At least one, the most urgent first. */
+  alerts: Alert[];
+}
+
+/** An event that could not be delivered for so long is dropped, in milliseconds. */
+export const EVENT_MS = 3_600_000;
+
+/** A higher number is more urgent. */
+export const URGENCY: Readonly<Record<Severity, number>> = { notice: 0, warning: 1, critical: 2 };
+
+/** Returns the alert for a problem that began at `sinceMs`, in milliseconds since 1970. */
+export function alertOf(problem: Problem, sinceMs: number): Alert {
+  const { kind, severity, subject, what, why, todo } = tellProblem(problem);
+  const since = new Date(sinceMs).toISOString();
+  return {
+    key: keyOf(problem).trim().replace(/ +/g, "/"),
+    status: "firing",
+    kind,
+    severity,
+    subject,
+    what,
+    why,
+    todo,
+    since,
+  };
+}
+
+/** Returns whether a receiver gets alerts of this kind and severity. */
+export function isFor(receiver: ReceiverConfig, { kind, severity }: Pick<Alert, "kind" | "severity">): boolean {
+  return URGENCY[severity] >= URGENCY[receiver.severity] && (receiver.kinds?.includes(kind) ?? true) &&
+    !receiver.except.includes(kind);
+}
+
+/** Returns a new notification to a receiver. */
+export function notificationOf(
+  { link }: ReceiverConfig,
+  from: { cluster: string; server: string },
+  alerts: readonly Alert[],
+): Notification {
+  const rank = ({ status, severity }: Alert) => status === "resolved" ? -1 : URGENCY[severity];
+  return {
+    id: crypto.randomUUID(),
+    cluster: from.cluster,
+    server: from.server,
+    time: new Date().toISOString(),
+    link: link?.replaceAll("{server}", from.server) ?? null,
+    alerts: alerts.toSorted((a, b) => rank(b) - rank(a)),
+  };
+}

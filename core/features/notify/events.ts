@@ -1,0 +1,125 @@
+/**
+ * Finds in the journal what is told once: the failovers and moves that have brought a group to this server, and the
+ * final action that ends this agent or its machine.
+ *
+ * @module
+ */
+import type { JournalLine } from "../../agent/journal.ts";
+import { authorOf } from "../../problems/place.ts";
+import type { Seen } from "../../problems/seen.ts";
+import { type Alert, EVENT_MS } from "./alert.ts";
+
+/** A claim that this server has won, until the group is online. */
+export interface Arrival {
+  group: string;
+  kind: "failover" | "move";
+  epoch: number;
+  /** The line of the journal, and its time in ISO 8601. */
+  text: string;
+  time: string;
+}
+
+type Groups = Pick<Seen["view"], "groups">;
+
+/** The agent, as far as the names of events depend on it. */
+export interface EventsParts {
+  view(): Groups;
+  /** Returns whether another server leaves, or has left, because somebody has stopped its agent. */
+  askedToLeave(server: string): boolean;
+}
+
+type Won = JournalLine & { kind: "won" };
+
+/** Reads the lines of one journal in their order. */
+export class Events {
+  readonly #arrivals: Map<string, Arrival>;
+  /** By group: the version of the latest wish under which it was seen online. */
+  readonly #ranUnder = new Map<string, number>();
+
+  /** `arrivals`: those that an earlier agent has not completed. */
+  constructor(private readonly parts: EventsParts, arrivals: readonly Arrival[] = []) {
+    this.#arrivals = new Map(arrivals.map((one) => [one.group, one]));
+  }
+
+  get arrivals(): Arrival[] {
+    return [...this.#arrivals.values()];
+  }
+
+  /** Notes where the groups are now. */
+  look({ groups }: Groups): void {
+    for (const { name, intent, servers } of groups) {
+      if (intent.run && servers.some(({ status }) => status === "online")) this.#ranUnder.set(name, intent.version);
+    }
+  }
+
+  /** Returns the event that this line completes, if there is one. */
+  read(line: JournalLine): Alert | undefined {
+    if (line.kind === "final-action") return finalAction(line);
+    if (line.kind === "won") this.#won(line);
+    if (line.kind !== "online" && line.kind !== "online-without") return undefined;
+    const { group, server, time } = line;
+    const arrival = this.#arrivals.get(group);
+    this.#arrivals.delete(group);
+    if (arrival === undefined) return undefined;
+    const { kind, epoch, text } = arrival;
+    const failover = kind === "failover";
+    return {
+      key: `${kind}/group/${group}/${epoch}`,
+      status: "event",
+      kind,
+      severity: failover ? "warning" : "notice",
+      subject: { kind: "group", name: group },
+      what: `${group} has ${failover ? "failed over" : "moved"} to ${server}`,
+      why: `${text} ${line.text}`,
+      todo: failover ? [`see what happened: baton why ${group}`] : [],
+      since: time,
+    };
+  }
+
+  #won(line: Won): void {
+    const { group, epoch = 0, text, time } = line;
+    const kind = line.cause === "failover" ? this.#fromAnother(line) : line.cause;
+    if (kind !== "start") return void this.#arrivals.set(group, { group, kind, epoch, text, time });
+    // A start that is tried again, perhaps by the next agent, still completes the failover.
+    const before = this.#arrivals.get(group);
+    if (before && Date.parse(time) - Date.parse(before.time) > EVENT_MS) this.#arrivals.delete(group);
+  }
+
+  /** Scripts are told `failover` whenever another server had the group before. For people, something must have failed. */
+  #fromAnother({ group: name, why }: Won): Arrival["kind"] | "start" {
+    const before = why.kind === "chosen" ? why.before : null;
+    const group = this.parts.view().groups.find((one) => one.name === name);
+    if (before?.kind !== "released" || group === undefined) return "failover";
+    if (this.parts.askedToLeave(before.server)) return "move";
+    if (group.servers.some(({ name, errors }) => name === before.server && errors > 0)) return "failover";
+    const ranUnder = this.#ranUnder.get(name);
+    if (ranUnder === undefined) return group.servers.some(({ status }) => status === "unknown") ? "failover" : "start";
+    const by = authorOf(group);
+    return group.intent.version > ranUnder && (typeof by === "string" || by.kind === "drain") ? "move" : "failover";
+  }
+}
+
+/** The final actions after which this agent can't tell anything any more. */
+const ENDS: Readonly<Record<string, { does: string; back: string }>> = {
+  "stop-service": { does: "ends its agent", back: "start its agent" },
+  "shutdown": { does: "shuts down", back: "turn it on" },
+  "reboot": { does: "reboots", back: "see that it has come back" },
+};
+
+function finalAction({ action, server, text, time }: JournalLine & { kind: "final-action" }): Alert | undefined {
+  const end = ENDS[action];
+  return end && {
+    key: `final-action/server/${server}/${time}`,
+    status: "event",
+    kind: "final-action",
+    severity: "critical",
+    subject: { kind: "server", name: server },
+    what: `${server} ${end.does}, as a final action`,
+    why: `${text} Its groups are down unless another server takes them.`,
+    todo: [
+      "see where the groups are: baton status on another server",
+      `repair the cause on ${server}, and ${end.back}`,
+    ],
+    since: time,
+  };
+}

@@ -1,0 +1,202 @@
+/**
+ * Tells the receivers of `cluster.yaml` about problems and failovers. It only reads what the agent sees, and no
+ * decision waits for it. Only an end by a final action does, for as long as `core/agent/ending.ts` allows.
+ *
+ * @module
+ */
+import type { Ask } from "../../agent/channel/question.ts";
+import type { JournalLine } from "../../agent/journal.ts";
+import { withDeadline } from "../../base/deadline.ts";
+import { elapsed } from "../../base/pause.ts";
+import { plainValue } from "../../base/plain_text.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import type { ReceiverConfig } from "../../config/receiver.ts";
+import { problemsOf } from "../../problems/problems.ts";
+import type { Seen } from "../../problems/seen.ts";
+import { type Alert, alertOf } from "./alert.ts";
+import { Events, type EventsParts } from "./events.ts";
+import type { Memory } from "./memory.ts";
+import { type ReceiverAsked, receiverQuestion, type ReceiverState } from "./question.ts";
+import { Receiver } from "./receiver.ts";
+import type { Sender } from "./senders/sender.ts";
+
+/** The time between two looks at the problems, and the time in which another server has to answer. In milliseconds. */
+const LOOK_MS = 1_000;
+const ANSWER_MS = 2_000;
+/** The server that has found something has the whole message, so it gets this lead. In milliseconds. */
+const LEAD_MS = 3_000;
+/**
+ * By this time after its start an agent has seen again what its predecessor saw. A monitor that has no result yet gets
+ * the longer one. In milliseconds.
+ */
+const SETTLED_MS = 30_000;
+const CHECKED_MS = 900_000;
+
+/** The agent, as the notifier needs it. */
+export interface NotifierParts extends Pick<EventsParts, "askedToLeave"> {
+  server: string;
+  /** Returns the file that the agent runs now. */
+  config(): Pick<ClusterConfig, "cluster" | "notify">;
+  view(): Seen;
+  ask: Ask;
+  /** The memory of the agent before. */
+  memory: Memory;
+  /** Keeps the memory for the next agent. Never rejects. */
+  keep(memory: Memory): Promise<void>;
+  openSender(receiver: ReceiverConfig): Sender;
+  /** Gets the error when a receiver begins to fail, and null when it works again. */
+  onTrouble(receiver: string, thrown: unknown): void;
+}
+
+/** The notifications of one agent. */
+export class Notifier {
+  readonly #receivers = new Map<string, { receiver: Receiver; removed: AbortController }>();
+  readonly #events: Events;
+  readonly #failing = new Set<string>();
+  readonly #startedMs = performance.now();
+  /** The memory of the receivers that have not been opened yet. */
+  readonly #remembered: Map<string, Memory["receivers"][number]>;
+  /** When each trouble of another server was first seen here. */
+  #heardMs = new Map<string, number>();
+  /** True after a final action that ends this agent. */
+  #ends = false;
+
+  /** It works until `signal` aborts. `spawn` gets work that ends with it too. */
+  constructor(
+    private readonly parts: NotifierParts,
+    private readonly signal: AbortSignal,
+    private readonly spawn: (work: Promise<unknown>) => void,
+  ) {
+    const { memory, view, askedToLeave } = parts;
+    this.#events = new Events({ view: () => view().view, askedToLeave }, memory.arrivals);
+    this.#remembered = new Map(memory.receivers.map((one) => [one.name, one]));
+  }
+
+  /** Answers another server. */
+  answer({ name, ledger }: ReceiverAsked, server: string): ReceiverState | null {
+    const receiver = this.#receivers.get(name)?.receiver;
+    if (ledger !== null) receiver?.hear(new Map([[server, ledger]]));
+    return receiver?.state ?? null;
+  }
+
+  /** Reads a line of the journal. */
+  readLine(line: JournalLine): void {
+    const event = this.#events.read(line);
+    if (event !== undefined) this.#receivers.forEach(({ receiver }) => receiver.add(event));
+    if (event !== undefined || line.kind === "won") this.spawn(this.keep());
+    if (event?.kind !== "final-action") return;
+    this.#ends = true;
+    this.spawn(this.#rush(false));
+  }
+
+  /** Resolves when what has to be told before the end of this agent is told, or could not be. */
+  async farewell(): Promise<void> {
+    if (!this.#ends) return;
+    const { me, servers } = this.parts.view().view;
+    this.#look();
+    await this.#rush(servers.every(({ name, status }) => name === me || status !== "online"));
+  }
+
+  /** Keeps the memory for the next agent. */
+  keep(): Promise<void> {
+    const receivers = [...this.#receivers].map(([name, { receiver }]) => ({ name, ...receiver.remembered }));
+    return this.parts.keep({ arrivals: this.#events.arrivals, receivers });
+  }
+
+  /** Opens the receivers at once, and then follows the problems. */
+  async run(): Promise<void> {
+    do {
+      try {
+        this.#followFile();
+        if (this.#receivers.size > 0) this.#look();
+        this.spawn(this.keep());
+      } catch (thrown) {
+        for (const { name } of this.parts.config().notify) if (!this.#failing.has(name)) this.#report(name, thrown);
+      }
+    } while (await elapsed(LOOK_MS, this.signal));
+  }
+
+  async #rush(last: boolean): Promise<void> {
+    await Promise.all([...this.#receivers.values()].map(({ receiver }) => receiver.rush(last, this.signal)));
+    await this.keep();
+  }
+
+  #look(): void {
+    const nowMs = Date.now();
+    const seen = this.#withLead(this.parts.view());
+    this.#events.look(seen.view);
+    const alerts = problemsOf(seen).map((one) => plainValue(alertOf(one, nowMs - (one.forMs ?? 0))));
+    this.#receivers.forEach(({ receiver }) => receiver.look(alerts, (alert) => this.#isUnsure(alert, seen)));
+  }
+
+  /** Leaves out what other servers have told only just now. */
+  #withLead(seen: Seen): Seen {
+    const [before, nowMs] = [this.#heardMs, performance.now()];
+    this.#heardMs = new Map();
+    const troubles = (seen.troubles ?? []).filter(({ server, kind, name }) => {
+      const key = `${server} ${kind} ${name}`;
+      const sinceMs = before.get(key) ?? nowMs;
+      this.#heardMs.set(key, sinceMs);
+      return server === seen.view.me || nowMs - sinceMs >= LEAD_MS;
+    });
+    return { ...seen, troubles };
+  }
+
+  /** Returns whether a problem from before this agent may still be there, although it is not seen. */
+  #isUnsure({ subject }: Alert, { view: { monitors, groups } }: Seen): boolean {
+    const ageMs = performance.now() - this.#startedMs;
+    if (ageMs < SETTLED_MS) return true;
+    if (ageMs >= CHECKED_MS) return false;
+    return monitors.some(({ name, group, status, failures, suspended }) => {
+      if (subject.kind !== "monitor" || subject.name !== name) return false;
+      const runsHere = group === null || groups.some((one) => one.name === group && one.status === "online");
+      return !suspended && runsHere && (status === "offline" || status === "unknown" || failures > 0);
+    });
+  }
+
+  #followFile(): void {
+    const { signal, spawn } = this;
+    const { cluster, notify } = this.parts.config();
+    for (const [name, { removed }] of this.#receivers) {
+      if (notify.some((config) => config.name === name)) continue;
+      removed.abort();
+      this.#receivers.delete(name);
+    }
+    for (const config of notify) {
+      const { name } = config;
+      const known = this.#receivers.get(name)?.receiver;
+      if (JSON.stringify(known?.config) === JSON.stringify(config)) continue;
+      const sender = this.parts.openSender(config);
+      spawn(sender.prepare());
+      known?.change(config, sender);
+      if (known !== undefined) continue;
+      const receiver = new Receiver(config, sender, {
+        cluster,
+        server: this.parts.server,
+        askOthers: (ledger, within) => this.#askOthers({ name, ledger }, within),
+        onTrouble: (thrown) => this.#report(name, thrown),
+        remembered: this.#remembered.get(name),
+      });
+      this.#remembered.delete(name);
+      const removed = new AbortController();
+      this.#receivers.set(name, { receiver, removed });
+      spawn(receiver.run(AbortSignal.any([signal, removed.signal])));
+    }
+  }
+
+  #report(name: string, thrown: unknown): void {
+    if (thrown !== null) this.#failing.add(name);
+    if (thrown !== null || this.#failing.delete(name)) this.parts.onTrouble(name, thrown);
+  }
+
+  async #askOthers(asked: ReceiverAsked, signal: AbortSignal): Promise<Map<string, ReceiverState>> {
+    const { server, view, ask } = this.parts;
+    const heard = view().view.servers.filter(({ name, status }) => name !== server && status === "online");
+    const states = new Map<string, ReceiverState>();
+    await Promise.allSettled(heard.map(async ({ name }) => {
+      const state = await withDeadline(signal, ANSWER_MS, (within) => ask(name, receiverQuestion, asked, within));
+      if (state !== null) states.set(name, state);
+    }));
+    return states;
+  }
+}

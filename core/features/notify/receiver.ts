@@ -1,0 +1,224 @@
+/**
+ * Sends to one receiver what is due, if no other server has sent it.
+ *
+ * Servers that hear each other take turns by the one-bit algorithm (Burns and Lynch 1980, Lamport 1986): a server says
+ * that it asks, and then asks the others. It steps back for one that sends, or asks and has an earlier name. It waits
+ * for one with a later name. A server that does not answer counts for nothing, and nobody waits for ever: an alert may
+ * come twice, but no server can hold it back. An agent that is about to end waits for no turn.
+ *
+ * @module
+ */
+import { bounded } from "../../base/deadline.ts";
+import { elapsed, pause } from "../../base/pause.ts";
+import type { ReceiverConfig } from "../../config/receiver.ts";
+import { type Alert, EVENT_MS, isFor, type Notification, notificationOf } from "./alert.ts";
+import { Ledger, type SharedLedger } from "./ledger.ts";
+import type { Remembered } from "./memory.ts";
+import type { ReceiverState } from "./question.ts";
+import type { Sender } from "./senders/sender.ts";
+
+/** The times of a receiver, in milliseconds. */
+export const RECEIVER_TIMES = {
+  /** Between two looks whether something is due, and between two questions while another server has the turn. */
+  lookMs: 500,
+  /** Between two notifications. What comes meanwhile goes together. */
+  apartMs: 3_000,
+  /** Between two questions to the other servers while this one has no news. */
+  askMs: 30_000,
+  /** The pause after a failure doubles, from the first to the longest. */
+  firstRetryMs: 2_000,
+  longestRetryMs: 300_000,
+};
+/** The largest numbers of alerts in a notification, and of events that wait. */
+const MAX_ALERTS = 50;
+const MAX_EVENTS = 200;
+/** The attempts of an agent that is about to end, one look apart. */
+const RUSHES = 3;
+
+/** The surroundings of a receiver. */
+export interface ReceiverParts {
+  cluster: string;
+  server: string;
+  /** Gives `own` to the other servers. Returns the states of those that answer, by their names. Never rejects. */
+  askOthers(own: SharedLedger | null, signal: AbortSignal): Promise<Map<string, ReceiverState>>;
+  /** Gets the first error of several in a row, and null when a notification has arrived. */
+  onTrouble(thrown: unknown): void;
+  /** The memory of the agent before. Absent: it has none. */
+  remembered?: Remembered | undefined;
+  times?: typeof RECEIVER_TIMES;
+}
+
+/** One receiver, as one server sees it. */
+export class Receiver {
+  readonly #ledger: Ledger;
+  #events: Alert[];
+  /** The latest call of `rush`; null if it has ended. */
+  #rushing: Promise<void> | null = null;
+  #turn: ReceiverState["turn"] = "none";
+  /** The notification that has failed last. A receiver can tell by its id that it has it already. */
+  #unsent: Notification | undefined;
+  #failures = 0;
+  #repeatedMs = performance.now();
+  /** No attempt begins before this time. */
+  #nextMs = 0;
+  /** The problems that each other server has said it sees, and when it said so. */
+  readonly #heard = new Map<string, { seen: string[]; atMs: number }>();
+  /** The keys of open problems that only other servers see. That this one does not is no news. */
+  #elsewhere = new Set<string>();
+  readonly #times: typeof RECEIVER_TIMES;
+
+  constructor(public config: ReceiverConfig, private sender: Sender, private readonly parts: ReceiverParts) {
+    this.#ledger = new Ledger(config.afterMs, parts.remembered);
+    this.#events = parts.remembered?.events ?? [];
+    this.#times = parts.times ?? RECEIVER_TIMES;
+  }
+
+  get state(): ReceiverState {
+    return { turn: this.#turn, ...this.#ledger.share() };
+  }
+
+  /** The memory for the next agent. */
+  get remembered(): Remembered {
+    return { events: this.#events, ...this.#ledger.open };
+  }
+
+  /** Goes on with other settings. It remembers what it has sent. */
+  change(config: ReceiverConfig, sender: Sender): void {
+    [this.config, this.sender, this.#ledger.afterMs] = [config, sender, config.afterMs];
+    this.#failures = this.#nextMs = 0;
+  }
+
+  /** Notes all problems that there are now. `isUnsure`: whether one from before this agent may be there unseen. */
+  look(alerts: readonly Alert[], isUnsure: (alert: Alert) => boolean = () => false): void {
+    this.#ledger.look(alerts.filter((alert) => isFor(this.config, alert)), performance.now());
+    this.#ledger.settle(isUnsure);
+  }
+
+  /** Notes an event. Only this server knows of it. */
+  add(event: Alert): void {
+    if (isFor(this.config, event)) this.#events = [...this.#events, event].slice(-MAX_EVENTS);
+  }
+
+  /** Takes the ledgers of other servers, by their names. */
+  hear(others: ReadonlyMap<string, SharedLedger>): void {
+    const atMs = performance.now();
+    for (const [server, { seen }] of others) this.#heard.set(server, { seen, atMs });
+    const own = new Set(this.#ledger.due().map(({ key }) => key));
+    this.#ledger.merge([...others.values()]);
+    for (const { key } of this.#ledger.due()) if (!own.has(key)) this.#elsewhere.add(key);
+  }
+
+  /** Sends until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { lookMs, apartMs, askMs, firstRetryMs, longestRetryMs } = this.#times;
+    for (let askedMs = -Infinity; await elapsed(lookMs, signal);) {
+      const nowMs = performance.now();
+      if (nowMs < this.#nextMs || (nowMs - askedMs < askMs && !this.#hasNews())) continue;
+      askedMs = nowMs;
+      try {
+        const sent = await this.#send(await this.#takeTurn(signal), signal);
+        await this.#repeat(signal);
+        this.#failures = 0;
+        this.#nextMs = performance.now() + (sent ? apartMs : 0);
+      } catch (thrown) {
+        if (signal.aborted) return;
+        if (this.#failures === 0) this.parts.onTrouble(thrown);
+        this.#nextMs = performance.now() +
+          Math.min(longestRetryMs, this.sender.repeatMs ?? Infinity, firstRetryMs * 2 ** this.#failures++);
+      } finally {
+        this.#turn = "none";
+      }
+    }
+  }
+
+  /**
+   * Sends the events at once, because this agent is about to end. `last`: no other server stays, so the critical
+   * problems go too, however new they are. Never rejects.
+   */
+  rush(last: boolean, signal: AbortSignal): Promise<void> {
+    const rushing: Promise<void> = (this.#rushing ?? Promise.resolve()).then(() => this.#rush(last, signal))
+      .finally(() => this.#rushing === rushing && (this.#rushing = null));
+    return this.#rushing = rushing;
+  }
+
+  async #rush(last: boolean, signal: AbortSignal): Promise<void> {
+    for (let left = RUSHES; left > 0; left--) {
+      try {
+        const problems = last ? this.#ledger.news(0).filter(({ severity }) => severity === "critical") : [];
+        // A receiver may take only a few alerts at a time.
+        if (!await this.#deliver(problems, [], signal)) return;
+      } catch (thrown) {
+        if (signal.aborted) return;
+        if (this.#failures++ === 0) this.parts.onTrouble(thrown);
+        await elapsed(this.#times.lookMs, signal);
+      }
+    }
+  }
+
+  /** Sends the open problems that this server sees to a receiver that forgets. It takes them from several as one. */
+  async #repeat(signal: AbortSignal): Promise<void> {
+    if (performance.now() - this.#repeatedMs < (this.sender.repeatMs ?? Infinity)) return;
+    const { open, seen } = this.#ledger.open;
+    const again = notificationOf(this.config, this.parts, open.filter(({ key }) => seen.includes(key)));
+    if (again.alerts.length > 0) {
+      await bounded(signal, this.config.timeoutMs, (within) => this.sender.send(again, within));
+    }
+    this.#repeatedMs = performance.now();
+  }
+
+  #hasNews(): boolean {
+    const isNews = ({ key, status }: Alert) => status === "firing" || !this.#elsewhere.has(key);
+    return this.#events.length > 0 || this.#ledger.due().some(isNews);
+  }
+
+  /** Waits until no other server sends, for at most the time of one attempt. Returns the states of the others. */
+  async #takeTurn(signal: AbortSignal): Promise<Map<string, ReceiverState>> {
+    const { server, askOthers } = this.parts;
+    for (const endMs = performance.now() + this.config.timeoutMs;;) {
+      this.#turn = "asks";
+      const others = await askOthers(null, signal);
+      const busy = [...others].filter(([, { turn }]) => turn !== "none");
+      if (busy.length === 0 || performance.now() > endMs) {
+        this.#turn = "sends";
+        return others;
+      }
+      if (busy.some(([name, { turn }]) => turn === "sends" || name < server)) this.#turn = "none";
+      await pause(this.#times.lookMs, signal);
+    }
+  }
+
+  /** Returns false if nothing was left to send. */
+  async #send(others: ReadonlyMap<string, SharedLedger>, signal: AbortSignal): Promise<boolean> {
+    this.hear(others);
+    // A server that misses an answer or two still has its problems.
+    const lately = [...this.#heard.values()].filter(({ atMs }) => performance.now() - atMs < 2.5 * this.#times.askMs);
+    const due = this.#ledger.due(lately);
+    this.#elsewhere = new Set(lately.flatMap(({ seen }) => seen).filter((key) => !this.#ledger.sees(key)));
+    if (this.#rushing !== null || !await this.#deliver(due, [...others.values()], signal)) return false;
+    // If this server ends now, another one has to report the end of these problems.
+    await this.parts.askOthers(this.#ledger.share(), signal);
+    return true;
+  }
+
+  /** Makes one attempt with the events and `problems`. Returns false if there are none. */
+  async #deliver(problems: readonly Alert[], others: readonly SharedLedger[], signal: AbortSignal): Promise<boolean> {
+    this.#events = this.#events.filter(({ since }) => Date.now() - Date.parse(since) < EVENT_MS);
+    const fresh = notificationOf(this.config, this.parts, [...this.#events, ...problems]);
+    fresh.alerts.splice(this.sender.maxAlerts ?? MAX_ALERTS);
+    const before = this.#unsent;
+    this.#unsent = undefined;
+    if (fresh.alerts.length === 0) return false;
+    const isRetry = before && !this.sender.repeatMs && contentOf(before.alerts) === contentOf(fresh.alerts);
+    const sent = this.#unsent = isRetry ? before : fresh;
+    await bounded(signal, this.config.timeoutMs, (within) => this.sender.send(sent, within));
+    this.#unsent = undefined;
+    this.#ledger.delivered(sent.alerts, others);
+    this.#events = this.#events.filter((event) => !sent.alerts.includes(event));
+    this.parts.onTrouble(null);
+    return true;
+  }
+}
+
+function contentOf(alerts: readonly Alert[]): string {
+  return JSON.stringify(alerts.map(({ key, status, severity, since }) => [key, status, severity, since]));
+}

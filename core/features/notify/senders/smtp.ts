@@ -1,0 +1,64 @@
+/**
+ * Sends a notification as a mail.
+ *
+ * @module
+ */
+import { rootCertificates } from "node:tls";
+import type { StoreSettings } from "../../../aws/store_sdk.ts";
+import { until } from "../../../base/deadline.ts";
+import { Fault, FAULT_CODES } from "../../../base/fault.ts";
+import type { SmtpDestination } from "../../../config/receiver.ts";
+import { subjectOf, textOf } from "../text.ts";
+import { readCaFile } from "./ca_file.ts";
+import { Secrets } from "./secret.ts";
+import type { Sender } from "./sender.ts";
+
+const load = () => import("./smtp_library.ts");
+
+/** Returns the sender. The mail counts as delivered if the server takes it for one of its addresses. */
+export function smtpSender(destination: SmtpDestination, aws: StoreSettings): Sender {
+  const { server: { host, port }, from, to, tls, login, caFile } = destination;
+  const secrets = new Secrets(destination, aws);
+  return {
+    prepare: () => Promise.all([load(), secrets.prepare()]),
+    async send(notification, signal) {
+      const { MailComposer, SmtpConnection } = await load();
+      const auth = login && { user: login.user, pass: await secrets.read(login.password, signal) };
+      const mail = await new MailComposer({
+        from,
+        to,
+        subject: subjectOf(notification),
+        text: textOf(notification),
+        messageId: `<${notification.id}@${from.split("@")[1]}>`,
+        // RFC 3834: nobody sends an automatic answer to this.
+        headers: { "Auto-Submitted": "auto-generated" },
+      }).compile().build();
+      const connection = new SmtpConnection({
+        host,
+        port,
+        secure: tls === "implicit",
+        requireTLS: tls === "starttls",
+        ignoreTLS: tls === "none",
+        tls: caFile === undefined ? {} : { ca: [...rootCertificates, await readCaFile(caFile)] },
+      });
+      const sent = new Promise<void>((resolve, reject) => {
+        const next = (step: () => void) => (error?: Error | null) => error ? reject(error) : step();
+        const send = () => connection.send({ from, to }, mail, next(resolve));
+        connection.on("error", reject);
+        connection.on("end", () => reject(new Error("it has closed the connection")));
+        connection.connect(next(auth ? () => connection.login(auth, next(send)) : send));
+      });
+      try {
+        await until(sent, signal);
+      } catch (cause) {
+        signal.throwIfAborted();
+        const said = secrets.hideIn((cause as Error).message).slice(0, 300);
+        throw new Fault(FAULT_CODES.notification, `the mail server ${host}:${port} has not taken the mail: ${said}`, {
+          symptom: "not-delivered",
+        });
+      } finally {
+        connection.close();
+      }
+    },
+  };
+}

@@ -1,0 +1,49 @@
+/**
+ * Loads a drop-in by its file into a host of its own.
+ *
+ * @module
+ */
+import { basename, resolve } from "node:path";
+import type { DropIns } from "../../drop_ins/drop_ins.ts";
+import type { Plugin, PluginKind } from "../../plugin/contract.ts";
+import { TYPE_NAME } from "../../plugin/registry.ts";
+import type { PluginSettings } from "../../plugin/settings.ts";
+import { UsageError } from "../../cli/command.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+
+const KINDS: readonly PluginKind[] = ["monitor", "resource", "quorum", "fence"];
+
+/** Returns the type that a file defines, or undefined when its name is not a type name. */
+export function typeOfFile(file: string): string | undefined {
+  const match = /^(.+)\.(?:ts|js|mjs)$/.exec(basename(file));
+  return match !== null && TYPE_NAME.test(match[1]!) ? match[1] : undefined;
+}
+
+/** Loads a file of any kind. Throws a `PluginError`, or a {@linkcode UsageError} about its name. */
+export async function loadFile(dropIns: DropIns, file: string, settings: PluginSettings): Promise<Plugin> {
+  const type = typeOfFile(file);
+  if (type === undefined) {
+    throw new UsageError(
+      `${file} can't be a plugin: name the file after its type, as in port443.ts, .js or .mjs`,
+      FAULT_CODES.fileType,
+    );
+  }
+  const path = resolve(file);
+  const kind = await likelyKind(path, file) ?? (await dropIns.describe(type, path)).kind;
+  return await dropIns.load(type, kind, path, settings);
+}
+
+/**
+ * Guesses the kind from the text, which saves a process. Returns undefined when the file has to be loaded to find out.
+ */
+async function likelyKind(path: string, file: string): Promise<PluginKind | undefined> {
+  let source: string;
+  try {
+    source = await Deno.readTextFile(path);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) throw new UsageError(`${file} does not exist`, FAULT_CODES.fileType);
+    throw new UsageError(`${path} can't be read: ${(error as Error).message}`, FAULT_CODES.fileType);
+  }
+  const said = /^ {2}kind: "(\w+)"/m.exec(source)?.[1];
+  return KINDS.find((each) => each === said);
+}

@@ -1,0 +1,40 @@
+/**
+ * Compares the time that a server needs to boot with the time after which the others notice that it is away.
+ *
+ * @module
+ */
+import { duration, measured } from "../../base/durations.ts";
+import type { Timing } from "../../cluster/timing.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { doubtful, type Finding, fine } from "../../plugin/finding.ts";
+
+/** An agent that starts later than this after the boot was not started by the boot. In milliseconds. */
+const LONGEST_BOOT_MS = 900_000;
+
+/**
+ * Returns the time from the boot to the start of this agent, or null when something other than the boot started the
+ * agent. `uptimeMs` and `agentMs` are the ages of the boot and of the agent.
+ */
+export function bootTime(uptimeMs: number, agentMs: number): number | null {
+  const bootMs = uptimeMs - agentMs;
+  return bootMs >= 0 && bootMs <= LONGEST_BOOT_MS ? bootMs : null;
+}
+
+/**
+ * Returns the finding about a server that crashes and is back before the detection time has passed: the others never
+ * saw it away. That is safe, because they can tell its new life from the old one, but it is not what people expect to
+ * see.
+ */
+export function bootFindings(server: string, { detectionMs }: Timing, bootMs: number | null): Finding[] {
+  if (bootMs === null) return [];
+  if (bootMs >= detectionMs) {
+    return [fine(server, `it boots in ${measured(bootMs)}, longer than the detection time ${duration(detectionMs)}`)];
+  }
+  return [doubtful(
+    server,
+    FAULT_CODES.boot,
+    `it boots in ${measured(bootMs)}, which is less than the detection time ${duration(detectionMs)}: after a ` +
+      "crash its groups may restart there instead of failing over",
+    "shorten timing.detection, or start the agent later after the boot",
+  )];
+}

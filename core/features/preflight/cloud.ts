@@ -1,0 +1,182 @@
+/**
+ * Checks what the cluster as a whole needs from AWS: credentials, the route to the regional endpoint, and security
+ * groups and network ACLs that allow traffic between the servers.
+ *
+ * The load on EC2: for the guide's cluster with a VIP in three route tables and a fence, one preflight makes some 12
+ * calls that only read and 5 dry runs, including those of the plugins. Every 10 minutes that is less than 2 calls a
+ * minute and server. EC2's token bucket for reads holds 50 to 100 and refills 10 to 20 a second; the one for changes
+ * holds 50 and refills 5.
+ *
+ * @module
+ */
+import { measured } from "../../base/durations.ts";
+import { given } from "../../base/defined.ts";
+import { localTime } from "../../base/local_time.ts";
+import type { Ec2Inspection, InspectedInterface } from "../../aws/inspection.ts";
+import type { ServerConfig } from "../../config/config.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { isLoopback } from "../../base/loopback.ts";
+import { broken, doubtful, type Finding, findingOfThrown, fine, unclear } from "../../plugin/finding.ts";
+import { tryTunnel } from "../../aws/tunnel.ts";
+import { findWay, isDirect, shownProxy } from "../../aws/proxy_settings.ts";
+import { lacksRights } from "../../aws/failure.ts";
+import { boundConnect } from "./bound_connect.ts";
+import { type PathEnd, pathFindings } from "../../plugin/packet_filters.ts";
+import { mirrorPathFindings } from "./mirror_paths.ts";
+import { wayFindings } from "./proxy.ts";
+import { usesAws, usesEc2 } from "./plugins.ts";
+import type { PreflightParts } from "./parts.ts";
+import type { ReportedFinding } from "./report.ts";
+
+/** The time limit of each of the three checks, in milliseconds. */
+const LOOK_MS = 20_000;
+/** The time limit of a connection to the regional endpoint, in milliseconds. */
+const CONNECT_MS = 5_000;
+/** Credentials that expire sooner than this, and are not renewed, are reported as an error. In milliseconds. */
+const SOON_MS = 15 * 60_000;
+
+/** Returns the findings, or none when the configuration does not use EC2. */
+export async function cloudFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
+  const way = usesAws(parts.config) ? wayFindings(parts.config.aws).map((each) => ({ ...each, group: "*" })) : [];
+  if (!usesEc2(parts.config)) return way;
+  const inspection = await parts.inspection();
+  const look = async (
+    subject: string,
+    group: string | null,
+    work: (signal: AbortSignal) => Promise<Finding[]>,
+  ): Promise<ReportedFinding[]> => {
+    const findings = await parts.bounded(LOOK_MS, work).catch((thrown) => {
+      const denied = lacksRights(thrown);
+      return [findingOfThrown(subject, thrown, denied)];
+    });
+    return findings.map((finding) => ({ ...finding, group }));
+  };
+  const found = await Promise.all([
+    look("credentials", "*", (signal) => credentialFindings(inspection, signal)),
+    look("EC2 endpoint", "*", (signal) => endpointFindings(parts, inspection, signal)),
+    look("interconnect", null, (signal) => filterFindings(parts, inspection, signal)),
+  ]);
+  return [...way, ...found.flat()];
+}
+
+async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal): Promise<Finding[]> {
+  const { kind, hint, expiresAtMs } = await inspection.credentials({ signal });
+  const subject = "credentials";
+  const leftMs = expiresAtMs === undefined ? Infinity : expiresAtMs - Date.now();
+  if (leftMs <= 0) {
+    const message = `the AWS credentials (…${hint}) ended ${localTime(expiresAtMs!)}`;
+    return [
+      broken(
+        subject,
+        FAULT_CODES.credentials,
+        message,
+        "renew them; the credentials of an instance role are renewed automatically",
+      ),
+    ];
+  }
+  if (kind === "role") return [fine(subject, `the credentials come from a role, which renews them (…${hint})`)];
+  if (kind === "assumed") return [fine(subject, `the credentials come from an assumed role (…${hint})`)];
+  if (kind === "other") {
+    const message = `the AWS credentials (…${hint}) are temporary, and nothing is known to renew them`;
+    const remedy = "attach a role to the instance instead";
+    const tell = leftMs < SOON_MS ? broken : doubtful;
+    return [tell(subject, FAULT_CODES.credentials, message, remedy)];
+  }
+  return [doubtful(
+    subject,
+    FAULT_CODES.credentials,
+    `an access key is used (…${hint}): it never expires, and anyone who reads it can use it from anywhere`,
+    "attach a role to the instance, and remove the key",
+  )];
+}
+
+/** Connects from this server's own first address, so that a VIP or a second NIC does not determine the route. */
+async function endpointFindings(
+  { config, server, os }: PreflightParts,
+  inspection: Ec2Inspection,
+  signal: AbortSignal,
+): Promise<Finding[]> {
+  const { host, port, region } = await inspection.endpoint({ signal });
+  const { proxy, ...way } = findWay(config.aws.way);
+  if (proxy !== undefined && !isDirect(way, host, port)) return [await proxiedFinding({ ...way, proxy }, host, port)];
+  const own = (await os.nics(signal)).flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+  const address = config.servers.find(({ name }) => name === server)?.interconnect.map((one) => one.host)
+    // An endpoint on this machine, such as a proxy, can't be reached from an external address.
+    .find((one) => own.includes(one) && !isLoopback(one) && !isLoopback(host));
+  const from = address === undefined ? "" : ` from ${address}`;
+  const subject = "EC2 endpoint";
+  try {
+    const connectMs = await boundConnect(
+      { host, port, ...given({ address }) },
+      CONNECT_MS,
+      signal,
+    );
+    return [fine(subject, `TCP ${port} of ${host} (${region}) answers${from} within ${measured(connectMs)}`)];
+  } catch (error) {
+    signal.throwIfAborted();
+    return [broken(
+      subject,
+      FAULT_CODES.timeout,
+      `TCP ${port} of ${host} (${region}) does not answer${from}: ${(error as Error).message}`,
+      "check the NAT or VPC endpoint and the route to it, and that security groups and network ACLs allow " +
+        "outbound port 443",
+    )];
+  }
+}
+
+/** There may be no direct route at all; what counts is whether the proxy can connect. */
+async function proxiedFinding(way: Parameters<typeof tryTunnel>[0], host: string, port: number): Promise<Finding> {
+  const subject = "EC2 endpoint";
+  try {
+    const connectMs = await tryTunnel(way, host, port);
+    return fine(subject, `${shownProxy(way.proxy)} connects to ${host}:${port} within ${measured(connectMs)}`);
+  } catch (error) {
+    return broken(
+      subject,
+      FAULT_CODES.wayOut,
+      (error as Error).message,
+      `correct ${way.proxy.source}, allow this server to connect to ${host}:${port} in the proxy, or add the ` +
+        "host to NO_PROXY",
+    );
+  }
+}
+
+async function filterFindings(
+  { config: { servers, groups: failoverGroups }, server }: PreflightParts,
+  inspection: Ec2Inspection,
+  signal: AbortSignal,
+): Promise<Finding[]> {
+  const paths = servers.flatMap(({ interconnect }) => interconnect);
+  const privateIps = paths.map(({ host }) => host).filter((host) => !isLoopback(host));
+  if (servers.length === 1 || privateIps.length === 0) return [];
+  const enis = await inspection.interfaces({ privateIps }, { signal });
+  const known = servers.flatMap((one) => endsOf(one, enis));
+  const missing = privateIps.filter((ip) => !known.some((end) => end.ip === ip));
+  const findings: Finding[] = missing.map((ip) =>
+    unclear(
+      `interconnect ${ip}`,
+      FAULT_CODES.filter,
+      `EC2 knows no network interface with ${ip} in this region, so the filters on the way are not known`,
+      "correct the interconnect address, unless that server is not in this region",
+    )
+  );
+  if (known.length < 2) return findings;
+  // One after the other: of two parallel calls, the second would continue after the first has failed.
+  const groupIds = [...new Set(known.flatMap(({ eni }) => eni.securityGroupIds))];
+  const groups = await inspection.securityGroups(groupIds, { signal });
+  const acls = await inspection.networkAcls([...new Set(known.map(({ eni }) => eni.subnetId))], { signal });
+  // Each server reports about itself only; the others report what is between them.
+  for (const own of known.filter((end) => end.server === server)) {
+    for (const other of known.filter((end) => end.server !== server && end.path === own.path)) {
+      findings.push(...pathFindings(own, other, { groups, acls }), ...pathFindings(other, own, { groups, acls }));
+    }
+  }
+  return [...findings, ...mirrorPathFindings(failoverGroups, server, known, { groups, acls })];
+}
+
+function endsOf(server: ServerConfig, enis: readonly InspectedInterface[]): (PathEnd & { path: number })[] {
+  return server.interconnect.flatMap(({ host, port }, path) => {
+    const eni = enis.find(({ privateIps }) => privateIps.includes(host));
+    return eni === undefined ? [] : [{ server: server.name, ip: host, port, eni, path }];
+  });
+}

@@ -1,0 +1,149 @@
+/**
+ * The part of `baton check` that looks beyond the file.
+ *
+ * @module
+ */
+import { readKeys } from "../../agent/keys/key.ts";
+import { ClusterMark } from "../../agent/votes/cluster_mark.ts";
+import { slowMs } from "../../cluster/votes/disk.ts";
+import { Contexts } from "../../agent/contexts.ts";
+import { bounded } from "../../base/deadline.ts";
+import { identify } from "../../agent/identity.ts";
+import type { PreflightState } from "./runner.ts";
+import { readRecord } from "../../agent/votes/witness_record.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { DropIns } from "../../drop_ins/drop_ins.ts";
+import { createOs } from "../../os/mod.ts";
+import { unclear } from "../../plugin/finding.ts";
+import type { PreflightParts } from "./parts.ts";
+import { usesEc2, witnessRecordFindings } from "./plugins.ts";
+import { readinessOf, type ReportedFinding } from "./report.ts";
+import { runPreflight } from "./run.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { AgentClient } from "../../cli/agent_client.ts";
+import { printMessage, WorkError } from "../../cli/command.ts";
+import { openConfig, SILENT } from "../../cli/config_file.ts";
+import type { Options } from "../../cli/options.ts";
+import { withStoredFiles } from "./stored_files.ts";
+import { trustDropIn, trustFile } from "../../cli/trust.ts";
+import { Waiting } from "../../cli/waiting.ts";
+import { VERSION } from "../../cli/version.ts";
+
+/** The time limit for finding out which server this is, in milliseconds. */
+const IDENTIFY_MS = 10_000;
+
+/** Runs a preflight of this server: by its agent, which knows more, or without one. */
+export async function preflightHere(config: ClusterConfig, options: Options): Promise<PreflightState> {
+  const client = await runningAgent(config, options);
+  if (client !== undefined) {
+    try {
+      const found = await client.preflight(false);
+      // An agent says only whether its own version can read the witness's records.
+      const other = found.own !== null && found.own.version !== VERSION ? found.own.server : undefined;
+      return await withStoredFiles(config, found, other === undefined ? [] : await readRecords(config, other));
+    } catch (error) {
+      if (!(error instanceof WorkError)) throw error;
+      printMessage(`warning: the agent could not be asked: ${error.message}`);
+    }
+  }
+  const waiting = new Waiting(options.boolean("json"));
+  const found = await waiting.for("the preflight of this server", () => preflightAlone(config.path, options));
+  return await withStoredFiles(config, found, []);
+}
+
+/** Runs preflights of all servers by their agents. Throws a {@linkcode WorkError} when none runs here. */
+export async function preflightAll(config: ClusterConfig, options: Options): Promise<PreflightState> {
+  const client = await runningAgent(config, options);
+  if (client === undefined) {
+    throw new WorkError(
+      "no agent of this cluster runs here, and only an agent can ask the others; use --here on each server",
+      FAULT_CODES.noAgent,
+    );
+  }
+  return await client.preflight(true);
+}
+
+/** The agent at the address in the file may belong to another cluster, or be another server of a test. */
+async function runningAgent(config: ClusterConfig, options: Options): Promise<AgentClient | undefined> {
+  const client = await AgentClient.find(options);
+  try {
+    const { cluster, server } = await client.status();
+    const wanted = options.string("server");
+    return cluster === config.cluster && (wanted === undefined || wanted === server) ? client : undefined;
+  } catch (error) {
+    if (error instanceof WorkError) return undefined;
+    throw error;
+  }
+}
+
+/** Runs a preflight of this server without its agent. */
+export function preflightAlone(path: string, options: Options): Promise<PreflightState> {
+  return withParts(path, options.string("server"), async (parts, contexts) => {
+    const { config, server } = parts;
+    if (usesEc2(config)) await contexts.warmUp(new AbortController().signal);
+    const own = await runPreflight(parts);
+    const groups = config.groups.filter(({ servers }) => servers.includes(server));
+    return { own, peers: {}, readiness: groups.map(({ name }) => readinessOf(name, server, own)) };
+  });
+}
+
+/** Reads the witness's records with this version, and with the rights of this command. */
+async function readRecords({ path, witness }: ClusterConfig, server: string): Promise<ReportedFinding[]> {
+  if (witness === undefined) return [];
+  try {
+    return await withParts(path, server, witnessRecordFindings);
+  } catch (thrown) {
+    const message = `whether this version can read its records is not known: ${(thrown as Error).message}`;
+    const remedy = "repeat the command with the account of the agent";
+    return [{ ...unclear(witness.name, FAULT_CODES.requestFailed, message, remedy), group: "*" }];
+  }
+}
+
+type Work<Result> = (parts: PreflightParts, contexts: Contexts) => Promise<Result>;
+
+/** A preflight may run programs that the file names, with the rights of this command. */
+async function withParts<Result>(path: string, named: string | undefined, work: Work<Result>): Promise<Result> {
+  await trustFile(path);
+  const dropIns = new DropIns({ log: () => SILENT, trust: trustDropIn });
+  try {
+    return await lookAround(await openConfig(path, dropIns), named, work);
+  } finally {
+    await dropIns.close();
+  }
+}
+
+async function lookAround<Result>(
+  config: ClusterConfig,
+  named: string | undefined,
+  work: Work<Result>,
+): Promise<Result> {
+  const os = await createOs();
+  const nics = await os.nics(AbortSignal.timeout(IDENTIFY_MS));
+  const addresses = nics.flatMap((nic) => nic.addresses.map(({ ip }) => ip));
+  const server = identify(config.servers, { hostname: os.hostname(), addresses }, named);
+  const { signal } = new AbortController();
+  const contexts = new Contexts(server, os, config.aws, () => SILENT, () => 0);
+  const keys = await readKeys(config.keyFile).catch(() => []);
+  const marks = await ClusterMark.open(() => config, () => keys, true);
+  try {
+    return await work({
+      config,
+      server,
+      version: VERSION,
+      os,
+      thorough: true,
+      run: 1,
+      bootMs: null,
+      slowDiskMs: slowMs(config.timing),
+      peers: undefined,
+      context: (subject, within) => contexts.preflight(subject, true, within),
+      fenceContext: (subject, target, within) => contexts.fence(subject, target, within),
+      inspection: () => contexts.inspection(),
+      readRecord,
+      isOwnMark: (mark) => marks.isOwn(mark),
+      bounded: (ms, look) => bounded(signal, ms, look),
+    }, contexts);
+  } finally {
+    contexts.close();
+  }
+}

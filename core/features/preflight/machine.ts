@@ -1,0 +1,158 @@
+/**
+ * Checks what Baton itself needs on this machine: a writable folder for its state, and the key.
+ *
+ * @module
+ */
+import { measured } from "../../base/durations.ts";
+import { statfs } from "node:fs";
+import { promisify } from "node:util";
+import { dirname, join } from "node:path";
+import type { ClusterConfig } from "../../config/config.ts";
+import { exposed } from "../../base/ownership.ts";
+import { FAULT_CODES, type FaultCode } from "../../base/fault.ts";
+import { broken, doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
+import { hidingCommand, makePrivateFolder } from "../../base/private_files.ts";
+
+/** With less free space than this, the journal may be cut. It keeps its current file and four old ones. In bytes. */
+const WANTED_BYTES = 64 * 1024 * 1024;
+/** With less free space than this, the state itself may not be written any more. In bytes. */
+const NEEDED_BYTES = 4 * 1024 * 1024;
+/** Most drop-ins that are checked. */
+const MAX_DROP_INS = 500;
+/** The shortest key, in characters: as long as the hash that it is used with. */
+const KEY_CHARACTERS = 32;
+
+/**
+ * Checks the state folder, the key, and the accounts that may change the file and the drop-ins. `running` is true when
+ * an agent uses the folder: then a missing one was deleted.
+ */
+export async function machineFindings(
+  { stateDir, keyFile, path }: Pick<ClusterConfig, "stateDir" | "keyFile" | "path">,
+  slowDiskMs: number,
+  running: boolean,
+): Promise<Finding[]> {
+  return [
+    ...await stateFindings(stateDir, slowDiskMs, running),
+    await keyFinding(keyFile),
+    ...await ownedFindings(path),
+  ];
+}
+
+/** An agent refuses to start with files that others could change. */
+async function ownedFindings(path: string): Promise<Finding[]> {
+  const findings = [
+    await exposedFinding(path, path, FAULT_CODES.fileText) ?? fine(path, "only its owner can change it"),
+  ];
+  const folder = join(dirname(path), "plugins");
+  const names: string[] = [];
+  try {
+    for await (const { name } of Deno.readDir(folder)) if (names.length < MAX_DROP_INS) names.push(name);
+  } catch {
+    // Most clusters have no such folder.
+  }
+  for (const name of names.sort()) {
+    const file = join(folder, name);
+    const finding = await exposedFinding(file, file, FAULT_CODES.fileType);
+    if (finding !== undefined) findings.push(finding);
+  }
+  return findings;
+}
+
+async function exposedFinding(what: string, path: string, code: FaultCode): Promise<Finding | undefined> {
+  try {
+    const open = await exposed(path);
+    return open && broken(what, code, open.message, open.remedy);
+  } catch (error) {
+    return unclear(what, code, `its owner can't be determined (${(error as Error).message})`);
+  }
+}
+
+async function stateFindings(folder: string, limitMs: number, running: boolean): Promise<Finding[]> {
+  const makes = !running && await Deno.lstat(folder).then(() => false, () => true);
+  try {
+    return await writtenFindings(folder, limitMs, makes);
+  } finally {
+    // The agent creates the folder with its own account.
+    if (makes) await Deno.remove(folder).catch(() => {});
+  }
+}
+
+async function writtenFindings(folder: string, limitMs: number, makes: boolean): Promise<Finding[]> {
+  const open = await exposedFinding(`state ${folder}`, folder, FAULT_CODES.stateFolder);
+  if (open !== undefined) return [open];
+  const probe = join(folder, `.preflight-${crypto.randomUUID()}`);
+  const what = `state ${folder}`;
+  const startedMs = performance.now();
+  let tookMs = 0;
+  try {
+    if (makes) await makePrivateFolder(folder);
+    using file = await Deno.open(probe, { write: true, createNew: true, mode: 0o600 });
+    await file.write(new TextEncoder().encode("preflight\n"));
+    await file.syncData();
+    tookMs = performance.now() - startedMs;
+  } catch (error) {
+    return [broken(
+      what,
+      FAULT_CODES.stateFolder,
+      `the folder can't be written (${(error as Error).message}); a server that can't save its state has no vote`,
+      "let the account of the agent write there, or set state in cluster.yaml",
+    )];
+  } finally {
+    await Deno.remove(probe).catch(() => {});
+  }
+  return [await spaceFinding(what, folder), ...speedFindings(what, tookMs, limitMs)];
+}
+
+/** Reports a slow disk: a vote is written to disk before it is sent. */
+export function speedFindings(what: string, tookMs: number, limitMs: number): Finding[] {
+  if (tookMs <= limitMs) return [];
+  return [doubtful(
+    what,
+    FAULT_CODES.stateFolder,
+    `a synced write took ${measured(tookMs)}, and with this timing a disk is slow above ` +
+      `${measured(limitMs)}: its votes come late, and groups prefer another server`,
+    "find out what keeps the disk busy, or set state to a folder on another disk",
+  )];
+}
+
+async function spaceFinding(what: string, folder: string): Promise<Finding> {
+  try {
+    const { bavail, bsize } = await promisify(statfs)(folder);
+    const free = Number(bavail) * Number(bsize);
+    const shown = `${Math.floor(free / 1024 / 1024)} MiB are free`;
+    const remedy = "free space on its file system, or set state to a folder on another one";
+    if (free < NEEDED_BYTES) return broken(what, FAULT_CODES.stateFolder, shown, remedy);
+    if (free < WANTED_BYTES) return doubtful(what, FAULT_CODES.stateFolder, shown, remedy);
+    return fine(what, `the folder can be written, ${shown}`);
+  } catch (error) {
+    return unclear(what, FAULT_CODES.stateFolder, `the free space can't be determined (${(error as Error).message})`);
+  }
+}
+
+async function keyFinding(path: string): Promise<Finding> {
+  const what = `key ${path}`;
+  const open = await exposedFinding(what, path, FAULT_CODES.key);
+  if (open !== undefined) return open;
+  try {
+    const hiding = await hidingCommand(path);
+    const length = (await Deno.readTextFile(path)).trim().length;
+    if (hiding !== undefined) return broken(what, FAULT_CODES.key, "other accounts can read it", hiding);
+    if (length < KEY_CHARACTERS) {
+      return broken(
+        what,
+        FAULT_CODES.key,
+        `it has ${length} characters, but needs at least ${KEY_CHARACTERS}`,
+        "create one with `baton key`, and copy it to every server",
+      );
+    }
+    return fine(what, "only its owner can read it");
+  } catch (error) {
+    const missing = error instanceof Deno.errors.NotFound;
+    return broken(
+      what,
+      FAULT_CODES.key,
+      missing ? "it does not exist" : `it can't be read (${(error as Error).message})`,
+      `create one with \`baton key > ${path}\`, and copy it to every server`,
+    );
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * Measures how prompt this machine is, and finds the smallest detection time that it bears. It sees the load of
+ * the moment, not the worst of a day; `baton debug lateness` shows that.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { duration, measured } from "../../base/durations.ts";
+import { atMost } from "../../base/deadline.ts";
+import { elapsed } from "../../base/pause.ts";
+import { MIN_DETECTION_MS } from "../../cluster/timing.ts";
+
+/** The worst times that were seen, in milliseconds. */
+export interface Pace {
+  /** By how much a timer was late. */
+  lateMs: number;
+  /** How long a synced write took. */
+  writeMs: number;
+}
+
+const MEASURE_MS = 500;
+const TICK_MS = 10;
+const WRITES = 5;
+const WRITES_MS = 10_000;
+/** A short look misses the worst moments. */
+const MARGIN = 2;
+
+/** Measures for half a second. Writes a file in the first of `folders` that takes it, and removes it. */
+export async function measurePace(folders: readonly string[]): Promise<Pace> {
+  let lateMs = 0;
+  for (const endMs = performance.now() + MEASURE_MS; performance.now() < endMs;) {
+    const dueMs = performance.now() + TICK_MS;
+    await elapsed(TICK_MS, new AbortController().signal);
+    lateMs = Math.max(lateMs, performance.now() - dueMs);
+  }
+  for (const folder of folders) {
+    const writing = slowestWrite(join(folder, `.preflight-${crypto.randomUUID()}`));
+    if (!await atMost(WRITES_MS, writing)) return { lateMs, writeMs: WRITES_MS / WRITES };
+    const writeMs = await writing.catch(() => undefined);
+    if (writeMs !== undefined) return { lateMs, writeMs };
+  }
+  // A finding says that the state can't be written.
+  return { lateMs, writeMs: 0 };
+}
+
+async function slowestWrite(path: string): Promise<number> {
+  let slowestMs = 0;
+  try {
+    using file = await Deno.open(path, { write: true, createNew: true, mode: 0o600 });
+    for (let write = 0; write < WRITES; write++) {
+      const startedMs = performance.now();
+      await file.write(new Uint8Array(512));
+      await file.syncData();
+      slowestMs = Math.max(slowestMs, performance.now() - startedMs);
+    }
+  } finally {
+    await Deno.remove(path).catch(() => {});
+  }
+  return slowestMs;
+}
+
+/**
+ * Returns the smallest detection time for a pace, in milliseconds. A detection time allows a pause of a tenth of it, and
+ * a write of an eighth (`timingFor`, `slowMs`).
+ */
+export function bornMs({ lateMs, writeMs }: Pace): number {
+  return Math.max(MIN_DETECTION_MS, 100 * Math.ceil(MARGIN * Math.max(10 * lateMs, 8 * writeMs) / 100));
+}
+
+/** Describes a pace. `detectionMs` is that of the file. */
+export function paceText(pace: Pace, detectionMs: number): string {
+  return `At its present load this machine bears a detection time of ${duration(bornMs(pace))} or more; the file has ` +
+    `${bornMs(pace) > detectionMs ? "only " : ""}${duration(detectionMs)}. Timers were up to ${
+      measured(pace.lateMs)
+    } ` +
+    `late, and a synced write took up to ${measured(pace.writeMs)}.`;
+}

@@ -1,0 +1,163 @@
+/**
+ * Checks what only all servers together can show: clocks, files, versions, and whether each path works in both
+ * directions.
+ *
+ * @module
+ */
+import { measured } from "../../base/durations.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { broken, doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
+import type { PreflightReport } from "./report.ts";
+
+/** A path of the interconnect that this server should receive heartbeats on. */
+export interface HeardPath {
+  server: string;
+  path: number;
+  /** The address that the sender listens on. */
+  address: string;
+  /** The milliseconds since the last authentic packet arrived on it; null: none ever has. */
+  silentMs: number | null;
+}
+
+/** The answer of another server. */
+export interface PeerAnswer {
+  server: string;
+  version: string;
+  digest: string;
+  /** The difference between its wall clock and ours, in milliseconds; positive when it is ahead. */
+  offsetMs: number;
+  /** The part of that difference that the network may have caused, in milliseconds. */
+  uncertaintyMs: number;
+  /** The paths on which it receives. */
+  paths: HeardPath[];
+  /** Its latest preflight; null until there was one. */
+  report: PreflightReport | null;
+}
+
+/** Everything that is known of the other servers. */
+export interface PeerNews {
+  server: string;
+  version: string;
+  digest: string;
+  /** The silence after which a path counts as dead, in milliseconds. */
+  deadMs: number;
+  /** The paths on which this server receives. */
+  paths: HeardPath[];
+  /** Servers that send messages which are not understood, and why. */
+  unclear: ReadonlyMap<string, string>;
+  /** The answers of the other servers, or the reason why one did not answer. */
+  answers: ReadonlyMap<string, PeerAnswer | string>;
+}
+
+/** With a larger difference, journals can't be read side by side any more. In milliseconds. */
+const SKEWED_MS = 2_000;
+/** Below the five minutes from which on AWS refuses requests for their date. In milliseconds. */
+const REFUSED_MS = 240_000;
+
+/** Returns the findings of this server about the others. */
+export function peerFindings(news: PeerNews): Finding[] {
+  return [...news.answers].flatMap(([server, answer]) => [
+    ...unclearFindings(news, server),
+    ...pathFindings(news, server, answer),
+    ...(typeof answer === "string"
+      ? [silenceFinding(news, server, answer)]
+      : [clockFinding(answer), ...sameFindings(news, answer)]),
+  ]);
+}
+
+/**
+ * Reports a server without an answer. Heartbeats use UDP and requests TCP, and a firewall may block only one of them.
+ */
+function silenceFinding(news: PeerNews, server: string, why: string): Finding {
+  const unknown = "its clock, its file and its paths are not known";
+  if (!news.paths.some((path) => path.server === server && !isDead(news, path))) {
+    return unclear(
+      server,
+      FAULT_CODES.path,
+      `it did not answer: ${unknown} (${why})`,
+      `check whether its agent runs: baton status on ${server}`,
+    );
+  }
+  return doubtful(
+    server,
+    FAULT_CODES.path,
+    `its heartbeats arrive, but it does not answer requests: ${why}; ${unknown}, and no new file can be applied`,
+    `allow TCP to the interconnect port of ${server}, besides UDP: in security groups, network ACLs, and the ` +
+      "firewalls of both servers",
+  );
+}
+
+function unclearFindings(news: PeerNews, server: string): Finding[] {
+  const why = news.unclear.get(server);
+  if (why === undefined) return [];
+  const remedy = "until that is repaired, its votes do not count, and with a tie-breaker nobody takes over from it";
+  return [broken(server, FAULT_CODES.unclear, `it is there, but is not understood: ${why}`, remedy)];
+}
+
+function pathFindings(news: PeerNews, server: string, answer: PeerAnswer | string): Finding[] {
+  const inbound = news.paths.filter((path) => path.server === server).map((path) =>
+    [server, news.server, path] as const
+  );
+  const silent = typeof answer === "string";
+  const outbound = (silent ? [] : answer.paths).filter((path) => path.server === news.server)
+    .map((path) => [news.server, server, path] as const);
+  // A server that is down is silent on all paths, and is reported as down instead.
+  const away = silent && inbound.every(([, , path]) => isDead(news, path));
+  if (away) return [];
+  return [...inbound, ...outbound].map(([from, to, path]) => {
+    const subject = `${from} -> ${to}`;
+    const place = `path ${path.path + 1} (from ${path.address}, UDP)`;
+    if (!isDead(news, path)) return fine(subject, `${place} carries`);
+    const since = path.silentMs === null
+      ? "nothing has ever arrived"
+      : `nothing has arrived for ${measured(path.silentMs)}`;
+    return doubtful(
+      subject,
+      FAULT_CODES.path,
+      `${place} is silent: ${since}`,
+      `allow UDP to the interconnect port of ${to}: in security groups, network ACLs, and the firewalls of both ` +
+        "servers",
+    );
+  });
+}
+
+function isDead({ deadMs }: PeerNews, { silentMs }: HeardPath): boolean {
+  return silentMs === null || silentMs > deadMs;
+}
+
+function clockFinding({ server, offsetMs, uncertaintyMs }: PeerAnswer): Finding {
+  const sureMs = Math.max(0, Math.abs(offsetMs) - uncertaintyMs);
+  const shown = `its clock is ${measured(Math.abs(offsetMs))} ${offsetMs >= 0 ? "ahead" : "behind"}`;
+  const remedy = "run an NTP client on both servers; on EC2 the time service is at 169.254.169.123";
+  if (sureMs >= REFUSED_MS) {
+    return broken(
+      server,
+      FAULT_CODES.clock,
+      `${shown}; AWS refuses requests from a clock that is 5 minutes off`,
+      remedy,
+    );
+  }
+  if (sureMs >= SKEWED_MS) {
+    const harmless = "decisions do not depend on it, but the times in the journals of two servers can't be compared";
+    return doubtful(server, FAULT_CODES.clock, `${shown}; ${harmless}`, remedy);
+  }
+  return fine(server, `${shown} (${measured(uncertaintyMs)} uncertain)`);
+}
+
+function sameFindings(news: PeerNews, { server, digest, version }: PeerAnswer): Finding[] {
+  return [
+    digest === news.digest ? fine(server, "it has the same cluster.yaml") : doubtful(
+      server,
+      FAULT_CODES.differs,
+      `it has another cluster.yaml (${digest.slice(0, 12)}; here ${news.digest.slice(0, 12)})`,
+      "copy one file to all servers and restart their agents; options that differ between servers go under " +
+        "individually",
+    ),
+    version === news.version ? fine(server, `it runs the same version of Baton (${version})`) : doubtful(
+      server,
+      FAULT_CODES.differs,
+      `it runs Baton ${version}, and this server runs ${news.version}`,
+      "finish the update: all servers should run the same version",
+    ),
+  ];
+}

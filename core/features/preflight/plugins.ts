@@ -1,0 +1,201 @@
+/**
+ * Runs the preflights of everything that `cluster.yaml` names for this server.
+ *
+ * @module
+ */
+import { everywhere } from "../../plugin/permission.ts";
+import { isTimeout } from "../../base/deadline.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { type Finding, findingOfThrown, findingOfVerdict, unclear } from "../../plugin/finding.ts";
+import type { PreflightParts, PreflightSubject } from "./parts.ts";
+import type { ReportedFinding } from "./report.ts";
+import { recordFindings } from "./witness_holder.ts";
+
+/** The time limit of one check, in milliseconds. */
+const LOOK_MS = 20_000;
+/** Most checks at the same time: EC2 also limits bursts of calls, and heartbeats must not wait for many programs. */
+const AT_ONCE = 4;
+/** Most findings of one check that are kept. */
+const MAX_FINDINGS = 64;
+
+/** One check of one thing. */
+interface Look {
+  name: string;
+  group: string | null;
+  /** In milliseconds. */
+  withinMs: number;
+  work(signal: AbortSignal): Promise<Finding[]>;
+}
+
+/** Runs all of them, a few at a time. */
+export async function pluginFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
+  const [found, records] = await Promise.all([
+    carryOutAll(parts, [...resources(parts), ...monitors(parts), ...votes(parts), ...fences(parts)]),
+    witnessRecordFindings(parts),
+  ]);
+  // A store that does not answer is reported once, not for each group.
+  const isReported = found.some(({ subject, status }) => subject === parts.config.witness?.name && status !== "ok");
+  return [...found, ...records.filter(({ status }) => !isReported || status !== "unknown")];
+}
+
+/** Reads the witness's record of every group, and changes nothing. */
+export function witnessRecordFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
+  const { witness, groups } = parts.config;
+  if (witness === undefined) return Promise.resolve([]);
+  const { name, options } = witness;
+  return carryOutAll(
+    parts,
+    groups.map(({ name: group }) => ({
+      name,
+      group,
+      withinMs: LOOK_MS,
+      work: (signal) => recordFindings(parts, group, parts.context({ name, options, group }, signal)),
+    })),
+  );
+}
+
+async function carryOutAll(parts: PreflightParts, looks: readonly Look[]): Promise<ReportedFinding[]> {
+  const found: ReportedFinding[][] = looks.map(() => []);
+  let next = 0;
+  const worker = async () => {
+    for (let at = next++; at < looks.length; at = next++) found[at] = await carryOut(parts, looks[at]!);
+  };
+  await Promise.all(Array.from({ length: Math.min(AT_ONCE, looks.length) }, worker));
+  return found.flat();
+}
+
+async function carryOut(parts: PreflightParts, { name, group, withinMs, work }: Look): Promise<ReportedFinding[]> {
+  try {
+    const findings: unknown = await parts.bounded(withinMs, work);
+    if (!Array.isArray(findings) || !findings.every(isFinding)) {
+      throw new TypeError("preflight gave no list of findings with a status, a subject and a message");
+    }
+    return findings.slice(0, MAX_FINDINGS).map((finding) => ({ ...finding, group }));
+  } catch (thrown) {
+    const late = isTimeout(thrown);
+    const finding = late
+      ? unclear(name, FAULT_CODES.timeout, `the check did not finish in time: ${thrown.message}`)
+      : findingOfThrown(name, thrown);
+    return [{ ...finding, group }];
+  }
+}
+
+function resources(parts: PreflightParts): Look[] {
+  const groups = parts.config.groups.filter(({ servers }) => servers.includes(parts.server));
+  return groups.flatMap((group) =>
+    group.resources.flatMap(({ name, plugin, options }, index) => {
+      const { preflight } = plugin;
+      if (preflight === undefined) return [];
+      const all = group.resources.map((other) => ({
+        type: other.type,
+        options: { ...other.options.get(parts.server) },
+      }));
+      const subject = { name, options, group: group.name, below: all.slice(0, index), above: all.slice(index + 1) };
+      return [{
+        name,
+        group: group.name,
+        withinMs: LOOK_MS,
+        work: (signal: AbortSignal) => preflight.call(plugin, parts.context(subject, signal)),
+      }];
+    })
+  );
+}
+
+/**
+ * Companions are checked with their resource. Monitors that run only where their target is active would find nothing.
+ */
+function monitors(parts: PreflightParts): Look[] {
+  return parts.config.monitors.flatMap(({ name, plugin, options, companion, timing, timeoutMs, servers }) => {
+    if (companion || (servers !== undefined && !servers.includes(parts.server))) return [];
+    if (!options.has(parts.server)) return [];
+    const subject = { name, options };
+    const { preflight } = plugin;
+    if (preflight === undefined && timing === "active") return [];
+    return [{
+      name,
+      group: null,
+      withinMs: preflight === undefined ? Math.min(LOOK_MS, timeoutMs) : LOOK_MS,
+      work: async (signal: AbortSignal) =>
+        preflight === undefined
+          ? [findingOfVerdict(name, await plugin.check(parts.context(subject, signal)))]
+          : await preflight.call(plugin, parts.context(subject, signal)),
+    }];
+  });
+}
+
+function votes(parts: PreflightParts): Look[] {
+  const { quorum, witness } = parts.config;
+  const tieBreakers = quorum.map(({ name, plugin, options, timeoutMs }): Look => ({
+    name,
+    group: null,
+    withinMs: plugin.preflight === undefined ? timeoutMs : LOOK_MS,
+    work: async (signal) => {
+      const context = parts.context({ name, options }, signal);
+      return plugin.preflight === undefined
+        ? [findingOfVerdict(name, await plugin.probe(context))]
+        : await plugin.preflight(context);
+    },
+  }));
+  if (witness?.plugin.preflight === undefined) return tieBreakers;
+  const { name, options, plugin } = witness;
+  const work = (signal: AbortSignal) => plugin.preflight!(parts.context({ name, options }, signal));
+  return [...tieBreakers, { name, group: null, withinMs: LOOK_MS, work }];
+}
+
+function fences(parts: PreflightParts): Look[] {
+  const { fence, servers } = parts.config;
+  if (fence === undefined) return [];
+  const subject: PreflightSubject = { name: "fence", options: fence.options };
+  const { plugin } = fence;
+  const own: Look[] = plugin.preflight === undefined ? [] : [{
+    name: "fence",
+    group: null,
+    withinMs: LOOK_MS,
+    work: (signal) => plugin.preflight!(parts.context(subject, signal)),
+  }];
+  const others = servers.map(({ name }) => name).filter((name) => name !== parts.server);
+  return [
+    ...own,
+    ...others.map((target): Look => ({
+      name: `fence of ${target}`,
+      group: null,
+      withinMs: LOOK_MS,
+      work: async (signal) => [
+        findingOfVerdict(`fence of ${target}`, await plugin.ready(parts.fenceContext(subject, target, signal))),
+      ],
+    })),
+  ];
+}
+
+function isFinding(value: unknown): value is Finding {
+  const { status, code, subject, message, remedy } = (value ?? {}) as Partial<Finding>;
+  return ["ok", "warning", "error", "unknown"].includes(status ?? "") && (code === null || typeof code === "number") &&
+    [subject, message, remedy].every((text) => typeof text === "string");
+}
+
+/** Returns true when the file uses EC2 on any server. */
+export function usesEc2(config: ClusterConfig): boolean {
+  return allPermissions(config).some(({ action }) => action.startsWith("ec2:"));
+}
+
+/** Returns true when the file uses any service of AWS, such as a bucket for a witness. */
+export function usesAws(config: ClusterConfig): boolean {
+  return allPermissions(config).length > 0;
+}
+
+/** Returns the permissions of all types in the file, for the options of every server. */
+export function allPermissions(config: ClusterConfig) {
+  const { groups, monitors, quorum, witness, fence, aws } = config;
+  const used = [
+    ...groups.flatMap(({ resources }) => resources),
+    ...monitors,
+    ...quorum,
+    ...(witness === undefined ? [] : [witness]),
+    ...(fence === undefined ? [] : [fence]),
+  ];
+  return [
+    ...used.flatMap(({ plugin, options }) => [...options.values()].flatMap((one) => plugin.permissions?.(one) ?? [])),
+    ...aws.watchInstances ? [everywhere("ec2:DescribeInstanceStatus", "watching the other servers")] : [],
+  ];
+}

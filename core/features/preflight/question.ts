@@ -1,0 +1,114 @@
+/**
+ * Declares what the agents tell each other for their preflights: the findings of the latest one, the servers that each
+ * hears, and the time that each has.
+ *
+ * @module
+ */
+import * as z from "zod/mini";
+import { MAX_COUNT } from "../../cluster/numbers.ts";
+import type { HeardPath } from "./peers.ts";
+import type { PreflightReport } from "./report.ts";
+import type { Question } from "../../agent/channel/question.ts";
+import { clockMs, count } from "../../agent/schemas.ts";
+
+/** The state that one agent tells another. */
+export interface PeerState {
+  version: string;
+  digest: string;
+  paths: HeardPath[];
+  /** The report of the latest preflight; null until there was one. */
+  report: PreflightReport | null;
+}
+
+/** An answer, with the difference between the clocks. */
+export interface PeerReply extends PeerState {
+  /** The difference of their wall clock from ours, in milliseconds; positive if it is ahead. */
+  offsetMs: number;
+  uncertaintyMs: number;
+}
+
+/** The number of findings that are sent, and the length of their texts. */
+const MAX_FINDINGS = 300;
+const MAX_TEXT = 600;
+
+const text = z.string().check(z.maxLength(4_096));
+/** A number that `baton explain` takes, or a drop-in's own. */
+const code = z.int().check(z.minimum(-MAX_COUNT), z.maximum(MAX_COUNT));
+const stateSchema: z.ZodMiniType<PeerState> = z.object({
+  version: text,
+  digest: text,
+  paths: z.array(z.object({ server: text, path: count, address: text, silentMs: z.nullable(clockMs) })).check(
+    z.maxLength(1_000),
+  ),
+  report: z.nullable(z.object({
+    server: text,
+    version: text,
+    digest: text,
+    run: count,
+    at: text,
+    elapsedMs: clockMs,
+    findings: z.array(z.object({
+      status: z.enum(["ok", "warning", "error", "unknown"]),
+      code: z.nullable(code),
+      symptom: z.exactOptional(text),
+      subject: text,
+      message: text,
+      remedy: text,
+      group: z.nullable(text),
+      // Absent from a version without it, and from everything but mirrors.
+      volume: z.exactOptional(z.object({ sizeKiB: count, usedKiB: count })),
+    })).check(z.maxLength(1_000)),
+  })),
+});
+
+/** An answer, with the wall clock of the server that gives it. */
+export interface PreflightAnswer {
+  wallMs: number;
+  state: PeerState;
+}
+
+/**
+ * Asks an agent for its latest preflight. With `fresh`, somebody waits for a new one: the other agent begins one, and
+ * answers with the latest.
+ */
+export const preflightQuestion: Question<{ fresh: boolean }, PreflightAnswer> = {
+  name: "preflight",
+  asked: z.object({ fresh: z.boolean() }),
+  answered: z.object({ wallMs: clockMs, state: stateSchema }),
+};
+
+/** Returns the answer to a question, with the present wall clock time. */
+export function preflightAnswer(state: PeerState): PreflightAnswer {
+  return { wallMs: Date.now(), state: shortened(state) };
+}
+
+/**
+ * Asks with `ask`. Resolves with the reason if no answer came. The other clock was read between question and answer;
+ * the comparison assumes the middle of that time.
+ */
+export async function askPreflight(ask: () => Promise<PreflightAnswer>): Promise<PeerReply | string> {
+  const askedMs = performance.now();
+  let answer: PreflightAnswer;
+  try {
+    answer = await ask();
+  } catch (error) {
+    return (error as Error).message;
+  }
+  const tripMs = performance.now() - askedMs;
+  const { wallMs, state } = answer;
+  const offsetMs = Math.round(wallMs - (Date.now() - tripMs / 2));
+  return { ...state, offsetMs, uncertaintyMs: Math.ceil(tripMs / 2) };
+}
+
+/** Cuts a report that is too long. The worst findings stay, because reports are sorted. */
+function shortened(state: PeerState): PeerState {
+  if (state.report === null) return state;
+  const cut = (long: string) => long.length > MAX_TEXT ? `${long.slice(0, MAX_TEXT - 3)}...` : long;
+  const findings = state.report.findings.slice(0, MAX_FINDINGS).map((finding) => ({
+    ...finding,
+    subject: cut(finding.subject),
+    message: cut(finding.message),
+    remedy: cut(finding.remedy),
+  }));
+  return { ...state, report: { ...state.report, findings } };
+}

@@ -1,0 +1,93 @@
+/**
+ * The report of a server's preflight, and what it means for the groups that the server may have to carry.
+ *
+ * @module
+ */
+import { plainValue } from "../../base/plain_text.ts";
+import type { Finding, FindingStatus } from "../../plugin/finding.ts";
+
+/**
+ * A finding, with the group that it concerns: one group, `*` for all of them, or null for none (the cluster as a
+ * whole).
+ */
+export interface ReportedFinding extends Finding {
+  group: string | null;
+}
+
+/** The preflight of one server. */
+export interface PreflightReport {
+  server: string;
+  /** The version of Baton. */
+  version: string;
+  /** The SHA-256 of its cluster.yaml in hex. */
+  digest: string;
+  /** Counts the preflights since the agent started. */
+  run: number;
+  /** The wall clock time at its end, ISO 8601. */
+  at: string;
+  elapsedMs: number;
+  findings: ReportedFinding[];
+}
+
+/** The readiness of a server to take a group; null when there is no report. */
+export interface Readiness {
+  group: string;
+  server: string;
+  ready: boolean | null;
+  /** "ready to take failover1", or what would fail. */
+  message: string;
+}
+
+/** From the worst to the best. */
+const RANK: readonly FindingStatus[] = ["error", "unknown", "warning", "ok"];
+
+/** Returns the worst status of all findings; `ok` when there are none. */
+export function worstOf(findings: readonly Finding[]): FindingStatus {
+  return RANK.find((status) => findings.some((finding) => finding.status === status)) ?? "ok";
+}
+
+/** Returns the findings without duplicates, the worst first. */
+export function sorted<Some extends Finding>(findings: readonly Some[]): Some[] {
+  const seen = new Set<string>();
+  // The text often comes from plugins, AWS and other servers.
+  return findings.map(plainValue)
+    .sort((a, b) => RANK.indexOf(a.status) - RANK.indexOf(b.status))
+    .filter(({ status, subject, message }) => {
+      const text = `${status} ${subject} ${message}`;
+      return seen.has(text) ? false : seen.add(text);
+    });
+}
+
+/** Returns what a server's report means for a group. Does not consider what has happened to the server since. */
+export function readinessOf(group: string, server: string, report: PreflightReport | undefined): Readiness {
+  if (report === undefined) {
+    return { group, server, ready: null, message: `no preflight of ${server} for ${group} is known yet` };
+  }
+  const concerned = troublesOf(report).filter((finding) => finding.group === group || finding.group === "*");
+  const failing = concerned.filter(({ status }) => status === "error");
+  if (failing.length > 0) {
+    const [first] = failing;
+    const more = failing.length > 1 ? ` (and ${failing.length - 1} more)` : "";
+    const number = first!.code === null ? "" : `${first!.code} : `;
+    const message = `${server} would fail to take ${group}: ${first!.subject} (${number}${first!.message})${more}`;
+    return { group, server, ready: false, message };
+  }
+  const unclear = concerned.find(({ status }) => status === "unknown");
+  if (unclear !== undefined) {
+    return {
+      group,
+      server,
+      ready: null,
+      message: `it is not known whether ${server} could take ${group}: ${unclear.subject} (${unclear.message})`,
+    };
+  }
+  return { group, server, ready: true, message: `${server} is ready to take ${group}` };
+}
+
+/** The status asks about each group and server, and a report may have hundreds of findings that are fine. */
+const troubles = new WeakMap<PreflightReport, PreflightReport["findings"]>();
+
+function troublesOf(report: PreflightReport): PreflightReport["findings"] {
+  if (!troubles.has(report)) troubles.set(report, report.findings.filter(({ status }) => status !== "ok"));
+  return troubles.get(report)!;
+}

@@ -1,0 +1,74 @@
+/**
+ * Whether this version of Baton can go on with the files that an agent has written on this server. `baton check --here`
+ * asks the agent that runs for everything else. But that one may be of another version, and this command is how
+ * somebody tries the next one before anything stops.
+ *
+ * @module
+ */
+import { strangeVersionIn } from "../history/store.ts";
+import type { PreflightState } from "./runner.ts";
+import { FrozenDefinitions } from "../../agent/groups/frozen_definitions.ts";
+import { StateError } from "../../agent/state/state_error.ts";
+import { storedState } from "../../agent/state/state_file.ts";
+import { isOn, NO_PIN } from "../../cluster/freeze/pin.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { broken, doubtful, type Finding, unclear } from "../../plugin/finding.ts";
+import { readinessOf, type ReportedFinding, sorted } from "./report.ts";
+import { VERSION } from "../../cli/version.ts";
+
+/** Adds what is wrong with the stored files to the preflight of this server, and the findings about `records`. */
+export async function withStoredFiles(
+  config: ClusterConfig,
+  found: PreflightState,
+  records: readonly ReportedFinding[],
+): Promise<PreflightState> {
+  if (found.own === null) return found;
+  const { server, version, findings } = found.own;
+  const more = [
+    ...records,
+    ...(await stateFindings(config, server, version)).map((finding) => ({ ...finding, group: "*" })),
+    ...historyFindings(config.stateDir, version).map((finding) => ({ ...finding, group: null })),
+  ];
+  if (more.length === 0) return found;
+  const own = { ...found.own, findings: sorted([...findings, ...more]) };
+  const readiness = found.readiness.map((one) => one.server === server ? readinessOf(one.group, server, own) : one);
+  return { ...found, own, readiness };
+}
+
+/** Returns what keeps an agent of this version from going on with the whole state of `server`. */
+export async function stateFindings(config: ClusterConfig, server: string, version: string): Promise<Finding[]> {
+  const { stateDir, cluster } = config;
+  const subject = `state ${stateDir}`;
+  try {
+    const { state, damage } = await storedState(stateDir, { cluster, server });
+    // An agent that starts under a frozen group has to find the same resources.
+    const isFrozen = (group: string) => isOn(state?.pins[group]?.[server] ?? NO_PIN);
+    await new FrozenDefinitions(stateDir, server).check(config, isFrozen);
+    const remedy = "an agent would set the file aside, and ask the other servers for what it may have forgotten";
+    return damage.map((problem) => doubtful(subject, FAULT_CODES.stateFolder, problem, remedy));
+  } catch (thrown) {
+    if (!(thrown instanceof StateError)) return unread(subject, thrown, version);
+    return [broken(subject, FAULT_CODES.stateFolder, thrown.what, thrown.remedy)];
+  }
+}
+
+/** An agent works without its history. */
+function historyFindings(stateDir: string, version: string): Finding[] {
+  const subject = `history ${stateDir}`;
+  try {
+    const strange = strangeVersionIn(stateDir);
+    if (strange === undefined) return [];
+    const remedy = "this version would write no history before somebody has moved the file away";
+    return [doubtful(subject, FAULT_CODES.stateFolder, strange, remedy)];
+  } catch (thrown) {
+    return unread(subject, thrown, version);
+  }
+}
+
+/** `version` has made the preflight. If it is this one, it goes on with its own files. */
+function unread(subject: string, thrown: unknown, version: string): Finding[] {
+  if (thrown instanceof Deno.errors.PermissionDenied && version === VERSION) return [];
+  const message = `whether this version can go on with it is not known: ${(thrown as Error).message}`;
+  return [unclear(subject, FAULT_CODES.stateFolder, message, "repeat the command with the account of the agent")];
+}

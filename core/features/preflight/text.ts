@@ -1,0 +1,64 @@
+/**
+ * Formats the results of preflights as text.
+ *
+ * @module
+ */
+import { measured } from "../../base/durations.ts";
+import { localTime } from "../../base/local_time.ts";
+import { numbered, shownCode } from "../../cluster/numbered.ts";
+import type { FindingStatus } from "../../plugin/finding.ts";
+import { type PreflightReport, type Readiness, type ReportedFinding, worstOf } from "./report.ts";
+import type { Style } from "../../cli/style.ts";
+import { folded } from "../../cli/wrapped.ts";
+
+/** A report that is older than this was not made for the current request. In milliseconds. */
+const CACHED_MS = 2_000;
+/** The column after the status, where the text begins. */
+const HANG = 11;
+
+/**
+ * Returns a line with the totals, and one text for each finding, the worst first. `nowMs` is the wall clock time; an
+ * older report shows its age.
+ */
+export function renderReport(report: PreflightReport, style: Style, nowMs = Date.now()): string[] {
+  const { server, findings, elapsedMs, at } = report;
+  const count = (status: FindingStatus) => findings.filter((finding) => finding.status === status).length;
+  const sum = (["error", "unknown", "warning", "ok"] as const).filter((status) => count(status) > 0)
+    .map((status) => `${count(status)} ${status}`).join(", ");
+  const ageMs = nowMs - Date.parse(at);
+  const aged = ageMs < CACHED_MS ? "" : `; ${measured(ageMs)} ago`;
+  return [
+    `${style.bold(server)}: ${sum || "nothing to look at"} (${localTime(at)}, took ${measured(elapsedMs)}${aged})`,
+    ...findings.map((finding) => folded(renderFinding(finding, style), HANG)),
+  ];
+}
+
+/** Returns the parts of a finding: status, number for `baton explain`, subject, message, remedy. */
+function renderFinding({ status, code, subject, message, remedy }: ReportedFinding, style: Style): string {
+  const shown = shownCode(status, code);
+  const said = `${message}${remedy === "" ? "" : `; ${remedy}`}`;
+  return `  ${colour(status, style)(status.padEnd(8))} ${subject}: ${
+    shown === undefined ? said : numbered(shown, said)
+  }`;
+}
+
+/** Returns a text for each server and group: whether the server is ready to take the group. */
+export function renderReadiness(readiness: readonly Readiness[], style: Style): string[] {
+  return readiness.map(({ ready, message }) => {
+    const show = ready === null ? style.warn : ready ? style.good : style.bad;
+    return folded(`  ${show((ready === null ? "unknown" : ready ? "ready" : "fails").padEnd(8))} ${message}`, HANG);
+  });
+}
+
+/**
+ * Returns 0 when everything is ok, 1 when something may cause trouble or could not be found out, 2 when something would
+ * fail.
+ */
+export function exitStatus(reports: readonly PreflightReport[]): 0 | 1 | 2 {
+  const worst = worstOf(reports.flatMap(({ findings }) => findings));
+  return worst === "ok" ? 0 : worst === "error" ? 2 : 1;
+}
+
+function colour(status: FindingStatus, style: Style): (text: string) => string {
+  return status === "ok" ? style.good : status === "error" ? style.bad : style.warn;
+}

@@ -1,0 +1,151 @@
+/**
+ * Checks the systemd unit of the agent: what systemd kills together with the agent, when it kills, and whether it
+ * restarts an agent that has ended. The final action `stop-service` is meant to last until somebody has looked. An
+ * agent that systemd restarts within seconds would bring back what it has just taken down, again and again.
+ *
+ * @module
+ */
+import { duration } from "../../base/durations.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
+import type { PreflightParts } from "./parts.ts";
+
+/** The unit that is checked when no agent runs; the name of the example. */
+const USUAL_UNIT = "baton.service";
+/** A folder that exists when systemd manages the machine. */
+const SYSTEMD = "/run/systemd/system";
+/** The time limit for questions to systemd, in milliseconds. */
+const ASK_MS = 5_000;
+
+/** The exit status of an agent after a final action, as in `baton run --help`. */
+const FINAL_ACTION = "3";
+/** The values of `Restart=` that restart an agent that has failed. */
+const RESTARTS = ["always", "on-failure"];
+
+const PROPERTIES = [
+  "LoadState",
+  "User",
+  "KillMode",
+  "OOMPolicy",
+  "TimeoutStopUSec",
+  "RuntimeMaxUSec",
+  "Restart",
+  "RestartPreventExitStatus",
+] as const;
+
+/** The properties of a unit, as systemd shows them. */
+export type UnitProperties = Readonly<Partial<Record<(typeof PROPERTIES)[number], string>>>;
+
+/** Checks the unit of this agent. Returns nothing when systemd does not manage the machine. */
+export async function unitFindings(
+  { config, os, bounded }: Pick<PreflightParts, "config" | "os" | "bounded">,
+  systemd = SYSTEMD,
+): Promise<Finding[]> {
+  if (os.name !== "linux" || !await Deno.stat(systemd).then(() => true, () => false)) return [];
+  const unit = await os.ownService?.() ?? USUAL_UNIT;
+  try {
+    const { status, stdout, stderr } = await bounded(
+      ASK_MS,
+      (signal) => os.exec(["systemctl", "show", unit, `--property=${PROPERTIES.join(",")}`], { signal }),
+    );
+    if (status !== 0) throw new Error(stderr.trim().split("\n").at(-1) || `systemctl ended with status ${status}`);
+    const longestMs = Math.max(
+      0,
+      ...config.groups.map(({ resources }) => resources.reduce((sum, one) => sum + one.deactivateTimeoutMs, 0)),
+    );
+    return judgedUnit(unit, propertiesIn(stdout), longestMs);
+  } catch (error) {
+    return [
+      unclear(unit, FAULT_CODES.unit, `the settings of systemd can't be found out (${(error as Error).message})`),
+    ];
+  }
+}
+
+/** Returns what is wrong with a unit. `longestMs` is the longest time that a group may take to stop. */
+export function judgedUnit(unit: string, properties: UnitProperties, longestMs: number): Finding[] {
+  if (properties.LoadState !== "loaded") return [];
+  const { User: user, KillMode: kill, OOMPolicy: oom, TimeoutStopUSec: stop, RuntimeMaxUSec: most } = properties;
+  const wrong: Finding[] = [];
+  const says = (line: string, message: string, right: string) =>
+    wrong.push(doubtful(unit, FAULT_CODES.unit, `${line}: ${message}`, `${right} in ${unit}; systemctl daemon-reload`));
+  if (kill === "control-group" || kill === "mixed") {
+    says(
+      `KillMode=${kill}`,
+      kill === "mixed"
+        ? "systemd kills the processes that start scripts have left running whenever the agent ends"
+        : "a stop of the agent also kills the stop scripts that it runs for its groups",
+      "KillMode=process",
+    );
+  }
+  if (oom === "stop" || oom === "kill") {
+    says(
+      `OOMPolicy=${oom}`,
+      oom === "kill"
+        ? "when a program of a group uses up the memory, the kernel kills the agent and everything that it runs"
+        : "when a program of a group uses up the memory, systemd stops the agent and all its groups",
+      "OOMPolicy=continue",
+    );
+  }
+  const stopMs = spanMs(stop);
+  if (stopMs !== undefined && stopMs < longestMs) {
+    says(
+      `TimeoutStopSec=${stop}`,
+      `a group may take ${duration(longestMs)} to stop, but systemd kills the agent before that`,
+      `TimeoutStopSec=${Math.ceil(longestMs / 1_000) + 60}`,
+    );
+  }
+  if (most !== undefined && spanMs(most) !== undefined) {
+    says(
+      `RuntimeMaxSec=${most}`,
+      "systemd ends the agent after that time, even when nothing is wrong",
+      "RuntimeMaxSec=infinity",
+    );
+  }
+  const { Restart: restart = "", RestartPreventExitStatus: prevents = "" } = properties;
+  if (RESTARTS.includes(restart) && !prevents.split(/\s+/).includes(FINAL_ACTION)) {
+    says(
+      `Restart=${restart}`,
+      `after the final action stop-service (exit status ${FINAL_ACTION}) systemd restarts the agent at once, ` +
+        "again and again",
+      `RestartPreventExitStatus=${FINAL_ACTION}`,
+    );
+  }
+  if (user !== undefined && user !== "" && user !== "root") {
+    says(
+      `User=${user}`,
+      "the dead man's switch can't leave the cgroup of the service: systemctl kill ends both at once, and the " +
+        "groups stay up here while another server takes them over",
+      "User=root",
+    );
+  }
+  return wrong.length > 0
+    ? wrong
+    : [fine(unit, "systemd ends only the agent, gives it time to stop, and leaves it down after a final action")];
+}
+
+function propertiesIn(text: string): UnitProperties {
+  return Object.fromEntries(
+    text.split("\n").flatMap((line) => {
+      const at = line.indexOf("=");
+      return at < 0 ? [] : [[line.slice(0, at), line.slice(at + 1)]];
+    }),
+  );
+}
+
+const UNITS_MS: Readonly<Record<string, number>> = {
+  us: 0.001,
+  ms: 1,
+  s: 1_000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  w: 604_800_000,
+};
+
+/** Parses a time span as systemd prints it (`1min 30s`). Returns undefined when it is infinite or not understood. */
+function spanMs(text: string | undefined): number | undefined {
+  const parts = [...(text ?? "").matchAll(/([\d.]+)([a-z]+)/g)].map(([, count, unit = ""]) =>
+    Number(count) * UNITS_MS[unit]!
+  );
+  return parts.length === 0 || parts.some((part) => !Number.isFinite(part)) ? undefined : parts.reduce((a, b) => a + b);
+}

@@ -1,0 +1,58 @@
+/**
+ * `baton report`.
+ *
+ * @module
+ */
+import { type Command, WorkError } from "../../cli/command.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { CONFIG_HELP, JSON_HELP, readOptions, URL_HELP } from "../../cli/options.ts";
+import { printResult } from "../../cli/result.ts";
+import { writePrivate } from "../../base/private_files.ts";
+
+/** The command. */
+export const report: Command = {
+  help: `baton report [--since TIME] [--out FILE] [-c FILE [--url URL]] [--json]
+
+Writes a text file for somebody who helps you: cluster.yaml without secrets and
+comments, the status as each server sees it, a preflight of all servers, the
+latest failover, the journals and histories of all servers, the paths between
+them, versions, and the network of this server. Nothing is sent anywhere. Read
+the file before you pass it on: it has names and addresses.
+
+  --since TIME       start of the journals: 2h (ago), 14:12 or 2026-01-31T14:12;
+                     default: a day ago
+  --out FILE         default: baton-report-CLUSTER-TIME.txt in this folder
+${CONFIG_HELP}
+${URL_HELP}
+${JSON_HELP}
+
+What can't be had, for example because no agent runs here, is named in the file.
+
+Exit status: 0 success, 1 the file can't be written.`,
+  options: { string: ["config", "url", "since", "out"] },
+
+  async run(argv) {
+    const options = readOptions("report", argv, report.options);
+    // An agent does not need this.
+    const { collect } = await import("./sections.ts");
+    const { cluster, sections } = await collect(options);
+    const time = new Date().toISOString().replace(/[-:]|\..*/g, "");
+    const path = options.string("out") ?? `baton-report-${cluster}-${time}.txt`;
+    const contents = sections.map(({ title, text }) => `- ${title} (${text.split("\n").length} lines)`);
+    const text = [
+      `Report of the cluster ${cluster}, made by baton report at ${new Date().toISOString()}`,
+      "",
+      ...contents,
+      ...sections.flatMap(({ title, text }) => ["", `== ${title}`, "", text.trimEnd()]),
+      "",
+    ].join("\n");
+    try {
+      await writePrivate(path, text, { createNew: true });
+    } catch (error) {
+      throw new WorkError(`${path} can't be written: ${(error as Error).message}`, FAULT_CODES.output);
+    }
+    const data = sections.map(({ title, text }) => ({ title, lines: text.split("\n").length }));
+    printResult(options, { file: path, sections: data }, () => [`${path} has:`, ...contents].join("\n"));
+    return 0;
+  },
+};

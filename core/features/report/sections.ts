@@ -1,0 +1,139 @@
+/**
+ * Collects what `baton report` writes.
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import type { JoinedHistory } from "../history/joined_history.ts";
+import type { AllStatuses } from "../../agent/statuses.ts";
+import { secretOptions } from "../../config/key_changes.ts";
+import { withoutSecrets } from "../../config/without_secrets.ts";
+import { createOs } from "../../os/mod.ts";
+import { AgentClient, type Status } from "../../cli/agent_client.ts";
+import { configPath, openConfig } from "../../cli/config_file.ts";
+import { ALL_RECORDS, historyOf } from "../history/client.ts";
+import { journalText } from "../history/journal_lines.ts";
+import { timeOption } from "../history/time_option.ts";
+import { renderTold, storyOf } from "../history/why_text.ts";
+import type { Options } from "../../cli/options.ts";
+import { networkText, pathsText } from "./network.ts";
+import { preflightAll } from "../preflight/command.ts";
+import { renderReadiness, renderReport as renderPreflight } from "../preflight/text.ts";
+import { renderDetails } from "../../cli/status/details.ts";
+import { reportOf } from "../../http/status_report.ts";
+import { renderReport } from "../../cli/status/text.ts";
+import { styleFor } from "../../cli/style.ts";
+import { versionText } from "../../cli/version.ts";
+
+/** A part of the report. */
+export interface Section {
+  title: string;
+  text: string;
+}
+
+/** A file has no colours. */
+const style = styleFor(false);
+/** The start of the journals, if none is given. */
+const SINCE = "1d";
+
+/** Returns the sections and the name of the cluster. */
+export async function collect(options: Options): Promise<{ cluster: string; sections: Section[] }> {
+  const since = timeOption("since", options.string("since") ?? SINCE);
+  const path = await configPath(options.string("config"));
+  let found: Promise<AgentClient> | undefined;
+  // A broken file is a reason for a report. What the search has to say about it is said once.
+  const client = () => found ??= AgentClient.find(options);
+  // Several sections need them, and the other servers are asked once.
+  let statuses: Promise<AllStatuses> | undefined;
+  const all = () => statuses ??= client().then(allStatuses);
+  let records: Promise<JoinedHistory> | undefined;
+  const history = () => records ??= client().then((agent) => historyOf(agent, { limit: ALL_RECORDS, fromMs: since }));
+  let cluster = "unknown";
+  const works: [string, () => Promise<string>][] = [
+    ["Versions", async () => `${versionText()}\n${await system()}`],
+    ["cluster.yaml without secrets and comments", async () => {
+      const config = await openConfig(path);
+      cluster = config.cluster;
+      return withoutSecrets(await readFile(path, "utf8"), secretOptions(config));
+    }],
+    ["Status", async () => {
+      const status = await (await client()).status();
+      cluster = status.cluster;
+      return statusText(status);
+    }],
+    ["Status as the other servers see it", async () => {
+      const { server: me, statuses, missing } = await all();
+      const others = Object.entries(statuses).filter(([server]) => server !== me);
+      return [
+        ...missing.map(({ server, why }) => `${server} did not answer: ${why}.`),
+        ...others.map(([server, status]) => `-- ${server}\n\n${foreignText(status)}`),
+      ].join("\n\n");
+    }],
+    ["Status of all servers as data", async () => JSON.stringify((await all()).statuses)],
+    ["Preflight of all servers", async () => {
+      const { own, peers, readiness } = await preflightAll(await openConfig(path), options);
+      const reports = [...(own ? [own] : []), ...Object.values(peers)];
+      return [...reports.flatMap((each) => renderPreflight(each, style)), ...renderReadiness(readiness, style)].join(
+        "\n",
+      );
+    }],
+    ["The latest change of a group", async () => {
+      const agent = await client();
+      const told = await storyOf(agent, {});
+      return renderTold(told, told.missing, undefined, style, told.present);
+    }],
+    ["Journals of all servers", async () => {
+      const { missing } = await history();
+      const lost = missing.map(({ server, why }) => `The journal of ${server} is missing: ${why}.`);
+      return [...lost, ...journalText(await history())].join("\n");
+    }],
+    [
+      "History of all servers as data: orders, outcomes, clocks",
+      async () => (await history()).records.map((record) => JSON.stringify(record)).join("\n"),
+    ],
+    ["Paths between the servers", async () => pathsText(await all())],
+    ["Network of this server", async () => await networkText(await createOs())],
+  ];
+  const sections: Section[] = [];
+  for (const [title, work] of works) {
+    // A report is made when something is broken: what fails is part of it.
+    const text = await work().catch((error: Error) => `not available: ${error.message}`);
+    sections.push({ title, text });
+  }
+  return { cluster, sections };
+}
+
+/** Returns what each server sees; of those that the agent does not ask, why. */
+async function allStatuses(agent: AgentClient): Promise<AllStatuses> {
+  try {
+    return await agent.statuses();
+  } catch (thrown) {
+    const own = await agent.status();
+    const others = own.view.servers.filter(({ name }) => name !== own.server);
+    const missing = others.map(({ name }) => ({ server: name, why: (thrown as Error).message }));
+    return { server: own.server, statuses: { [own.server]: own }, missing };
+  }
+}
+
+function statusText(status: Status): string {
+  return renderReport(reportOf(status, Date.now()), style, renderDetails(status, style)).join("\n");
+}
+
+/** Returns the same of another server, which may run another version. */
+function foreignText(status: Status): string {
+  try {
+    return statusText(status);
+  } catch {
+    return `Its version of Baton (${status.version}) has another status. See the data below.`;
+  }
+}
+
+async function system(): Promise<string> {
+  const release = await readFile("/etc/os-release", "utf8").catch(() => "");
+  const name = /^PRETTY_NAME="?([^"\n]*)/m.exec(release)?.[1] ?? Deno.build.os;
+  const { total, available } = Deno.systemMemoryInfo();
+  const gb = (bytes: number) => (bytes / 1e9).toFixed(1);
+  return `${name}, kernel ${Deno.osRelease()}, ${navigator.hardwareConcurrency} processors, load ${
+    Deno.loadavg().map((load) => load.toFixed(1)).join(" ")
+  }, ${gb(available)} of ${gb(total)} GB memory available, up ${Math.round(Deno.osUptime() / 3_600)} h`;
+}

@@ -1,0 +1,124 @@
+/**
+ * The file that somebody edits with `baton setup`. It is checked, compared and applied by the same code as any other.
+ *
+ * @module
+ */
+import { dirname, join } from "node:path";
+import { writePrivate } from "../../base/private_files.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { keyChangeLine, keyChanges, secretOptions } from "../../config/key_changes.ts";
+import { ConfigError } from "../../config/problem.ts";
+import type { Note, Review } from "./routes.ts";
+import { apply } from "../apply/command.ts";
+import { describeChange } from "../apply/change_text.ts";
+import { WorkError } from "../../cli/command.ts";
+import { openConfig } from "../../cli/config_file.ts";
+import { writeCluster } from "./init/write.ts";
+import type { Options } from "../../cli/options.ts";
+import { preflightAlone } from "../preflight/command.ts";
+import { trustFile } from "../../cli/trust.ts";
+import { editedText } from "../../config/edited_text.ts";
+
+/** A file, as it was when the command began. */
+export class Draft {
+  private constructor(readonly path: string, readonly base: string | null, private readonly options: Options) {}
+
+  static async open(path: string, options: Options): Promise<Draft> {
+    const base = await textIfThere(path);
+    // The preflight only sees a copy of it.
+    if (base !== null) await trustFile(path);
+    return new Draft(path, base, options);
+  }
+
+  /** Returns the file for the values, with its mistakes or its changes. */
+  review(values: unknown): Promise<Review> {
+    return this.#tried(values, async (trial, text) => {
+      try {
+        const config = await openConfig(trial);
+        const notes = config.warnings.map(noteOfWarning);
+        return { text, valid: true, notes, changes: await this.#changes(config, text) };
+      } catch (thrown) {
+        if (!(thrown instanceof ConfigError)) throw thrown;
+        const notes = thrown.problems.map(({ keyPath, message }): Note => ({ keyPath, status: "error", message }));
+        return { text, valid: false, notes, changes: [] };
+      }
+    });
+  }
+
+  /** Returns the findings of `baton check --here`, each at the key that it is about. */
+  preflight(values: unknown): Promise<Note[]> {
+    return this.#tried(values, async (trial) => {
+      const places = placesIn(await openConfig(trial));
+      const { own } = await preflightAlone(trial, this.options);
+      // A new cluster gets its key together with its file.
+      return own!.findings.filter(({ subject }) => this.base !== null || !subject.startsWith("key ")).map((finding) => {
+        const { subject, status, message, remedy } = finding;
+        const keyPath = places.get(subject.split(" ")[0]!) ?? "";
+        return { keyPath, status, message: `${keyPath ? "" : `${subject}: `}${message}${remedy && `; ${remedy}`}` };
+      });
+    });
+  }
+
+  /** Writes a new file with its key, or applies a changed one. Returns what was done, and what is next. */
+  async finish(values: unknown, mayRestart: boolean): Promise<string> {
+    const { path, base, options } = this;
+    if (base === null) {
+      const { key } = await writeCluster(path, editedText("", values), openConfig, true);
+      return `${path} is written. Copy it and ${key} to each server. There type baton check --here, then baton install.`;
+    }
+    if (await textIfThere(path) !== base) {
+      throw new WorkError(`${path} has changed meanwhile, and nothing was applied; start baton setup again`);
+    }
+    const url = options.string("url");
+    const more = [...url === undefined ? [] : ["--url", url], ...mayRestart ? ["--allow-restart"] : []];
+    await this.#tried(values, (trial) => apply.run([trial, "-c", path, "--wait", "0", ...more]));
+    return "The servers have the new file, and take it up now. baton status shows how far they are.";
+  }
+
+  async #changes(after: ClusterConfig, text: string): Promise<string[]> {
+    if (this.base === null) return [];
+    // The former file may be what is to be repaired.
+    const before = await openConfig(this.path).catch(() => undefined);
+    const keys = keyChanges(this.base, text, secretOptions(after, before ?? after)).map(keyChangeLine);
+    return before === undefined || keys.length === 0 ? keys : [...keys, describeChange(before, after)];
+  }
+
+  /** Paths and drop-ins are found beside a file, so the trial lies beside the real one. */
+  async #tried<Result>(values: unknown, work: (trial: string, text: string) => Promise<Result>): Promise<Result> {
+    const text = editedText(this.base ?? "", values);
+    const trial = join(dirname(this.path), `setup-${crypto.randomUUID().slice(0, 8)}.trial`);
+    await writePrivate(trial, text, { createNew: true });
+    try {
+      return await work(trial, text);
+    } finally {
+      await Deno.remove(trial);
+    }
+  }
+}
+
+async function textIfThere(path: string): Promise<string | null> {
+  try {
+    return await Deno.readTextFile(path);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return null;
+    throw new WorkError(`${path} can't be read (${(error as Error).message}); type the command as its owner`);
+  }
+}
+
+/** A warning begins with its key. */
+function noteOfWarning(warning: string): Note {
+  const [, keyPath = "", message = warning] = /^(\S+): (.*)$/s.exec(warning) ?? [];
+  return { keyPath, status: "warning", message };
+}
+
+/** Returns the key of each thing that a finding can be about, by its name. */
+function placesIn({ groups, monitors, quorum, witness }: ClusterConfig): Map<string, string> {
+  return new Map([
+    ["fence", "fence"],
+    ...[...quorum, ...witness ? [witness] : []].map(({ name }) => [name, `quorum.${name}`] as const),
+    ...monitors.map(({ name }) => [name, `monitors.${name}`] as const),
+    ...groups.flatMap((group) =>
+      group.resources.map(({ name }) => [name, `groups.${group.name}.resources.${name}`] as const)
+    ),
+  ]);
+}

@@ -1,0 +1,158 @@
+/**
+ * `baton init`: writes a cluster.yaml for the resources of an AWS account.
+ *
+ * @module
+ */
+import { given } from "../../base/defined.ts";
+import { readAccount } from "../../aws/account.ts";
+import { Ec2Sdk } from "../../aws/ec2_sdk.ts";
+import { createImds } from "../../aws/imds_client.ts";
+import { Fault } from "../../base/fault.ts";
+import { type Command, printMessage, UsageError } from "../../cli/command.ts";
+import { openConfig } from "../../cli/config_file.ts";
+import { fileText } from "./init/file_text.ts";
+import { LinePrompter, OptionPrompter, type Prompter } from "./init/prompter.ts";
+import { askPlan } from "./init/questions.ts";
+import { Survey } from "./init/survey.ts";
+import type { InitPlan } from "./init/plan.ts";
+import { refuseExisting, writeCluster, type Written } from "./init/write.ts";
+import { type Options, readOptions } from "../../cli/options.ts";
+import { printResult, printStep } from "../../cli/result.ts";
+import { Waiting } from "../../cli/waiting.ts";
+import { warningLines } from "../../cli/warning_lines.ts";
+import { scriptData, stackCommands } from "./witness_stack.ts";
+import { folded } from "../../cli/wrapped.ts";
+
+/** Options that answer a question. */
+const ANSWERS = [
+  "topology",
+  "name",
+  "vpc",
+  "servers",
+  "timing",
+  "interconnect",
+  "quorum",
+  "bucket",
+  "group",
+  "mirror",
+  "ip",
+  "final-action",
+] as const;
+
+/** The time limit for reading the account, in milliseconds. */
+const ACCOUNT_MS = 60_000;
+/** The time limit of one call, also on a slow connection. In milliseconds. */
+const CALL_MS = 20_000;
+/** The time limit for asking this machine for its instance id, in milliseconds. */
+const IMDS_MS = 3_000;
+
+/** The command. */
+export const init: Command = {
+  help: `baton init [--topology vip|eip] [--out FILE] [--yes] [...] [--json]
+
+Reads your AWS account (VPCs, subnets, route tables, instances, Elastic IPs) and
+changes nothing there. It asks for what it can't find, and writes a commented
+cluster.yaml with the key of the cluster, baton.key, beside it. With --yes, or
+without a terminal, it asks nothing: it takes the options and its own
+suggestions, and names the first option that is missing.
+
+  --topology vip|eip      clients in the VPC (vip), or on the Internet (eip)
+  --name NAME             name of the cluster
+  --vpc VPC               VPC of the servers
+  --servers A,B           names or ids of the instances, preferred one first;
+                          NAME=i-... gives a server another name
+  --timing WORD           fast, standard or relaxed
+  --interconnect IP,IP    addresses for heartbeats, in the order of the servers
+  --quorum HOW            s3: a witness, the default for an even number of
+                          servers. Weaker: ping:IP,IP (NAT instances) or tcp
+                          (port 443 of the regional endpoint). Or none
+  --bucket NAME           bucket of the witness; default: a new name. init does
+                          not create it, but prints the command that does
+  --group NAME            name of the failover group
+  --mirror VOLUME,VOLUME  an empty EBS volume of each server, for data that a
+                          mirror disk keeps the same; default: none
+  --ip ADDRESS            the virtual address; or the Elastic IP, by its address
+                          or its allocation id
+  --final-action ACTION   for a server that can't reach beyond its subnet; only
+                          with ping
+  --region REGION         default: the region of the SDK, on EC2 of the instance
+  --out FILE              default: cluster.yaml
+  --yes                   ask nothing
+  --json                  print the result as JSON
+
+Exit status: 0 success, 1 failure, 2 an answer is missing or wrong.`,
+  options: { string: [...ANSWERS, "region", "out"], boolean: ["yes"] },
+
+  async run(argv) {
+    const options = readOptions("init", argv, init.options);
+    const path = options.string("out") ?? "cluster.yaml";
+    await refuseExisting(path);
+    const waiting = new Waiting(options.boolean("json"));
+    const survey = await waiting.for("your AWS account", () => look(options));
+    const option = (name: string) => options.string(name);
+    const lines = Deno.stdin.isTerminal() && !options.boolean("yes")
+      ? new LinePrompter(option, Deno.stdin.readable)
+      : undefined;
+    const prompter: Prompter = lines ?? new OptionPrompter(option);
+    const plan = await askPlan(prompter, survey, lines ? printMessage : () => {}).finally(() => lines?.close());
+    const text = fileText(plan);
+    const written = await writeCluster(path, text, openConfig);
+    tellResult(options, written, text, plan);
+    return 0;
+  },
+};
+
+/** Reads the account, and finds out which of its instances this machine is. */
+async function look(options: Options): Promise<Survey> {
+  const region = options.string("region");
+  const sdk = new Ec2Sdk({ callTimeoutMs: CALL_MS, ...given({ region }) });
+  try {
+    const own = createImds().instanceId({ signal: AbortSignal.timeout(IMDS_MS) }).catch(() => undefined);
+    const account = await readAccount(sdk, { signal: AbortSignal.timeout(ACCOUNT_MS) });
+    return new Survey(account, await own);
+  } catch (error) {
+    // The original message refers to a cluster.yaml, which does not exist yet.
+    if (error instanceof Fault && error.symptom === "region-unknown") {
+      throw new UsageError("the region is not known; give --region");
+    }
+    throw error;
+  } finally {
+    sdk.close();
+  }
+}
+
+function tellResult(
+  options: Options,
+  { file, key, keptKey, config }: Written,
+  text: string,
+  { remarks, servers, cluster, witness }: InitPlan,
+): void {
+  const warnings = [...warningLines(file, text, config.warnings), ...remarks];
+  printStep(options, `${file} is written; ${keptKey ? `the existing key ${key} was kept` : `its new key is ${key}`}.`);
+  for (const line of warnings) printMessage(`warning: ${line}`);
+  const names = servers.map(({ name }) => name).join(", ");
+  const commands = witness === undefined ? [] : stackCommands(file, cluster, witness);
+  const store = witness === undefined ? [] : [
+    "",
+    "The witness needs a bucket, an endpoint in the VPC (it needs no NAT) and a",
+    "policy. Nothing is created yet; these commands create them:",
+    ...commands,
+  ];
+  printResult(options, { file, key, keptKey, warnings, ...scriptData(commands) }, () =>
+    [
+      ...store,
+      "",
+      "Next:",
+      ...step(`baton check ${file}`, "shows what the file promises, with all times"),
+      ...step(`baton iam-policy -c ${file}`, "prints the policy for the servers' role"),
+      folded(`  copy ${file} and ${key} to ${names}; chmod 600 the key`),
+      ...step("baton check --here", "on each server: is it ready for a failover?"),
+      ...step("baton run", "on each server, started by its service manager"),
+    ].join("\n"));
+}
+
+/** Returns a command and what it does: on one line if both fit. */
+function step(command: string, does: string): string[] {
+  const line = `  ${command.padEnd(30)}  ${does}`;
+  return line.length <= 80 ? [line] : [`  ${command}`, `      ${does}`];
+}

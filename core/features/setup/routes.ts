@@ -1,0 +1,70 @@
+/**
+ * The requests of the page of `baton setup`, and their answers.
+ *
+ * @module
+ */
+import { Hono } from "hono";
+import { hashOf } from "../../http/tokens.ts";
+import { fileAnswer } from "../../http/console/files.ts";
+
+/** The beginning. */
+export interface SetupStart {
+  /** The JSON Schema of `cluster.yaml`. */
+  schema: unknown;
+  path: string;
+  /** True if the file does not exist yet. */
+  isNew: boolean;
+  values: unknown;
+}
+
+/** A remark about a key. `keyPath`: its keys with dots between them; empty for the file as a whole. */
+export interface Note {
+  keyPath: string;
+  status: "ok" | "warning" | "error" | "unknown";
+  message: string;
+}
+
+/** The file that follows from the forms. */
+export interface Review {
+  text: string;
+  valid: boolean;
+  notes: Note[];
+  /** The lines of `baton diff`; none for a new file. */
+  changes: string[];
+}
+
+/** The command's side of the page. */
+export interface SetupParts {
+  draft: {
+    review(values: unknown): Promise<Review>;
+    preflight(values: unknown): Promise<Note[]>;
+    finish(values: unknown, mayRestart: boolean): Promise<string>;
+  };
+  start: SetupStart;
+  /** Each request but those for files has to show it. */
+  secret: string;
+  finished(said: string): void;
+  wordsOf(thrown: unknown): string;
+}
+
+/** Returns the routes. */
+export function setupRoutes({ draft, start, secret, finished, wordsOf }: SetupParts): Hono {
+  const app = new Hono();
+  app.get("/setup", ({ req }) => fileAnswer("index.html", req.raw.headers)!);
+  app.get("/console/:name", (asked) => fileAnswer(asked.req.param("name"), asked.req.raw.headers) ?? asked.notFound());
+  app.post("/setup/*", async (asked, next) => {
+    if (hashOf(asked.req.header("Baton-Proof") ?? "") === hashOf(secret)) return await next();
+    return asked.json({ error: "Open the whole address that baton setup has printed." }, 401);
+  });
+  app.post("/setup/start", (asked) => asked.json(start as object));
+  app.post("/setup/review", async (asked) => asked.json(await draft.review((await asked.req.json()).values)));
+  app.post("/setup/preflight", async (asked) => asked.json(await draft.preflight((await asked.req.json()).values)));
+  app.post("/setup/finish", async (asked) => {
+    const { values, mayRestart } = await asked.req.json();
+    const said = await draft.finish(values, mayRestart === true);
+    finished(said);
+    return asked.json(said);
+  });
+  app.onError((thrown, asked) => asked.json({ error: wordsOf(thrown) }, 409));
+  return app;
+}

@@ -1,0 +1,160 @@
+/**
+ * `baton witness`: writes a cluster.yaml with a sound vote instead of a weak one, or of none.
+ *
+ * @module
+ */
+import { given } from "../../base/defined.ts";
+import { dirname, join } from "node:path";
+import type { ClusterConfig } from "../../config/config.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { type Command, UsageError, WorkError } from "../../cli/command.ts";
+import { configPath, openConfig } from "../../cli/config_file.ts";
+import { bucketNameProblem, newBucketName } from "./init/bucket_name.ts";
+import { refuseExisting } from "./init/write.ts";
+import { CONFIG_HELP, JSON_HELP, readOptions } from "../../cli/options.ts";
+import { printResult } from "../../cli/result.ts";
+import { scriptData, stackCommands, type StackPlace } from "./witness_stack.ts";
+import { folded } from "../../cli/wrapped.ts";
+import { withVote, witnessLines } from "../../config/vote_text.ts";
+
+/** The command. */
+export const witness: Command = {
+  help: `baton witness [-c FILE] [--bucket NAME] [--out FILE] [--json]
+
+Writes a copy of the file in which an S3 witness replaces the tie-breakers, or
+is added where there was no further vote. It also prints what the witness needs
+in AWS, and how a running cluster takes up the new file. It changes nothing else
+and creates nothing in AWS.
+
+With two servers and a tie-breaker, both sides of a network partition may reach
+the tie-breaker, and then both carry the group. Only one side can have the vote
+of a witness.
+
+${CONFIG_HELP}
+  --bucket NAME      the bucket, which several clusters may share; default: a
+                     new name that contains the name of the cluster
+  --out FILE         default: FILE.witness.yaml beside it
+${JSON_HELP}
+
+Exit status: 0 success, 1 failure, 2 usage error.`,
+  options: { string: ["config", "bucket", "out"] },
+
+  async run(argv) {
+    const options = readOptions("witness", argv, witness.options);
+    const path = await configPath(options.string("config"));
+    const config = await openConfig(path);
+    refuseNeedless(config, path);
+    const bucket = options.string("bucket") ?? newBucketName(config.cluster);
+    const wrong = bucketNameProblem(bucket);
+    if (wrong !== undefined) throw new UsageError(`--bucket ${bucket}: ${wrong}`);
+    const text = await Deno.readTextFile(config.path);
+    const { region } = config.aws;
+    const entry = { name: freeName(config), bucket, ...given({ region }) };
+    const out = options.string("out") ?? besides(path, "witness");
+    const lines = witnessLines(entry);
+    await writeChecked(out, withVote(text, lines) ?? refuseForm(path, lines));
+    // Votes change one at a time in a running cluster, so the tie-breaker is removed before the witness is added.
+    const between = config.quorum.length === 0 ? undefined : besides(path, "without-vote");
+    if (between !== undefined) await writeChecked(between, withVote(text)!);
+    const script = stackCommands(out, config.cluster, placeOf(config));
+    const apply = between === undefined ? [out] : [between, out];
+    const data = { file: out, bucket, apply, ...scriptData(script) };
+    printResult(options, data, () => nextSteps(config, out, between, script));
+    return 0;
+  },
+};
+
+/** Refuses files for which a witness has no use. */
+function refuseNeedless({ witness, servers }: ClusterConfig, path: string): void {
+  if (witness !== undefined) {
+    throw new WorkError(
+      `${path} already has a witness: ${witness.name}, of the type ${witness.type}`,
+      FAULT_CODES.output,
+    );
+  }
+  if (servers.length % 2 === 1) {
+    throw new WorkError(
+      `${path} has ${servers.length} servers: an odd number always has a majority, so a witness adds nothing; ` +
+        "remove the entries under quorum instead",
+      FAULT_CODES.output,
+    );
+  }
+}
+
+function refuseForm(path: string, lines: string): never {
+  throw new WorkError(
+    `${path} does not have one key per line, so its vote can't be changed automatically; replace quorum, ` +
+      `tieBreaker and survivor by this: ${lines.split("\n").slice(-3, -1).map((line) => line.trim()).join(" ")}`,
+    FAULT_CODES.output,
+  );
+}
+
+/** Returns a name that is not used in the file. */
+function freeName({ groups, monitors }: ClusterConfig): string {
+  const taken = new Set([
+    ...groups.flatMap(({ name, resources }) => [name, ...resources.map((one) => one.name)]),
+    ...monitors.map(({ name }) => name),
+  ]);
+  const candidates = ["witness", ...Array.from({ length: taken.size + 1 }, (_, at) => `witness${at + 1}`)];
+  return candidates.find((name) => !taken.has(name))!;
+}
+
+function besides(path: string, word: string): string {
+  const name = path.split(/[/\\]/).at(-1)!.replace(/\.ya?ml$/, "");
+  return join(dirname(path), `${name}.${word}.yaml`);
+}
+
+/**
+ * Writes a file if it is valid. It is written to its folder first, because drop-ins and the key are found from there.
+ */
+async function writeChecked(path: string, text: string): Promise<void> {
+  await refuseExisting(path);
+  try {
+    await Deno.writeTextFile(path, text, { createNew: true });
+  } catch (error) {
+    throw new WorkError(
+      `${path} can't be written (${(error as Error).message}); name another file with --out`,
+      FAULT_CODES.output,
+    );
+  }
+  try {
+    await openConfig(path);
+  } catch (error) {
+    await Deno.remove(path).catch(() => {});
+    throw error;
+  }
+}
+
+/** Returns what the file says about the place of the witness in AWS. */
+function placeOf({ groups }: ClusterConfig): StackPlace {
+  const vip = groups.flatMap(({ resources }) => resources).find(({ type }) => type === "aws-vip");
+  return vip === undefined ? {} : { vpc: String([...vip.options.values()][0]?.vpc) };
+}
+
+function nextSteps(
+  config: ClusterConfig,
+  out: string,
+  between: string | undefined,
+  script: readonly string[],
+): string {
+  const halves = config.servers.length / 2;
+  return [
+    folded(`${out} is written: the same cluster with a sound vote. Nothing else was changed, and nothing was created.`),
+    "",
+    "The witness needs a bucket, an endpoint in the VPC (it needs no NAT) and a",
+    "policy in AWS. To create them:",
+    ...script,
+    "",
+    "Then check on each server that it can use the witness:",
+    `  baton check --here -c ${out}`,
+    "",
+    ...(between === undefined ? ["To use the file in a running cluster:"] : [
+      "To use the file in a running cluster, where votes change one at a time:",
+      `  baton apply ${between}`,
+    ]),
+    `  baton apply ${out}`,
+    ...(between === undefined ? [] : [
+      `Between these two the cluster does not survive a loss of ${halves === 1 ? "one server" : `${halves} servers`}.`,
+    ]),
+  ].join("\n");
+}

@@ -1,0 +1,47 @@
+/**
+ * The agent's side of a simulation for the console: it makes the question from the present, and waits for the
+ * process of `hidden_command.ts`.
+ *
+ * @module
+ */
+import { serialize } from "node:v8";
+import { duration } from "../../base/durations.ts";
+import { given } from "../../base/defined.ts";
+import { ownCommand, WHAT_IF_COMMAND } from "../../base/own_command.ts";
+import type { View } from "../../cluster/view.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { toSpec } from "../../config/spec.ts";
+import { ownProgram } from "../../drop_ins/own_program.ts";
+import type { Foreseen, WhatIf } from "./question.ts";
+import { Refused } from "../../http/refusal.ts";
+import { exec } from "../../os/exec.ts";
+import { presentOf } from "./model/present.ts";
+import { DEFAULT_TIMES, type Question } from "./model/question.ts";
+
+/** The longest that a simulation may take, in milliseconds. A page waits for a minute. */
+const SIMULATION_MS = 50_000;
+
+/** Simulates the faults in the cluster of `view`. Throws a {@linkcode Refused} if that has no result. */
+export async function askWhatIf(config: ClusterConfig, view: View, { faults, group }: WhatIf): Promise<Foreseen> {
+  const question: Question = {
+    spec: toSpec(config),
+    present: presentOf(view),
+    faults: faults.map((fault) => ({ atMs: 0, fault })),
+    seed: 1,
+    times: { ...DEFAULT_TIMES, fenceTimeoutMs: config.fence?.timeoutMs ?? DEFAULT_TIMES.fenceTimeoutMs },
+    monitorIntervals: new Map(config.monitors.map(({ name, intervalMs }) => [name, intervalMs])),
+  };
+  const signal = AbortSignal.timeout(SIMULATION_MS);
+  const failed = (why: string) => new Refused(500, `the simulation ${why}; type baton simulate --running instead`);
+  const { status, stdout, stderr, truncated } = await exec(ownCommand([WHAT_IF_COMMAND], ownProgram()), {
+    stdin: serialize({ question, group }).toString("base64"),
+    env: given({ DENO_DIR: Deno.env.get("DENO_DIR") }),
+    signal,
+    spared: true,
+  }).catch((error: Error) => {
+    throw failed(signal.aborted ? `took longer than ${duration(SIMULATION_MS)}` : `did not start: ${error.message}`);
+  });
+  if (status !== 0) throw failed(`ended with status ${status}: ${stderr.trim().split("\n")[0]}`);
+  if (truncated) throw failed("has too long a result");
+  return JSON.parse(stdout);
+}

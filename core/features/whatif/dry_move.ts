@@ -1,0 +1,62 @@
+/**
+ * `baton move --dry-run`: whether a group could move now, what would happen, and how long clients would wait. The
+ * running engine answers the first, and a simulation that begins with the present state the rest.
+ *
+ * @module
+ */
+import { measured } from "../../base/durations.ts";
+import { toSpec } from "../../config/spec.ts";
+import type { Took } from "../../agent/operations.ts";
+import { answer } from "./model/outcome.ts";
+import { presentOf } from "./model/present.ts";
+import { DEFAULT_TIMES, type Question } from "./model/question.ts";
+import { outageText } from "./model/tell.ts";
+import type { AgentClient } from "../../cli/agent_client.ts";
+import { openConfig } from "../../cli/config_file.ts";
+import type { Options } from "../../cli/options.ts";
+import { printResult } from "../../cli/result.ts";
+import { traceData, traceText } from "./text.ts";
+import { folded } from "../../cli/wrapped.ts";
+
+/** Prints what would happen. Returns the exit status. Throws a `WorkError` if the move would be refused. */
+export async function dryMove(client: AgentClient, options: Options, group: string, to: string): Promise<number> {
+  const { took = { startMs: null, stopMs: null } } = await client.operate("move", { group, to, dryRun: true });
+  const { view } = await client.status();
+  const config = await openConfig(options.string("config"));
+  const spec = toSpec(config);
+  const resources = spec.groups.find(({ name }) => name === group)?.resources.length ?? 1;
+  const each = (ms: number | null) => ms === null ? null : Math.round(ms / resources);
+  const question: Question = {
+    spec,
+    present: presentOf(view),
+    faults: [{ atMs: 0, fault: { kind: "move", group, to } }],
+    seed: 1,
+    times: { ...DEFAULT_TIMES, activationMs: each(took.startMs), deactivationMs: each(took.stopMs) },
+    monitorIntervals: new Map(),
+  };
+  const outcome = answer(question);
+  const moved = outcome.groups.find((each) => each.group === group);
+  const carrier = view.groups.find(({ name }) => name === group)?.carrier ?? null;
+  const outage = moved ? outageText(moved) : "not known";
+  // Lines without a server say again what the first line says.
+  const course = { ...outcome, trace: outcome.trace.filter(({ server }) => server !== "") };
+  const data = { group, from: carrier, to, outage, outageMs: moved?.outageMs ?? null, took, trace: traceData(course) };
+  printResult(options, data, () =>
+    folded([
+      `${group} can move ${carrier === null ? "" : `from ${carrier} `}to ${to} now. Nothing was done.`,
+      "",
+      "It would go like this:",
+      ...traceText(course, false),
+      "",
+      `Clients would wait: ${outage} (${basis(took)})`,
+    ].join("\n")));
+  return 0;
+}
+
+/** Says what the expected outage is computed from. */
+function basis({ startMs, stopMs }: Took): string {
+  const parts = [["start", startMs], ["stop", stopMs]] as const;
+  const known = parts.flatMap(([what, ms]) => ms === null ? [] : [`its latest ${what} took ${measured(ms)}`]);
+  const unknown = parts.flatMap(([what, ms]) => ms === null ? [`a ${what} was not measured yet and counts as 0`] : []);
+  return [...known, ...unknown].join("; ");
+}

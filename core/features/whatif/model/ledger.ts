@@ -1,0 +1,155 @@
+/**
+ * The ledger: which servers really carried what, and when. It sees every server at every moment.
+ *
+ * A server *serves* a group if all its resources are up, the engine has said so, and the machine runs and is not cut
+ * off from its clients. It *holds* a group if any of its resources may be up. The promise of one carrier is about
+ * holding.
+ *
+ * @module
+ */
+import type { Machine } from "../../../simulation/machine.ts";
+import type { World } from "../../../simulation/world.ts";
+
+/** A period in milliseconds of the world; `untilMs` is null while it lasts. */
+export interface Span {
+  fromMs: number;
+  untilMs: number | null;
+}
+
+/** A period in which a server serves a group. */
+export interface Carried extends Span {
+  server: string;
+}
+
+/** A period in which two or more servers hold a group at once. */
+export interface Both extends Span {
+  servers: string[];
+  /** The servers that stood still when it began. */
+  stood: string[];
+  /** For how much of this time at least one of them stood still, in milliseconds. */
+  stillMs: number;
+}
+
+/** The entries of a group. */
+export interface Account {
+  before: string[];
+  carried: Carried[];
+  outages: Span[];
+  both: Both[];
+}
+
+/** Facts about machines that the world does not know. */
+export interface Circumstances {
+  /** Returns whether no client reaches the machine. */
+  cutOff(machine: Machine): boolean;
+  /** Returns whether the whole machine stands still. */
+  still(machine: Machine): boolean;
+}
+
+/** The ledger. */
+export class Ledger {
+  readonly #accounts = new Map<string, Account>();
+  /** Group -> servers whose engine says that the group is online there. */
+  readonly #announced = new Map<string, Set<string>>();
+  /** Groups of which a holder stood still at the latest look. */
+  readonly #still = new Set<Account>();
+  #read = 0;
+  #latestMs = 0;
+
+  constructor(private readonly world: World, private readonly circumstances: Circumstances) {
+    this.begin();
+  }
+
+  /** Forgets the past and begins to count. */
+  begin(): void {
+    for (const { name } of this.world.spec.groups) {
+      const before = this.serving(name);
+      this.#accounts.set(name, { before, carried: [], outages: [], both: [] });
+    }
+    this.follow();
+  }
+
+  account(group: string): Account {
+    const account = this.#accounts.get(group);
+    if (!account) throw new Error(`there is no group ${group} in this ledger`);
+    return account;
+  }
+
+  /** Returns the servers on which clients are served now. */
+  serving(group: string): string[] {
+    this.#listen();
+    const resources = this.world.spec.groups.find(({ name }) => name === group)?.resources.length ?? 0;
+    const announced = this.#announced.get(group);
+    if (!announced) return [];
+    return this.world.machines.filter((machine) => {
+      const complete = machine.powered && (machine.on.get(group)?.size ?? 0) >= resources;
+      if (!complete) announced.delete(machine.name);
+      if (!announced.has(machine.name)) return false;
+      return !this.circumstances.still(machine) && !this.circumstances.cutOff(machine);
+    }).map(({ name }) => name);
+  }
+
+  /** Writes down the changes. */
+  follow(): void {
+    const { nowMs } = this.world;
+    for (const { name } of this.world.spec.groups) {
+      const account = this.account(name);
+      const serving = this.serving(name);
+      this.#carry(account, serving);
+      this.#toggle(account.outages, serving.length === 0, () => ({ fromMs: nowMs, untilMs: null }));
+      this.#hold(account, this.world.machines.filter((machine) => machine.active(name)));
+    }
+    this.#latestMs = nowMs;
+  }
+
+  #listen(): void {
+    const { trace } = this.world;
+    for (; this.#read < trace.length; this.#read++) {
+      const { server, reason } = trace[this.#read]!;
+      if (reason.code !== "online" || reason.group === undefined) continue;
+      const announced = this.#announced.get(reason.group) ?? new Set();
+      this.#announced.set(reason.group, announced.add(server));
+    }
+  }
+
+  #carry({ carried }: Account, serving: readonly string[]): void {
+    const { nowMs } = this.world;
+    for (const span of carried) if (span.untilMs === null && !serving.includes(span.server)) span.untilMs = nowMs;
+    for (const server of serving) {
+      const open = carried.some((span) => span.untilMs === null && span.server === server);
+      if (!open) carried.push({ server, fromMs: nowMs, untilMs: null });
+    }
+  }
+
+  #hold(account: Account, holders: readonly Machine[]): void {
+    const { nowMs } = this.world;
+    const { both } = account;
+    const still = holders.filter((machine) => this.circumstances.still(machine)).map(({ name }) => name);
+    const latest = both.at(-1);
+    // Nothing has changed since the latest look, so the time in between was the same.
+    if (latest?.untilMs === null && this.#still.has(account)) latest.stillMs += nowMs - this.#latestMs;
+    this.#toggle(both, holders.length > 1, () => ({
+      fromMs: nowMs,
+      untilMs: null,
+      servers: holders.map(({ name }) => name),
+      stood: still,
+      stillMs: 0,
+    }));
+    if (still.length > 0) this.#still.add(account);
+    else this.#still.delete(account);
+  }
+
+  /** Opens or closes the latest period. Returns it while it is open. */
+  #toggle<S extends Span>(spans: S[], lasts: boolean, open: () => S): S | undefined {
+    const latest = spans.at(-1);
+    if (latest?.untilMs === null) {
+      if (lasts) return latest;
+      latest.untilMs = this.world.nowMs;
+      return undefined;
+    }
+    if (!lasts) return undefined;
+    const span = open();
+    spans.push(span);
+    return span;
+  }
+}

@@ -1,0 +1,256 @@
+/**
+ * The simulated cluster of a question. It starts, comes to rest, and then the faults happen.
+ *
+ * @module
+ */
+import type { OperatorRequest } from "../../../cluster/events.ts";
+import { COOL_DOWN_MS } from "../../../cluster/groups/group.ts";
+import { EMERGENCY_STOP_SHARE } from "../../../cluster/stopping/emergency_stop.ts";
+import type { Why } from "../../../cluster/reasons/why.ts";
+import type { ClusterSpec } from "../../../cluster/spec.ts";
+import { clause } from "../../../sentences/why.ts";
+import { sentence } from "../../../sentences/words.ts";
+import { SURE } from "../../../simulation/fence.ts";
+import { CALM, type Manners } from "../../../simulation/conditions.ts";
+import { World } from "../../../simulation/world.ts";
+import { Ledger } from "./ledger.ts";
+import type { Present } from "./present.ts";
+import { type Fault, MONITOR_INTERVAL_MS, type Question, wordsOf } from "./question.ts";
+
+/** The time between two looks while the cluster comes up, in milliseconds. */
+const LOOK_MS = 100;
+
+/** One simulated cluster. */
+export class Stage {
+  readonly world: World;
+  readonly ledger: Ledger;
+  /** Groups that an operator had to start, with the reasons for which they waited. */
+  readonly startedByHand = new Map<string, Why | null>();
+  readonly #isolated = new Set<string>();
+  readonly #hangsUntilMs = new Map<string, number>();
+  /** Monitor and server -> the fault that determines the verdict. */
+  readonly #speaks = new Map<string, Pick<Extract<Fault, { kind: "monitor" }>, "status">>();
+
+  constructor(private readonly question: Question, watch?: (world: World) => void) {
+    const { spec, seed, times } = question;
+    this.world = new World(spec, seed, mannersOf(question));
+    this.world.keepTrace = true;
+    this.world.tolerated = [];
+    this.world.rebootMs = times.rebootMs;
+    this.world.openServices().verdicts = ({ name }, monitor) =>
+      this.#speaks.get(`${monitor}\n${name}`)?.status ?? "normal";
+    this.#mendFence();
+    this.ledger = new Ledger(this.world, {
+      cutOff: ({ name }) => this.#isolated.has(name),
+      // If only the agent does not run, the rest of the machine goes on.
+      still: ({ name, paused }) => paused && this.world.nowMs >= (this.#hangsUntilMs.get(name) ?? -Infinity),
+    });
+    this.world.observer = () => {
+      this.ledger.follow();
+      watch?.(this.world);
+    };
+  }
+
+  /**
+   * Starts everything and lets time pass until nothing changes any more. Then begins the ledger, and returns the time.
+   */
+  settle(): number {
+    const { world } = this;
+    const { timing, groups } = world.spec;
+    const { present } = this.question;
+    world.startAll();
+    this.#untilServed(groups.filter(({ startup }) => startup === "auto").map(({ name }) => name));
+    const byHand = groups.filter(({ name, startup }) => startup === "manual" && this.ledger.serving(name).length === 0);
+    if (byHand.length > 0) world.run(2 * timing.detectionMs);
+    for (const { name } of byHand) {
+      if (!present) this.startedByHand.set(name, this.waiting(name)[0]?.why ?? null);
+      this.#ask({ op: "start", group: name, by: "operator" });
+    }
+    this.#untilServed(byHand.map(({ name }) => name));
+    if (present) this.#become(present);
+    // A tie-breaker counts once it has been reached for the detection time; a failback waits as long.
+    world.run(2 * timing.detectionMs + world.streams("beginning").between(0, timing.intervalMs));
+    this.ledger.begin();
+    return world.nowMs;
+  }
+
+  /** Brings the cluster into the present state of a running one. */
+  #become({ carriers, stopped, away, requests, thirdVote }: Present): void {
+    const { world } = this;
+    for (const [group, to] of carriers) {
+      if (this.ledger.serving(group).includes(to)) continue;
+      this.#ask({ op: "move", group, to, by: "operator" });
+      this.#untilServed([group], to);
+    }
+    for (const group of stopped) this.#ask({ op: "stop", group, by: "operator" });
+    world.run(world.spec.timing.detectionMs);
+    // A server that leaves gives its vote away only if the others need it, so those without a heir go first.
+    for (const [server, how] of [...away].sort(([, a], [, b]) => Number(a === "left") - Number(b === "left"))) {
+      this.#strike(how === "left" ? { kind: "leave", server } : { kind: "crash", servers: [server] });
+      world.run(world.spec.timing.detectionMs);
+    }
+    if (!thirdVote) this.#strike({ kind: "tie-breaker" });
+    const machine = world.machines.find(({ name, running }) => running && !away.has(name));
+    for (const request of requests) machine?.deliver({ type: "operator", request });
+    this.#untilServed([...carriers.keys()]);
+  }
+
+  /** Carries out a fault. */
+  strike(fault: Fault): void {
+    this.world.tell(sentence(wordsOf(fault)));
+    this.#strike(fault);
+    this.ledger.follow();
+  }
+
+  /** Repairs everything: links, reach, fence, monitors, and servers that are down. */
+  heal(): void {
+    this.world.tell("Everything is mended.");
+    this.world.heal();
+    this.#mendFence();
+    this.#isolated.clear();
+    for (const key of this.#speaks.keys()) {
+      const [monitor = "", server = ""] = key.split("\n");
+      this.#strike({ kind: "monitor", monitor, server, status: "normal" });
+    }
+    this.world.startAll();
+    this.ledger.follow();
+  }
+
+  /** Returns why each running server does not carry the group. The servers of the group come first, in its order. */
+  waiting(group: string): { server: string; why: Why }[] {
+    const order = this.world.spec.groups.find(({ name }) => name === group)?.servers ?? [];
+    const rank = (server: string) => order.includes(server) ? order.indexOf(server) : order.length;
+    return this.world.machines.flatMap(({ name, engine }) => {
+      const why = engine?.view().groups.find((view) => view.name === group)?.waiting;
+      return why ? [{ server: name, why }] : [];
+    }).sort((a, b) => rank(a.server) - rank(b.server));
+  }
+
+  #strike(fault: Fault): void {
+    const { world } = this;
+    switch (fault.kind) {
+      case "kill":
+        return world.machine(fault.server).kill();
+      case "crash":
+        return fault.servers.forEach((server) => world.machine(server).crash());
+      case "cut":
+        world.cut(fault.from, fault.to);
+        return fault.both ? world.cut(fault.to, fault.from) : undefined;
+      case "isolate":
+        return this.#isolate(fault.server);
+      case "pause":
+        return world.machine(fault.server).pause(fault.forMs);
+      case "suspend":
+        return world.machine(fault.server).suspend(fault.forMs);
+      case "hang":
+        return this.#hang(fault.server, fault.forMs);
+      case "tie-breaker":
+        return (fault.servers ?? world.spec.servers).forEach((server) => this.#loseVote(server));
+      case "witness-outage":
+        world.witness.outage = true;
+        return;
+      case "fence-fails":
+        world.fence.manners = { ...world.fence.manners, fails: 1, stopMs: [...SURE.stopMs] };
+        return;
+      case "monitor":
+        return this.#report(fault);
+      case "move":
+        return this.#ask({ op: "move", group: fault.group, to: fault.to, by: "operator" });
+      case "stop":
+        return this.#ask({ op: "stop", group: fault.group, by: "operator" });
+      case "leave":
+        world.machine(fault.server).deliver({ type: "operator", request: { op: "leave", by: "operator" } });
+    }
+  }
+
+  #isolate(server: string): void {
+    const { world } = this;
+    for (const { name } of world.machines) {
+      if (name === server) continue;
+      world.cut(server, name);
+      world.cut(name, server);
+    }
+    this.#loseVote(server);
+    world.fence.reach(server, false);
+    this.#isolated.add(server);
+  }
+
+  #hang(server: string, forMs: number): void {
+    const machine = this.world.machine(server);
+    if (!machine.running || machine.paused) return;
+    this.#hangsUntilMs.set(server, this.world.nowMs + forMs);
+    machine.hang(forMs);
+  }
+
+  #loseVote(server: string): void {
+    this.world.tieBreakerReach(server, false);
+    this.world.witness.reach(server, false);
+  }
+
+  /** Lets the monitor report this status at each of its checks, until another fault changes it. */
+  #report({ monitor, server, status }: Extract<Fault, { kind: "monitor" }>): void {
+    const key = `${monitor}\n${server}`;
+    const fault = { status };
+    this.#speaks.set(key, fault);
+    const everyMs = this.question.monitorIntervals.get(monitor) ?? MONITOR_INTERVAL_MS;
+    const speak = () => {
+      if (this.#speaks.get(key) !== fault) return;
+      this.world.after(everyMs, speak);
+      const machine = this.world.machine(server);
+      if (!machine.monitors.has(monitor)) return;
+      machine.deliver({ type: "verdict", monitor, verdict: { status, message: "it was asked to say so" } });
+    };
+    // In the worst case, the last check was just over.
+    this.world.after(everyMs, speak);
+  }
+
+  /** Sends an operator's request to the server that carries the group, or else to the first one that runs. */
+  #ask(request: Extract<OperatorRequest, { op: "start" | "stop" | "move" }>): void {
+    const { machines } = this.world;
+    const machine = machines.find((each) => each.running && each.active(request.group)) ??
+      machines.find(({ running }) => running);
+    if (!machine) return this.world.tell("refused: no server runs that could be asked.");
+    const refused = machine.deliver({ type: "operator", request })?.refused;
+    if (refused !== undefined) this.world.tell(sentence(`refused: ${clause(refused)}`));
+  }
+
+  /** Lets time pass until the groups are served, on the server `on` if it is given. */
+  #untilServed(groups: readonly string[], on?: string): void {
+    const boundMs = this.world.nowMs + settleMs(this.question);
+    const served = (group: string) => {
+      const serving = this.ledger.serving(group);
+      return on === undefined ? serving.length > 0 : serving.includes(on);
+    };
+    while (this.world.nowMs < boundMs && !groups.every(served)) this.world.run(LOOK_MS);
+  }
+
+  #mendFence(): void {
+    const { fenceMs, fenceTimeoutMs } = this.question.times;
+    this.world.fence.manners = { ...SURE, stopMs: [fenceMs, fenceMs], deadlineMs: fenceTimeoutMs, spares: true };
+  }
+}
+
+/** Returns the time without a fault after which everything that can run must run, in milliseconds. */
+export function settleMs({ spec, times }: Pick<Question, "spec" | "times">): number {
+  const workMs = (times.activationMs ?? 0) + (times.deactivationMs ?? 0);
+  const resources = Math.max(0, ...spec.groups.map((group) => group.resources.length));
+  const fenceMs = spec.fence ? 3 * Math.min(times.fenceMs, times.fenceTimeoutMs) : 0;
+  return 2 * (COOL_DOWN_MS + 2 * spec.timing.detectionMs + workMs * resources) + fenceMs;
+}
+
+/** Returns the duration of the work. All groups of a server have the same stop time, that of the largest. */
+function mannersOf({ spec, times }: Question): Manners {
+  const manners = { ...CALM };
+  if (times.activationMs !== null) manners.activateMs = [times.activationMs, times.activationMs];
+  if (times.deactivationMs !== null) {
+    manners.deactivateMs = [times.deactivationMs, times.deactivationMs];
+    const share = longestStopMs(spec, times.deactivationMs) / (spec.timing.stopMs * EMERGENCY_STOP_SHARE);
+    manners.emergencyStopShare = [share, share];
+  }
+  return manners;
+}
+
+/** Returns how long the largest group takes to stop, one resource after the other, in milliseconds. */
+export function longestStopMs(spec: ClusterSpec, deactivationMs: number): number {
+  return deactivationMs * Math.max(0, ...spec.groups.map((group) => group.resources.length));
+}

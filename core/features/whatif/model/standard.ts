@@ -1,0 +1,50 @@
+/**
+ * The standard questions about a cluster: each server fails in each way, and so do each link, each zone and the further
+ * vote, and a machine stands still.
+ *
+ * @module
+ */
+import type { ClusterSpec } from "../../../cluster/spec.ts";
+import type { Fault } from "./question.ts";
+
+/** With up to this many servers, there are questions about all of them. */
+export const MAX_ASKED = 6;
+/**
+ * With more servers, there are questions about this many: first those that come first in the groups, then the others.
+ * Each question then takes a second or more.
+ */
+const ASKED_OF_MANY = 3;
+
+/** The servers that the standard questions are about, in the order of the file. */
+export function askedServers({ servers, groups }: ClusterSpec): string[] {
+  if (servers.length <= MAX_ASKED) return [...servers];
+  const first = groups.flatMap((group) => group.servers.slice(0, 1));
+  const wanted = new Set([...new Set([...first, ...servers])].slice(0, ASKED_OF_MANY));
+  return servers.filter((server) => wanted.has(server));
+}
+
+/** Returns the standard questions, each as the faults that happen at once. `zones`: zone -> its servers. */
+export function standardFaults(spec: ClusterSpec, zones: ReadonlyMap<string, readonly string[]>): Fault[][] {
+  const asked = askedServers(spec);
+  const links = asked.flatMap((from, index) =>
+    asked.slice(index + 1).map((to): Fault => ({ kind: "cut", from, to, both: true }))
+  );
+  const lost: Fault | undefined = spec.witness
+    ? { kind: "witness-outage" }
+    : spec.tieBreaker
+    ? { kind: "tie-breaker" }
+    : undefined;
+  const carriers = asked.filter((server) => spec.groups.some(({ servers: [first] }) => first === server));
+  // This is long enough for another server to take over meanwhile.
+  const forMs = 2 * spec.timing.detectionMs;
+  return [
+    ...asked.map((server): Fault[] => [{ kind: "crash", servers: [server] }]),
+    ...asked.map((server): Fault[] => [{ kind: "kill", server }]),
+    ...asked.map((server): Fault[] => [{ kind: "isolate", server }]),
+    ...links.map((link) => [link]),
+    ...[...zones].map(([zone, servers]): Fault[] => [{ kind: "crash", servers, zone }]),
+    ...(lost ? [[lost], ...links.map((link) => [lost, link])] : []),
+    ...carriers.map((server): Fault[] => [{ kind: "hang", server, forMs }]),
+    ...carriers.map((server): Fault[] => [{ kind: "pause", server, forMs }]),
+  ];
+}

@@ -1,0 +1,94 @@
+/**
+ * Describes outcomes in words.
+ *
+ * @module
+ */
+import { measured } from "../../../base/durations.ts";
+import { list } from "../../../sentences/words.ts";
+import { type Line, textOf } from "../../../simulation/trace.ts";
+import type { Advice } from "./advice.ts";
+import type { GroupOutcome, Outcome, TwoCarriers } from "./outcome.ts";
+
+/** Reasons that engines give on the way, or that a later sentence contains anyway. */
+const CHATTER: ReadonlySet<Line["reason"]["code"]> = new Set([
+  "started",
+  "peer-heard",
+  "swept",
+  "claim",
+  "granted",
+  "refused",
+  "activating",
+  "activated",
+  "deactivated",
+  "witness-reached",
+  "tie-breaker-reached",
+]);
+
+const MARKS = { info: " ", warning: "!", error: "!!" } as const;
+
+/**
+ * Returns the lines of the trace: seconds since the beginning, server, sentence. `all`: includes the reasons that are
+ * usually left out.
+ */
+export function traceLines({ trace }: Outcome, { all = false }: { all?: boolean } = {}): string[] {
+  const told = trace.filter(({ reason }) => all || !CHATTER.has(reason.code));
+  const width = Math.max(0, ...told.map(({ server }) => server.length));
+  return told.map((line) => {
+    const { ms, server, reason } = line;
+    return `${(ms / 1_000).toFixed(3).padStart(9)} ${server.padEnd(width)} ${MARKS[reason.level].padEnd(2)} ${
+      textOf(line)
+    }`;
+  });
+}
+
+/** Says how long a group was not served. */
+export function outageText({ outages, outageMs, down, stopped, before }: GroupOutcome): string {
+  if (stopped && down) return "stopped";
+  if (down) {
+    const sinceMs = outages.at(-1)?.fromMs ?? 0;
+    return before.length === 0 && sinceMs <= 0 ? "never up" : `down from ${measured(sinceMs)} on`;
+  }
+  if (outages.length === 0) return "none";
+  const parts = outages.map(({ fromMs, untilMs }) => measured((untilMs ?? fromMs) - fromMs));
+  return parts.length === 1 ? parts[0]! : `${measured(outageMs)} (${parts.join(" + ")})`;
+}
+
+/** Says which servers serve the group at the end. */
+export function afterText({ after }: GroupOutcome): string {
+  return after.length === 0 ? "nobody" : list(after);
+}
+
+/** Says whether two servers could carry the group, and why. */
+export function twoText(two: TwoCarriers | null): string {
+  if (two === null) return "never";
+  const how = two.untilMs === null ? `from ${measured(two.fromMs)} on` : `for ${measured(two.totalMs)}`;
+  const why = two.why === "standstill" ? `${measured(two.stillMs)} of it standing still` : two.why;
+  return `${how} (${why})`;
+}
+
+/** Returns the groups that two servers carried. */
+export function carriedByTwo({ groups }: Outcome): string[] {
+  return groups.filter(({ two }) => two !== null).map(({ group }) => group);
+}
+
+/**
+ * Describes the whole outcome in a few words. For the groups in `twice` it also says if two servers never carried them.
+ */
+export function briefly({ groups }: Outcome, twice: readonly string[] = []): string {
+  return groups.map((group) => {
+    const outage = outageText(group);
+    const text = outage === "none" ? "no outage" : group.down ? outage : `outage ${outage}`;
+    const two = group.two
+      ? `, two carriers ${twoText(group.two)}`
+      : twice.includes(group.group)
+      ? ", never two carriers"
+      : "";
+    return `${groups.length === 1 ? "" : `${group.group} `}${text}${two}`;
+  }).join(", ");
+}
+
+/** Describes advice, without its place: the problem, and the outcome of each change. */
+export function adviceText({ text, tried }: Advice, twice: readonly string[] = []): string {
+  const changes = tried.map(({ label, outcome }) => `${label}: ${briefly(outcome, twice)}`);
+  return [text, ...changes].join("; ");
+}

@@ -1,0 +1,52 @@
+/**
+ * The question "what if this fails now?" of the console, and its answer.
+ *
+ * @module
+ */
+import type { ToldStory } from "../history/story/text.ts";
+import type { Fault } from "./model/question.ts";
+import { Refused } from "../../http/refusal.ts";
+
+/** Faults that happen together, and the group whose story is wanted. */
+export interface WhatIf {
+  faults: Fault[];
+  group: string | undefined;
+}
+
+/** The answer, in words. */
+export interface Foreseen {
+  question: string;
+  groups: {
+    name: string;
+    before: string;
+    after: string;
+    outage: string;
+    /** Whether two servers would carry it. */
+    two: string;
+    verdict: "ok" | "warning" | "critical";
+  }[];
+  /** `decides`: why it ends so. `story`: null if clients would notice nothing. */
+  chosen: { group: string; decides: string; story: ToldStory | null } | null;
+}
+
+/** The most faults of one question. */
+const MAX_FAULTS = 100;
+
+/**
+ * Reads faults as the page writes them, with commas between them: `crash:A`, `kill:A`, `isolate:A`, `cut:A:B`,
+ * `third-vote`. Throws a {@linkcode Refused}.
+ */
+export function faultsIn(text: string, servers: readonly string[]): Fault[] {
+  const words = text.split(",");
+  if (words.length > MAX_FAULTS) throw new Refused(400, `choose at most ${MAX_FAULTS} faults`);
+  return words.map((word): Fault => {
+    const [kind, ...named] = word.split(":");
+    const [server = "", other = ""] = named;
+    const count = named.every((name) => servers.includes(name)) ? named.length : -1;
+    if (kind === "third-vote" && count === 0) return { kind: "tie-breaker" };
+    if (kind === "crash" && count === 1) return { kind, servers: [server] };
+    if ((kind === "kill" || kind === "isolate") && count === 1) return { kind, server };
+    if (kind === "cut" && count === 2 && server !== other) return { kind, from: server, to: other, both: true };
+    throw new Refused(400, `"${word.slice(0, 80)}" is not a fault of this cluster; choose one from the list`);
+  });
+}
