@@ -139,17 +139,17 @@ export const TASKS: readonly Task[] = [
       {
         name: "install",
         summary: "make the agent a service of this machine",
-        load: async () => (await import("./install.ts")).install,
+        load: async () => (await import("../features/install/command.ts")).install,
       },
       {
         name: "restart",
         summary: "restart that service while its groups run on",
-        load: async () => (await import("./restart.ts")).restart,
+        load: async () => (await import("../features/install/restart.ts")).restart,
       },
       {
         name: "uninstall",
         summary: "stop and remove that service",
-        load: async () => (await import("./install.ts")).uninstall,
+        load: async () => (await import("../features/install/command.ts")).uninstall,
       },
       {
         name: "setup",

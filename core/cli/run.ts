@@ -31,7 +31,7 @@ import type { Endpoint } from "../plugin/options.ts";
 import { openStatusWarning } from "../compat/open_status.ts";
 import { type Command, printMessage, printToStderr, UsageError, WorkError } from "./command.ts";
 import { configPath, openConfig, SILENT } from "./config_file.ts";
-import { layoutOf } from "./layout.ts";
+import { layoutOf } from "../status/layout.ts";
 import { journalText, startLogging } from "./logging.ts";
 import { Notifications } from "../features/notify/notifications.ts";
 import { printLog } from "./output_queue.ts";

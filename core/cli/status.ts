@@ -9,7 +9,7 @@ import { type Command, print, UsageError } from "./command.ts";
 import { orLastWords } from "./last_words.ts";
 import { CONFIG_HELP, readOptions } from "./options.ts";
 import { renderDetails } from "./status/details.ts";
-import { reportOf } from "../http/status_report.ts";
+import { reportOf } from "../status/report.ts";
 import { renderReport } from "./status/text.ts";
 import { watchStatus } from "./status/watch.ts";
 import { type Style, styleFor } from "./style.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { useEffect, useState } from "hono/jsx/dom";
-import type { Summary } from "../http/console/summary.ts";
+import type { Summary } from "../status/summary.ts";
 import { Refused, request } from "./agent.ts";
 
 /** The longest and the shortest time between two questions, and the longest for an answer. In milliseconds. */

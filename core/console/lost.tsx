@@ -1,6 +1,6 @@
 import { useEffect, useState } from "hono/jsx/dom";
 import { duration } from "../base/durations.ts";
-import type { ServerSummary, Summary } from "../http/console/summary.ts";
+import type { ServerSummary, Summary } from "../status/summary.ts";
 import { timeText } from "./words.tsx";
 
 /** The number of other servers that are offered. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { render, useEffect, useState } from "hono/jsx/dom";
-import type { Summary } from "../http/console/summary.ts";
+import type { Summary } from "../status/summary.ts";
 import { Act } from "./actions/act.tsx";
 import type { Subject } from "./actions/actions.ts";
 import { logOut, settle } from "./agent.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { AgentClient } from "../../core/cli/agent_client.ts";
 import { readOptions } from "../../core/cli/options.ts";
-import { restartFrozen } from "../../core/cli/restart.ts";
+import { restartFrozen } from "../../core/features/install/restart.ts";
 import { batonCommand } from "../baton.ts";
 import { Pair } from "./pair.ts";
 import { until } from "./waiting.ts";

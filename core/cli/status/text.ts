@@ -12,7 +12,7 @@ import { voters } from "../../sentences/why.ts";
 import { list } from "../../sentences/words.ts";
 import type { Style } from "../style.ts";
 import { wrapped } from "../wrapped.ts";
-import type { GroupReport, MonitorReport, ProblemReport, StatusReport } from "../../http/status_report.ts";
+import type { GroupReport, MonitorReport, ProblemReport, StatusReport } from "../../status/report.ts";
 import { type Cell, table } from "./table.ts";
 
 /** In characters. */

@@ -11,7 +11,7 @@ import { printMessage, WorkError } from "../command.ts";
 import { onReaderGone, printNews } from "../reader.ts";
 import { onSignals } from "../signals.ts";
 import { onKeys, openTerminal } from "./terminal.ts";
-import type { StatusReport } from "../../http/status_report.ts";
+import type { StatusReport } from "../../status/report.ts";
 
 /** The time between two looks, in milliseconds. */
 const INTERVAL_MS = 1_000;

@@ -2,7 +2,7 @@ import { useEffect, useState } from "hono/jsx/dom";
 import type { Took } from "../../agent/operations.ts";
 import type { PreflightState } from "../../features/preflight/runner.ts";
 import { measured } from "../../base/durations.ts";
-import type { Summary } from "../../http/console/summary.ts";
+import type { Summary } from "../../status/summary.ts";
 import { errorText, operate, Refused, settle } from "../agent.ts";
 import { Dialog } from "../dialog.tsx";
 import { usePrefilled } from "../prefilled.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { GroupSummary, MonitorSummary, ServerSummary, Summary } from "../../http/console/summary.ts";
+import type { GroupSummary, MonitorSummary, ServerSummary, Summary } from "../../status/summary.ts";
 
 /** The thing to act on. */
 export interface Subject {

@@ -1,6 +1,6 @@
 import { useState } from "hono/jsx/dom";
 import type { Found } from "../../features/history/search.ts";
-import type { Summary } from "../../http/console/summary.ts";
+import type { Summary } from "../../status/summary.ts";
 import { usePrefilled } from "../prefilled.ts";
 import { State, timeText } from "../words.tsx";
 import { useReading } from "./reading.ts";

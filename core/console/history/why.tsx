@@ -1,5 +1,5 @@
 import { given } from "../../base/defined.ts";
-import type { Summary } from "../../http/console/summary.ts";
+import type { Summary } from "../../status/summary.ts";
 import type { WhyAnswer } from "../../features/history/why_route.ts";
 import { Section, timeText } from "../words.tsx";
 import { useReading } from "./reading.ts";

@@ -1,5 +1,5 @@
 import { measured } from "../../base/durations.ts";
-import type { GroupSummary, Summary } from "../../http/console/summary.ts";
+import type { GroupSummary, Summary } from "../../status/summary.ts";
 import { whyLink } from "../history/why.tsx";
 import { Section, State, timeText } from "../words.tsx";
 import { ActButton, few, type Offer, Table } from "./table.tsx";

@@ -1,5 +1,5 @@
 import { measured } from "../../base/durations.ts";
-import type { Colour, Summary } from "../../http/console/summary.ts";
+import type { Colour, Summary } from "../../status/summary.ts";
 import { Section, State, type Tone } from "../words.tsx";
 import { ActButton, type Offer, Table } from "./table.tsx";
 

@@ -1,4 +1,4 @@
-import type { Summary } from "../../http/console/summary.ts";
+import type { Summary } from "../../status/summary.ts";
 import type { Offer } from "./table.tsx";
 import { Groups } from "./groups.tsx";
 import { Mirrors, Monitors } from "./monitors.tsx";

@@ -1,5 +1,5 @@
 import { measured } from "../../base/durations.ts";
-import type { ServerSummary, Summary } from "../../http/console/summary.ts";
+import type { ServerSummary, Summary } from "../../status/summary.ts";
 import { capital, Section, State } from "../words.tsx";
 import { ActButton, few, type Offer } from "./table.tsx";
 

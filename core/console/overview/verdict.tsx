@@ -1,4 +1,4 @@
-import type { Summary } from "../../http/console/summary.ts";
+import type { Summary } from "../../status/summary.ts";
 import { whyLink } from "../history/why.tsx";
 import { capital, State, timeText, toneOf } from "../words.tsx";
 

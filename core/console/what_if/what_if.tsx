@@ -1,6 +1,6 @@
 import { useEffect, useRef } from "hono/jsx/dom";
 import { measured } from "../../base/durations.ts";
-import type { Summary } from "../../http/console/summary.ts";
+import type { Summary } from "../../status/summary.ts";
 import type { Foreseen } from "../../features/whatif/question.ts";
 import { useReading } from "../history/reading.ts";
 import { Timeline } from "../history/timeline.tsx";

@@ -20,7 +20,7 @@ import { networkText, pathsText } from "./network.ts";
 import { preflightAll } from "../preflight/command.ts";
 import { renderReadiness, renderReport as renderPreflight } from "../preflight/text.ts";
 import { renderDetails } from "../../cli/status/details.ts";
-import { reportOf } from "../../http/status_report.ts";
+import { reportOf } from "../../status/report.ts";
 import { renderReport } from "../../cli/status/text.ts";
 import { styleFor } from "../../cli/style.ts";
 import { versionText } from "../../cli/version.ts";

@@ -34,7 +34,7 @@ export function consoleRoutes({ agent, version, sessions, looks }: ConsoleParts)
 
   app.get("/console/summary", async ({ env: caller }) => {
     if (!may(caller, "view")) throw caller.denial();
-    const { summaryOf } = await import("./summary.ts");
+    const { summaryOf } = await import("../../status/summary.ts");
     const startedMs = performance.now();
     if (startedMs >= shared.untilMs) {
       const text = JSON.stringify(plainValue(summaryOf(agent.view(), version, agent.layout(), Date.now())));

@@ -12,7 +12,7 @@ import { Agent } from "../../../core/agent/agent.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { renderExplanation } from "../../../core/cli/explain_text.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
-import { reportOf } from "../../../core/http/status_report.ts";
+import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/cli/status/text.ts";
 import { styleFor } from "../../../core/cli/style.ts";
 import { pluginLoader } from "../../../core/config/context.ts";

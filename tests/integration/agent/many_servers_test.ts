@@ -11,7 +11,7 @@ import type { Event } from "../../../core/cluster/events.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import type { ClusterSpec } from "../../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
-import { reportOf } from "../../../core/http/status_report.ts";
+import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/cli/status/text.ts";
 import { styleFor } from "../../../core/cli/style.ts";
 import { MAX_SERVERS } from "../../../core/config/servers.ts";

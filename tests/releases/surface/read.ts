@@ -33,7 +33,7 @@ const TYPED: readonly (readonly [string, string, string])[] = [
       ["answer POST /file 200.outcome", "core/features/apply/coordinator.ts", "ApplyOutcome"],
     ] as const
     : [],
-  ["json status", "core/http/status_report.ts", "StatusReport"],
+  ["json status", "core/status/report.ts", "StatusReport"],
   ["json OPERATION.results[]", "core/cli/result.ts", "Result"],
   ["json FAILURE", "core/cli/result.ts", "Failure"],
   ["json explain NAME[]", "core/explain/explanation.ts", "Explanation"],

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { bareClock } from "../../../core/base/local_time.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
-import { reportOf } from "../../../core/http/status_report.ts";
+import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/cli/status/text.ts";
 import { styleFor } from "../../../core/cli/style.ts";
 import type { JournalLine } from "../../../core/agent/journal.ts";

@@ -5,7 +5,7 @@ import type { SignPacket } from "../../../core/agent/interconnect/beacon_packet.
 import { packSign } from "../../../core/agent/interconnect/beacon_packet.ts";
 import { type Origin, Signs, type Unclear } from "../../../core/agent/interconnect/beacons.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
-import { reportOf } from "../../../core/http/status_report.ts";
+import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/cli/status/text.ts";
 import { styleFor } from "../../../core/cli/style.ts";
 import { UNCLEAR_CODE } from "../../../core/cluster/protocol/presence.ts";

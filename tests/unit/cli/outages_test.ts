@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { healthOf } from "../../../core/cli/health.ts";
 import { renderTold } from "../../../core/features/history/why_text.ts";
-import { reportOf } from "../../../core/http/status_report.ts";
+import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/cli/status/text.ts";
 import { styleFor } from "../../../core/cli/style.ts";
 import { tellStory } from "../../../core/features/history/story/story.ts";

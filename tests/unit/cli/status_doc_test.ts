@@ -1,6 +1,6 @@
 /** docs/status.md names every kind of problem and every field of `baton status --json`. */
 import assert from "node:assert/strict";
-import { reportOf } from "../../../core/http/status_report.ts";
+import { reportOf } from "../../../core/status/report.ts";
 import { problem, PROBLEM_KINDS } from "../../../core/problems/problem.ts";
 import { statusOf } from "./healthy_status.ts";
 

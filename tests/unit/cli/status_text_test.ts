@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { localTime } from "../../../core/base/local_time.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
-import { reportOf } from "../../../core/http/status_report.ts";
+import { reportOf } from "../../../core/status/report.ts";
 import { table } from "../../../core/cli/status/table.ts";
 import { renderReport } from "../../../core/cli/status/text.ts";
 import { styleFor } from "../../../core/cli/style.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { WorkError } from "../../../core/cli/command.ts";
-import { reportOf } from "../../../core/http/status_report.ts";
+import { reportOf } from "../../../core/status/report.ts";
 import { picture } from "../../../core/cli/status/terminal.ts";
 import { type Look, repeat } from "../../../core/cli/status/watch.ts";
 import { statusOf } from "./healthy_status.ts";

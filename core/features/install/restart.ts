@@ -3,22 +3,22 @@
  *
  * @module
  */
-import { readKeys } from "../agent/keys/key.ts";
-import { FAULT_CODES } from "../base/fault.ts";
-import { createOs } from "../os/mod.ts";
-import { SERVICE_NAME, SERVICE_STOP_MS } from "../os/service_manager.ts";
-import { list } from "../sentences/words.ts";
-import { AgentClient } from "./agent_client.ts";
-import { type Command, WorkError } from "./command.ts";
-import { configPath, openConfig } from "./config_file.ts";
-import { freezeGoal } from "./freeze.ts";
-import { awaitGoals, type Goal, waitOf } from "./operations/goals.ts";
-import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "./options.ts";
-import { printDone } from "./result.ts";
-import { stateFindings } from "../features/preflight/stored_files.ts";
-import { trustFile } from "./trust.ts";
-import { VERSION } from "./version.ts";
-import { Waiting } from "./waiting.ts";
+import { readKeys } from "../../agent/keys/key.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { createOs } from "../../os/mod.ts";
+import { SERVICE_NAME, SERVICE_STOP_MS } from "../../os/service_manager.ts";
+import { list } from "../../sentences/words.ts";
+import { AgentClient } from "../../cli/agent_client.ts";
+import { type Command, WorkError } from "../../cli/command.ts";
+import { configPath, openConfig } from "../../cli/config_file.ts";
+import { freezeGoal } from "../../cli/freeze.ts";
+import { awaitGoals, type Goal, waitOf } from "../../cli/operations/goals.ts";
+import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "../../cli/options.ts";
+import { printDone } from "../../cli/result.ts";
+import { stateFindings } from "../preflight/stored_files.ts";
+import { trustFile } from "../../cli/trust.ts";
+import { VERSION } from "../../cli/version.ts";
+import { Waiting } from "../../cli/waiting.ts";
 
 /** After so long, the status warns of a freeze that this command has left. In milliseconds. */
 const FROZEN_MS = 15 * 60_000;

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import type { AgentView } from "../../agent/agent.ts";
-import type { Layout } from "../source.ts";
-import { reportOf, type StatusReport } from "../status_report.ts";
+import type { AgentView } from "../agent/agent.ts";
+import type { Layout } from "../http/source.ts";
+import { reportOf, type StatusReport } from "./report.ts";
 
 /** The cluster as one server sees it. */
 export interface Summary extends Omit<StatusReport, "groups" | "servers" | "monitors" | "problems"> {

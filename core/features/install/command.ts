@@ -4,17 +4,17 @@
  * @module
  */
 import { resolve } from "node:path";
-import { readKeys } from "../agent/keys/key.ts";
-import { SERVICE_ACCOUNT } from "../base/ownership.ts";
-import { SERVICE_NAME, SERVICE_STOP_MS } from "../os/service_manager.ts";
-import { SYSTEMD } from "../os/linux/systemd_unit.ts";
-import { WINDOWS_SERVICE } from "../os/windows/service_install.ts";
-import { type Command, UsageError } from "./command.ts";
-import { configPath, openConfig } from "./config_file.ts";
-import { CONFIG_HELP, JSON_HELP, readOptions } from "./options.ts";
-import { printDone } from "./result.ts";
-import { trustFile } from "./trust.ts";
-import { Waiting } from "./waiting.ts";
+import { readKeys } from "../../agent/keys/key.ts";
+import { SERVICE_ACCOUNT } from "../../base/ownership.ts";
+import { SERVICE_NAME, SERVICE_STOP_MS } from "../../os/service_manager.ts";
+import { SYSTEMD } from "../../os/linux/systemd_unit.ts";
+import { WINDOWS_SERVICE } from "../../os/windows/service_install.ts";
+import { type Command, UsageError } from "../../cli/command.ts";
+import { configPath, openConfig } from "../../cli/config_file.ts";
+import { CONFIG_HELP, JSON_HELP, readOptions } from "../../cli/options.ts";
+import { printDone } from "../../cli/result.ts";
+import { trustFile } from "../../cli/trust.ts";
+import { Waiting } from "../../cli/waiting.ts";
 
 const INSTALLER = Deno.build.os === "windows" ? WINDOWS_SERVICE : SYSTEMD;
 /** The time for the service manager, in milliseconds. */
