@@ -24,9 +24,9 @@ export interface Bundle {
 const BUNDLE_MS = 5 * 60_000;
 const ENTRY = "main.js";
 /** The other entries, which are started by their names: the threads of the host of drop-ins and of the history. */
-const THREADS = ["core/host/worker", "core/agent/history/store_thread"];
-/** Marks the file with the command that runs an agent, which loads it by its name. */
-const AGENT = /^\s*\/\/ core\/cli\/run\.ts$/m;
+const THREADS = ["core/drop_ins/worker", "core/features/history/store_thread"];
+/** Marks the files with the command that runs an agent, and with the parts of the features that it loads. */
+const AGENT = /^\s*\/\/ core\/(?:cli\/run|features\/(?!setup)\w+\/(?:extension|launch|\w*routes?))\.ts$/m;
 /** Matches the folder of a package in the cache of Deno, in the comment that the bundler writes above each module. */
 const PACKAGE = /(?<=^\/\/ ).*\/npm\/.*?\/\d+\.\d+\.\d+[^/\n]*(?=\/.*\.[cm]?js$)/gm;
 /** Matches a static import or re-export in the output of the bundler. */
@@ -80,7 +80,7 @@ function eagerFiles(texts: ReadonlyMap<string, string>): string[] {
     match[1]!
   );
   const agents = [...texts].filter(([, text]) => AGENT.test(text)).map(([name]) => name);
-  if (agents.length !== 1) throw new BuildError(`the command that runs an agent is in ${agents.length} files`);
+  if (agents.length === 0) throw new BuildError("the command that runs an agent is in no file");
   const eager = [...new Set([ENTRY, ...started, ...agents])];
   for (const name of eager) {
     for (const match of (texts.get(name) ?? "").matchAll(STATIC)) {

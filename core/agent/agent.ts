@@ -4,8 +4,8 @@
  *
  * @module
  */
+import { soon } from "../base/callbacks.ts";
 import { given } from "../base/defined.ts";
-import type { ApplyRequest } from "../features/apply/apply_request.ts";
 import type { Engine } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
 import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
@@ -16,28 +16,22 @@ import type { Why } from "../cluster/reasons/why.ts";
 import { toldView } from "../sentences/view.ts";
 import { clause } from "../sentences/why.ts";
 import { stateNow } from "../cluster/state_lines.ts";
-import { type ApplyOutcome, ApplyRefused } from "../features/apply/coordinator.ts";
-import { FileChanges } from "../features/apply/file_changes.ts";
 import type { Ask } from "./channel/question.ts";
 import { type AgentCore, openCore } from "./agent_core.ts";
-import type { AgentParts, Ended } from "./agent_parts.ts";
 import { Background } from "./background.ts";
 import { atMost } from "../base/deadline.ts";
-import { elapsed } from "../base/pause.ts";
-import { type AgentView, downGroups, pathViews, troubleViews, unclearServers, unguardedGroups } from "./view.ts";
+import type { AgentApi, AgentParts, Extension, ExtensionHost } from "./extension.ts";
+import { type AgentView, downGroups, pathViews, troubleViews, unguardedGroups } from "./view.ts";
 import { Breakdown } from "./breakdown.ts";
 import { CheckLeftovers } from "./monitors/check_leftovers.ts";
 import { Commands, type ExitCommand } from "./commands.ts";
 import { Contexts } from "./contexts.ts";
-import { Drills } from "../features/drill/drills.ts";
 import { Isolation } from "./interconnect/isolation.ts";
 import { Driver } from "./driver.ts";
-import { CLOSE_MS, closeMs, endedBy, farewellMs, POWER_MS } from "./ending.ts";
+import { CLOSE_MS, closeMs, type Ended, endedBy, farewellMs, inOrder, POWER_MS } from "./ending.ts";
 import { EXIT_STATUS } from "./exit_status.ts";
-import { goOn } from "../features/apply/reconfigure.ts";
 import { CloudCalls } from "./groups/cloud_calls.ts";
 import { Groups } from "./groups/groups.ts";
-import type { AgentHistory } from "../features/history/agent_history.ts";
 import { Inbox } from "./interconnect/inbox.ts";
 import { Interconnect, interconnectOf } from "./interconnect/interconnect.ts";
 import type { Journal } from "./journal.ts";
@@ -49,8 +43,6 @@ import { resourceMark } from "../os/marked_processes.ts";
 import { markOf } from "./groups/mark.ts";
 import { Operations } from "./operations.ts";
 import { Outside } from "./arbiters.ts";
-import { preflightQuestion } from "../features/preflight/question.ts";
-import { PreflightRunner, type PreflightState } from "../features/preflight/runner.ts";
 import { RecoveryScripts } from "./monitors/recovery_scripts.ts";
 import { modulesOf } from "./modules.ts";
 import { ServiceWatch } from "./service_watch.ts";
@@ -62,7 +54,10 @@ export type { AgentParts, AgentView, Ended };
 export class Agent {
   private readonly engine: Engine;
   readonly journal: Journal;
-  readonly history: AgentHistory;
+  /** The requests that the extensions answer. */
+  readonly api = {} as AgentApi;
+  readonly #extensions: Extension[] = [];
+  #recorder: Extension["recorder"];
   readonly #startedAt = new Date().toISOString();
   readonly #stop = new AbortController();
   readonly #breakdown = new Breakdown({
@@ -82,22 +77,15 @@ export class Agent {
   readonly #commands: Commands;
   readonly #isolation: Isolation;
   readonly #outside: Outside;
-  readonly #preflight: PreflightRunner;
   readonly #driver: Driver;
   readonly #down = (): string[] => downGroups(this.engine.view());
   /** Returns everything that the engine remembers, for debugging. */
   readonly engineState = (): unknown => stateNow(this.engine.state());
   /** Asks another server. */
   readonly ask: Ask = (...question) => this.#interconnect!.ask(...question);
-  /** Returns whether another server leaves, or has left, because somebody has stopped its agent. */
-  readonly askedToLeave = (server: string): boolean =>
-    this.engine.state().peers.get(server)?.heartbeat?.askedToLeave === true;
   /** Passes requests of operators on to other servers. */
   readonly operations: Operations;
-  /** Rehearses failovers. */
-  readonly drills: Drills;
   #interconnect: Interconnect | null = null;
-  #files: FileChanges | null = null;
   #inbox: Inbox | null = null;
   #again = false;
   /** True if the file does not have this server any more, so that its agent must stay down. */
@@ -110,21 +98,23 @@ export class Agent {
   readonly ended: Promise<Ended>;
 
   private constructor(private readonly parts: AgentParts, private readonly core: AgentCore) {
-    const { state, engine, journal, history, powerLog, clock, watchdog } = core;
+    const { state, engine, journal, powerLog, clock, watchdog } = core;
     this.engine = engine;
     this.journal = journal;
-    this.history = history;
     const { config, server, os, log } = parts;
     const record = (reasons: readonly Reason[]) => journal.record(reasons);
     const finished = new Promise<Ended>((resolve) => this.#finish = resolve);
     this.ended = finished.then((ended) => this.#close(ended));
+    const recorder = () => this.#recorder;
     this.#driver = new Driver(engine, {
       clock,
       save: (durable) => state.save(durable),
       send: (heartbeat) => this.#interconnect?.send(this.#completed(heartbeat)),
       accept: (command) => this.#commands.accept(command),
       record,
-      recorder: history.recorder,
+      get recorder() {
+        return recorder();
+      },
       stepped: () => {
         this.#groups.orders.forEach((orders) => orders.live());
         watchdog?.step();
@@ -138,14 +128,14 @@ export class Agent {
     const handle = (event: Event) => void this.#driver.handle(event);
     const leaseLeftMs = (group: string) => engine.leaseUntilMs(group) - clock.nowMs();
     const cloudCalls = new CloudCalls(config.timing.detectionMs);
-    this.#contexts = new Contexts(server, os, config.aws, log, leaseLeftMs, history.recorder.changing, cloudCalls);
+    const changing: Contexts["changing"] = (group, resource) => recorder()?.changing(group, resource) ?? (() => {});
+    this.#contexts = new Contexts(server, os, config.aws, log, leaseLeftMs, changing, cloudCalls);
     this.#groups = new Groups({
       get config() {
         return parts.config;
       },
       server,
       noPower: parts.noPower ?? false,
-      keys: parts.keys,
       contexts: this.#contexts,
       seal: (group) => this.#interconnect?.seal(engine.switchRelease(group)) ?? [],
       edition: (group) => `${engine.switchRelease(group)?.epoch} ${parts.keys.edition}`,
@@ -204,7 +194,7 @@ export class Agent {
     const machineEnd = new MachineEnd(parts, powerLog, () => this.#groups.powerWithinMs(this.#down()));
     this.#commands = new Commands({
       orders: this.#groups.orders,
-      mirrors: this.#groups.mirrors,
+      mirrors: { carryOut: (order) => this.#groups.orderCopy(order) },
       monitors: this.#monitors,
       scripts: this.#scripts,
       witness: this.#outside.witness,
@@ -222,37 +212,6 @@ export class Agent {
     const { ask } = this;
     const status = () => ({ version: parts.version ?? "unknown", ...this.view() });
     this.operations = new Operations(server, engine, (request) => this.request(request), ask, status, clock);
-    this.drills = new Drills({
-      server,
-      config: () => parts.config,
-      noPower: parts.noPower ?? false,
-      nowMs: () => clock.nowMs(),
-      after: (ms) => elapsed(ms, this.#stop.signal),
-      seen: () => this.view(),
-      request: (request) => this.request(request),
-      ask,
-      record,
-      isolation,
-      stop: (other) => this.#outside.fencing.stopForDrill(other),
-      kill: () => Deno.kill(Deno.pid, "SIGKILL"),
-      spawn: (work) => void this.#background.spawn(work),
-    });
-    this.#preflight = new PreflightRunner({
-      // The agent may take up a new file while it runs.
-      get config() {
-        return parts.config;
-      },
-      server,
-      version: parts.version ?? "unknown",
-      os,
-      contexts: this.#contexts,
-      ask: (peer, asked, signal) => ask(peer, preflightQuestion, asked, signal),
-      paths: () => pathViews(this.#interconnect?.paths() ?? []),
-      unclear: () => unclearServers(this.engine.view()),
-      groups: () => engine.view().groups,
-      isOwnMark: (mark) => core.marks.isOwn(mark),
-      record,
-    });
   }
 
   /** Starts an agent. Throws if the state folder or the interconnect can't be opened. */
@@ -264,7 +223,7 @@ export class Agent {
         await agent.#begin();
       } catch (thrown) {
         agent.#contexts.close();
-        await Promise.all([atMost(CLOSE_MS, core.journal.flush()), core.history.close()]);
+        await Promise.all([atMost(CLOSE_MS, core.journal.flush()), ...agent.#extensions.map((one) => one.flush?.())]);
         throw thrown;
       }
       return agent;
@@ -279,16 +238,6 @@ export class Agent {
     // An agent that is asked to stop does not start again, whatever it was about to do.
     if (request.op === "leave") this.#again = false;
     return this.#driver.handle({ type: "operator", request });
-  }
-
-  /** Applies a file to all servers. Throws an {@linkcode ApplyRefused}. */
-  apply(request: ApplyRequest): Promise<ApplyOutcome> {
-    return this.#files?.apply(request) ?? Promise.reject(new ApplyRefused({ kind: "no-new-files" }));
-  }
-
-  /** Runs a preflight of this server, and of the others too if `all` is set, for somebody who waits for it. */
-  preflight(all: boolean): Promise<PreflightState> {
-    return this.#preflight.now(all);
   }
 
   /** Ends at once, without order. The dead man's switches do the rest. */
@@ -322,39 +271,31 @@ export class Agent {
       starts: this.#contexts.starts.view,
       modules: modulesOf(this.parts.config),
       dropIns: this.parts.dropIns?.states() ?? [],
-      file: this.#files?.view ?? null,
-      preflight: this.#preflight.state,
+      file: null,
       noPower: this.parts.noPower ? { withheld: this.journal.withheld() } : null,
       stateFolder: this.core.state.folder.problem,
       ...this.#driver.times,
-      changes: this.history.changes.view(),
-      history: this.history.problem,
+      ...Object.assign({}, ...this.#extensions.map((one) => one.view?.())),
       reasons: this.journal.recent(50),
     };
   }
 
   async #begin(): Promise<void> {
     const { config, server, keys } = this.parts;
-    const files = this.#files = await this.#openFiles();
+    await this.#extend();
+    const extensions = this.#extensions;
     const inbox = this.#inbox = new Inbox((event) => void this.#driver.handle(event), config.timing.intervalMs / 4);
     this.#interconnect = await Interconnect.open({
       ...interconnectOf(config, server),
       keys,
       onHeartbeat: (heartbeat) => {
         inbox.put(heartbeat);
-        files?.receive(heartbeat);
+        for (const one of extensions) one.receive?.(heartbeat);
         this.core.marks.keep(heartbeat.marks);
       },
-      ...(files ? { file: () => files.news } : {}),
+      ...given({ file: extensions.find(({ news }) => news)?.news }),
       instance: () => this.#outside.instances?.own,
-      handlers: [
-        this.#preflight.handler,
-        ...this.operations.handlers,
-        ...this.drills.handlers,
-        ...this.history.handlers,
-        ...(files?.handlers ?? []),
-        ...(this.parts.handlers ?? []),
-      ],
+      handlers: [...this.operations.handlers, ...extensions.flatMap(({ handlers = [] }) => handlers)],
       intervalMs: config.timing.intervalMs,
       onUnclear: (event) => inbox.pass(event),
       onRelease: (release) => inbox.pass({ type: "release", release }),
@@ -366,12 +307,10 @@ export class Agent {
       dropIns.report = this.journal.warn;
       dropIns.watch();
     }
-    files?.start();
+    for (const one of extensions) one.start?.();
     this.#driver.handle({ type: "tick" });
-    this.#preflight.start();
     this.#background.spawn(this.#outside.start().then(this.journal.unprepared));
     const { signal } = this.#stop;
-    this.#background.spawn(this.history.watch(this.#interconnect, signal));
     this.#background.spawn(this.#probe.run(signal));
     this.#background.spawn(watchKeys(keys, this.journal.record, signal));
     this.#background.spawn(this.core.state.folder.watch(this.journal.record, signal));
@@ -380,52 +319,42 @@ export class Agent {
     for (const group of this.#groups.orders.keys()) this.#groups.startUp(group);
   }
 
-  async #openFiles(): Promise<FileChanges | null> {
-    const { load, config, server, rejected } = this.parts;
-    return load === undefined ? null : await FileChanges.open({
-      config,
-      server,
-      load,
-      engine: this.engine,
-      handle: (event) => void this.#driver.handle(event),
-      renewDropIns: async () => await this.parts.dropIns?.renew(),
-      expect: (next) => {
-        const peers = [this.parts.config, next].flatMap((one) => [...interconnectOf(one, server).peers]);
-        this.#interconnect?.setPeers(new Map(peers));
-      },
-      retire: (by) => {
-        this.#retired = true;
-        this.request({ op: "leave", by: `baton apply (${by}), which has removed it,` });
-      },
-      view: () => this.engine.view(),
-      record: (reasons) => this.journal.record(reasons),
+  async #extend(): Promise<void> {
+    const { parts } = this;
+    const host: ExtensionHost = {
+      ...this.core,
+      parts,
+      contexts: this.#contexts,
+      groups: this.#groups,
+      monitors: this.#monitors,
+      arbiters: this.#outside,
+      isolation: this.#isolation,
+      background: this.#background,
+      signal: this.#stop.signal,
+      interconnect: () => this.#interconnect,
       ask: this.ask,
-      rejected,
-      goOn: (before, after) =>
-        goOn(before, after, {
-          load: (path) => load(path, "to run"),
-          monitors: this.#monitors,
-          tieBreakers: this.#outside.tieBreakers,
-          groups: this.#groups,
-          server,
-          handle: (event) => void this.#driver.handle(event),
-          down: () => this.#down(),
-          changed: (running) => {
-            this.parts.config = running;
-            this.#interconnect?.setPeers(interconnectOf(running, server).peers);
-            this.#outside.change(running, server);
-          },
-          signal: this.#stop.signal,
-        }).then((running) => {
-          this.#background.spawn(this.history.watchEnds(this.#interconnect!, this.#stop.signal));
-          return running;
-        }),
-      move: (group, to, by) => this.request({ op: "move", group, to, by }),
-      restart: (by) => {
-        this.request({ op: "leave", by: `baton apply (${by})` });
-        this.#again = true;
+      handle: (event) => void this.#driver.handle(event),
+      request: (request) => this.request(request),
+      view: () => this.view(),
+      reconfigure: (config) => {
+        parts.config = config;
+        this.#interconnect?.setPeers(interconnectOf(config, parts.server).peers);
+        this.#outside.change(config, parts.server);
+        // The engine hears of the file later in this step.
+        soon("a new file", () => this.#extensions.forEach((one) => one.reconfigured?.()));
       },
-    });
+      leave: (by, then) => {
+        this.#retired ||= then === "retired";
+        this.request({ op: "leave", by });
+        this.#again = then === "again";
+      },
+    };
+    for (const extend of parts.extensions ?? []) {
+      const extension = await extend(host);
+      this.#extensions.push(extension);
+      this.#recorder ??= extension.recorder;
+      Object.assign(this.api, extension.api);
+    }
   }
 
   /** Gives the timing that the engine uses to the parts that have their own times from it. */
@@ -457,8 +386,8 @@ export class Agent {
   #sayFarewell(): Promise<unknown> {
     if (this.#farewell !== undefined) return this.#farewell;
     const ms = farewellMs(this.engine.state().groups.values(), this.#contexts.leaseLeftMs);
-    const { farewell } = this.parts;
-    return this.#farewell = ms > 0 && farewell ? atMost(ms, Promise.resolve().then(farewell)) : Promise.resolve();
+    const farewell = () => Promise.all(this.#extensions.map((one) => one.farewell?.()));
+    return this.#farewell = ms > 0 ? atMost(ms, Promise.resolve().then(farewell)) : Promise.resolve();
   }
 
   #exit({ reason: why, final }: ExitCommand): () => void {
@@ -488,7 +417,7 @@ export class Agent {
       this.#farewell,
     ]);
     this.core.watchdog?.close();
-    this.history.end();
+    await Promise.all(this.#extensions.map((one) => one.end?.(inOrder(ended))));
     this.#contexts.close();
     this.#breakdown.close();
     await this.core.state.close();
@@ -503,9 +432,8 @@ export class Agent {
     this.#scripts.close();
     await Promise.all([
       this.#monitors.close(),
-      this.#files?.close(),
       this.#outside.close(),
-      this.#preflight.close(),
+      ...this.#extensions.map((one) => one.close?.()),
       ...[...this.#groups.orders].map(async ([name, orders]) => {
         await orders.close();
         if (unguarded.includes(name)) await orders.disarm();
@@ -514,7 +442,7 @@ export class Agent {
     await this.#background.settled();
     await this.parts.dropIns?.close();
     await this.#interconnect?.close();
-    await Promise.all([this.journal.flush(), this.history.close(), this.core.marks.saved()]);
+    await Promise.all([this.journal.flush(), this.core.marks.saved(), ...this.#extensions.map((one) => one.flush?.())]);
     await out;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The parts that an agent needs first: its memory on disk, the journal, the history, the clock, the
+ * The parts that an agent needs first: its memory on disk, the journal, the clock, the
  * engine and the watchdog.
  *
  * @module
@@ -8,10 +8,9 @@ import { given } from "../base/defined.ts";
 import { Engine } from "../cluster/engine.ts";
 import { endpointText } from "../config/servers.ts";
 import { toSpec } from "../config/spec.ts";
-import type { AgentParts } from "./agent_parts.ts";
 import { SystemClock } from "./clock.ts";
+import type { AgentParts } from "./extension.ts";
 import { FrozenDefinitions } from "./groups/frozen_definitions.ts";
-import { type AgentHistory, historyOf } from "../features/history/agent_history.ts";
 import { Journal } from "./journal.ts";
 import { PowerLog } from "./power/power_log.ts";
 import { openWatchdog, type Watchdog } from "./power/watchdog.ts";
@@ -22,7 +21,6 @@ import { ClusterMark } from "./votes/cluster_mark.ts";
 export interface AgentCore {
   state: StateFile;
   journal: Journal;
-  history: AgentHistory;
   powerLog: PowerLog;
   clock: SystemClock;
   engine: Engine;
@@ -52,8 +50,7 @@ export async function openCore(parts: AgentParts): Promise<AgentCore> {
       timingInUse: () => engine.timingInUse,
       report: journal.warn,
     });
-    const history = historyOf(parts, engine, journal, clock);
-    return { state, journal, history, powerLog, clock, engine, watchdog, marks };
+    return { state, journal, powerLog, clock, engine, watchdog, marks };
   } catch (thrown) {
     await state.close();
     throw thrown;

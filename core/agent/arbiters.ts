@@ -10,7 +10,6 @@ import type { Reason } from "../cluster/reasons.ts";
 import type { Unprepared } from "../cluster/reasons/happening.ts";
 import type { Timing } from "../cluster/timing.ts";
 import type { ClusterConfig } from "../config/config.ts";
-import type { AgentParts } from "./agent_parts.ts";
 import type { Clock } from "./clock.ts";
 import type { Contexts } from "./contexts.ts";
 import type { Isolation } from "./interconnect/isolation.ts";
@@ -43,7 +42,7 @@ export class Outside {
   #watching: Promise<void> | undefined;
 
   constructor(
-    { config, server, noPower }: Pick<AgentParts, "config" | "server" | "noPower">,
+    { config, server, noPower }: { config: ClusterConfig; server: string; noPower?: boolean },
     { contexts, clock, isolation, marks, timing, lastHeard, handle, record }: OutsidePorts,
   ) {
     const servers = config.servers.map(({ name }) => name);

@@ -9,10 +9,10 @@
  */
 import type { Command } from "../cluster/events.ts";
 import type { Background } from "./background.ts";
+import type { Copies } from "./groups/groups.ts";
 import type { FenceRunner } from "./power/fence_runner.ts";
 import type { GroupOrders } from "./groups/group_orders.ts";
 import type { MachineEnd } from "./power/machine_end.ts";
-import type { Mirrors } from "../features/mirror/mirrors.ts";
 import type { Monitors } from "./monitors/monitors.ts";
 import type { RecoveryScripts } from "./monitors/recovery_scripts.ts";
 import type { WitnessRunner } from "./votes/witness_runner.ts";
@@ -24,7 +24,7 @@ export type ExitCommand = Extract<Command, { do: "exit" }>;
 export interface CommandReceivers {
   orders: ReadonlyMap<string, Pick<GroupOrders, "ticket" | "carryOut" | "guard" | "retime">>;
   monitors: Pick<Monitors, "run">;
-  mirrors: Pick<Mirrors, "carryOut">;
+  mirrors: Pick<Copies, "carryOut">;
   scripts: Pick<RecoveryScripts, "order" | "emergencyStop">;
   witness: Pick<WitnessRunner, "ask"> | undefined;
   fencing: Pick<FenceRunner, "fenceServer">;

@@ -21,7 +21,7 @@ import { Histogram, type HistogramView } from "./histogram.ts";
 import { type LateBy, Lateness } from "./lateness.ts";
 
 /** Is told of each step with its event and its commands. */
-interface StepRecorder {
+export interface StepRecorder {
   stepping(event: Event): void;
   ordered(command: Command): void;
   stepped(): void;
@@ -39,7 +39,7 @@ export interface DriverPorts {
   accept(command: Command): () => void;
   record(reasons: readonly Reason[]): void;
   /** Is told of each step with its event and its commands. Absent: nobody is. */
-  recorder?: StepRecorder;
+  recorder?: StepRecorder | undefined;
   /** Called after every step, because leases may have changed. */
   stepped(): void;
   /**
@@ -72,11 +72,9 @@ export class Driver {
   /** True once a state could not be written. The agent then ends, and only carries out what takes groups down. */
   #failed = false;
 
-  #recorder: StepRecorder | undefined;
+  #recorderFailed = false;
 
-  constructor(private readonly engine: Engine, private readonly ports: DriverPorts) {
-    this.#recorder = ports.recorder;
-  }
+  constructor(private readonly engine: Engine, private readonly ports: DriverPorts) {}
 
   /** The measured times, for the status. */
   get times(): { lateness: HistogramView; lateBy: LateBy[]; writes: HistogramView } {
@@ -132,9 +130,10 @@ export class Driver {
   /** Tells the recorder. One that fails is told no more: its error keeps nothing from the engine, and no command. */
   #recordStep(what: (recorder: StepRecorder) => void): void {
     try {
-      if (this.#recorder) what(this.#recorder);
+      const { recorder } = this.ports;
+      if (recorder && !this.#recorderFailed) what(recorder);
     } catch (thrown) {
-      this.#recorder = undefined;
+      this.#recorderFailed = true;
       // The agent leaves for it, which is another step.
       soon("the history", () => {
         throw thrown;

@@ -5,8 +5,7 @@
  */
 import type { GroupState } from "../cluster/groups/group_state.ts";
 import { endMs } from "../cluster/stopping/stop_budget.ts";
-import { type Ended, inOrder } from "./agent_parts.ts";
-import { EXIT_STATUS } from "./exit_status.ts";
+import { type AgentExitStatus, EXIT_STATUS } from "./exit_status.ts";
 import { MAX_POWER_MS } from "./power/machine_end.ts";
 
 /** An orderly end takes no longer than this, in milliseconds. */
@@ -50,4 +49,19 @@ export function endedBy(reason: string, final: boolean, again: boolean, broken: 
   if (broken !== undefined) return { status: EXIT_STATUS.forced, reason: broken };
   const status = final ? EXIT_STATUS.finalAction : EXIT_STATUS.stopped;
   return { status, reason, ...(again && !final ? { again: true } : {}) };
+}
+
+/** The end of an agent. */
+export interface Ended {
+  status: AgentExitStatus;
+  /** Something may still be up. The dead man's switches take it down once the process has ended. */
+  left?: true;
+  reason: string;
+  /** The agent left in order to start again with the file that is on disk now. */
+  again?: true;
+}
+
+/** Returns true if nothing is up any more and nobody has to hurry. */
+export function inOrder({ status, left }: Ended): boolean {
+  return status !== EXIT_STATUS.forced && !left;
 }

@@ -7,18 +7,15 @@
  */
 import * as z from "zod/mini";
 import type { Engine } from "../cluster/engine.ts";
-import type { OperatorRequest } from "../cluster/events.ts";
-import type { View } from "../cluster/view.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { elapsed } from "../base/pause.ts";
+import type { Field, PassedRequest, Values } from "../operations/operation.ts";
+import { OPERATIONS } from "../operations/table.ts";
 import { type Ask, type Handler, handler, type Question } from "./channel/question.ts";
 import type { Clock } from "./clock.ts";
 import { reasonSchema, words } from "./reason_schema.ts";
 import { clockMs, name } from "./schemas.ts";
 import { type AgentStatus, Statuses } from "./statuses.ts";
-
-/** A request that any server may pass on. A server is never asked from elsewhere to leave. */
-export type PassedRequest = Exclude<OperatorRequest, { op: "leave" }>;
 
 /** The answer to an operator. */
 export interface Operated {
@@ -34,20 +31,26 @@ const ANSWER_MS = 4_000;
 /** The time between two looks whether this server has heard of a request, in milliseconds. */
 const LOOK_MS = 50;
 
-const by = words;
-const reason = z.exactOptional(words);
-const asked: z.ZodMiniType<PassedRequest> = z.discriminatedUnion("op", [
-  z.object({ op: z.enum(["start", "stop", "thaw", "reset"]), group: name, by }),
-  z.object({ op: z.literal("freeze"), group: name, note: z.object({ reason, forMs: z.exactOptional(clockMs) }), by }),
-  z.object({ op: z.literal("move"), group: name, to: name, by }),
-  z.object({ op: z.literal("discard"), group: name, server: name, by }),
-  z.object({ op: z.enum(["confirm-stopped", "undrain"]), server: name, by }),
-  z.object({ op: z.literal("drain"), server: name, force: z.boolean(), reason, by }),
-  z.object({ op: z.literal("fail-monitor"), monitor: name, clear: z.boolean(), by }),
-  z.object({ op: z.literal("suspend"), monitor: name, forMs: z.exactOptional(clockMs), reason, by }),
-  z.object({ op: z.literal("resume"), monitor: name, by }),
-  z.object({ op: z.literal("raise-version"), by }),
-]);
+const SCHEMAS: Readonly<Record<Field["kind"], z.ZodMiniType>> = {
+  name,
+  flag: z.boolean(),
+  time: z.exactOptional(clockMs),
+  reason: z.exactOptional(words),
+};
+/** A request has the name and the fields of its operation, except these, which earlier releases fix. */
+const OTHER_FORMS: Readonly<Record<string, Readonly<Record<string, z.ZodMiniType>>>> = {
+  "freeze": { group: name, note: z.object({ reason: SCHEMAS.reason, forMs: SCHEMAS.time }) },
+  "fail-monitor": { monitor: name, clear: z.boolean() },
+};
+const asked = z.discriminatedUnion(
+  "op",
+  [...new Map(Object.values(OPERATIONS).map(({ request, fields }) => [request({}, "").op, fields]))].map(
+    ([op, fields]) => {
+      const own = Object.fromEntries(Object.entries(fields).map(([name, { kind }]) => [name, SCHEMAS[kind]]));
+      return z.object({ op: z.literal(op), ...OTHER_FORMS[op] ?? own, by: words });
+    },
+  ) as never,
+) as z.ZodMiniType<PassedRequest>;
 
 /** "An operator asks this of you." */
 export const operateQuestion: Question<PassedRequest, Why | null> = {
@@ -149,7 +152,8 @@ export class Operations {
   /** Waits a moment until this server knows of a request too, so that its status does not contradict the answer. */
   async #awaitHeard(request: PassedRequest): Promise<void> {
     const signal = AbortSignal.timeout(ANSWER_MS);
-    while (!signal.aborted && !isHeard(request, this.engine.view())) await elapsed(LOOK_MS, signal);
+    const isHeard = () => OPERATIONS[request.op]?.isHeard?.(request as Values, this.engine.view()) ?? true;
+    while (!signal.aborted && !isHeard()) await elapsed(LOOK_MS, signal);
   }
 
   async #pass(on: string, request: PassedRequest): Promise<Operated> {
@@ -159,31 +163,5 @@ export class Operations {
     } catch (thrown) {
       throw new Error(`no answer from ${on}: ${(thrown as Error).message}`, { cause: thrown });
     }
-  }
-}
-
-/** Returns whether the view shows what was asked for. */
-function isHeard(request: PassedRequest, { servers, groups, monitors }: View): boolean {
-  switch (request.op) {
-    case "start":
-    case "stop":
-    case "move": {
-      const intent = groups.find(({ name }) => name === request.group)?.intent;
-      return intent?.run === (request.op !== "stop") && (request.op !== "move" || intent.to === request.to);
-    }
-    case "freeze":
-    case "thaw": {
-      const { frozen } = groups.find(({ name }) => name === request.group) ?? {};
-      return (frozen !== undefined && !frozen.ending) === (request.op === "freeze");
-    }
-    case "drain":
-    case "undrain":
-      return (servers.find(({ name }) => name === request.server)?.drained !== undefined) === (request.op === "drain");
-    case "suspend":
-    case "resume":
-      return (monitors.find(({ name }) => name === request.monitor)?.suspended !== undefined) ===
-        (request.op === "suspend");
-    default:
-      return true;
   }
 }

@@ -1,23 +1,21 @@
-import type { FileView } from "../features/apply/file_news.ts";
 import type { Engine } from "../cluster/engine.ts";
 import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { View } from "../cluster/view.ts";
 import type { ToldView } from "../sentences/view.ts";
 import type { DropInState } from "../drop_ins/drop_in.ts";
 import type { HistogramView } from "./histogram.ts";
+import type { FileView, GroupChanges, PreflightState } from "./reports.ts";
 import type { TieBreakerState } from "./votes/tie_breakers.ts";
 import type { FenceState } from "./power/fence_runner.ts";
 import type { InstancesView } from "./power/instance_watch.ts";
 import type { PathState } from "./interconnect/interconnect.ts";
 import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
-import type { GroupChanges } from "../features/history/latest_changes.ts";
 import type { JournalLine } from "./journal.ts";
 import type { LastingView } from "./status_ages.ts";
 import type { LateBy } from "./lateness.ts";
 import type { KeyView } from "./keys/key_ring.ts";
 import type { ModuleView } from "./modules.ts";
 import type { LatestCheck } from "./monitors/monitor_runner.ts";
-import type { PreflightState } from "../features/preflight/runner.ts";
 import type { StartOutput } from "./groups/start_output.ts";
 import type { WitnessState } from "./votes/witness_runner.ts";
 

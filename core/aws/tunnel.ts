@@ -12,7 +12,15 @@ import { Agent as HttpsAgent } from "node:https";
 import { connect as tcpConnect, type Socket } from "node:net";
 import { connect as tlsConnect, type TLSSocket } from "node:tls";
 import { eventOfUp, holdBack } from "./lease_check.ts";
-import { type AwsWay, findWay, type FoundWay, isDirect, type NamedProxy, shownProxy, trusted } from "./proxy_settings.ts";
+import {
+  type AwsWay,
+  findWay,
+  type FoundWay,
+  isDirect,
+  type NamedProxy,
+  shownProxy,
+  trusted,
+} from "./proxy_settings.ts";
 
 /** The connections of the SDK's clients. They have the time limit: the SDK's would outlive one that a proxy refuses. */
 export interface Connections {

@@ -3,18 +3,9 @@
  *
  * @module
  */
-import type { ApplyRequest } from "../features/apply/apply_request.ts";
-import type { ApplyOutcome } from "../features/apply/coordinator.ts";
-import type { JoinedHistory, JoinedQuery as HistoryWish } from "../features/history/joined_history.ts";
-import type { WantedStory } from "../features/history/find_story.ts";
-import type { DrillBegun, DrillRequest } from "../features/drill/drills.ts";
 import type { Took } from "../agent/operations.ts";
-import type { PreflightState } from "../features/preflight/runner.ts";
-import type { WhyAnswer } from "../features/history/why_route.ts";
-import type { DrillResult } from "../cluster/reasons/drill.ts";
 import type { AgentStatus, AllStatuses } from "../agent/statuses.ts";
 import { tokenPath } from "../http/operator_token.ts";
-import { given } from "../base/defined.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import { isLoopback } from "../base/loopback.ts";
 import { plainValue } from "../base/plain_text.ts";
@@ -31,14 +22,8 @@ import { Waiting } from "./waiting.ts";
 
 /** The time limit of a request, in milliseconds. */
 const TIMEOUT_MS = 5_000;
-/** The same when the other servers have to be asked for their histories. */
-const HISTORY = { timeoutMs: 15_000, what: "the histories of the servers" } as const;
-/** The same when they have to be asked what they see. */
+/** The same when the other servers have to be asked what they see. */
 const STATUSES = { timeoutMs: 10_000, what: "all servers to say what they see" } as const;
-/** The same when all servers have to check a file first. */
-const APPLY_MS = 60_000;
-/** The same when all servers have to run a preflight. */
-const PREFLIGHT_MS = 90_000;
 
 /** The variable with a token of `baton token`, for agents on other machines. */
 const TOKEN_VARIABLE = "BATON_TOKEN";
@@ -141,49 +126,15 @@ export class AgentClient {
 
   /** Returns the status of every server that the agent reaches. Throws a {@linkcode WorkError}. */
   async statuses(): Promise<AllStatuses> {
-    const asked = { method: "GET", headers: await this.#authorization(), ...STATUSES } as const;
-    return this.#answerOf(await this.#ask("/api/v1/statuses", asked)) as unknown as AllStatuses;
+    return await this.get("/api/v1/statuses", STATUSES) as AllStatuses;
   }
 
   /**
-   * Requests an operation (`core/http/routes/operations.ts`). Throws a {@linkcode WorkError} with the reason when it is
+   * Requests an operation (`core/operations/table.ts`). Throws a {@linkcode WorkError} with the reason when it is
    * refused.
    */
   async operate(operation: string, asked: Readonly<Record<string, unknown>>): Promise<OperationAnswer> {
-    return await this.#post(operation, asked) as OperationAnswer;
-  }
-
-  /** Begins a drill. Throws a {@linkcode WorkError} with the reason when it is refused. */
-  async drill(asked: Omit<DrillRequest, "by">): Promise<DrillBegun> {
-    return await this.#post("drill", { ...asked }) as DrillBegun;
-  }
-
-  /** Has the result of a drill written down. Throws a {@linkcode WorkError} when it is refused. */
-  async drillEnded(result: Omit<DrillResult, "by">): Promise<void> {
-    await this.#post("drill-ended", { ...result });
-  }
-
-  /**
-   * Sends a file to the agent, which applies it to all servers. Throws a {@linkcode WorkError} with the reason when it
-   * is refused.
-   */
-  async apply(
-    text: string,
-    without: readonly string[],
-    mayMove: boolean,
-    more: Pick<ApplyRequest, "gone" | "dropIns" | "dryRun"> = {},
-  ): Promise<ApplyOutcome> {
-    const answer = await this.#post("apply", { file: text, without, mayMove, ...more }, {
-      timeoutMs: APPLY_MS,
-      what: "all servers to check the file",
-    });
-    return (answer as { outcome: ApplyOutcome }).outcome;
-  }
-
-  /** Runs a preflight of the agent's server, or of all servers. Throws a {@linkcode WorkError} when that fails. */
-  async preflight(all: boolean): Promise<PreflightState> {
-    const what = all ? "the preflights of all servers" : "the preflight of this server";
-    return await this.#post("preflight", { all }, { timeoutMs: PREFLIGHT_MS, what }) as PreflightState;
+    return await this.post(operation, asked) as OperationAnswer;
   }
 
   /**
@@ -191,24 +142,17 @@ export class AgentClient {
    * WorkError}.
    */
   async engineState(): Promise<Record<string, unknown>> {
-    return this.#answerOf(await this.#ask("/api/v1/state", { method: "GET", headers: await this.#authorization() }));
+    return await this.get("/api/v1/state") as Record<string, unknown>;
   }
 
-  /** Returns the records of the history. Throws a {@linkcode WorkError}. */
-  async history({ fromMs, toMs, limit, servers = [] }: HistoryWish): Promise<JoinedHistory> {
-    const query = new URLSearchParams({ limit: String(limit) });
-    if (fromMs !== undefined) query.set("from", String(Math.round(fromMs)));
-    if (toMs !== undefined) query.set("to", String(Math.round(toMs)));
-    if (servers.length > 0) query.set("servers", servers.join());
-    const headers = await this.#authorization();
-    const asked = { method: "GET", headers, ...HISTORY } as const;
-    return this.#answerOf(await this.#ask(`/api/v1/history?${query}`, asked)) as unknown as JoinedHistory;
+  /** Returns the answer of a route that needs a token to operate. Throws a {@linkcode WorkError}. */
+  async get(path: string, patience: Patience = {}): Promise<unknown> {
+    return this.#answerOf(await this.#ask(path, { method: "GET", headers: await this.#authorization(), ...patience }));
   }
 
-  /** Returns what happened to a group. Throws a {@linkcode WorkError}. */
-  async why({ group, atMs }: WantedStory): Promise<WhyAnswer> {
-    const query = new URLSearchParams(given({ group, at: atMs === undefined ? undefined : String(Math.round(atMs)) }));
-    return this.#answerOf(await this.#read(`/api/v1/why?${query}`, HISTORY)) as unknown as WhyAnswer;
+  /** The same for a route that any token may read. */
+  async read(path: string, patience: Patience = {}): Promise<unknown> {
+    return this.#answerOf(await this.#read(path, patience));
   }
 
   /** Asks for something that any token may read. On its own server, reading usually needs none. */
@@ -221,7 +165,8 @@ export class AgentClient {
     return needed && !own && this.stateDir !== undefined ? await ask(await this.#authorization()) : answer;
   }
 
-  async #post(operation: string, asked: Readonly<Record<string, unknown>>, patience: Patience = {}): Promise<unknown> {
+  /** Returns the answer of `/api/v1/operations/NAME`. Throws a {@linkcode WorkError} when it is refused. */
+  async post(operation: string, asked: Readonly<Record<string, unknown>>, patience: Patience = {}): Promise<unknown> {
     const headers = { ...await this.#authorization(), "Content-Type": "application/json" };
     const body = JSON.stringify({ ...asked, by: operator() });
     const answer = await this.#ask(`/api/v1/operations/${operation}`, { method: "POST", headers, body, ...patience });

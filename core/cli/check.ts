@@ -3,17 +3,13 @@
  *
  * @module
  */
-import { dirname } from "node:path";
 import type { ClusterConfig, GroupConfig } from "../config/config.ts";
 import { describeTiming } from "../config/describe_timing.ts";
 import { longestOutage, survivesLoss, waitsForFence } from "../config/longest_outage.ts";
-import type { PreflightState } from "../features/preflight/runner.ts";
 import { type Command, UsageError } from "./command.ts";
 import { openConfig } from "./config_file.ts";
+import { runFlag } from "./flags.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "./options.ts";
-import { bornMs, measurePace, type Pace, paceText } from "../features/preflight/pace.ts";
-import { preflightAll, preflightHere } from "../features/preflight/command.ts";
-import { exitStatus, renderReadiness, renderReport } from "../features/preflight/text.ts";
 import { printResult } from "./result.ts";
 import { styleFor } from "./style.ts";
 import { warningLines } from "./warning_lines.ts";
@@ -60,36 +56,12 @@ well; 1 warnings or unknowns, or no agent answered; 2 errors.`,
     if (!here && !all && options.string("server") !== undefined) {
       throw new UsageError("baton check takes --server only with --here or --all");
     }
+    if (here || all) return await runFlag(here ? "check --here" : "check --all", options);
     const config = await openConfig(path);
-    if (!here && !all) {
-      describe(options, config, await Deno.readTextFile(config.path));
-      return 0;
-    }
-    const named = { ...options, string: (name: string) => name === "config" ? config.path : options.string(name) };
-    const found = all ? await preflightAll(config, named) : await preflightHere(config, named);
-    const pace = all ? undefined : await measurePace([config.stateDir, dirname(config.stateDir)]);
-    return tellFound(config, found, pace, options);
+    describe(options, config, await Deno.readTextFile(config.path));
+    return 0;
   },
 };
-
-function tellFound(config: ClusterConfig, found: PreflightState, pace: Pace | undefined, options: Options): number {
-  const all = options.boolean("all");
-  const reports = [...(found.own ? [found.own] : []), ...(all ? Object.values(found.peers) : [])];
-  // Without its agent's answer nothing is known about a server, so the result can't be "all ok".
-  const silent = all ? config.servers.filter(({ name }) => !reports.some(({ server }) => server === name)) : [];
-  const data = { reports, silent: silent.map(({ name }) => name), readiness: found.readiness };
-  printResult(options, { ...data, ...pace && { pace: { ...pace, detectionMs: bornMs(pace) } } }, () => {
-    const style = styleFor(Deno.stdout.isTerminal());
-    const known = found.readiness.filter(({ server }) => all || server === found.own?.server);
-    return [
-      ...reports.flatMap((report) => renderReport(report, style)).map((line) => folded(line)),
-      ...silent.map(({ name }) => folded(`${style.bold(name)}: ${style.warn("its agent did not answer")}`)),
-      ...pace ? [folded(paceText(pace, config.timing.detectionMs))] : [],
-      ...renderReadiness(known, style),
-    ].join("\n");
-  });
-  return Math.max(exitStatus(reports), silent.length > 0 ? 1 : 0);
-}
 
 /** `text` is the content of the file. */
 function describe(options: Options, config: ClusterConfig, text: string): void {

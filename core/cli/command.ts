@@ -42,6 +42,9 @@ export interface ListedCommand {
   load(): Promise<Command>;
 }
 
+/** The tasks by which `baton help` sorts the commands. */
+export type TaskName = "see" | "operate" | "set up" | "extend";
+
 /** A task, and the commands for it. */
 export interface Task {
   title: string;

@@ -9,9 +9,6 @@ import { UsageError } from "./command.ts";
 /** A day, in milliseconds. */
 export const DAY_MS = 86_400_000;
 
-/** The longest time of what operators ask for until it is over, in milliseconds: a year. */
-export const MAX_FOR_MS: number = 365 * DAY_MS;
-
 /** Returns the value of `--option` in milliseconds, at most `maxMs`. Throws a {@linkcode UsageError}. */
 export function durationOf(option: string, text: string, maxMs = DAY_MS): number {
   const parsed = parseOption({ type: "duration", min: 0, max: maxMs, description: "" }, text, { baseDir: "" });

@@ -4,39 +4,34 @@
  * @module
  */
 import { getLogger } from "@logtape/logtape";
-import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { Agent, type AgentView, type Ended } from "../agent/agent.ts";
-import { inOrder } from "../agent/agent_parts.ts";
-import { stagedDropIns } from "../features/apply/drop_in_files.ts";
-import { join, type Newcomer, ownAddresses } from "../features/apply/joining.ts";
-import { beforePath, type Rejected, Trial } from "../features/apply/trial.ts";
+import { inOrder } from "../agent/ending.ts";
+import type { AgentParts } from "../agent/extension.ts";
 import { identify } from "../agent/identity.ts";
 import { Lasting } from "../agent/status_ages.ts";
 import type { JournalLine } from "../agent/journal.ts";
 import { readKeys } from "../agent/keys/key.ts";
 import { KeyRing } from "../agent/keys/key_ring.ts";
+import type { Attempt } from "../features/feature.ts";
+import { EXTENSIONS, FEATURES } from "../features/registry.ts";
 import { writeToken } from "../http/operator_token.ts";
 import { serveStatus, type StatusServer } from "../http/serve.ts";
 import type { StatusSource } from "../http/source.ts";
 import { isLoopback } from "../base/loopback.ts";
-import type { ClusterConfig } from "../config/config.ts";
-import { ConfigError } from "../config/problem.ts";
-import { type DropInHosts, DropInsOnDemand } from "../drop_ins/drop_ins_on_demand.ts";
+import { type DropInHosts, DropInsOnDemand, stagedDropIns } from "../drop_ins/drop_ins_on_demand.ts";
 import { keepOwnProgram, letGoOfOwnProgram } from "../drop_ins/own_program.ts";
 import { createOs } from "../os/mod.ts";
 import { goAhead } from "../os/priority.ts";
 import type { PluginLog } from "../plugin/contract.ts";
 import type { Endpoint } from "../plugin/options.ts";
 import { openStatusWarning } from "../compat/open_status.ts";
-import { type Command, printMessage, printToStderr, UsageError, WorkError } from "./command.ts";
+import { type Command, printMessage, UsageError } from "./command.ts";
 import { configPath, openConfig, SILENT } from "./config_file.ts";
 import { layoutOf } from "../status/layout.ts";
 import { journalText, startLogging } from "./logging.ts";
-import { Notifications } from "../features/notify/notifications.ts";
 import { printLog } from "./output_queue.ts";
 import { CONFIG_HELP, type Options, readOptions } from "./options.ts";
-import { startFailureText } from "../sentences/file.ts";
 import { asWindowsService, inForeground } from "./service.ts";
 import { trustDropIn, trustFile } from "./trust.ts";
 import { onUncaught } from "./uncaught.ts";
@@ -94,7 +89,9 @@ again (RestartPreventExitStatus=3 in the systemd unit).`,
     try {
       let path = options.string("config");
       while (true) {
-        const ended = await runSafely(await configPath(path), options, stop);
+        const file = await configPath(path);
+        const run = (attempt: Attempt) => runOnce(file, options, stop, attempt);
+        const ended = await (FEATURES.find(({ launch }) => launch)?.launch?.(file, run, stop.signal) ?? run({}));
         if (!ended.again || stop.asked) return status = ended.status;
         path = ended.path;
       }
@@ -129,45 +126,6 @@ class Stop {
   }
 }
 
-/**
- * Runs the agent with the current file. If that one was applied and no agent can start with it, uses the previous file.
- */
-async function runSafely(path: string, options: Options, stop: Stop): Promise<Ended & { path: string }> {
-  const trial = await Trial.open(path);
-  if (!trial) return await runOnce(path, options, stop, {});
-  let rejected = await trial.begin();
-  if (!rejected) {
-    try {
-      return await runOnce(path, options, stop, { trial });
-    } catch (thrown) {
-      if (trial.started || stop.asked) throw thrown;
-      rejected = await trial.failed(wordsOf(thrown));
-    }
-  }
-  printToStderr(
-    `error: no agent can start with the applied file ${path}: ${
-      startFailureText(rejected.why)
-    }; using the previous one, ` +
-      `${beforePath(path)}`,
-  );
-  try {
-    return await runOnce(path, options, stop, { rejected });
-  } catch (thrown) {
-    throw new WorkError(
-      `no agent can start with ${path}: ${startFailureText(rejected.why)}; nor with the previous file, ${
-        beforePath(path)
-      }: ` +
-        `${wordsOf(thrown)}`,
-    );
-  }
-}
-
-/** The circumstances of a run: the trial of a new file, or the reason for using the previous one. */
-interface Attempt {
-  trial?: Trial;
-  rejected?: Rejected;
-}
-
 /** Runs an agent until it ends. `again` is true when it wants to continue with a newer file. */
 async function runOnce(
   path: string,
@@ -190,12 +148,12 @@ async function runAgent(
   dropIns: DropInHosts,
   options: Options,
   stop: Stop,
-  { trial, rejected }: Attempt,
+  { instead, fetchesFile, started }: Attempt,
 ): Promise<Ended & { path: string }> {
-  const file = rejected ? beforePath(path) : path;
+  const file = instead?.file ?? path;
   await trustFile(file);
   const read = await openConfig(file, dropIns);
-  const config = rejected ? { ...read, path: resolve(path) } : read;
+  const config = instead ? { ...read, path: resolve(path) } : read;
   if (config.warnings.length > 0) {
     const text = await Deno.readTextFile(read.path);
     for (const line of warningLines(read.path, text, config.warnings)) printMessage(`warning: ${line}`);
@@ -205,7 +163,7 @@ async function runAgent(
   const addresses = nics.flatMap((nic) => nic.addresses.map(({ ip }) => ip));
   const server = identify(config.servers, { hostname: os.hostname(), addresses }, options.string("server"));
   const keys = new KeyRing(await readKeys(config.keyFile), config.keyFile);
-  if (await hasJoined(config, server, keys, addresses, stop)) {
+  if (await fetchesFile?.({ config, server, keys }, addresses)) {
     await dropIns.close();
     return { status: 0, reason: "it has joined", again: true, path: config.path };
   }
@@ -215,8 +173,7 @@ async function runAgent(
     const staged = what === "staged" ? stagedDropIns(file) : undefined;
     return await openConfig(file, hosts, staged).finally(() => hosts.close());
   };
-  const notifications = new Notifications();
-  const parts = {
+  const parts: AgentParts = {
     config,
     server,
     version: VERSION,
@@ -224,9 +181,8 @@ async function runAgent(
     os,
     dropIns,
     load,
-    rejected,
-    handlers: [notifications.handler],
-    farewell: notifications.farewell,
+    rejected: instead?.rejected,
+    extensions: EXTENSIONS,
     noPower: options.boolean("no-power"),
     onJournal: logJournal,
     log: pluginLog,
@@ -237,15 +193,13 @@ async function runAgent(
   const lasting = new Lasting(agent);
   const status = await openStatus(statusOption(options) ?? config.status, parts, agent, lasting, os.hostname());
   lasting.start();
-  notifications.start(agent, parts);
   printLog("info", `${server} of ${config.cluster} runs, status at ${status.url}/api/v1/status`);
   stop.agent = agent;
   stop.manager?.ready();
   if (stop.asked) agent.request({ op: "leave", by: "a signal" });
-  const settled = trial?.settle(agent.ended);
+  const settled = started?.(agent.ended);
   const ended = await agent.ended;
   lasting.close();
-  await notifications.close(inOrder(ended));
   await settled;
   stop.agent = null;
   // If something may still be active, only the end of this process lets the dead man's switch stop it.
@@ -253,34 +207,9 @@ async function runAgent(
   return { ...ended, path: config.path };
 }
 
-/**
- * Lets a new instance with another address than the file's ask the others for its place. Returns whether it has one.
- */
-async function hasJoined(
-  config: ClusterConfig,
-  server: string,
-  keys: KeyRing,
-  addresses: readonly string[],
-  { signal }: Stop,
-): Promise<boolean> {
-  const own = ownAddresses(config.servers.find(({ name }) => name === server)!.interconnect, addresses);
-  if (own.length === 0 || existsSync(`${config.stateDir}/state.json`)) return false;
-  await Deno.mkdir(config.stateDir, { recursive: true, mode: 0o700 });
-  const refused: Newcomer["refused"] = (peer, answer) =>
-    printLog("warning", `${peer} does not let this machine join as ${server}: ${answer.refused}`);
-  // If that fails, the start says which address of the file can't be bound.
-  return await join({ config, server, keys, own, refused, signal }).catch(() => false);
-}
-
 function unkeptText(why: string): string {
   return `this executable can't be kept under a second name (${why}): if its file is replaced while the agent runs, the ` +
     "processes of drop-ins can't restart; stop the agent before you replace the file";
-}
-
-/** Returns the first line of a thrown value. */
-function wordsOf(thrown: unknown): string {
-  const text = thrown instanceof ConfigError ? thrown.toString() : thrown instanceof Error ? thrown.message : thrown;
-  return String(text).split("\n")[0]!;
 }
 
 /** Parses the address of `--status`. Returns undefined when the file decides. */
@@ -298,26 +227,20 @@ function statusOption(options: Options): Endpoint | undefined {
 /** Opens the status endpoint of a running agent, which does not continue without one. */
 async function openStatus(
   at: Endpoint,
-  parts: { config: ClusterConfig; server: string },
+  parts: AgentParts,
   agent: Agent,
   lasting: Lasting<AgentView>,
   hostname: string,
 ): Promise<StatusServer> {
   const { servers, stateDir, statusNames, statusNeedsToken: needsToken, https } = parts.config;
   const names = [hostname, ...servers.map(({ name }) => name), ...statusNames];
-  let url = "";
   const source: StatusSource = {
     journal: agent.journal,
     view: () => lasting.view(),
     layout: () => layoutOf(parts.config),
     operations: agent.operations,
-    drills: agent.drills,
     engineState: agent.engineState,
-    history: agent.history,
-    whatIf: async (asked) => (await import("../features/whatif/ask.ts")).askWhatIf(parts.config, agent.view().view, asked),
-    recoverMirror: async (asked) => (await import("../features/mirror/recover_apart.ts")).recoverApart({ ...parts, url }, asked),
-    apply: (request) => agent.apply(request),
-    preflight: (all) => agent.preflight(all),
+    ...agent.api,
   };
   try {
     const token = await writeToken(stateDir);
@@ -331,7 +254,7 @@ async function openStatus(
       version: VERSION,
       names,
     });
-    url = server.url;
+    parts.url = server.url;
     return server;
   } catch (error) {
     agent.abandon("its status endpoint can't be opened");

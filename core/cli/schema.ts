@@ -1,7 +1,7 @@
 import { builtIns } from "../../plugins/mod.ts";
 import { jsonSchema } from "../config/json_schema.ts";
 import { openApi } from "../http/openapi.ts";
-import { ROUTES } from "../http/routes.ts";
+import { allRoutes } from "../http/routes.ts";
 import { type Command, print } from "./command.ts";
 import { readOptions } from "./options.ts";
 
@@ -21,7 +21,9 @@ the top of cluster.yaml, your editor completes and explains every key:
 
   async run(argv) {
     const options = readOptions("schema", argv, schema.options);
-    print(JSON.stringify(options.boolean("api") ? await openApi(ROUTES) : await jsonSchema(builtIns), null, 2));
+    print(
+      JSON.stringify(options.boolean("api") ? await openApi(await allRoutes()) : await jsonSchema(builtIns), null, 2),
+    );
     return 0;
   },
 };

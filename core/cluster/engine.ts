@@ -25,6 +25,7 @@ import { heartbeatOf } from "./protocol/heartbeat.ts";
 import type { Heartbeat, SwitchRelease } from "./protocol/message.ts";
 import { error } from "./reasons.ts";
 import type { ClusterSpec } from "./spec.ts";
+import { isStanding } from "./standing_requests.ts";
 import { switchActedMs } from "./stopping/stop_budget.ts";
 import { type EngineStart, type EngineState, extend, forkOf, newState } from "./state.ts";
 import { type GroupTiming, groupTiming, hasSameLease, HURRY, ROUND_TRIP_MS, type Timing } from "./timing.ts";
@@ -255,6 +256,7 @@ export class Engine {
   #requested(request: OperatorRequest): void {
     const { local, leave, fencing, monitors, intents, standing, groups, candidates, freezeRequests } = this.#parts;
     const { replacements, dependencies } = this.#parts;
+    if (isStanding(request)) return void (local.refused = standing.ask(request));
     switch (request.op) {
       case "leave":
         return leave.begin({ kind: "asked-to-leave", by: request.by });
@@ -277,13 +279,6 @@ export class Engine {
         local.refused = this.#parts.discards.ask(request, run);
         return;
       }
-      case "drain":
-      case "undrain":
-      case "suspend":
-      case "resume":
-      case "reset":
-        local.refused = standing.ask(request);
-        return;
       default: {
         local.refused = freezeRequests.refusal(request.group);
         if (local.refused !== undefined) return;

@@ -5,7 +5,7 @@
  * @module
  */
 import type { ReasonCode } from "./reasons/code.ts";
-import type { Happening } from "./reasons/happening.ts";
+import type { Happening, OperatorKind } from "./reasons/happening.ts";
 import { NOTIFY_CODES } from "./reasons/notify.ts";
 import { SWITCH_CODES } from "./reasons/switch.ts";
 
@@ -22,7 +22,7 @@ export type Reason = Happening & {
 };
 
 /** The word of each kind that has no word of its own. */
-const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | "not-prepared">, ReasonCode>> = {
+const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | OperatorKind | "not-prepared">, ReasonCode>> = {
   "peer-understood": "peer-heard",
   "peer-impossible": "peer-unclear",
   "votes-same": "voter-set",
@@ -42,12 +42,7 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | "not-prepar
   "emergency-stop-relaxed": "lease-lost",
   "emergency-stop-resumed": "lease-lost",
   "stop-wait-over": "stop-wait",
-  "operator-starts": "operator",
-  "operator-stops": "operator",
-  "operator-moves": "operator",
   "move-waits": "operator",
-  "operator-freezes": "operator",
-  "operator-thaws": "operator",
   "freeze-refused": "freeze",
   "frozen": "freeze",
   "adopted": "freeze",
@@ -62,7 +57,6 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | "not-prepar
   "thawed": "freeze",
   "data-current": "copies",
   "goes-on-without": "copies",
-  "operator-discards": "operator",
   "operation": "operator",
   "operation-denied": "access",
   "drill": "operator",
@@ -71,9 +65,6 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | "not-prepar
   "tokens-refused": "access",
   "access-unusable": "access",
   "intents-ended": "operator",
-  "operator-resets": "operator",
-  "operator-drains": "operator",
-  "operator-undrains": "operator",
   "version-raised": "operator",
   "stamp-void": "file",
   "removed-from-file": "file",
@@ -156,6 +147,7 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | "not-prepar
 /** Returns the word for a line about `happening`. */
 function codeOf(happening: Happening): ReasonCode {
   if ("about" in happening) return happening.about;
+  if (happening.kind.startsWith("operator-")) return "operator";
   return CODES[happening.kind as keyof typeof CODES] ?? happening.kind as ReasonCode;
 }
 

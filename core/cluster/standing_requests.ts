@@ -26,7 +26,14 @@ import type { ClusterSpec } from "./spec.ts";
 import type { DurableState } from "./votes/durable.ts";
 
 /** An operator's request that this part answers. */
-export type AskedStanding = Extract<OperatorRequest, { op: "drain" | "undrain" | "suspend" | "resume" | "reset" }>;
+type AskedStanding = Extract<OperatorRequest, { op: typeof STANDING_OPS[number] }>;
+
+const STANDING_OPS = ["drain", "undrain", "suspend", "resume", "reset"] as const;
+
+/** Returns whether a request is one of these. */
+export function isStanding(request: OperatorRequest): request is AskedStanding {
+  return (STANDING_OPS as readonly string[]).includes(request.op);
+}
 
 /** The disk gets the time that is left of a suspension at least this often, in milliseconds. */
 const NOTED_MS = 60_000;

@@ -3,7 +3,16 @@
  *
  * @module
  */
-import type { ApplyOutcome } from "../features/apply/coordinator.ts";
+
+/** The outcome of an applied file, as the route of today has it. */
+interface Applied {
+  generation: number;
+  digest: string;
+  reach: "nothing" | "live" | "groups" | "agent";
+  order: string[];
+  late: { server: string; why: string }[];
+  warnings: string[];
+}
 
 /** A request of the preview. */
 export interface PreviewRequest {
@@ -29,7 +38,7 @@ export interface PreviewOperation {
 /** The answer of `POST /file`. */
 export interface PreviewApplied {
   accepted: true;
-  outcome: Omit<ApplyOutcome, "reach"> & { reach: "nothing" | "monitors" | "groups" | "agent" };
+  outcome: Omit<Applied, "reach"> & { reach: "nothing" | "monitors" | "groups" | "agent" };
 }
 
 const ofGroup = ({ name }: PreviewRequest) => ({ group: name });
@@ -52,7 +61,7 @@ export const OPERATIONS: Readonly<Record<string, PreviewOperation>> = {
       without: (query["without"] ?? "").split(",").filter((name) => name !== ""),
       mayMove: query["restart"] === "allow",
     }),
-    answer: ({ outcome }: { outcome: ApplyOutcome }): PreviewApplied => ({
+    answer: ({ outcome }: { outcome: Applied }): PreviewApplied => ({
       accepted: true,
       outcome: { ...outcome, reach: outcome.reach === "live" ? "monitors" : outcome.reach },
     }),

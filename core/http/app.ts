@@ -17,32 +17,38 @@ import { addPreviewRoutes } from "./preview_routes.ts";
 import { readBody, readTexts } from "./read_fields.ts";
 import { refusal, Refused } from "./refusal.ts";
 import { type Answers, bodyOf, type Fields, type Reply, type Route, type ValuesOf } from "./route.ts";
-import { ROUTES } from "./routes.ts";
+import { allRoutes } from "./routes.ts";
 import type { StatusSource } from "./source.ts";
 
 /** The context of a request: hono calls what `fetch` got beside the request its bindings. */
 type Asked = Context<{ Bindings: Caller }>;
 
 /** The values that handlers get beside the request. */
-type Own = { agent: StatusSource; version: string; events: EventFeed; looks: Allowance };
+type Own = { routes: readonly Route[]; agent: StatusSource; version: string; events: EventFeed; looks: Allowance };
 
 /** How often all servers read their histories for callers that only may read: in a second, and at once. */
 const LOOKS = { perSecond: 0.2, atOnce: 5 } as const;
 
 /** Creates the endpoint. Each request comes with its caller. */
-export function createApp(
+export async function createApp(
   agent: StatusSource,
   version: string,
   events: EventFeed,
   sessions = new Sessions(),
-): Hono<{ Bindings: Caller }> {
+): Promise<Hono<{ Bindings: Caller }>> {
   const app = new Hono<{ Bindings: Caller }>();
-  const own = { agent, version, events, looks: new Allowance(LOOKS.perSecond, LOOKS.atOnce) };
+  const own = {
+    routes: await allRoutes(),
+    agent,
+    version,
+    events,
+    looks: new Allowance(LOOKS.perSecond, LOOKS.atOnce),
+  };
   app.route("/", consoleRoutes({ ...own, sessions }));
   addPreviewRoutes(app, agent, version);
   const denials = new Denials(agent.journal);
   const allowed = new Map<string, string[]>();
-  for (const route of ROUTES) {
+  for (const route of own.routes) {
     const path = route.path.replaceAll(/\{(\w+)\}/g, ":$1");
     app.on(route.method, path, async ({ req, env: caller }) => {
       if (!may(caller, route.right)) {
@@ -81,7 +87,6 @@ async function handled(req: Asked["req"], caller: Caller, route: Route, own: Own
     ...own,
     caller,
     by,
-    routes: ROUTES,
     path: readTexts(route.in ?? {}, (name) => req.param(name)),
     query: readTexts(route.query ?? {}, (name) => req.query(name)),
     latestEvent: req.header("Last-Event-ID"),

@@ -57,3 +57,8 @@ export function refusal(thrown: unknown): Response {
   };
   return Response.json(body, { status, headers: { "Cache-Control": "no-store", ...details.headers } });
 }
+
+/** A problem with the status endpoint that prevents the agent from starting. */
+export class StatusError extends Error {
+  override name = "StatusError";
+}

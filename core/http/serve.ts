@@ -14,6 +14,7 @@ import { createApp } from "./app.ts";
 import { Sessions } from "./console/sessions.ts";
 import { EventFeed } from "./event_feed.ts";
 import { exchange, type Exchanger } from "./exchange.ts";
+import { StatusError } from "./refusal.ts";
 import type { StatusSource } from "./source.ts";
 import { readHashes } from "./tokens.ts";
 import { watch } from "./watched.ts";
@@ -66,11 +67,6 @@ const READ_BY_OTHERS = 0o004;
 /** A handshake of TLS can take a millisecond of the thread that renews the leases. */
 const HTTPS_LIMITS: Partial<HttpLimits> = { perSecond: 50, atOnce: 50 };
 
-/** A problem with the status endpoint that prevents the agent from starting. */
-export class StatusError extends Error {
-  override name = "StatusError";
-}
-
 /**
  * Serves the status endpoint. Rejects with a {@linkcode StatusError} when an address or the certificate can't be used.
  */
@@ -103,7 +99,7 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
       events.endAll();
     });
     const sessions = new Sessions();
-    const app = createApp(parts.agent, parts.version, events, sessions);
+    const app = await createApp(parts.agent, parts.version, events, sessions);
     const open = async (key: "status" | "https", at: Endpoint, callerOf: CallerOf, own?: Certificate) => {
       const unprotected = !own && !isLoopback(at.host);
       const server = await listen(parts, key, at, own, {

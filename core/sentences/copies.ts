@@ -4,7 +4,7 @@ import { list, type Wording } from "./words.ts";
 
 /** The sentences about mirrored data. */
 export const COPY_SENTENCES: Wording<
-  Pick<Happenings, "data-current" | "goes-on-without" | "operator-discards">
+  Pick<Happenings, "data-current" | "goes-on-without">
 > = {
   "data-current": ({ group, current }) =>
     current.length === 1
@@ -14,6 +14,4 @@ export const COPY_SENTENCES: Wording<
     `${group} goes on writing without the copy of ${list(without)}, and ${list(voters(votes))} ${
       votes.length === 1 ? "remembers" : "remember"
     } that it is older.`,
-  "operator-discards": ({ group, by, peer, me }) =>
-    `${by} gives up what only ${peer} may have of the data of ${group}, so that ${me} can carry it.`,
 };

@@ -6,6 +6,8 @@
 import type { Reason } from "../cluster/reasons.ts";
 import type { Said } from "../cluster/reasons/kinds.ts";
 import type { Happenings, HistoryTrouble, Refusals } from "../cluster/reasons/happening.ts";
+import type { OperatorWording } from "../operations/operation.ts";
+import { OPERATIONS } from "../operations/table.ts";
 import { ACCESS_SENTENCES } from "./access.ts";
 import { COPY_SENTENCES } from "./copies.ts";
 import { DRILL_SENTENCES } from "./drill.ts";
@@ -29,6 +31,8 @@ const REFUSALS: Wording<Refusals> = {
 };
 
 const SENTENCES: Wording<Happenings> = {
+  ...Object.assign({}, ...Object.values(OPERATIONS).map(({ journal }) => journal)) as OperatorWording,
+
   // Servers.
   "started": ({ me, remembers }) => `${me} starts${remembers ? "" : " without memory of earlier votes"}.`,
   "peer-heard": ({ peer, again }) => `${peer} is heard${again ? " again" : ""}.`,
@@ -139,15 +143,9 @@ const SENTENCES: Wording<Happenings> = {
   "stop-wait": ({ group, after }) => `${group} waits until ${list(after)} ${after.length === 1 ? "is" : "are"} down.`,
   "stop-wait-over": ({ group, after, withinMs }) =>
     `${group} has waited ${measured(withinMs)} for ${list(after)} to stop, and stops anyway.`,
-  "operator-starts": ({ group, by }) => `${by} starts ${group}.`,
-  "operator-stops": ({ group, by }) => `${by} stops ${group}.`,
-  "operator-moves": ({ group, by, to }) => `${by} moves ${group} to ${to}.`,
   "move-waits": ({ group, to, is }) =>
     `${group} does not move to ${to}, which ${is === null ? "can't carry it" : predicate(is)}.`,
   "intents-ended": (facts) => clause({ kind: "intents-ended", ...facts }),
-  "operator-resets": ({ group, by }) =>
-    `${by} resets ${group}: its recorded errors, cool-downs and recovery steps are forgotten.`,
-  "operator-drains": ({ drained, by, reason }) => `${by} drains ${drained}${because(reason)}.`,
   "removed-from-file": ({ me, generation }) =>
     `${me} was removed from the cluster with generation ${generation} of the file, says the witness. It starts no group.`,
   "stamp-void": ({ generation }) =>
@@ -167,7 +165,6 @@ const SENTENCES: Wording<Happenings> = {
   "emergency-stop-resumed": ({ group, why }) =>
     `Emergency stop of ${group}, because another server waits for it: ${clause(why)}.`,
   "group-yielded": ({ group, me, is }) => `${group} stops at once, because ${me} ${predicate(is)}.`,
-  "operator-undrains": ({ drained, by }) => `${by} ends the drain of ${drained}: it may take groups again.`,
   "drain-moves": ({ group, drained, to }) =>
     to === null
       ? `${group} stops on ${drained}, which is drained by force, and no other server can take it.`
@@ -180,9 +177,6 @@ const SENTENCES: Wording<Happenings> = {
   "left-at-once": ({ me, why }) => sentence(`${me} ends, but not in order: ${clause(why)}`),
 
   // Freezes.
-  "operator-freezes": ({ group, by, reason, forMs }) =>
-    sentence(`${by} freezes ${group}${forMs ? ` for ${measured(forMs)}` : ""}${reason ? `: ${reason}` : ""}`),
-  "operator-thaws": ({ group, by }) => `${by} thaws ${group}.`,
   "freeze-refused": ({ group, why }) => `${group} can't be frozen: ${clause(why)}.`,
   "frozen": ({ group, me }) =>
     `${group} is frozen on ${me}: it stays there whatever happens, and the agent may be stopped.`,

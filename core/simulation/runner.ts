@@ -8,6 +8,7 @@
  * @module
  */
 import { NEWEST_VERSION } from "../cluster/votes/durable.ts";
+import { OPERATIONS } from "../operations/table.ts";
 import { failService } from "./service_fault.ts";
 import type { OperatorRequest } from "../cluster/events.ts";
 import { timingFor } from "../cluster/timing.ts";
@@ -90,46 +91,22 @@ const SILENT = new Set(["clock", "down", "acquaint"]);
 /** Returns the request that `op` names; undefined if its group or server does not exist. */
 function requestOf({ world, params, servers, group }: Scene): OperatorRequest | undefined {
   const op = params.text("op");
-  const by = "operator";
-  const about = (key: string) => servers(key)[0]?.name;
-  switch (op) {
-    case "drain": {
-      const server = about("drained");
-      return server === undefined ? undefined : { op, server, force: params.has("force"), by };
-    }
-    case "undrain":
-    case "confirm-stopped": {
-      const server = about(op === "undrain" ? "drained" : "stopped");
-      return server === undefined ? undefined : { op, server, by };
-    }
-    case "raise-version":
-      return { op, by };
-    case "suspend":
-      return { op, monitor: params.text("monitor"), forMs: params.number("for"), by };
-    case "resume":
-      return { op, monitor: params.text("monitor"), by };
-    case "move": {
-      const [name, to] = [group(), about("to")];
-      return name === undefined || to === undefined ? undefined : { op, group: name, to, by };
-    }
-    case "discard": {
-      const [name, server] = [group(), about("discarded")];
-      return name === undefined || server === undefined ? undefined : { op, group: name, server, by };
-    }
-    case "freeze": {
-      const name = group();
-      return name === undefined ? undefined : { op, group: name, note: {}, by };
-    }
-    case "start":
-    case "stop":
-    case "thaw":
-    case "reset": {
-      const name = group();
-      return name === undefined ? undefined : { op, group: name, by };
-    }
-    default:
-      throw new Error(`ask: there is no op=${op}, in ${world.spec.groups.length} groups`);
-  }
+  const operation = OPERATIONS[op];
+  if (!operation) throw new Error(`ask: there is no op=${op}, in ${world.spec.groups.length} groups`);
+  // In a plan, `server` is the one that is asked.
+  const about = (...keys: string[]) => servers(keys.find((key) => params.has(key)))[0]?.name;
+  const read: Record<string, () => string | number | boolean | undefined> = {
+    group,
+    server: () => about("drained", "stopped", "discarded"),
+    to: () => about("to"),
+    monitor: () => params.text("monitor"),
+    force: () => params.has("force"),
+    forMs: () => params.has("for") ? params.number("for") : undefined,
+  };
+  const fields = Object.entries(operation.fields);
+  const values = Object.fromEntries(fields.map(([name]) => [name, read[name]?.()]));
+  const missing = fields.some(([name, { kind }]) => kind === "name" && values[name] === undefined);
+  return missing ? undefined : operation.request(values, "operator");
 }
 
 const ACTS: Readonly<Record<string, Act>> = {

@@ -1,7 +1,6 @@
 import type { ClusterConfig } from "../config/config.ts";
 import { endpointText } from "../config/servers.ts";
 import { zonesOf } from "../config/zones.ts";
-import type { Layout } from "../http/source.ts";
 
 /** Returns where the servers of a file are. */
 export function layoutOf(config: ClusterConfig): Layout {
@@ -17,4 +16,11 @@ export function layoutOf(config: ClusterConfig): Layout {
     };
   });
   return { servers, statusPort: config.status.port };
+}
+
+/** The places of the servers, as `cluster.yaml` has them. */
+export interface Layout {
+  /** `host`: its first address. `console`: the URL for other machines; null if there is none. */
+  servers: { name: string; host: string; zone: string | null; console: string | null }[];
+  statusPort: number;
 }

@@ -10,8 +10,8 @@ import type { Severity, Subject } from "../problems/problem.ts";
 import { problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
 import { reserveOf } from "../problems/reserve.ts";
 import { serves } from "../problems/troubles.ts";
+import { storyTitle, type Titled } from "../sentences/outage.ts";
 import { tellProblem } from "../sentences/problems/tell.ts";
-import { storyTitle, type Titled } from "../features/history/story/text.ts";
 import type { AgentView } from "../agent/agent.ts";
 
 /** The number of the form. */

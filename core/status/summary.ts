@@ -5,7 +5,7 @@
  * @module
  */
 import type { AgentView } from "../agent/agent.ts";
-import type { Layout } from "../http/source.ts";
+import type { Layout } from "./layout.ts";
 import { reportOf, type StatusReport } from "./report.ts";
 
 /** The cluster as one server sees it. */

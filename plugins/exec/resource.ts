@@ -12,14 +12,7 @@ import type {
   PluginContext,
   ResourcePlugin,
 } from "../../core/plugin/contract.ts";
-import {
-  EXEC_OPTIONS,
-  execEnvironment,
-  type ExecFacts,
-  type ExecOptions,
-  execProblems,
-  runExec,
-} from "./program.ts";
+import { EXEC_OPTIONS, execEnvironment, type ExecFacts, type ExecOptions, execProblems, runExec } from "./program.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
 import { assertEndedWell } from "../lib/program_verdict.ts";
 import { scriptEnvironment, type ScriptFacts } from "../script/environment.ts";

@@ -9,47 +9,49 @@ import { bareCode, type Import, importsOf, lineAt } from "./house_source.ts";
 /** The imports that a room may have from another. */
 type Access = "all" | "types" | readonly string[];
 
+const WIN32 = "core/os/windows/win32";
+const STORY = "core/features/history/story";
+const MODEL = "core/features/whatif/model";
+
+/** The rooms around the features. */
 const CORE = [
-  "win32",
-  "base",
-  "compat",
-  "cluster",
-  "problems",
-  "history",
-  "sentences",
-  "simulation",
-  "whatif",
-  "os",
-  "aws",
-  "plugin",
-  "config",
-  "host",
-  "agent",
-  "http",
-  "notify",
-  "explain",
-  "cli",
-  "preflight",
-]
-  .map((name) => `core/${name}`);
+  ...["base", "compat", "cluster", "operations", "problems", "sentences", "simulation", "os", "aws", "plugin"],
+  ...["config", "drop_ins", "agent", "status", "http", "explain", "cli", "features"],
+].map((name) => `core/${name}`).concat(WIN32);
+const all = (rooms: readonly string[]) => Object.fromEntries(rooms.map((room) => [room, "all" as const]));
+
+/** The features that build on others. Any other one can be deleted with its folder and its line. */
+const NEEDS: Readonly<Record<string, readonly string[]>> = {
+  cloudformation: ["preflight"],
+  drill: ["history"],
+  install: ["preflight"],
+  mirror: ["history"],
+  preflight: ["history"],
+  report: ["history", "preflight"],
+  setup: ["apply", "preflight"],
+  whatif: ["history"],
+};
+/** The only way from a frame to the features. */
+const REGISTRY = ["core/features/registry.ts", "core/features/feature.ts"];
 
 /** The modules of `core/base` that pure rooms may use: modules without imports that are pure themselves. */
 const DURATIONS = "core/base/durations.ts";
-const PURE_BASE = [DURATIONS];
+const PURE_BASE = [DURATIONS, "core/base/defined.ts"];
 
 /** Rooms that a room may import from besides itself. What is not here is forbidden. */
 const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/cluster": {},
   "core/problems": { "core/cluster": "all" },
-  "core/features/history/story": { "core/cluster": "all" },
+  "core/operations": { "core/base": PURE_BASE, "core/cluster": "types" },
   "core/sentences": {
     "core/base": PURE_BASE,
     "core/cluster": "all",
     "core/problems": "types",
-    "core/features/history/story": "types",
+    "core/operations": "all",
   },
-  "core/simulation": { "core/cluster": "all", "core/sentences": "all" },
-  "core/features/whatif/model": { "core/base": PURE_BASE, "core/cluster": "all", "core/sentences": "all", "core/simulation": "all" },
+  "core/simulation": all(["core/cluster", "core/sentences", "core/operations"]),
+  [STORY]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/sentences"]) },
+  [MODEL]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/sentences", "core/simulation"]) },
   "core/os/windows/win32": {},
   "core/base": { "core/os/windows/win32": "all" },
   // Only the edges use it, so that no word of an earlier release gets into the engine.
@@ -85,33 +87,18 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/base": "all",
     "core/cluster": "all",
     "core/problems": "all",
-    "core/features/history/story": "all",
+    "core/operations": "all",
     "core/sentences": "all",
     "core/os": "all",
     "core/aws": "all",
     "core/plugin": "all",
     "core/config": "all",
-    "core/features/preflight": "all",
     "core/drop_ins": "types",
   },
-  "core/features/preflight": {
-    "core/compat": "all",
-    "core/base": "all",
-    "core/cluster": "types",
-    "core/sentences": "all",
-    "core/os": "types",
-    "core/aws": "all",
-    "core/plugin": "all",
-    "core/config": ["core/config/config.ts", "core/config/receiver.ts"],
-  },
-  "core/features/notify": {
-    "core/base": "all",
-    "core/problems": "all",
-    "core/sentences": "all",
-    "core/os": "types",
-    "core/aws": "all",
-    "core/config": ["core/config/config.ts", "core/config/receiver.ts"],
+  "core/status": {
+    ...all(["core/base", "core/problems", "core/sentences", "core/config"]),
     "core/agent": "types",
+    "core/cluster": "types",
   },
   "core/explain": {
     "core/base": "all",
@@ -123,7 +110,9 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/http": {
     "core/compat": "all",
     "core/agent": "types",
-    "core/features/whatif/model": "types",
+    "core/features": REGISTRY,
+    "core/operations": "all",
+    "core/status": "all",
     "core/cluster": "types",
     "core/base": "all",
     "core/problems": "all",
@@ -132,18 +121,23 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   },
   // It runs in a browser. Any other code would have to be built into it again after each change.
   "core/console": {
-    "core/base": [DURATIONS, "core/base/defined.ts"],
+    "core/base": PURE_BASE,
+    "core/operations": "all",
     "core/sentences": "types",
     "core/agent": "types",
-    "core/http": "types",
+    "core/status": "types",
+    ...Object.fromEntries(
+      ["history", "history/story", "setup", "whatif"].map((one) => [`core/features/${one}`, "types"]),
+    ),
   },
-  "core/cli": { ...Object.fromEntries(CORE.map((room) => [room, "all"])), plugins: "all" },
+  "core/cli": { ...all(CORE), "core/features": REGISTRY, plugins: "all" },
+  "core/features": Object.fromEntries(CORE.map((room) => [room, "types"])),
   plugins: { "core/base": "all", "core/plugin": "all", "core/aws": "all", "core/os": "types" },
   // What stands in for AWS in our tests shares nothing with what it tests.
   sandbox: {},
   examples: {},
   bench: {
-    ...Object.fromEntries(CORE.map((room) => [room, "all"])),
+    ...all([...CORE, "core/features/preflight"]),
     sandbox: "all",
     tests: "all",
     packaging: "all",
@@ -170,10 +164,10 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "@logtape/logtape": ["core/agent", "core/cli"],
   "@rgrove/parse-xml": ["plugins"],
   amaro: ["core/plugin"],
-  hono: ["core/http", "core/console", "core/agent", "sandbox"],
+  hono: ["core/features/setup", "core/http", "core/console", "core/agent", "sandbox"],
   nodemailer: ["core/features/notify"],
   yaml: ["core/config"],
-  zod: ["core/agent", "core/cli", "core/http", "core/features/notify", "core/config", "plugins", "sandbox"],
+  zod: ["core/agent", "core/cli", "core/http", "core/features", "core/config", "plugins", "sandbox"],
   "@sinonjs/fake-timers": [],
   "axe-core": [],
   "fast-check": [],
@@ -184,10 +178,11 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
 const PURE_ROOMS = [
   "core/cluster",
   "core/problems",
-  "core/features/history/story",
+  "core/operations",
+  STORY,
   "core/sentences",
   "core/simulation",
-  "core/features/whatif/model",
+  MODEL,
 ];
 
 /** Code that makes an engine depend on where and when it runs. */
@@ -206,7 +201,12 @@ const OWN_FIELD =
 /** Programs that turn a machine off, and the only files that may name them; all others ask `Os.power`. */
 const POWER_WORDS =
   /\bpoweroff\b|\bshutdown\.exe\b|\bsysrq-trigger\b|\bWin32Shutdown\b|\bNtShutdownSystem\b|["'`](?:halt|reboot|shutdown)["'`],\s*["'`][-/]/g;
-const POWER_FILES = ["core/os/power.ts", "core/os/linux/power.ts", "core/os/windows/power.ts", "core/os/windows/win32/ntdll.ts"];
+const POWER_FILES = [
+  "core/os/power.ts",
+  "core/os/linux/power.ts",
+  "core/os/windows/power.ts",
+  "core/os/windows/win32/ntdll.ts",
+];
 /** The files that may ask it, so that what is suppressed, counted and observed has one place. */
 const POWER_CALLERS = ["core/agent/power/machine_end.ts"];
 /** A real machine is chosen in one place: on a simulated one nothing gets past its folder. */
@@ -226,16 +226,17 @@ const DIRECT_FILES = ["core/base/direct_request.ts", "core/base/direct_fetch.ts"
 
 /** Where a callback that throws must be told with its name: all that runs in the process that renews leases. */
 const GUARDED_ROOMS = [
-  ...["base", "agent", "os", "aws", "host", "http", "notify", "preflight", "plugin"].map((name) => `core/${name}`),
+  ...["base", "agent", "os", "aws", "drop_ins", "http", "plugin"].map((name) => `core/${name}`),
   "plugins",
 ];
+const IN_AGENT = ["apply", "drill", "history", "mirror", "notify", "preflight"];
 /** The module that gives them names, and the modules in the processes of drop-ins, which end with an uncaught error. */
 const UNGUARDED_FILES = [
   "base/callbacks",
-  "host/asking",
-  "host/host_main",
-  "host/plugin_thread",
-  "host/worker",
+  "drop_ins/requests",
+  "drop_ins/host_main",
+  "drop_ins/plugin_thread",
+  "drop_ins/worker",
   "plugin/conformance/prompt",
 ]
   .map((name) => `core/${name}.ts`);
@@ -279,8 +280,13 @@ const VAGUE_DOCSTRING = /(?<=\/\*\*(?:\s*\n\s*\*)? )What\b/g;
 const NOBODY_NAMED = new RegExp(`\\b${"who" + "ever"}\\b`, "gi");
 const UNFINISHED = new RegExp(`\\b(?:${["TO" + "DO", "FIX" + "ME", "X" + "XX"].join("|")})\\b`, "g");
 
+/** The folder of a feature, and its name. */
+const FEATURE = /^core\/features\/(\w+)(?=\/)/;
+
 /** The room a file lies in: `core/agent`, `plugins`, ... */
 export function roomOf(path: string): string {
+  const inner = [WIN32, STORY, MODEL].find((room) => path.startsWith(`${room}/`)) ?? FEATURE.exec(path)?.[0];
+  if (inner !== undefined) return inner;
   const [first = "", second = ""] = path.split("/");
   return first === "core" ? `core/${second}` : first;
 }
@@ -290,6 +296,9 @@ export function violations(path: string, source: string): string[] {
   const room = roomOf(path);
   const code = bareCode(source);
   const found: string[] = [];
+  // The files of a feature that know nothing of the command line may run in an agent.
+  const feature = FEATURE.exec(path)?.[1];
+  const inAgent = IN_AGENT.includes(feature ?? "") && !PURE_ROOMS.includes(room) && !/"\.\.\/\.\.\/cli\//.test(source);
   for (const each of importsOf(source)) {
     const problem = importProblem(path, room, each);
     if (problem !== undefined) found.push(`${path}:${each.line}: ${problem}`);
@@ -335,10 +344,10 @@ export function violations(path: string, source: string): string[] {
     forbid(code, /\bDeno\.rename\(/g, "fails on Windows while a file is open; use core/base/held_files.ts");
   }
   if (path !== VARIABLES) forbid(code, SETS_VARIABLES, `is one for all tests at once; use ${VARIABLES}`);
-  if (GUARDED_ROOMS.includes(room) && !UNGUARDED_FILES.includes(path)) {
+  if ((GUARDED_ROOMS.includes(room) || inAgent) && !UNGUARDED_FILES.includes(path)) {
     forbid(code, BARE_CALLBACKS, "runs a callback without a name; use core/base/callbacks.ts");
   }
-  if (REASON_ROOMS.includes(room)) {
+  if (REASON_ROOMS.includes(room) || (inAgent && feature !== "notify" && feature !== "preflight")) {
     forbid(source, SENTENCE_PORT, "takes a sentence; give the reason a kind in core/cluster/reasons/happening.ts");
     forbid(source, SENTENCE_FACT, "is a sentence; give the reason a kind in core/cluster/reasons, with its facts");
   }
@@ -361,7 +370,9 @@ function importProblem(path: string, room: string, { specifier, typeOnly }: Impo
   if (/^[a-z]+:/.test(specifier)) return `${specifier} belongs into the import map of deno.json`;
   if (room === "tests") return undefined;
   const name = specifier.split("/").slice(0, specifier.startsWith("@") ? 2 : 1).join("/");
-  return PACKAGES[name]?.includes(room) ? undefined : `${room} imports the package ${name}`;
+  return PACKAGES[name]?.some((user) => user === room || (user === "core/features" && FEATURE.test(path)))
+    ? undefined
+    : `${room} imports the package ${name}`;
 }
 
 function arrowProblem(path: string, room: string, target: string, typeOnly: boolean): string | undefined {
@@ -373,6 +384,14 @@ function arrowProblem(path: string, room: string, target: string, typeOnly: bool
   if (target === "deno.json") return room === "core/cli" ? undefined : `${room} may not import ${target}`;
   const targetRoom = roomOf(target);
   if (targetRoom === room) return undefined;
+  const [feature, other] = [FEATURE.exec(path)?.[1], FEATURE.exec(target)?.[1]];
+  if (path === "core/features/mod.ts" && target.endsWith("/feature.ts")) return undefined;
+  if (feature !== undefined && !PURE_ROOMS.includes(room)) {
+    const allowed = other === undefined
+      ? targetRoom === "plugins" || (CORE.includes(targetRoom) && (targetRoom !== "core/features" || typeOnly))
+      : other === feature || NEEDS[feature]?.includes(other);
+    return allowed ? undefined : `${room} may not import ${target}`;
+  }
   const access = ARROWS[room]?.[targetRoom];
   if (access === "all" || (access === "types" && typeOnly)) return undefined;
   if (Array.isArray(access) && access.includes(target)) return undefined;

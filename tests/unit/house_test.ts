@@ -63,7 +63,7 @@ Deno.test("house: every dependency has its reason, one exact version, and somebo
 Deno.test("house: docs/architecture.md has a row for every room, and names files that exist", async () => {
   const page = await Deno.readTextFile(join(ROOT, "docs/architecture.md"));
   const paths = await allSources();
-  const rooms = new Set(paths.filter((path) => path !== "main.ts").map(roomOf));
+  const rooms = new Set(paths.filter((path) => path !== "main.ts").map((path) => roomOf(path).split("/", 2).join("/")));
   const rows = [...page.matchAll(/^\| `([\w/]+)`/gm)].map((row) => row[1] ?? "");
   assert.deepEqual(rows.toSorted(), [...rooms].toSorted());
   const named = [...page.matchAll(/`([\w./-]+\.ts)`/g)].map((file) => file[1] ?? "");
@@ -129,6 +129,10 @@ const BROKEN: readonly (readonly [path: string, source: string, rule: RegExp])[]
   ["core/plugin/a.ts", `import { Linux } from "../os/linux.ts";`, /only types of core\/os/],
   ["core/config/a.ts", `import { x } from "../../plugins/mod.ts";`, /may not import plugins/],
   ["core/agent/a.ts", `const x = await import("../cli/run.ts");`, /may not import core\/cli/],
+  ["core/agent/a.ts", `import type { x } from "../features/drill/drills.ts";`, /may not import core\/features/],
+  ["core/cli/a.ts", `const x = await import("../features/drill/command.ts");`, /may not import core\/features/],
+  ["core/features/notify/a.ts", `import { x } from "../drill/drills.ts";`, /may not import core\/features\/drill/],
+  ["core/console/a.ts", `import type { x } from "../http/source.ts";`, /may not import core\/http/],
   ["core/agent/a.ts", `export * from "../http/app.ts";`, /may not import core\/http/],
   ["core/http/a.ts", `import { Agent } from "../agent/agent.ts";`, /only types of core\/agent/],
   ["plugins/a.ts", `import type { ClusterConfig } from "../core/config/config.ts";`, /may not import core\/config/],
@@ -144,7 +148,7 @@ const BROKEN: readonly (readonly [path: string, source: string, rule: RegExp])[]
   ["plugins/a.ts", "const text = `after ${Math.round(tookMs)} ms`;", /has its own units/],
   ["core/agent/a.ts", "const text = `not written within ${DISK_MS} ms`;", /has its own units/],
   ["core/base/durations.ts", `const now = Date.now();`, /Date has no place/],
-  ["core/whatif/a.ts", `import { pause } from "../base/pause.ts";`, /may not import/],
+  ["core/features/whatif/model/a.ts", `import { pause } from "../../../base/pause.ts";`, /may not import/],
   ["core/agent/a.ts", `console.log("x");`, /use the log/],
   ["core/agent/a.ts", `timer = setTimeout(() => f(), 1);`, /without a name/],
   ["core/os/a.ts", `setInterval(f, 1);`, /without a name/],
@@ -153,7 +157,7 @@ const BROKEN: readonly (readonly [path: string, source: string, rule: RegExp])[]
   ["core/base/deadline.ts", `setTimeout(f, 1);`, /without a name/],
   ["core/drop_ins/drop_ins.ts", `setInterval(f, 1);`, /without a name/],
   ["core/http/a.ts", `setTimeout(f, 1);`, /without a name/],
-  ["core/preflight/a.ts", `signal.addEventListener("abort", f);`, /without a name/],
+  ["core/features/preflight/a.ts", `signal.addEventListener("abort", f);`, /without a name/],
   ["core/agent/a.ts", `  send(x).then(done);`, /nobody waits/],
   ["core/agent/a.ts", `  void send(x)\n    .catch(warn)\n    .then((y) => y);`, /nobody waits/],
   ["core/agent/a.ts", `await exec(["systemctl", "poweroff"]);`, /ask for it with Os\.power/],
@@ -169,7 +173,7 @@ const BROKEN: readonly (readonly [path: string, source: string, rule: RegExp])[]
   ["core/aws/a.ts", `const http = await import("node:http");`, /obeys HTTP_PROXY/],
   ["sandbox/demo/a.ts", `import { get } from "node:http";`, /obeys HTTP_PROXY/],
   ["core/agent/a.ts", `  tell?(text: string): void;`, /takes a sentence; give the reason a kind/],
-  ["core/host/a.ts", `  note: (message: string) => void;`, /takes a sentence/],
+  ["core/drop_ins/a.ts", `  note: (message: string) => void;`, /takes a sentence/],
   ["core/agent/a.ts", `record([warning({ kind: "said", message })]);`, /takes a sentence/],
   ["core/agent/a.ts", "return { why: `${server} comes first` };", /is a sentence; give the reason a kind/],
   ["core/agent/a.ts", `return { waits: "no majority is in sight" };`, /is a sentence/],

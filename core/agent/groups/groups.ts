@@ -4,7 +4,7 @@
  * @module
  */
 import { given } from "../../base/defined.ts";
-import type { Event, Failure } from "../../cluster/events.ts";
+import type { Command, Event, Failure } from "../../cluster/events.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
 import { isRoutine } from "../../cluster/reasons/switch.ts";
@@ -13,8 +13,6 @@ import type { GroupTiming } from "../../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
 import type { Background } from "../background.ts";
 import type { Contexts } from "../contexts.ts";
-import type { KeyRing } from "../keys/key_ring.ts";
-import { Mirrors } from "../../features/mirror/mirrors.ts";
 import { inspect } from "./adoption.ts";
 import { FrozenDefinitions } from "./frozen_definitions.ts";
 import { GroupOrders } from "./group_orders.ts";
@@ -34,7 +32,6 @@ export interface GroupsParts extends ReleaseParts {
   server: string;
   /** The agent may end no machine, and neither may its switches. */
   noPower: boolean;
-  keys: Pick<KeyRing, "accepted">;
   contexts: Contexts;
   watchdog: Watchdog | undefined;
   background: Pick<Background, "spawn">;
@@ -52,12 +49,23 @@ export interface GroupsParts extends ReleaseParts {
   signal: AbortSignal;
 }
 
+/** An order that concerns the copy of a group on this server. */
+export type CopyOrder = Extract<Command, { do: "resume-writes" | "outdate" }>;
+
+/** The keeper of this server's copies. It is told of every group, with or without mirrored data. */
+export interface Copies {
+  add(group: GroupConfig): void;
+  run(group: string): void;
+  change(group: GroupConfig): void;
+  carryOut(order: CopyOrder): Promise<void>;
+}
+
 /** All groups of one agent. */
 export class Groups {
   /** The orders of each group, by its name. */
   readonly orders = new Map<string, GroupOrders>();
 
-  readonly mirrors: Mirrors;
+  #copies: Copies | undefined;
   readonly #switches: SwitchPidFiles;
   /** Group -> what ends its start-up. */
   readonly #startUps = new Map<string, AbortController>();
@@ -65,8 +73,18 @@ export class Groups {
 
   constructor(private readonly parts: GroupsParts) {
     this.#switches = new SwitchPidFiles(parts.config.stateDir);
-    this.mirrors = new Mirrors(parts);
     for (const group of parts.config.groups) this.add(group);
+  }
+
+  /** Lets `copies` keep the data of mirrored groups. Call it before the first start-up. */
+  mirrorWith(copies: Copies): void {
+    this.#copies = copies;
+    for (const group of this.parts.config.groups) copies.add(group);
+  }
+
+  /** Carries out an order about the copy of a group. */
+  async orderCopy(order: CopyOrder): Promise<void> {
+    await this.#copies?.carryOut(order);
   }
 
   /** Adds a group, whose orders can be carried out from now on. */
@@ -86,7 +104,7 @@ export class Groups {
         ...(watchdog === undefined ? {} : { watchdog }),
       }),
     );
-    this.mirrors.add(group);
+    this.#copies?.add(group);
   }
 
   /** Returns the time that each group that is not `down` leaves for a final action, in milliseconds. */
@@ -106,7 +124,7 @@ export class Groups {
       this.#booted = hasBooted(config.stateDir, contexts.os.boot?.());
       if (contexts.os.cgroups) background.spawn(contexts.os.cgroups.removeEmpty());
     }
-    this.mirrors.run(name);
+    this.#copies?.run(name);
     const reportUnprepared = (group: string, failed: Unprepared) =>
       record([warning({ kind: "not-prepared", about: "started", group, ...failed })]);
     const file = config.groups.find((one) => one.name === name);
@@ -158,7 +176,7 @@ export class Groups {
   change(group: GroupConfig): void {
     const orders = this.orders.get(group.name)!;
     orders.change(group);
-    this.mirrors.change(group);
+    this.#copies?.change(group);
     const reportUnprepared = (failed: Unprepared) =>
       this.parts.record([warning({ kind: "not-prepared", about: "file", group: group.name, ...failed })]);
     this.parts.background.spawn(orders.prepare(this.parts.signal, reportUnprepared));

@@ -6,8 +6,8 @@
 import type { Command } from "../../cluster/events.ts";
 import { clause } from "../../sentences/why.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import type { AgentParts } from "../agent_parts.ts";
 import { atMost } from "../../base/deadline.ts";
+import type { AgentParts } from "../extension.ts";
 import type { PowerLog } from "./power_log.ts";
 
 /** The time that the ways to turn the machine off share if nothing is up any more. */

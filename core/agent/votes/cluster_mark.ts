@@ -9,9 +9,12 @@
  */
 import { createHmac } from "node:crypto";
 import { join } from "node:path";
+import { FAULT_CODES } from "../../base/fault.ts";
 import { writePrivate } from "../../base/private_files.ts";
+import type { Said } from "../../cluster/reasons/kinds.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { endpointText } from "../../config/servers.ts";
+import { foreignText } from "../../sentences/witness.ts";
 
 /** Matches a mark. */
 export const MARK = /^[0-9a-f]{16}$/;
@@ -76,4 +79,10 @@ export class ClusterMark {
     const addresses = this.config().servers.flatMap(({ interconnect }) => interconnect.map(endpointText)).sort();
     return this.keys().map((key) => createHmac("sha256", key).update(`mark ${addresses}`).digest("hex").slice(0, 16));
   }
+}
+
+/** Returns the failure for a record that may not be this cluster's; undefined if it is. */
+export function foreignFailure(...facts: Parameters<typeof foreignText>): Said | undefined {
+  const message = foreignText(...facts);
+  return message === undefined ? undefined : { code: FAULT_CODES.foreign, message };
 }

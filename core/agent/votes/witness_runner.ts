@@ -13,11 +13,10 @@ import { numbered } from "../../cluster/numbered.ts";
 import type { WitnessConfig } from "../../config/config.ts";
 import { soon } from "../../base/callbacks.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
-import { foreignFailure } from "../../features/preflight/witness_holder.ts";
 import { atMost, bounded, timeoutError } from "../../base/deadline.ts";
 import type { Contexts } from "../contexts.ts";
 import { saidOf } from "../fault_text.ts";
-import type { ClusterMark } from "./cluster_mark.ts";
+import { type ClusterMark, foreignFailure } from "./cluster_mark.ts";
 import { readRecord, recordText } from "./witness_record.ts";
 
 /** A command of the engine for the witness. */

@@ -11,7 +11,7 @@ import { printMessage, UsageError, WorkError } from "../command.ts";
 import type { Options } from "../options.ts";
 import { printStep, printWhole, type Result } from "../result.ts";
 import { QUIET_MS } from "../waiting.ts";
-import type { Fate } from "./progress.ts";
+import { type Fate, fateOf, type Wish } from "./progress.ts";
 
 /** The time between two checks of the outcome, in milliseconds. */
 const POLL_MS = 100;
@@ -27,10 +27,6 @@ export interface Goal {
   /** Returns the state of the operation. `nowMs` is the wall clock time of the view. */
   fate(view: ToldView, nowMs: number): Fate;
 }
-
-/** The lines of the options that every operation has. */
-export const OPERATION_HELP = `  --on SERVER        the server that is asked; default: this one
-  --wait SECONDS     how long to wait for the result; 0: not at all; default 60`;
 
 /** Returns the time that `--wait` gives, in milliseconds. Throws a {@linkcode UsageError}. */
 export function waitOf(options: Options): number {
@@ -104,4 +100,12 @@ function showProgress(one: { goal: Goal; text: string; told: string }, passedMs:
   if (kind === one.told) return;
   one.told = kind;
   printMessage(`${measured(passedMs).padStart(7)}  ${one.goal.about}: ${one.text}`);
+}
+
+const GOALS = { start: "online", stop: "offline", move: "online on", freeze: "frozen", thaw: "thawed" } as const;
+
+/** Returns the goal of an operation on a group. */
+export function groupGoal(group: string, wish: Wish): Goal {
+  const goal = wish.op === "move" ? `${GOALS.move} ${wish.to}` : GOALS[wish.op];
+  return { about: group, missing: `${group} is not ${goal}`, fate: (view, nowMs) => fateOf(view, group, wish, nowMs) };
 }

@@ -5,9 +5,11 @@
  * @module
  */
 import { mayBeActive } from "../../cluster/groups/status.ts";
+import { resetAfter } from "../../sentences/problems/maintenance.ts";
 import { clause } from "../../sentences/why.ts";
 import type { ToldGroup, ToldView } from "../../sentences/view.ts";
 import { whereIs } from "../../explain/where.ts";
+import { list } from "../../sentences/words.ts";
 
 /** The requested operation. */
 export type Wish = { op: "start" } | { op: "stop" } | { op: "move"; to: string } | { op: "freeze" } | { op: "thaw" };
@@ -100,4 +102,30 @@ function failure(group: ToldGroup, wish: Placing, status: string, nowMs: number)
   if (!target || target.ready || (target.status !== "unknown" && mayBeActive(target.status))) return undefined;
   return `${name} can't move to ${wish.to}, which ${target.why?.text ?? "is not ready"}; ${name} is ` +
     `${whereIs(group, nowMs)}`;
+}
+
+/** Returns how far a drain is. `patient`: wait also for groups that no other server can take now. */
+export function drainFate({ servers, groups }: ToldView, name: string, patient: boolean): Fate {
+  const server = servers.find((each) => each.name === name);
+  if (!server?.drained) return { is: "over", text: `somebody has ended the drain of ${name} meanwhile`, final: true };
+  const { left, known } = server.drained;
+  const stays = left.flatMap(({ group, why }) => why?.kind === "no-other-able" ? [{ group, why }] : []);
+  if (stays.length > 0 && stays.length === left.length) {
+    const text = stays.map(({ group, why }) => {
+      const reset = resetAfter(group, why);
+      return `${group} stays on ${name}: ${why.text}${reset === undefined ? "" : `; ${reset}`}`;
+    }).join("\n");
+    return patient
+      ? { is: "in progress", text }
+      : { is: "over", text: `${text}\nThe drain goes on as soon as another server can take it`, final: false };
+  }
+  if (left.length > 0) return { is: "in progress", text: movingText(left.map(({ group }) => group)) };
+  if (!known && server.status === "online") return { is: "in progress", text: `${name} has not heard of it yet` };
+  const down = groups.filter(({ carrier, intent }) => carrier === null && intent.run);
+  const nowhere = down.map((group) => `${group.name} is down: ${(group.waiting ?? group.why).text}\n`).join("");
+  return { is: "done", text: `${nowhere}${name} is drained: it carries no group` };
+}
+
+function movingText(groups: readonly string[]): string {
+  return `${list(groups)} ${groups.length === 1 ? "is" : "are"} on the way to another server`;
 }

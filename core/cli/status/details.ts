@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Readiness } from "../../agent/reports.ts";
 import { measured } from "../../base/durations.ts";
 import { bareClock, localClock } from "../../base/local_time.ts";
 import type { TieBreakerState } from "../../agent/votes/tie_breakers.ts";
@@ -14,8 +15,8 @@ import type { ToldGroup, ToldView } from "../../sentences/view.ts";
 import type { Status } from "../agent_client.ts";
 import { whereIs } from "../../explain/where.ts";
 import { renderDropIns } from "../drop_in_text.ts";
-import { renderReadiness } from "../../features/preflight/text.ts";
 import type { Style } from "../style.ts";
+import { folded } from "../wrapped.ts";
 
 /** Most journal lines in the status. */
 const REASONS = 8;
@@ -206,4 +207,12 @@ function colour(status: string, style: Style): (text: string) => string {
   if (status === "error" || status.endsWith("failure")) return style.bad;
   if (status === "offline") return style.dim;
   return style.warn;
+}
+
+/** Returns a text for each server and group: whether the server is ready to take the group. */
+export function renderReadiness(readiness: readonly Readiness[], style: Style): string[] {
+  return readiness.map(({ ready, message }) => {
+    const show = ready === null ? style.warn : ready ? style.good : style.bad;
+    return folded(`  ${show((ready === null ? "unknown" : ready ? "ready" : "fails").padEnd(8))} ${message}`, 11);
+  });
 }

@@ -414,3 +414,6 @@ export type Trouble = Union<
     [Kind in keyof TrafficHappenings]: Omit<TrafficHappenings[Kind], "times" | "from">;
   }
 >;
+
+/** The kinds that tell of an operator's request. They share one code, and their sentences are in the table of operations. */
+export type OperatorKind = Extract<keyof Happenings, `operator-${string}`>;

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "hono/jsx/dom";
 import type { Took } from "../../agent/operations.ts";
-import type { PreflightState } from "../../features/preflight/runner.ts";
+import type { PreflightState } from "../../agent/reports.ts";
 import { measured } from "../../base/durations.ts";
 import type { Summary } from "../../status/summary.ts";
 import { errorText, operate, Refused, settle } from "../agent.ts";

@@ -86,7 +86,9 @@ Exit status: 0 success, 1 refused or not done in time, 2 a file is wrong.`,
         throw new WorkError("--gone needs a newer agent on this server");
       }
       const more = view.version === undefined ? {} : { gone: gone!, dropIns: dropIns.files, dryRun };
-      return client.apply(text, without!, options.boolean("allow-restart"), more);
+      const asked = { file: text, without, mayMove: options.boolean("allow-restart"), ...more };
+      const answer = client.post("apply", asked, { timeoutMs: 60_000, what: "all servers to check the file" });
+      return answer.then((answer) => (answer as { outcome: ApplyOutcome }).outcome);
     };
     if (options.boolean("dry-run")) return done({ applied: null, ...await rehearse(options, ask) });
     const client = await AgentClient.find(options);

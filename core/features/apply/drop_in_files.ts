@@ -8,6 +8,7 @@ import { dirname, isAbsolute, join, relative, sep } from "node:path";
 import * as z from "zod/mini";
 import { typesOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
+import { stagedDropIns } from "../../drop_ins/drop_ins_on_demand.ts";
 import { dropInFiles } from "../../plugin/loader.ts";
 import { TYPE_NAME } from "../../plugin/registry.ts";
 import { importedFiles } from "../../plugin/stripped_copy.ts";
@@ -23,11 +24,6 @@ const PATH = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/;
 
 /** The schema of the files. */
 export const dropInFilesSchema: z.ZodMiniType<DropInFiles> = z.record(z.string().check(z.regex(PATH)), z.string());
-
-/** Returns the folder in which the files wait. */
-export function stagedDropIns(configPath: string): string {
-  return `${folderOf(configPath)}.next`;
-}
 
 function folderOf(configPath: string): string {
   return join(dirname(configPath), "plugins");

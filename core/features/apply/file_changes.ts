@@ -3,11 +3,12 @@
  *
  * @module
  */
+import type { Rejected } from "../../agent/extension.ts";
+import type { FileView } from "../../agent/reports.ts";
 import type { Engine } from "../../cluster/engine.ts";
 import { EDITIONS_VERSION } from "../../cluster/votes/durable.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { ApplyRequest } from "./apply_request.ts";
-import type { FileView } from "./file_news.ts";
 import type { FileNews, Heartbeat } from "../../cluster/protocol/message.ts";
 import type { Reason } from "../../cluster/reasons.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
@@ -18,7 +19,6 @@ import { Applying, type ApplyingHost } from "./participant.ts";
 import { type ApplyOutcome, ApplyRefused, Coordinator } from "./coordinator.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import { type Admission, joinQuestion, withAddresses } from "./joining.ts";
-import type { Rejected } from "./trial.ts";
 
 /** The agent's side of file changes. */
 export interface FileChangesParts extends Pick<ApplyingHost, "load" | "handle" | "renewDropIns" | "expect" | "retire"> {

@@ -3,28 +3,8 @@
  *
  * @module
  */
+import type { PeerFile } from "../../agent/reports.ts";
 import type { FileNews } from "../../cluster/protocol/message.ts";
-import type { FileWait } from "../../cluster/reasons/file.ts";
-import type { Worded } from "../../sentences/view.ts";
-
-/** The file as the status shows it. */
-export interface FileView {
-  generation: number;
-  /** The digest of the file on disk. */
-  digest: string;
-  /** The digest of the file that the agent runs. */
-  running: string;
-  /** The operator who applied the file, or the reason for a rollback. */
-  by: string;
-  /** The condition for which the agent waits before it runs the file on disk; null if it runs it. */
-  waits: Worded<FileWait> | null;
-  others: PeerFile[];
-}
-
-/** The file of one server as another server knows it. */
-export interface PeerFile extends FileNews {
-  server: string;
-}
 
 /** The latest news of each server. */
 export class FileNewsBoard {

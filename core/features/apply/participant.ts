@@ -8,6 +8,8 @@
  *
  * @module
  */
+import type { Rejected } from "../../agent/extension.ts";
+import type { FileView, PeerFile } from "../../agent/reports.ts";
 import { atMost } from "../../base/deadline.ts";
 import type { Event } from "../../cluster/events.ts";
 import type { Difference } from "../../cluster/files/difference.ts";
@@ -27,12 +29,11 @@ import { type Applied, ConfigStore, MAX_BY } from "./config_store.ts";
 import { demands } from "./demands.ts";
 import { dropInsOf } from "./drop_in_files.ts";
 import { digestOf } from "../../base/synced_files.ts";
-import { FileNewsBoard, type FileView, type PeerFile } from "./file_news.ts";
+import { FileNewsBoard } from "./file_news.ts";
 import { Busy, Hold } from "./hold.ts";
 import { abortFile, commitFile, fetchFile, type FileVersion, prepareFile } from "./questions.ts";
 import { ReadFile } from "./read_file.ts";
 import { TakeUp, type TakeUpHost } from "./take_up.ts";
-import type { Rejected } from "./trial.ts";
 import { rollback, type RollbackRequest } from "./rollback.ts";
 
 /** The agent's side of taking up a file. */

@@ -2,7 +2,7 @@ import * as z from "zod/mini";
 import type { ApplyRefused } from "./coordinator.ts";
 import { given } from "../../base/defined.ts";
 import { Refused } from "../../http/refusal.ts";
-import { json, reply, route } from "../../http/route.ts";
+import { json, reply, type Route, route } from "../../http/route.ts";
 import { text } from "../../http/schemas/reason.ts";
 
 const OUTCOME = z.object({
@@ -17,7 +17,7 @@ const OUTCOME = z.object({
   stops: z.array(z.object({ group: text("a group that stops for it"), server: text("its carrier") })),
 }).check(z.meta({ id: "ApplyOutcome", description: "The file is on all servers; the agents take it up now." }));
 
-export const apply = route({
+const apply = route({
   id: "applyFile",
   method: "POST",
   path: "/api/v1/operations/apply",
@@ -53,3 +53,6 @@ export const apply = route({
 function isRefused(error: unknown): error is ApplyRefused {
   return error instanceof Error && error.name === "ApplyRefused";
 }
+
+/** The routes of the feature. */
+export const ROUTES: readonly Route[] = [apply];

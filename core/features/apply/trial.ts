@@ -8,19 +8,12 @@
  *
  * @module
  */
+import type { Rejected } from "../../agent/extension.ts";
 import { atMost } from "../../base/deadline.ts";
-import type { StartFailure } from "../../cluster/reasons/file.ts";
 import { EXIT_STATUS } from "../../agent/exit_status.ts";
 import { count } from "../../agent/schemas.ts";
 import { digestOf, replaceSynced } from "../../base/synced_files.ts";
 import * as z from "zod/mini";
-
-/** A file with which no agent can start on this server. */
-export interface Rejected {
-  /** The SHA-256 of its bytes in hex. */
-  digest: string;
-  why: StartFailure;
-}
 
 interface Remembered {
   digest: string;

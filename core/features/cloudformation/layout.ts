@@ -14,6 +14,9 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { type LaidRouteServer, routeServersOf } from "./route_servers.ts";
 import { witnessBucket, witnessTable } from "./witness.ts";
 
+/** The services that get an endpoint with an interface. */
+const ENDPOINT_SERVICES = ["ec2", "kms", "secretsmanager", "sns", "sts"];
+
 /** A subnet, with its place. */
 export interface Subnet {
   /** The prefix of its resources in the template: `ServerSubnet1`. */
@@ -209,11 +212,17 @@ function destinationsOf(config: ClusterConfig, block: string): Pick<Layout, "ser
       ? to.server.host
       : to.kind === "webhook" && (typeof to.url === "string" ? to.url : `the receiver ${name}`)
   );
-  const beyond = [...hosts, ...told].filter((one) => typeof one === "string")
+  const named = [...hosts, ...told].filter((one) => typeof one === "string")
     .map((one) => /^https?:/.test(one) && URL.canParse(one) ? new URL(one).hostname : one)
     .filter((host) => !isLoopback(host) && !(canonicalIp(host) && cidrContains(block, host)));
+  // The private names of an endpoint lead the regional host of its service into the VPC.
+  const serviceAt = (host: string) =>
+    ENDPOINT_SERVICES.find((one) =>
+      new RegExp(`^${one}\\.${config.aws.region ?? "[a-z\\d-]+"}\\.amazonaws\\.com$`).test(host)
+    );
+  const beyond = named.filter((host) => serviceAt(host) === undefined);
   return {
-    services: ["ec2", "kms", "secretsmanager", "sns", "sts"].filter((one) => prefixes.has(one)),
+    services: ENDPOINT_SERVICES.filter((one) => prefixes.has(one) || named.some((host) => serviceAt(host) === one)),
     beyond: [...new Set([...beyond, ...prefixes.has("route53") ? ["Route 53"] : []])],
   };
 }

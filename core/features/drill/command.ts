@@ -9,6 +9,7 @@ import { longestOutage } from "../../config/longest_outage.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../../cli/command.ts";
 import { openConfig } from "../../cli/config_file.ts";
+import { drillClient } from "./client.ts";
 import { drillText, type DrillVerdict, verdictOf } from "./text.ts";
 import { Probe } from "./probe.ts";
 import { type DrillWish, rehearse, type Rehearsed } from "./rehearsal.ts";
@@ -85,7 +86,7 @@ refused; 2 usage error.`,
     if (!options.boolean("yes")) return await dryDrill(client, wish, options);
     const stop = new AbortController();
     const ignore = onSignals(() => stop.abort());
-    const rehearsed = await rehearse(client, wish, probe, stop.signal).finally(ignore);
+    const rehearsed = await rehearse(drillClient(client), wish, probe, stop.signal).finally(ignore);
     const verdict = verdictOf(wish, rehearsed);
     await keepResult(client, wish, rehearsed, verdict);
     const { told, ...rest } = rehearsed;
@@ -103,7 +104,7 @@ async function keepResult(
   { outageMs, limitMs }: DrillVerdict,
 ): Promise<void> {
   const result = { group, how, carrier, probed: probe !== null, outageMs, promisedMs, limitMs };
-  await client.drillEnded(result).catch((thrown: Error) =>
+  await client.post("drill-ended", result).catch((thrown: Error) =>
     printMessage(`warning: the history will not have this result: ${thrown.message}`)
   );
 }
@@ -129,7 +130,7 @@ function maxOutageOf(options: Options): number | null {
 
 async function dryDrill(client: AgentClient, wish: DrillWish, options: Options): Promise<number> {
   const { group, how, consentPower, promisedMs } = wish;
-  const { carrier, to } = await client.drill({ group, how, consentPower, dryRun: true });
+  const { carrier, to } = await drillClient(client).drill({ group, how, consentPower, dryRun: true });
   const text = `${group} would ${DEEDS[how](carrier)}, and ${to} would take it. Clients would wait for at most ` +
     `${noLess(promisedMs)} (baton check). Nothing was done; add --yes to begin.`;
   printResult(options, { group, how, promisedMs, carrier, to, begun: false, text }, () => folded(text));

@@ -6,13 +6,13 @@
  */
 import type { JoinedHistory } from "../history/joined_history.ts";
 import { recordsIn } from "../history/record_schema.ts";
+import type { DrillClient } from "./client.ts";
 import type { DrillBegun } from "./drills.ts";
 import type { DrillHow } from "../../cluster/reasons/drill.ts";
 import { until } from "../../base/deadline.ts";
 import { duration, measured, noLess } from "../../base/durations.ts";
 import { pause } from "../../base/pause.ts";
 import { tellStory, type Told } from "../history/story/story.ts";
-import type { AgentClient } from "../../cli/agent_client.ts";
 import { printMessage, WorkError } from "../../cli/command.ts";
 import { type MeasuredOutage, measuredOutage } from "./measured_outage.ts";
 import type { Probe } from "./probe.ts";
@@ -43,9 +43,6 @@ export interface Rehearsed {
   shortened: boolean;
 }
 
-/** The part of an agent that a drill needs. */
-type Client = Pick<AgentClient, "status" | "drill" | "operate" | "history" | "waiting">;
-
 /** The time between two looks, in milliseconds. */
 const LOOK_MS = 100;
 /** A group may need so much longer than promised before the drill is given up, in milliseconds. */
@@ -73,7 +70,7 @@ interface Progress {
  * without this command.
  */
 export async function rehearse(
-  client: Client,
+  client: DrillClient,
   wish: DrillWish,
   probe: Probe | undefined,
   signal: AbortSignal,
@@ -136,7 +133,7 @@ interface Seen {
 }
 
 /** Returns undefined if the agent does not answer: the drill may have killed it. */
-async function stateOf(client: Client, name: string): Promise<Seen | undefined> {
+async function stateOf(client: DrillClient, name: string): Promise<Seen | undefined> {
   const status = await client.status().catch(() => undefined);
   const group = status?.view.groups.find((each) => each.name === name);
   return group && { epoch: group.epoch, online: group.servers.some(({ status }) => status === "online") };
@@ -144,7 +141,7 @@ async function stateOf(client: Client, name: string): Promise<Seen | undefined> 
 
 /** Waits until clients are served again. Moves the group back if that takes too long. */
 async function untilBack(
-  client: Client,
+  client: DrillClient,
   { group, how, maxOutageMs, promisedMs }: DrillWish,
   { epoch, carrier, probe, progress, signal }: {
     epoch: number;
@@ -180,7 +177,7 @@ async function untilBack(
 
 /** Returns the story of the drill, once the servers have written down its end. */
 async function historyOf(
-  client: Client,
+  client: DrillClient,
   group: string,
   epoch: number,
   signal: AbortSignal,

@@ -2,7 +2,7 @@ import * as z from "zod/mini";
 import { given } from "../../base/defined.ts";
 import { hindranceText } from "./refusal_text.ts";
 import { Refused } from "../../http/refusal.ts";
-import { json, reply, route } from "../../http/route.ts";
+import { json, reply, type Route, route } from "../../http/route.ts";
 import { ms, text } from "../../http/schemas/reason.ts";
 
 /** The longest outage that somebody may name, in milliseconds. */
@@ -26,7 +26,7 @@ const how = (about: string) => z.enum(["move", "agent", "isolation", "power"]).c
 /** A time of a result. */
 const time = (about: string) => z.number().check(z.minimum(0), z.maximum(MAX_RESULT_MS), z.describe(about));
 
-export const drill = route({
+const drill = route({
   id: "beginDrill",
   method: "POST",
   path: "/api/v1/operations/drill",
@@ -67,7 +67,7 @@ export const drill = route({
   },
 });
 
-export const drillEnded = route({
+const drillEnded = route({
   id: "endDrill",
   method: "POST",
   path: "/api/v1/operations/drill-ended",
@@ -91,3 +91,6 @@ export const drillEnded = route({
     return reply(200, {});
   },
 });
+
+/** The routes of the feature. */
+export const ROUTES: readonly Route[] = [drill, drillEnded];

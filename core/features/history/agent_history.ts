@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { AgentParts } from "../../agent/extension.ts";
 import type { Engine } from "../../cluster/engine.ts";
 import type { HistoryTrouble } from "../../cluster/reasons/happening.ts";
 import { error, info, type Reason, warning } from "../../cluster/reasons.ts";
@@ -10,7 +11,6 @@ import type { HistoryRecord } from "./story/record.ts";
 import type { Change } from "./story/story.ts";
 import { bounded } from "../../base/deadline.ts";
 import { elapsed } from "../../base/pause.ts";
-import type { AgentParts } from "../../agent/agent_parts.ts";
 import { type Ask, type Handler, handler } from "../../agent/channel/question.ts";
 import type { Clock } from "../../agent/clock.ts";
 import type { Interconnect } from "../../agent/interconnect/interconnect.ts";

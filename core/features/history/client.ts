@@ -4,6 +4,8 @@
  *
  * @module
  */
+import { given } from "../../base/defined.ts";
+import type { WantedStory } from "./find_story.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import { recordsIn } from "./record_schema.ts";
 import { MOST_RECORDS } from "./questions.ts";
@@ -13,9 +15,31 @@ import { plainValue } from "../../base/plain_text.ts";
 import { recordKey } from "./story/record.ts";
 import type { AgentClient } from "../../cli/agent_client.ts";
 import { printMessage, WorkError } from "../../cli/command.ts";
+import type { WhyAnswer } from "./why_route.ts";
 
 /** More records than a server keeps. */
 export const ALL_RECORDS = 1_000_000;
+
+/** The other servers have to be asked too. */
+const PATIENCE = { timeoutMs: 15_000, what: "the histories of the servers" } as const;
+
+/** Returns one answer of the agent, unchecked. Throws a {@linkcode WorkError}. */
+export async function askHistory(
+  client: AgentClient,
+  { fromMs, toMs, limit, servers = [] }: JoinedQuery,
+): Promise<JoinedHistory> {
+  const query = new URLSearchParams({ limit: String(limit) });
+  if (fromMs !== undefined) query.set("from", String(Math.round(fromMs)));
+  if (toMs !== undefined) query.set("to", String(Math.round(toMs)));
+  if (servers.length > 0) query.set("servers", servers.join());
+  return await client.get(`/api/v1/history?${query}`, PATIENCE) as JoinedHistory;
+}
+
+/** Returns what happened to a group. Throws a {@linkcode WorkError}. */
+export async function askWhy(client: AgentClient, { group, atMs }: WantedStory): Promise<WhyAnswer> {
+  const query = new URLSearchParams(given({ group, at: atMs === undefined ? undefined : String(Math.round(atMs)) }));
+  return await client.read(`/api/v1/why?${query}`, PATIENCE) as WhyAnswer;
+}
 
 /** Returns the records that the agent has. Throws a {@linkcode WorkError} if it does not answer. */
 export async function askedHistory(client: AgentClient, wish: JoinedQuery): Promise<JoinedHistory> {
@@ -47,7 +71,7 @@ export async function askedHistory(client: AgentClient, wish: JoinedQuery): Prom
 }
 
 async function pageOf(client: AgentClient, wish: JoinedQuery): Promise<JoinedHistory> {
-  const joined = await client.history(wish);
+  const joined = await askHistory(client, wish);
   return { ...joined, records: recordsIn(joined.records) };
 }
 

@@ -6,7 +6,7 @@
  */
 import type { HistoryRecord } from "./story/record.ts";
 import type { Told, Wanted } from "./story/story.ts";
-import type { JoinedHistory } from "./joined_history.ts";
+import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import type { HistoryQuery } from "./store.ts";
 
 /** The story that somebody wants. */
@@ -48,4 +48,11 @@ export async function findStory(
   // on.
   const then = await ask({ limit: RECORDS, toMs: Math.round(endMs + AFTER_MS) });
   return { told: { ...await about(then, endMs + SAME_MS), now: told.now }, missing: then.missing };
+}
+
+declare module "../../agent/extension.ts" {
+  interface AgentApi {
+    /** The records of this server and others. */
+    history: { read(query: JoinedQuery): Promise<JoinedHistory>; why(wanted: WantedStory): Promise<FoundStory> };
+  }
 }

@@ -8,45 +8,12 @@
  *
  * @module
  */
+import type { GroupChanges, LatestChange } from "../../agent/reports.ts";
 import { elapsed } from "../../base/pause.ts";
 import type { View } from "../../cluster/view.ts";
 import { groupOf, type HistoryRecord } from "./story/record.ts";
 import type { Change } from "./story/story.ts";
 import type { HistoryQuery } from "./store.ts";
-
-/** The changes of a group. */
-export interface GroupChanges {
-  /** Null if the history has none. */
-  latest: LatestChange | null;
-  /** How often the group was down since the agent started, and for how long all in all, in milliseconds. */
-  outages: number;
-  outagesMs: number;
-  /** How often another server took it since the agent started. */
-  failovers: number;
-}
-
-/** The latest change of a group. */
-export interface LatestChange {
-  /** The server that carried it before; null if the history knows none. */
-  from: string | null;
-  /** The server that carries it since; null if it is down. */
-  to: string | null;
-  /** How long clients have been served again, or without the group. In milliseconds. */
-  agoMs: number;
-  /** The longest that clients can have been without it, in milliseconds; null if this is not known, or not over. */
-  outageMs: number | null;
-  /** How much shorter that may have been, in milliseconds; null if nobody knows. */
-  laterMs: number | null;
-  /**
-   * How much longer clients were without it that could not reach `from` either while no majority heard it. In
-   * milliseconds; 0 if one heard it all the time.
-   */
-  cutOffMs: number;
-  /** The operator whose drill caused it; null if no drill did. */
-  drill: string | null;
-  /** The evidence for the beginning of the outage (`core/features/history/story/serving.ts`); null if it is not known. */
-  how: NonNullable<Change["began"]>["how"] | null;
-}
 
 /** The surroundings. */
 export interface LatestChangesParts {

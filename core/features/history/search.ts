@@ -3,6 +3,9 @@
  *
  * @module
  */
+import { may } from "../../http/caller.ts";
+import { Refused } from "../../http/refusal.ts";
+import type { ConsoleQuery } from "../feature.ts";
 import type { JoinedHistory } from "./joined_history.ts";
 import { sentenceOf } from "../../sentences/reason.ts";
 
@@ -10,6 +13,19 @@ import { sentenceOf } from "../../sentences/reason.ts";
 const MAX_LINES = 200;
 /** Further words are ignored, because the thread that searches also renews the leases. */
 const MAX_WORDS = 12;
+
+/** The number of records that one part of a search reads of all servers together. */
+const SEARCHED = 1_000;
+
+/** Answers the panel. */
+export const searchQuery: ConsoleQuery = async ({ agent, caller, looks }, { to = "", q = "" }) => {
+  if (!may(caller, "operate") && !looks.take(performance.now())) {
+    throw new Refused(429, "too many searches at once; ask again in 5 s", { headers: { "Retry-After": "5" } });
+  }
+  const toMs = /^\d{1,15}$/.test(to) ? Number(to) : Number.MAX_SAFE_INTEGER;
+  const limit = Math.ceil(SEARCHED / agent.layout().servers.length);
+  return search(await agent.history.read({ limit, ...(to === "" ? {} : { toMs }) }), q, toMs, limit);
+};
 
 /** A part of the result. Times are in milliseconds since 1970, each by the clock of its server. */
 export interface Found {

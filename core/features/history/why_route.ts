@@ -1,6 +1,7 @@
 import * as z from "zod/mini";
 import { given } from "../../base/defined.ts";
-import { storyTitle, type ToldStory, toldStory } from "./story/text.ts";
+import { storyTitle } from "../../sentences/outage.ts";
+import { type ToldStory, toldStory } from "./story/text.ts";
 import type { AgentView } from "../../agent/agent.ts";
 import type { FoundStory } from "./find_story.ts";
 import { may } from "../../http/caller.ts";

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { storyTitle } from "../../sentences/outage.ts";
 import type { JoinedHistory } from "./joined_history.ts";
 import { findStory, type WantedStory } from "./find_story.ts";
 import { given } from "../../base/defined.ts";
@@ -12,7 +13,7 @@ import { type Story, tellStory, type Told } from "./story/story.ts";
 import type { Present } from "../../http/present.ts";
 import { type WhyAnswer, whyAnswer } from "./why_route.ts";
 import { sentenceOf } from "../../sentences/reason.ts";
-import { beginningText, phaseText, storyTitle } from "./story/text.ts";
+import { beginningText, phaseText } from "./story/text.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { WorkError } from "../../cli/command.ts";
 import type { Options } from "../../cli/options.ts";
@@ -20,7 +21,7 @@ import { printResult } from "../../cli/result.ts";
 import { type Style, styleFor } from "../../cli/style.ts";
 import { wrapped } from "../../cli/wrapped.ts";
 import { problemLines } from "../../cli/status/text.ts";
-import { ownRecords } from "./client.ts";
+import { askWhy, ownRecords } from "./client.ts";
 import { wholeTimeOption } from "./time_option.ts";
 
 /** Clocks that differ by more than this are mentioned, in milliseconds. */
@@ -62,7 +63,7 @@ export function earlierLines(earlier: WhyAnswer["earlier"]): string[] {
  */
 export async function storyOf(client: AgentClient, wanted: WantedStory): Promise<WhyAnswer> {
   try {
-    return await client.why(wanted);
+    return await askWhy(client, wanted);
   } catch (thrown) {
     const own = ownRecords(client, thrown);
     return whyAnswer(await findStory((query) => Promise.resolve(own(query)), wanted, tellStory), wanted.group);

@@ -11,8 +11,7 @@ import { list } from "../../sentences/words.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig } from "../../cli/config_file.ts";
-import { freezeGoal } from "../../cli/freeze.ts";
-import { awaitGoals, type Goal, waitOf } from "../../cli/operations/goals.ts";
+import { awaitGoals, type Goal, groupGoal, waitOf } from "../../cli/operations/goals.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "../../cli/options.ts";
 import { printDone } from "../../cli/result.ts";
 import { stateFindings } from "../preflight/stored_files.ts";
@@ -99,7 +98,7 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
       asked.push(group);
       await client.operate("freeze", { group, forMs: FROZEN_MS, reason: `baton restart on ${view.me}` });
     }
-    await all((group) => freezeGoal(group, "freeze"));
+    await all((group) => groupGoal(group, { op: "freeze" }));
   } catch (thrown) {
     for (const group of asked) await client.operate("thaw", { group }).catch(() => {});
     const now = await client.status().then(({ view }) => view.groups, () => undefined);
@@ -114,7 +113,7 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
     await answers(client, waitMs);
     await all((group) => foundGoal(group, view.me));
     for (const group of groups) await client.operate("thaw", { group });
-    await all((group) => freezeGoal(group, "thaw"));
+    await all((group) => groupGoal(group, { op: "thaw" }));
   } catch (thrown) {
     if (groups.length === 0) throw thrown;
     throw failure(thrown, `When the agent runs again, type baton thaw for ${list(groups)}.`);

@@ -4,7 +4,8 @@
  * @module
  */
 import { join } from "node:path";
-import type { Command, Event } from "../../cluster/events.ts";
+import type { Copies, CopyOrder } from "../../agent/groups/groups.ts";
+import type { Event } from "../../cluster/events.ts";
 import { type Reason, warning } from "../../cluster/reasons.ts";
 import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
 import type { Background } from "../../agent/background.ts";
@@ -14,9 +15,6 @@ import { CopyRunner } from "./copy_runner.ts";
 import { removeFormer } from "./removed_mirrors.ts";
 import { mirroredIn, mirrorHome } from "./context.ts";
 import { Questions } from "./questions.ts";
-
-/** An order that concerns the copy of a group on this server. */
-export type MirrorOrder = Extract<Command, { do: "resume-writes" | "outdate" }>;
 
 /** The agent's side of its mirrors. */
 export interface MirrorsParts {
@@ -32,7 +30,7 @@ export interface MirrorsParts {
 }
 
 /** All mirrors of one agent. */
-export class Mirrors {
+export class Mirrors implements Copies {
   readonly #runners = new Map<string, CopyRunner>();
   readonly #cleared = Promise.withResolvers<void>();
   #clears = false;
@@ -90,7 +88,7 @@ export class Mirrors {
   }
 
   /** Carries out an order of the engine. */
-  async carryOut(order: MirrorOrder): Promise<void> {
+  async carryOut(order: CopyOrder): Promise<void> {
     const runner = this.#runners.get(order.group);
     const { signal } = this.parts;
     if (order.do === "outdate") await runner?.outdate(signal);

@@ -10,7 +10,6 @@ import { ownCommand } from "../../base/own_command.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { ownProgram } from "../../drop_ins/own_program.ts";
 import { Refused } from "../../http/refusal.ts";
-import type { MirrorRecovery } from "../../http/source.ts";
 import { exec } from "../../os/exec.ts";
 
 /** Longer than the command allows itself, in milliseconds. */
@@ -55,4 +54,14 @@ export async function recoverApart({ config, server, url }: Typist, asked: Mirro
   // The endpoint adds a number of its own.
   if (status !== 0) throw new Refused(409, error.replace(/ \(explain \S+\)$/, ""));
   return will ?? results[0].text;
+}
+
+/** The options of `baton mirror recover`. */
+export interface MirrorRecovery {
+  group: string;
+  discard: string | undefined;
+  snapshot: boolean;
+  dryRun: boolean;
+  /** Who asks for it. */
+  by: string;
 }

@@ -1,10 +1,10 @@
 import * as z from "zod/mini";
-import { json, reply, route } from "../../http/route.ts";
+import { json, reply, type Route, route } from "../../http/route.ts";
 import { text } from "../../http/schemas/reason.ts";
 
 const flag = (description: string) => z.optional(z.boolean().check(z.describe(description)));
 
-export const recoverMirror = route({
+const recoverMirror = route({
   id: "recoverMirror",
   method: "POST",
   path: "/api/v1/operations/recover-mirror",
@@ -21,3 +21,6 @@ export const recoverMirror = route({
   handle: async ({ agent, by, body: { group, discard, snapshot = true, dryRun = false } }) =>
     reply(200, { text: await agent.recoverMirror({ group, discard, snapshot, dryRun, by }) }),
 });
+
+/** The routes of the feature. */
+export const ROUTES: readonly Route[] = [recoverMirror];

@@ -9,6 +9,7 @@
  *
  * @module
  */
+import type { ReportedFinding } from "../../agent/reports.ts";
 import { measured } from "../../base/durations.ts";
 import { given } from "../../base/defined.ts";
 import { localTime } from "../../base/local_time.ts";
@@ -26,7 +27,6 @@ import { mirrorPathFindings } from "./mirror_paths.ts";
 import { wayFindings } from "./proxy.ts";
 import { usesAws, usesEc2 } from "./plugins.ts";
 import type { PreflightParts } from "./parts.ts";
-import type { ReportedFinding } from "./report.ts";
 
 /** The time limit of each of the three checks, in milliseconds. */
 const LOOK_MS = 20_000;

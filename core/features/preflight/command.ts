@@ -3,21 +3,27 @@
  *
  * @module
  */
+import { dirname } from "node:path";
 import { readKeys } from "../../agent/keys/key.ts";
+import type { PreflightState, ReportedFinding } from "../../agent/reports.ts";
 import { ClusterMark } from "../../agent/votes/cluster_mark.ts";
+import { printResult } from "../../cli/result.ts";
+import { renderReadiness } from "../../cli/status/details.ts";
+import { styleFor } from "../../cli/style.ts";
+import { folded } from "../../cli/wrapped.ts";
 import { slowMs } from "../../cluster/votes/disk.ts";
 import { Contexts } from "../../agent/contexts.ts";
 import { bounded } from "../../base/deadline.ts";
 import { identify } from "../../agent/identity.ts";
-import type { PreflightState } from "./runner.ts";
 import { readRecord } from "../../agent/votes/witness_record.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { DropIns } from "../../drop_ins/drop_ins.ts";
 import { createOs } from "../../os/mod.ts";
 import { unclear } from "../../plugin/finding.ts";
+import { bornMs, measurePace, type Pace, paceText } from "./pace.ts";
 import type { PreflightParts } from "./parts.ts";
 import { usesEc2, witnessRecordFindings } from "./plugins.ts";
-import { readinessOf, type ReportedFinding } from "./report.ts";
+import { readinessOf } from "./report.ts";
 import { runPreflight } from "./run.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
@@ -28,16 +34,48 @@ import { withStoredFiles } from "./stored_files.ts";
 import { trustDropIn, trustFile } from "../../cli/trust.ts";
 import { Waiting } from "../../cli/waiting.ts";
 import { VERSION } from "../../cli/version.ts";
+import { exitStatus, renderReport } from "./text.ts";
 
 /** The time limit for finding out which server this is, in milliseconds. */
 const IDENTIFY_MS = 10_000;
+/** The same for the preflights of all servers. */
+const PREFLIGHT_MS = 90_000;
+
+/** `baton check --here` and `--all`. Returns the exit status. */
+export async function checkServers(options: Options): Promise<number> {
+  const all = options.boolean("all");
+  const config = await openConfig(options.args[0] ?? options.string("config"));
+  const named = { ...options, string: (name: string) => name === "config" ? config.path : options.string(name) };
+  const found = all ? await preflightAll(config, named) : await preflightHere(config, named);
+  const pace = all ? undefined : await measurePace([config.stateDir, dirname(config.stateDir)]);
+  return tellFound(config, found, pace, options);
+}
+
+function tellFound(config: ClusterConfig, found: PreflightState, pace: Pace | undefined, options: Options): number {
+  const all = options.boolean("all");
+  const reports = [...(found.own ? [found.own] : []), ...(all ? Object.values(found.peers) : [])];
+  // Without its agent's answer nothing is known about a server, so the result can't be "all ok".
+  const silent = all ? config.servers.filter(({ name }) => !reports.some(({ server }) => server === name)) : [];
+  const data = { reports, silent: silent.map(({ name }) => name), readiness: found.readiness };
+  printResult(options, { ...data, ...pace && { pace: { ...pace, detectionMs: bornMs(pace) } } }, () => {
+    const style = styleFor(Deno.stdout.isTerminal());
+    const known = found.readiness.filter(({ server }) => all || server === found.own?.server);
+    return [
+      ...reports.flatMap((report) => renderReport(report, style)).map((line) => folded(line)),
+      ...silent.map(({ name }) => folded(`${style.bold(name)}: ${style.warn("its agent did not answer")}`)),
+      ...pace ? [folded(paceText(pace, config.timing.detectionMs))] : [],
+      ...renderReadiness(known, style),
+    ].join("\n");
+  });
+  return Math.max(exitStatus(reports), silent.length > 0 ? 1 : 0);
+}
 
 /** Runs a preflight of this server: by its agent, which knows more, or without one. */
 export async function preflightHere(config: ClusterConfig, options: Options): Promise<PreflightState> {
   const client = await runningAgent(config, options);
   if (client !== undefined) {
     try {
-      const found = await client.preflight(false);
+      const found = await askAgent(client, false);
       // An agent says only whether its own version can read the witness's records.
       const other = found.own !== null && found.own.version !== VERSION ? found.own.server : undefined;
       return await withStoredFiles(config, found, other === undefined ? [] : await readRecords(config, other));
@@ -60,7 +98,12 @@ export async function preflightAll(config: ClusterConfig, options: Options): Pro
       FAULT_CODES.noAgent,
     );
   }
-  return await client.preflight(true);
+  return await askAgent(client, true);
+}
+
+async function askAgent(client: AgentClient, all: boolean): Promise<PreflightState> {
+  const what = all ? "the preflights of all servers" : "the preflight of this server";
+  return await client.post("preflight", { all }, { timeoutMs: PREFLIGHT_MS, what }) as PreflightState;
 }
 
 /** The agent at the address in the file may belong to another cluster, or be another server of a test. */

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import type { ReportedFinding } from "../../agent/reports.ts";
 import { duration } from "../../base/durations.ts";
 import type { ServerConfig } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
@@ -14,7 +15,6 @@ import { canonicalIp } from "../../base/ip_address.ts";
 import { isLoopback } from "../../base/loopback.ts";
 import { programFinding } from "../../plugin/program_finding.ts";
 import type { PreflightParts } from "./parts.ts";
-import type { ReportedFinding } from "./report.ts";
 
 /** The time limit for questions to the operating system, in milliseconds. */
 const LOOK_MS = 10_000;

@@ -4,10 +4,10 @@
  *
  * @module
  */
+import type { PreflightReport } from "../../agent/reports.ts";
 import { measured } from "../../base/durations.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { broken, doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
-import type { PreflightReport } from "./report.ts";
 
 /** A path of the interconnect that this server should receive heartbeats on. */
 export interface HeardPath {

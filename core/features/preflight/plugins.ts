@@ -3,13 +3,13 @@
  *
  * @module
  */
+import type { ReportedFinding } from "../../agent/reports.ts";
 import { everywhere } from "../../plugin/permission.ts";
 import { isTimeout } from "../../base/deadline.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { type Finding, findingOfThrown, findingOfVerdict, unclear } from "../../plugin/finding.ts";
 import type { PreflightParts, PreflightSubject } from "./parts.ts";
-import type { ReportedFinding } from "./report.ts";
 import { recordFindings } from "./witness_holder.ts";
 
 /** The time limit of one check, in milliseconds. */

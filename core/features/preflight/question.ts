@@ -5,9 +5,9 @@
  * @module
  */
 import * as z from "zod/mini";
+import type { PreflightReport } from "../../agent/reports.ts";
 import { MAX_COUNT } from "../../cluster/numbers.ts";
 import type { HeardPath } from "./peers.ts";
-import type { PreflightReport } from "./report.ts";
 import type { Question } from "../../agent/channel/question.ts";
 import { clockMs, count } from "../../agent/schemas.ts";
 

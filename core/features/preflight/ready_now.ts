@@ -4,10 +4,10 @@
  *
  * @module
  */
+import type { Readiness } from "../../agent/reports.ts";
 import { ago } from "../../base/durations.ts";
 import type { GroupView } from "../../cluster/view.ts";
 import { predicate } from "../../sentences/why.ts";
-import type { Readiness } from "./report.ts";
 
 /**
  * `ageMs` is the age of the preflight, or null when there is none. `group` is the view of the asked server's engine.

@@ -3,40 +3,9 @@
  *
  * @module
  */
+import type { PreflightReport, Readiness } from "../../agent/reports.ts";
 import { plainValue } from "../../base/plain_text.ts";
 import type { Finding, FindingStatus } from "../../plugin/finding.ts";
-
-/**
- * A finding, with the group that it concerns: one group, `*` for all of them, or null for none (the cluster as a
- * whole).
- */
-export interface ReportedFinding extends Finding {
-  group: string | null;
-}
-
-/** The preflight of one server. */
-export interface PreflightReport {
-  server: string;
-  /** The version of Baton. */
-  version: string;
-  /** The SHA-256 of its cluster.yaml in hex. */
-  digest: string;
-  /** Counts the preflights since the agent started. */
-  run: number;
-  /** The wall clock time at its end, ISO 8601. */
-  at: string;
-  elapsedMs: number;
-  findings: ReportedFinding[];
-}
-
-/** The readiness of a server to take a group; null when there is no report. */
-export interface Readiness {
-  group: string;
-  server: string;
-  ready: boolean | null;
-  /** "ready to take failover1", or what would fail. */
-  message: string;
-}
 
 /** From the worst to the best. */
 const RANK: readonly FindingStatus[] = ["error", "unknown", "warning", "ok"];

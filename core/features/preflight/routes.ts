@@ -1,7 +1,7 @@
 import * as z from "zod/mini";
-import { json, reply, route } from "../../http/route.ts";
+import { json, reply, type Route, route } from "../../http/route.ts";
 
-export const preflight = route({
+const preflight = route({
   id: "runPreflight",
   method: "POST",
   path: "/api/v1/operations/preflight",
@@ -13,3 +13,6 @@ export const preflight = route({
   answers: { 200: json("The findings.", async () => (await import("../../http/schemas/preflight.ts")).PREFLIGHT) },
   handle: async ({ agent, body: { all = false } }) => reply(200, await agent.preflight(all)),
 });
+
+/** The routes of the feature. */
+export const ROUTES: readonly Route[] = [preflight];

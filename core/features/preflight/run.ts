@@ -5,6 +5,7 @@
  *
  * @module
  */
+import type { PreflightReport, ReportedFinding } from "../../agent/reports.ts";
 import type { Finding } from "../../plugin/finding.ts";
 import { bootFindings } from "./boot.ts";
 import { cloudFindings } from "./cloud.ts";
@@ -14,7 +15,7 @@ import type { PreflightParts } from "./parts.ts";
 import { unitFindings } from "./unit.ts";
 import { peerFindings } from "./peers.ts";
 import { pluginFindings } from "./plugins.ts";
-import { type PreflightReport, type ReportedFinding, sorted } from "./report.ts";
+import { sorted } from "./report.ts";
 import { volumeFindings } from "./volumes.ts";
 
 /** Runs the preflight. Always resolves, even when some checks fail to find out. */

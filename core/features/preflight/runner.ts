@@ -6,6 +6,7 @@
  *
  * @module
  */
+import type { PreflightReport, PreflightState, Readiness } from "../../agent/reports.ts";
 import { slowMs } from "../../cluster/votes/disk.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { GroupView } from "../../cluster/view.ts";
@@ -14,30 +15,14 @@ import type { Os } from "../../os/os.ts";
 import { bootTime } from "./boot.ts";
 import type { HeardPath, PeerAnswer, PeerNews } from "./peers.ts";
 import { readyNow } from "./ready_now.ts";
-import { type PreflightReport, type Readiness, readinessOf } from "./report.ts";
+import { readinessOf } from "./report.ts";
 import { bounded } from "../../base/deadline.ts";
 import { elapsed } from "../../base/pause.ts";
 import type { Contexts } from "../../agent/contexts.ts";
 import { type Handler, handler } from "../../agent/channel/question.ts";
 import { pathDownMs } from "../../agent/interconnect/interconnect.ts";
-import {
-  askPreflight,
-  type PeerReply,
-  type PreflightAnswer,
-  preflightAnswer,
-  preflightQuestion,
-} from "./question.ts";
+import { askPreflight, type PeerReply, type PreflightAnswer, preflightAnswer, preflightQuestion } from "./question.ts";
 import { readRecord } from "../../agent/votes/witness_record.ts";
-
-/** The preflights for the status. */
-export interface PreflightState {
-  /** The latest report of this server; null until there was one. */
-  own: PreflightReport | null;
-  /** The latest reports of the others, by their names. */
-  peers: Record<string, PreflightReport>;
-  /** The readiness of each server of each group. */
-  readiness: Readiness[];
-}
 
 /** The parts of a runner. */
 export interface PreflightRunnerParts {

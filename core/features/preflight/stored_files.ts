@@ -5,8 +5,8 @@
  *
  * @module
  */
+import type { PreflightState, ReportedFinding } from "../../agent/reports.ts";
 import { strangeVersionIn } from "../history/store.ts";
-import type { PreflightState } from "./runner.ts";
 import { FrozenDefinitions } from "../../agent/groups/frozen_definitions.ts";
 import { StateError } from "../../agent/state/state_error.ts";
 import { storedState } from "../../agent/state/state_file.ts";
@@ -14,7 +14,7 @@ import { isOn, NO_PIN } from "../../cluster/freeze/pin.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { broken, doubtful, type Finding, unclear } from "../../plugin/finding.ts";
-import { readinessOf, type ReportedFinding, sorted } from "./report.ts";
+import { readinessOf, sorted } from "./report.ts";
 import { VERSION } from "../../cli/version.ts";
 
 /** Adds what is wrong with the stored files to the preflight of this server, and the findings about `records`. */

@@ -3,11 +3,12 @@
  *
  * @module
  */
+import type { PreflightReport, ReportedFinding } from "../../agent/reports.ts";
 import { measured } from "../../base/durations.ts";
 import { localTime } from "../../base/local_time.ts";
 import { numbered, shownCode } from "../../cluster/numbered.ts";
 import type { FindingStatus } from "../../plugin/finding.ts";
-import { type PreflightReport, type Readiness, type ReportedFinding, worstOf } from "./report.ts";
+import { worstOf } from "./report.ts";
 import type { Style } from "../../cli/style.ts";
 import { folded } from "../../cli/wrapped.ts";
 
@@ -40,14 +41,6 @@ function renderFinding({ status, code, subject, message, remedy }: ReportedFindi
   return `  ${colour(status, style)(status.padEnd(8))} ${subject}: ${
     shown === undefined ? said : numbered(shown, said)
   }`;
-}
-
-/** Returns a text for each server and group: whether the server is ready to take the group. */
-export function renderReadiness(readiness: readonly Readiness[], style: Style): string[] {
-  return readiness.map(({ ready, message }) => {
-    const show = ready === null ? style.warn : ready ? style.good : style.bad;
-    return folded(`  ${show((ready === null ? "unknown" : ready ? "ready" : "fails").padEnd(8))} ${message}`, HANG);
-  });
 }
 
 /**

@@ -4,10 +4,10 @@
  *
  * @module
  */
+import type { ReportedFinding } from "../../agent/reports.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { broken, doubtful, type Finding, fine, type VolumeSize } from "../../plugin/finding.ts";
 import type { PeerNews } from "./peers.ts";
-import type { ReportedFinding } from "./report.ts";
 
 /** Returns what this server has to say of its partitions, by its own findings and the answers of the others. */
 export function volumeFindings(own: readonly ReportedFinding[], answers: PeerNews["answers"]): ReportedFinding[] {

@@ -12,11 +12,37 @@ import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { toSpec } from "../../config/spec.ts";
 import { ownProgram } from "../../drop_ins/own_program.ts";
-import type { Foreseen, WhatIf } from "./question.ts";
+import { may } from "../../http/caller.ts";
+import type { ConsoleQuery } from "../feature.ts";
+import { faultsIn, type Foreseen, type WhatIf } from "./question.ts";
 import { Refused } from "../../http/refusal.ts";
 import { exec } from "../../os/exec.ts";
 import { presentOf } from "./model/present.ts";
 import { DEFAULT_TIMES, type Question } from "./model/question.ts";
+
+declare module "../../agent/extension.ts" {
+  interface AgentApi {
+    /** Simulates faults in the cluster as it is now. */
+    whatIf(question: WhatIf): Promise<Foreseen>;
+  }
+}
+
+/** The agents for which a simulation runs. */
+const busy = new WeakSet<object>();
+
+/** Answers the panel. */
+export const whatIfQuery: ConsoleQuery = async ({ agent, caller, looks }, { faults: text = "", group }) => {
+  const faults = faultsIn(text, agent.layout().servers.map(({ name }) => name));
+  if (busy.has(agent) || (!may(caller, "operate") && !looks.take(performance.now()))) {
+    throw new Refused(429, "too many simulations at once; ask again in 5 s", { headers: { "Retry-After": "5" } });
+  }
+  busy.add(agent);
+  try {
+    return await agent.whatIf({ faults, group });
+  } finally {
+    busy.delete(agent);
+  }
+};
 
 /** The longest that a simulation may take, in milliseconds. A page waits for a minute. */
 const SIMULATION_MS = 50_000;

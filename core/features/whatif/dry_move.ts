@@ -11,7 +11,7 @@ import { answer } from "./model/outcome.ts";
 import { presentOf } from "./model/present.ts";
 import { DEFAULT_TIMES, type Question } from "./model/question.ts";
 import { outageText } from "./model/tell.ts";
-import type { AgentClient } from "../../cli/agent_client.ts";
+import { AgentClient } from "../../cli/agent_client.ts";
 import { openConfig } from "../../cli/config_file.ts";
 import type { Options } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
@@ -19,7 +19,9 @@ import { traceData, traceText } from "./text.ts";
 import { folded } from "../../cli/wrapped.ts";
 
 /** Prints what would happen. Returns the exit status. Throws a `WorkError` if the move would be refused. */
-export async function dryMove(client: AgentClient, options: Options, group: string, to: string): Promise<number> {
+export async function dryMove(options: Options): Promise<number> {
+  const [group = "", to = ""] = options.args;
+  const client = await AgentClient.find(options);
   const { took = { startMs: null, stopMs: null } } = await client.operate("move", { group, to, dryRun: true });
   const { view } = await client.status();
   const config = await openConfig(options.string("config"));

@@ -7,6 +7,7 @@
 import { Hono } from "hono";
 import type { Allowance } from "../../base/token_bucket.ts";
 import { plainValue } from "../../base/plain_text.ts";
+import { FEATURES } from "../../features/registry.ts";
 import { type Caller, may } from "../caller.ts";
 import { Refused } from "../refusal.ts";
 import type { StatusSource } from "../source.ts";
@@ -15,8 +16,6 @@ import type { Sessions } from "./sessions.ts";
 /** All pages get the same summary for so long, in milliseconds, or for so many times as long as it took to make it. */
 const SHARED_MS = 200;
 const SHARED_TIMES = 20;
-/** The number of records that one part of a search reads of all servers together. */
-const SEARCHED = 1_000;
 
 /** The parts of the console. `looks`: how often callers that only may read can let all servers read their histories. */
 export interface ConsoleParts {
@@ -30,7 +29,6 @@ export interface ConsoleParts {
 export function consoleRoutes({ agent, version, sessions, looks }: ConsoleParts): Hono<{ Bindings: Caller }> {
   const app = new Hono<{ Bindings: Caller }>();
   let shared = { text: "", untilMs: 0 };
-  let simulates = false;
 
   app.get("/console/summary", async ({ env: caller }) => {
     if (!may(caller, "view")) throw caller.denial();
@@ -43,33 +41,12 @@ export function consoleRoutes({ agent, version, sessions, looks }: ConsoleParts)
     return json(shared.text, { "Baton-Token": caller.token });
   });
 
-  app.get("/console/search", async ({ req, env: caller }) => {
-    if (!may(caller, "view")) throw caller.denial();
-    if (!may(caller, "operate") && !looks.take(performance.now())) {
-      throw new Refused(429, "too many searches at once; ask again in 5 s", { headers: { "Retry-After": "5" } });
-    }
-    const { search } = await import("../../features/history/search.ts");
-    const to = req.query("to") ?? "";
-    const toMs = /^\d{1,15}$/.test(to) ? Number(to) : Number.MAX_SAFE_INTEGER;
-    const limit = Math.ceil(SEARCHED / agent.layout().servers.length);
-    const history = await agent.history.read({ limit, ...(to === "" ? {} : { toMs }) });
-    return json(JSON.stringify(plainValue(search(history, req.query("q") ?? "", toMs, limit))));
-  });
-
-  app.get("/console/what-if", async ({ req, env: caller }) => {
-    if (!may(caller, "view")) throw caller.denial();
-    const { faultsIn } = await import("../../features/whatif/question.ts");
-    const faults = faultsIn(req.query("faults") ?? "", agent.layout().servers.map(({ name }) => name));
-    if (simulates || (!may(caller, "operate") && !looks.take(performance.now()))) {
-      throw new Refused(429, "too many simulations at once; ask again in 5 s", { headers: { "Retry-After": "5" } });
-    }
-    simulates = true;
-    try {
-      return json(JSON.stringify(plainValue(await agent.whatIf({ faults, group: req.query("group") }))));
-    } finally {
-      simulates = false;
-    }
-  });
+  for (const [name, answer] of FEATURES.flatMap(({ queries = {} }) => Object.entries(queries))) {
+    app.get(`/console/${name}`, async ({ req, env: caller }) => {
+      if (!may(caller, "view")) throw caller.denial();
+      return json(JSON.stringify(plainValue(await answer({ agent, caller, looks }, req.query()))));
+    });
+  }
 
   app.post("/console/login", ({ req: { raw: { headers } }, env: caller }) => {
     if (!headers.has("Authorization")) throw new Refused(400, "a login needs a token in the header Authorization");

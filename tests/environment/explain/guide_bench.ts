@@ -12,6 +12,7 @@ import { Agent } from "../../../core/agent/agent.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { renderExplanation } from "../../../core/cli/explain_text.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
+import { EXTENSIONS } from "../../../core/features/registry.ts";
 import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/cli/status/text.ts";
 import { styleFor } from "../../../core/cli/style.ts";
@@ -128,6 +129,7 @@ export async function onGuide(setting: GuideSetting, work: (bench: GuideBench) =
     const config = await loadConfig(path, { plugins: pluginLoader({ builtIns, dropInDirs: [] }), server: SELF });
     const key = new TextEncoder().encode("k".repeat(64));
     agent = await Agent.start({
+      extensions: EXTENSIONS,
       config,
       server: SELF,
       keys: new KeyRing([key]),

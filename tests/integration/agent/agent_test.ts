@@ -283,7 +283,7 @@ Deno.test("a file that a running agent can't take up ends it in order, to be sta
     agent.request({ op: "stop", group: "failover1", by: "test" });
     await eventually("offline", () => group().status === "offline");
     const text = yaml.replace("emergencyStop: stop-service", "emergencyStop: shutdown");
-    const { reach } = await agent.apply({ text, without: [], mayMove: true, by: "test" });
+    const { reach } = await agent.api.apply({ text, without: [], mayMove: true, by: "test" });
     assert.equal(reach, "agent");
     const { status, again } = await agent.ended;
     assert.deepEqual([status, again, os.armed], [0, true, 0]);

@@ -1,5 +1,6 @@
 /** Agents that run in the process of a test. However the test ends, nothing of them is left for the next one. */
 import { Agent, type AgentParts } from "../../../core/agent/agent.ts";
+import { EXTENSIONS } from "../../../core/features/registry.ts";
 import type { DeadMansSwitch } from "../../../core/os/os.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { idleSwitch, inFolder, quiet } from "../../unit/agent/helpers.ts";
@@ -21,7 +22,7 @@ const started: Agent[] = [];
 
 /** Starts an agent. Only call it within {@linkcode withAgents}. */
 export async function startOwnAgent(parts: Parts): Promise<Agent> {
-  const agent = await Agent.start({ onJournal: () => {}, log: () => quiet, ...parts });
+  const agent = await Agent.start({ onJournal: () => {}, log: () => quiet, extensions: EXTENSIONS, ...parts });
   started.push(agent);
   return agent;
 }

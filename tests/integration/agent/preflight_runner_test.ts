@@ -69,7 +69,7 @@ Deno.test("an operator asks one agent about all servers: what would fail there i
       await eventually("both hear each other", () => heard(one.agent) && heard(two.agent));
       await Deno.remove(join(two.home, "services", "db"));
 
-      const found = await one.agent.preflight(true);
+      const found = await one.agent.api.preflight(true);
       assert.equal(found.own?.server, "server1");
       assert.deepEqual(found.own.findings.filter(({ status, code }) => status !== "ok" && code !== 43), []);
       const clock = found.own.findings.find(({ message }) => message.startsWith("its clock"));
@@ -93,7 +93,7 @@ Deno.test("an operator asks one agent about all servers: what would fail there i
       );
       const lines = () => one.agent.view().reasons.filter(({ code }) => code.startsWith("preflight-"));
       assert.deepEqual(lines().map(({ code, group }) => [code, group]), [["preflight-unready", "failover1"]]);
-      await one.agent.preflight(true);
+      await one.agent.api.preflight(true);
       assert.equal(lines().length, 1);
       // It only tells: nobody is kept from carrying.
       assert.ok(one.agent.view().view.groups[0]!.servers.every(({ ready }) => ready));
@@ -112,7 +112,7 @@ Deno.test("servers with different files say so, and one that does not run is not
         "the one hears the other",
         () => one.agent.view().view.servers.find(({ name }) => name === "server2")?.silentMs !== null,
       );
-      const { own } = await one.agent.preflight(false);
+      const { own } = await one.agent.api.preflight(false);
       assert.ok(
         own?.findings.some(({ subject, code, status }) => subject === "server2" && code === 45 && status === "warning"),
       );
@@ -120,7 +120,7 @@ Deno.test("servers with different files say so, and one that does not run is not
       await stop(two);
     }
     try {
-      assert.ok((await one.agent.preflight(true)).own !== null);
+      assert.ok((await one.agent.api.preflight(true)).own !== null);
       const gone = () => one.agent.view().preflight!.readiness.find(({ server }) => server === "server2")!;
       await eventually("that it is gone is noticed", () => gone().ready === false);
       assert.match(gone().message, /^server2 could not take failover1 now: it has (?:left|been silent)/);

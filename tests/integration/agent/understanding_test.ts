@@ -67,7 +67,7 @@ Deno.test("two servers with two keys and a tie-breaker: nobody carries, both say
     assert.ok(one.agent.view().reasons.some(({ code, text }) => code === "peer-unclear" && /\(151 : /.test(text)));
     assert.match(one.agent.view().view.servers[1]!.unclear!.message, /127\.0\.0\.1/);
     // An operator who asks about all servers is told the same, and not that one does not answer.
-    const { own } = await one.agent.preflight(true);
+    const { own } = await one.agent.api.preflight(true);
     const found = own!.findings.filter(({ subject, status }) => subject === "server2" && status === "error");
     assert.deepEqual(found.map(({ code }) => code), [UNCLEAR_CODE]);
     assert.match(found[0]!.message, /is there, but is not understood: .*another key/);

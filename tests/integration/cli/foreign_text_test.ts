@@ -7,6 +7,7 @@ import { main } from "../../../core/cli/main.ts";
 import { warning } from "../../../core/cluster/reasons.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";
+import { EXTENSIONS } from "../../../core/features/registry.ts";
 import type { DeadMansSwitch } from "../../../core/os/os.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
@@ -103,6 +104,7 @@ monitors: { look: { type: script, command: ${fail}, timing: always, interval: 1s
       );
       const heard: unknown[] = [];
       const agent = await Agent.start({
+        extensions: EXTENSIONS,
         config: await loadConfig(file, { plugins: pluginLoader({ builtIns, dropInDirs: [] }), server: "server1" }),
         server: "server1",
         version: "1",

@@ -16,9 +16,9 @@ import { tellable } from "../../../core/cli/failure.ts";
 import { ConfigError } from "../../../core/config/problem.ts";
 import { meaningOf } from "../../../core/explain/codes.ts";
 import { REASONS } from "../../../core/explain/reasons.ts";
-import { StatusError } from "../../../core/http/serve.ts";
 import { explained } from "../../../core/base/explained.ts";
 import { Fault } from "../../../core/base/fault.ts";
+import { StatusError } from "../../../core/http/refusal.ts";
 import { PluginError } from "../../../core/plugin/plugin_error.ts";
 import { sourcesBelow } from "../../unit/explain/given_codes.ts";
 

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { directRequest } from "../../../core/base/direct_request.ts";
-import { serveStatus, StatusError, type StatusParts, type StatusServer } from "../../../core/http/serve.ts";
+import { StatusError } from "../../../core/http/refusal.ts";
+import { serveStatus, type StatusParts, type StatusServer } from "../../../core/http/serve.ts";
 import { hashesPath, hashOf, newToken } from "../../../core/http/tokens.ts";
 import { viewOf } from "../../unit/http/agent_view.ts";
 import { agentOf, journalOf } from "../../unit/http/endpoint.ts";

@@ -4,13 +4,15 @@ import { directRequest } from "../../../core/base/direct_request.ts";
 import type { Right } from "../../../core/http/caller.ts";
 import { MAX_BODY_BYTES } from "../../../core/http/exchange.ts";
 import type { Route } from "../../../core/http/route.ts";
-import { ROUTES } from "../../../core/http/routes.ts";
+import { allRoutes } from "../../../core/http/routes.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { hashesPath, hashOf, newToken } from "../../../core/http/tokens.ts";
 import { viewOf } from "../../unit/http/agent_view.ts";
 import { toldOf } from "../../unit/http/told.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { certificates } from "../plugins/certificates.ts";
+
+const ROUTES = await allRoutes();
 
 const OWN = "0".repeat(64);
 const [VIEW, OPERATE] = [newToken("view"), newToken("operate")];

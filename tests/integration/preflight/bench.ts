@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 // Loaded before the clock of any call runs: on a busy machine loading the SDK takes longer than a call may.
 import "../../../core/aws/sdk.ts";
+import type { PreflightReport, ReportedFinding } from "../../../core/agent/reports.ts";
 import { bounded } from "../../../core/base/deadline.ts";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
@@ -11,7 +12,6 @@ import { loadConfig } from "../../../core/config/load.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import type { FindingStatus } from "../../../core/plugin/finding.ts";
 import type { PeerNews } from "../../../core/features/preflight/peers.ts";
-import type { PreflightReport, ReportedFinding } from "../../../core/features/preflight/report.ts";
 import { runPreflight } from "../../../core/features/preflight/run.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { wayTo } from "../../conformance/sandbox_way.ts";

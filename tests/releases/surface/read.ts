@@ -169,7 +169,7 @@ async function addCommands(): Promise<void> {
 async function addRoutes(): Promise<void> {
   const { createApp } = await load("core/http/app.ts");
   const agent = { apply: () => {}, preflight: () => {}, journal: {} };
-  for (const { method, path } of createApp(agent, "", "").routes) {
+  for (const { method, path } of (await createApp(agent, "", "")).routes) {
     const [, before = path, words = ""] = /^(.*):\w+\{([\w|]+)\}$/.exec(path) ?? [];
     if (method === "ALL" || path.startsWith("/console")) continue;
     for (const word of words.split("|")) surface.add(`route ${method} ${before.replace(/:\w+/g, "*")}${word}`, "route");

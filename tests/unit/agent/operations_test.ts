@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { operateQuestion, Operations, type PassedRequest } from "../../../core/agent/operations.ts";
+import { operateQuestion, Operations } from "../../../core/agent/operations.ts";
 import type { Ask } from "../../../core/agent/channel/question.ts";
 import type { AgentStatus } from "../../../core/agent/statuses.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
 import type { GroupNews } from "../../../core/cluster/protocol/message.ts";
 import { stateText } from "../../../core/cluster/state_text.ts";
+import type { PassedRequest } from "../../../core/operations/operation.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { heartbeatOf } from "./helpers.ts";

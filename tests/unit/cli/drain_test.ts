@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { drainFate } from "../../../core/cli/drain.ts";
+import { drainFate } from "../../../core/cli/operations/progress.ts";
 import { toldView } from "../../../core/sentences/view.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
+import type { PreflightReport } from "../../../core/agent/reports.ts";
 import { localTime } from "../../../core/base/local_time.ts";
 import { check } from "../../../core/cli/check.ts";
 import { UsageError } from "../../../core/cli/command.ts";
+import { renderReadiness } from "../../../core/cli/status/details.ts";
 import { iamPolicyCommand } from "../../../core/features/cloudformation/policy_command.ts";
-import { exitStatus, renderReadiness, renderReport } from "../../../core/features/preflight/text.ts";
+import { exitStatus, renderReport } from "../../../core/features/preflight/text.ts";
 import { styleFor } from "../../../core/cli/style.ts";
 import { broken, doubtful, type Finding, fine, unclear } from "../../../core/plugin/finding.ts";
-import type { PreflightReport } from "../../../core/features/preflight/report.ts";
 
 const plain = styleFor(false);
 const AT_MS = Date.parse("2026-01-02T03:04:05.678Z");

@@ -114,7 +114,7 @@ Deno.test("preview: the old metrics stand beside the new ones", async () => {
 
 Deno.test("preview: without TLS another machine reads what it could read, and does nothing else", async () => {
   const agent = agentOf({ view: viewOf });
-  const app = createApp(agent, "1", new EventFeed(agent.journal));
+  const app = await createApp(agent, "1", new EventFeed(agent.journal));
   for (const open of [true, false]) {
     const access = new Access({ token: TOKEN, open, record: () => {} });
     const statusOf = async (request: Request) =>

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { info } from "../../../core/cluster/reasons.ts";
 import { type Story, tellStory } from "../../../core/features/history/story/story.ts";
+import { storyTitle } from "../../../core/sentences/outage.ts";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
-import { beginningText, phaseText, storyTitle } from "../../../core/features/history/story/text.ts";
+import { beginningText, phaseText } from "../../../core/features/history/story/text.ts";
 import { APART_MS, BEGIN_MS, Recorded } from "./recorded.ts";
 
 const FILE = ["cluster servers=server1,server2 tie-breaker", "group failover1", "start all", "run 15s"];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { AgentView } from "../../../core/agent/agent.ts";
-import type { PassedRequest } from "../../../core/agent/operations.ts";
+import type { PassedRequest } from "../../../core/operations/operation.ts";
 import type { ToldProblem } from "../../../core/sentences/problems/tell.ts";
 import { authorized, tokenPath, writeToken } from "../../../core/http/operator_token.ts";
 import { viewOf } from "./agent_view.ts";

@@ -1,12 +1,12 @@
 /** The endpoint without its socket, for an agent that can do what a test gives it. */
 import assert from "node:assert/strict";
-import type { PassedRequest } from "../../../core/agent/operations.ts";
 import type { Why } from "../../../core/cluster/reasons/why.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { Access } from "../../../core/http/access.ts";
 import { createApp } from "../../../core/http/app.ts";
 import { EventFeed } from "../../../core/http/event_feed.ts";
 import type { StatusSource } from "../../../core/http/source.ts";
+import type { PassedRequest } from "../../../core/operations/operation.ts";
 
 export const TOKEN = "f".repeat(64);
 
@@ -55,7 +55,7 @@ export function endpointOf(agent: Partial<StatusSource>, token = TOKEN): (reques
   const app = createApp(source, "1.2.3", new EventFeed(source.journal));
   const { local } = new Access({ token, open: true, record: (_: readonly Reason[]) => {} });
   return async (request) =>
-    await app.fetch(request, local(request.headers.get("Authorization") ?? undefined, "127.0.0.1"));
+    await (await app).fetch(request, local(request.headers.get("Authorization") ?? undefined, "127.0.0.1"));
 }
 
 /** Reads a path of such an endpoint. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { ApplyRefused } from "../../../core/features/apply/coordinator.ts";
-import type { PassedRequest } from "../../../core/agent/operations.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import type { Why } from "../../../core/cluster/reasons/why.ts";
 import type { StatusSource } from "../../../core/http/source.ts";
+import type { PassedRequest } from "../../../core/operations/operation.ts";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
 import { endpointOf, journalOf, operationsOf, TOKEN } from "./endpoint.ts";
 

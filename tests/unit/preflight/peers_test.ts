@@ -1,11 +1,17 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import type { PreflightReport } from "../../../core/agent/reports.ts";
 import type { AclEntry, GroupRule, InspectedInterface } from "../../../core/aws/inspection.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { bootFindings, bootTime } from "../../../core/features/preflight/boot.ts";
 import { pathFindings } from "../../../core/plugin/packet_filters.ts";
-import { type HeardPath, type PeerAnswer, peerFindings, type PeerNews } from "../../../core/features/preflight/peers.ts";
-import { type PreflightReport, readinessOf, sorted, worstOf } from "../../../core/features/preflight/report.ts";
+import {
+  type HeardPath,
+  type PeerAnswer,
+  peerFindings,
+  type PeerNews,
+} from "../../../core/features/preflight/peers.ts";
+import { readinessOf, sorted, worstOf } from "../../../core/features/preflight/report.ts";
 import { broken, doubtful, fine, unclear } from "../../../core/plugin/finding.ts";
 
 const path = (server: string, silentMs: number | null, rank = 0): HeardPath => ({

@@ -35,8 +35,6 @@ function endedBy(reason: Reason): Subject | undefined {
       return `peer ${reason.peer}`;
     case "monitor-normal":
       return `monitor ${reason.monitor}`;
-    case "operator-undrains":
-      return `drain ${reason.drained}`;
     default:
       return undefined;
   }

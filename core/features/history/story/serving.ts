@@ -5,7 +5,8 @@
  */
 import type { Reason } from "../../../cluster/reasons.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
-import { type Death, deathOf } from "./death.ts";
+import type { OutageEvidence } from "../../../sentences/outage.ts";
+import { deathOf } from "./death.ts";
 import { type HistoryRecord, recordKey } from "./record.ts";
 import type { Timeline } from "./timeline.ts";
 
@@ -36,7 +37,7 @@ export interface End {
    * did, at `ms` or a little later. `agent-ended`: it died at `ms`. `ended`: it died after this last sign of its life,
    * and its own records show no other end. `silent`: it can't be asked, so it may also have run on unheard.
    */
-  how: "failed" | "stopped" | "switch" | "ended" | Death["how"];
+  how: OutageEvidence;
   /** How much later it may have been, in milliseconds; null if nobody knows. */
   laterMs: number | null;
   /**

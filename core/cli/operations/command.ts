@@ -1,0 +1,221 @@
+/**
+ * Makes the command of an entry in the table of operations: its options, its help, the request, and the wait.
+ *
+ * @module
+ */
+import { localClock } from "../../base/local_time.ts";
+import type { SuspensionView } from "../../cluster/view.ts";
+import { type CommandWords, type Fields, MAX_FOR_MS, type Values } from "../../operations/operation.ts";
+import { OPERATIONS } from "../../operations/table.ts";
+import type { ToldView } from "../../sentences/view.ts";
+import { list } from "../../sentences/words.ts";
+import { AgentClient } from "../agent_client.ts";
+import { type Command, printMessage, UsageError, WorkError } from "../command.ts";
+import { durationOf } from "../duration_option.ts";
+import { runFlag } from "../flags.ts";
+import { withLastWords } from "../last_words.ts";
+import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../options.ts";
+import { printDone, type Result } from "../result.ts";
+import { type Goal, groupGoal, reach, waitOf } from "./goals.ts";
+import { drainFate, type Wish } from "./progress.ts";
+
+/** The time in which all servers that run have heard of a suspension, in milliseconds, and that between two looks. */
+const HEARD_MS = 3_000;
+const LOOK_MS = 100;
+/** The width of a help, and the column in which the text of an option begins. */
+const WIDTH = 80;
+const COLUMN = 21;
+
+/** An option as it is typed, such as `--for TIME`, and its help. */
+type Option = readonly [typed: string, help: string];
+
+/** Returns the command of the operation with this name. */
+export function commandOf(name: string): Command {
+  const operation = OPERATIONS[name]!;
+  const words = operation.command!;
+  const args = Object.values(operation.fields).flatMap((field) => field.kind === "name" ? [field.arg] : []);
+  const own = optionsOf(operation.fields, words);
+  const named = (valued: boolean) =>
+    own.filter(([typed]) => typed.includes(" ") === valued).map(([typed]) => typed.slice(2).split(" ")[0]!);
+  const options = {
+    string: ["config", "url", ...named(true)],
+    boolean: named(false),
+    args: words.all ? ["GROUP?"] : args,
+  };
+  return {
+    help: helpOf(name, words, args, own),
+    options,
+    run: async (argv) => await run(name, readOptions(name, argv, options)),
+  };
+}
+
+function waits({ waitsFor }: CommandWords): boolean {
+  return waitsFor === "group" || waitsFor === "drain";
+}
+
+function optionsOf(fields: Fields, words: CommandWords): Option[] {
+  const { all, consent, opposite, dryRun, on = "the server that is asked; default: this one" } = words;
+  const options: (Option | false | undefined)[] = [
+    all && ["--all", "all groups of the cluster"],
+    consent && ["--yes", consent.help],
+    opposite && [`--${opposite.name}`, opposite.help],
+    dryRun !== undefined && ["--dry-run", dryRun],
+    ...Object.entries(fields).map(([name, field]): Option | false =>
+      field.kind !== "name" &&
+      [{ flag: `--${name}`, time: "--for TIME", reason: "--reason TEXT" }[field.kind], field.help]
+    ),
+    on !== null && ["--on SERVER", on],
+    waits(words) && ["--wait SECONDS", "how long to wait for the result; 0: not at all; default 60"],
+  ];
+  return options.filter((option) => !!option);
+}
+
+function helpOf(name: string, words: CommandWords, args: readonly string[], options: readonly Option[]): string {
+  const shown = options.flatMap(([typed]) => typed === "--all" ? [] : typed === "--yes" ? typed : `[${typed}]`);
+  const head = `baton ${name}`;
+  const usage = [head];
+  for (const part of [...words.all ? ["GROUP|--all"] : args, ...shown, "[-c FILE [--url URL]]", "[--json]"]) {
+    if (usage.at(-1)!.length + 1 + part.length > WIDTH) usage.push(" ".repeat(head.length));
+    usage[usage.length - 1] += ` ${part}`;
+  }
+  const lines = options.map(([typed, help]) =>
+    `  ${typed}`.padEnd(COLUMN) + help.replaceAll("\n", "\n".padEnd(COLUMN + 1))
+  );
+  const usual = waits(words)
+    ? "0 done (with --wait 0: accepted); 1 refused or not done in time,\nwith the reason; 2 usage error."
+    : "0 accepted; 1 refused, with the reason; 2 usage error.";
+  return [
+    ...usage,
+    "",
+    words.help,
+    "",
+    ...lines,
+    CONFIG_HELP,
+    URL_HELP,
+    JSON_HELP,
+    "",
+    `Exit status: ${words.exit ?? usual}`,
+  ]
+    .join("\n");
+}
+
+/** Throws a {@linkcode UsageError}. */
+function valuesOf(fields: Fields, options: Options): Values {
+  const args = [...options.args];
+  const time = options.string("for");
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, { kind }]) => {
+      if (kind === "time") return [name, time === undefined ? undefined : durationOf("for", time, MAX_FOR_MS)];
+      return [name, kind === "name" ? args.shift() : kind === "flag" ? options.boolean(name) : options.string(name)];
+    }),
+  );
+}
+
+async function run(name: string, options: Options): Promise<number> {
+  const { fields, command } = OPERATIONS[name]!;
+  const { all, consent, opposite, waitsFor, accepted } = command!;
+  if (all && options.boolean("all") === (options.args.length > 0)) {
+    throw new UsageError(`baton ${name} needs either a GROUP or --all (see baton help ${name})`);
+  }
+  const waitMs = waitOf(options);
+  const values = valuesOf(fields, options);
+  if (consent && !options.boolean("yes")) throw new UsageError(consent.refusal(values));
+  const dryRun = options.boolean("dry-run");
+  if (dryRun && waitsFor === "group") return await runFlag(`${name} --dry-run`, options);
+  const client = await AgentClient.find(options);
+  const reversed = opposite !== undefined && options.boolean(opposite.name);
+  const operate = (more = {}) =>
+    client.operate(reversed ? opposite.name : name, {
+      ...values,
+      ...more,
+      on: options.string("on"),
+      ...dryRun && { dryRun },
+    });
+  const [about = ""] = options.args;
+  return await withLastWords(client, async () => {
+    if (waitsFor === "group") return await onGroups(client, { ...values, op: name } as Wish, operate, waitMs, options);
+    const { on } = await operate();
+    if (waitsFor === "drain") {
+      const fate = (view: ToldView) => drainFate(view, about, options.string("wait") !== undefined);
+      return await reach(client, [{ about, missing: `${about} is not drained`, fate }], waitMs, options);
+    }
+    if (waitsFor === "suspension") await tellSuspension(client, about, options);
+    else if (waitsFor === "version") await tellVersion(client, options);
+    else printDone(options, { about, state: "accepted", text: accepted?.(values, on, reversed) ?? "it is accepted" });
+    return 0;
+  });
+}
+
+/** Asks for the group that is named, or for all, and waits for them. */
+async function onGroups(
+  client: AgentClient,
+  wish: Wish,
+  operate: (asked: { group: string }) => Promise<unknown>,
+  waitMs: number,
+  options: Options,
+): Promise<number> {
+  const groups = options.boolean("all") ? inOrder((await client.status()).view.groups) : options.args.slice(0, 1);
+  const refused: Result[] = [];
+  const asked: Goal[] = [];
+  for (const group of groups) {
+    try {
+      await operate({ group });
+      asked.push(groupGoal(group, wish));
+    } catch (thrown) {
+      if (!(thrown instanceof WorkError) || groups.length === 1) throw thrown;
+      refused.push({ about: group, state: "refused", text: `${group}: ${thrown.message}` });
+    }
+  }
+  return await reach(client, asked, waitMs, options, refused);
+}
+
+/** Returns the names, each after those of its `stopAfter`. A group waits only for those that are to stop too. */
+function inOrder(groups: readonly { name: string; stopAfter?: readonly string[] }[]): string[] {
+  const [seen, names] = [new Set<string>(), [] as string[]];
+  const add = (name: string): void => {
+    if (seen.has(name)) return;
+    seen.add(name);
+    groups.find((group) => group.name === name)?.stopAfter?.forEach(add);
+    names.push(name);
+  };
+  for (const { name } of groups) add(name);
+  return names;
+}
+
+async function tellVersion(client: AgentClient, options: Options): Promise<void> {
+  const { cluster, view: { version } } = await client.status();
+  const text = version?.couldUse
+    ? `${cluster} could use cluster version ${version.couldUse}; nothing was changed`
+    : `${cluster} uses cluster version ${version?.uses}`;
+  printDone(options, { about: cluster, state: "done", text });
+}
+
+async function tellSuspension(client: AgentClient, monitor: string, options: Options): Promise<void> {
+  const suspended = await client.waiting.for("all servers to hear of it", () => heard(client, monitor));
+  const text = suspended === undefined
+    ? `${monitor} is not suspended any more`
+    : `${monitor} is suspended ${suspensionText(suspended, Date.now())}`;
+  const unheard = suspended?.unheard ?? [];
+  printDone(options, { about: monitor, state: unheard.length === 0 ? "done" : "accepted", text });
+  if (unheard.length > 0) {
+    printMessage(`${list(unheard)} did not hear of it yet, and will when the network and the agents allow`);
+  }
+}
+
+/** Returns who has suspended a monitor, until when and why. `nowMs` is the wall clock time of the view. */
+function suspensionText({ by, reason, leftMs }: SuspensionView, nowMs: number): string {
+  const until = leftMs === null ? "until somebody resumes it" : `until ${localClock(nowMs + leftMs)}`;
+  return `by ${by}, ${until}${reason === null ? "" : `: ${reason}`}`;
+}
+
+/** Waits a moment until all servers have heard of the suspension. Returns it as it is then. */
+async function heard(client: AgentClient, monitor: string): Promise<SuspensionView | undefined> {
+  const untilMs = performance.now() + HEARD_MS;
+  for (;;) {
+    const { view } = await client.status();
+    const suspended = view.monitors.find(({ name }) => name === monitor)?.suspended;
+    const waits = suspended === undefined || suspended.unheard.length > 0;
+    if (!waits || performance.now() >= untilMs) return suspended;
+    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+  }
+}

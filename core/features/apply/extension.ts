@@ -1,0 +1,60 @@
+import type { Extension, ExtensionHost } from "../../agent/extension.ts";
+import { interconnectOf } from "../../agent/interconnect/interconnect.ts";
+import { downGroups } from "../../agent/view.ts";
+import type { ApplyRequest } from "./apply_request.ts";
+import { type ApplyOutcome, ApplyRefused } from "./coordinator.ts";
+import { FileChanges } from "./file_changes.ts";
+import { goOn } from "./reconfigure.ts";
+declare module "../../agent/extension.ts" {
+  interface AgentApi {
+    /** Applies a file to all servers. Rejects with an `ApplyRefused`, whose message is a sentence. */
+    apply(request: ApplyRequest): Promise<ApplyOutcome>;
+  }
+}
+
+/** Lets an agent take up new versions of its `cluster.yaml`, if it was told how to read them. */
+export async function extend(host: ExtensionHost): Promise<Extension> {
+  const { parts, engine, handle } = host;
+  const { load, config, server, rejected } = parts;
+  if (load === undefined) return { api: { apply: () => Promise.reject(new ApplyRefused({ kind: "no-new-files" })) } };
+  const files = await FileChanges.open({
+    config,
+    server,
+    load,
+    engine,
+    handle,
+    renewDropIns: async () => await parts.dropIns?.renew(),
+    expect: (next) => {
+      const peers = [parts.config, next].flatMap((one) => [...interconnectOf(one, server).peers]);
+      host.interconnect()?.setPeers(new Map(peers));
+    },
+    retire: (by) => host.leave(`baton apply (${by}), which has removed it,`, "retired"),
+    view: () => engine.view(),
+    record: host.journal.record,
+    ask: host.ask,
+    rejected,
+    goOn: (before, after) =>
+      goOn(before, after, {
+        load: (path) => load(path, "to run"),
+        monitors: host.monitors,
+        tieBreakers: host.arbiters.tieBreakers,
+        groups: host.groups,
+        server,
+        handle,
+        down: () => downGroups(engine.view()),
+        changed: host.reconfigure,
+        signal: host.signal,
+      }),
+    move: (group, to, by) => host.request({ op: "move", group, to, by }),
+    restart: (by) => host.leave(`baton apply (${by})`, "again"),
+  });
+  return {
+    api: { apply: (request) => files.apply(request) },
+    handlers: files.handlers,
+    start: () => files.start(),
+    view: () => ({ file: files.view }),
+    news: () => files.news,
+    receive: (heartbeat) => files.receive(heartbeat),
+    close: () => files.close(),
+  };
+}

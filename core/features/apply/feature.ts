@@ -1,0 +1,24 @@
+import type { Feature } from "../feature.ts";
+
+/** Gives all servers a new `cluster.yaml` while their groups run. */
+export default {
+  commands: [
+    {
+      name: "apply",
+      task: "set up",
+      before: "key",
+      summary: "give all servers a new cluster.yaml",
+      load: async () => (await import("./command.ts")).apply,
+    },
+    {
+      name: "diff",
+      task: "set up",
+      before: "key",
+      summary: "compare two cluster.yaml, and show what would restart",
+      load: async () => (await import("./command.ts")).diff,
+    },
+  ],
+  agent: async (host) => (await import("./extension.ts")).extend(host),
+  launch: async (path, run, stop) => (await import("./launch.ts")).launch(path, run, stop),
+  routes: async () => (await import("./routes.ts")).ROUTES,
+} satisfies Feature;

@@ -1,0 +1,19 @@
+import type { Feature } from "../feature.ts";
+
+/** Derives from `cluster.yaml` what it needs in AWS: a stack, and the least policy. */
+export default {
+  commands: [
+    {
+      name: "cloudformation",
+      task: "set up",
+      summary: "print a template of what cluster.yaml needs in AWS",
+      load: async () => (await import("./command.ts")).cloudformation,
+    },
+    {
+      name: "iam-policy",
+      task: "set up",
+      summary: "print the least IAM policy for cluster.yaml",
+      load: async () => (await import("./policy_command.ts")).iamPolicyCommand,
+    },
+  ],
+} satisfies Feature;

@@ -1,0 +1,51 @@
+/**
+ * The declaration of a feature. It is small, because every command loads all of them: whatever is large is loaded when
+ * it is used.
+ *
+ * @module
+ */
+import type { Ended } from "../agent/ending.ts";
+import type { AgentParts, Extend, Rejected } from "../agent/extension.ts";
+import type { ListedCommand, TaskName } from "../cli/command.ts";
+import type { Options } from "../cli/options.ts";
+import type { Call, Route } from "../http/route.ts";
+
+/** A feature: the default export of `NAME/feature.ts`, with one line in `mod.ts`. */
+export interface Feature {
+  /** `before`: the command that follows it in `baton help`; left out, it comes last in its task. */
+  commands?: readonly (ListedCommand & { task: TaskName; before?: string })[];
+  /** Flags with which a command of the frame becomes this feature's, such as `check --here`. */
+  flags?: Readonly<Record<string, (options: Options) => Promise<number>>>;
+  /** Commands that only programs type, by their names. Each returns its exit status. */
+  hidden?: Readonly<Record<string, (args: string[]) => Promise<number>>>;
+  /** Its part of a running agent. */
+  agent?: Extend;
+  /** Its part in `baton run`. Only one feature can have it. */
+  launch?: Launch;
+  routes?(): Promise<readonly Route[]>;
+  /** The answers to `GET /console/NAME`, for its panels. */
+  queries?: Readonly<Record<string, ConsoleQuery>>;
+}
+
+/** Answers a panel of the console, whose user may read. Throws a `Refused`. */
+export type ConsoleQuery = (
+  call: Pick<Call<never, never, never>, "agent" | "caller" | "looks">,
+  query: Readonly<Record<string, string | undefined>>,
+) => Promise<unknown>;
+
+/** Lets `run` run an agent for the file at `path`, perhaps at a second attempt. `stop` aborts with a signal. */
+export type Launch = <Result>(
+  path: string,
+  run: (attempt: Attempt) => Promise<Result>,
+  stop: AbortSignal,
+) => Promise<Result>;
+
+/** The circumstances of one start. */
+export interface Attempt {
+  /** Set if the agent has to read another file in place of its own. */
+  instead?: { file: string; rejected: Rejected };
+  /** Runs before the agent, with the addresses of this machine. Returns true if it has brought another file. */
+  fetchesFile?(parts: Pick<AgentParts, "config" | "server" | "keys">, addresses: readonly string[]): Promise<boolean>;
+  /** The agent runs. */
+  started?(ended: Promise<Ended>): Promise<void>;
+}

@@ -1,0 +1,24 @@
+import type { Feature } from "../feature.ts";
+
+/** Keeps what each server saw, decided and did, and tells from it why a group moved. */
+export default {
+  commands: [
+    {
+      name: "why",
+      task: "see",
+      before: "explain",
+      summary: "tell what happened to a group, why, and how long it took",
+      load: async () => (await import("./why_command.ts")).why,
+    },
+    {
+      name: "journal",
+      task: "see",
+      before: "explain",
+      summary: "show what the servers saw, decided and did",
+      load: async () => (await import("./journal_command.ts")).journal,
+    },
+  ],
+  agent: async (host) => (await import("./extension.ts")).extend(host),
+  routes: async () => [(await import("./why_route.ts")).why, (await import("./history_route.ts")).history],
+  queries: { search: async (call, query) => (await import("./search.ts")).searchQuery(call, query) },
+} satisfies Feature;

@@ -1,0 +1,25 @@
+import type { Extension, ExtensionHost } from "../../agent/extension.ts";
+import { Mirrors } from "./mirrors.ts";
+import type { MirrorRecovery } from "./recover_apart.ts";
+declare module "../../agent/extension.ts" {
+  interface AgentApi {
+    /** Recovers the copy of this server. Returns what was done, or would be. */
+    recoverMirror(recovery: MirrorRecovery): Promise<string>;
+  }
+}
+
+/** Lets an agent keep its copies. */
+export function extend({ parts, groups, contexts, background, handle, journal, signal }: ExtensionHost): Extension {
+  const { server, keys } = parts;
+  groups.mirrorWith(
+    new Mirrors({
+      get config() {
+        return parts.config;
+      },
+      ...{ server, keys, contexts, background, handle, record: journal.record, signal },
+    }),
+  );
+  const recoverMirror = async (asked: MirrorRecovery) =>
+    (await import("./recover_apart.ts")).recoverApart({ ...parts, url: parts.url ?? "" }, asked);
+  return { api: { recoverMirror } };
+}

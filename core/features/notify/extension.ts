@@ -1,0 +1,93 @@
+/**
+ * Connects a running agent with its notifier.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import type { Extension, ExtensionHost } from "../../agent/extension.ts";
+import { replaceSynced } from "../../base/synced_files.ts";
+import { Background } from "../../agent/background.ts";
+import { handler } from "../../agent/channel/question.ts";
+import { faultText } from "../../agent/fault_text.ts";
+import { atMost } from "../../base/deadline.ts";
+import { info, warning } from "../../cluster/reasons.ts";
+import { KeptMemory, NO_MEMORY } from "./memory.ts";
+import type { Notifier } from "./notifier.ts";
+import { receiverQuestion } from "./question.ts";
+
+/** The time that the disk has for the memory of an agent that ends, in milliseconds. */
+const KEEP_MS = 1_000;
+
+/** Lets an agent notify. An error of the notifier itself gets into the journal, and does not end the agent. */
+export function extend(agent: ExtensionHost): Extension {
+  const { parts, engine } = agent;
+  const { server, os } = parts;
+  const stop = new AbortController();
+  let notifier: Notifier | undefined;
+  let begun = false;
+  const onTrouble = (receiver: string, thrown: unknown) =>
+    agent.journal.record([
+      thrown === null
+        ? info({ kind: "receiver-works", receiver })
+        : warning({ kind: "receiver-fails", receiver, message: faultText(thrown) }),
+    ]);
+  const background = new Background((thrown) => onTrouble("its receiver", thrown));
+  const { signal } = stop;
+  const run = async (fromStart: boolean) => {
+    const { Notifier } = await import("./notifier.ts");
+    const { openSender } = await import("./senders/mod.ts");
+    const path = join(parts.config.stateDir, "notifications.json");
+    const kept = new KeptMemory({ read: () => textIn(path), replace: (text) => replaceSynced(path, text) });
+    const memory = await kept.recall().catch((thrown) => {
+      agent.journal.warn({ kind: "notifications-forgotten", path, message: faultText(thrown) });
+      return NO_MEMORY;
+    });
+    if (signal.aborted) return;
+    const made = notifier = new Notifier(
+      {
+        server,
+        config: () => parts.config,
+        view: () => agent.view(),
+        ask: agent.ask,
+        askedToLeave: (other) => engine.state().peers.get(other)?.heartbeat?.askedToLeave === true,
+        memory,
+        keep: (memory) => kept.keep(memory),
+        openSender: ({ to }) => openSender(to, os, parts.config.aws),
+        onTrouble,
+      },
+      signal,
+      (work) => void background.spawn(work),
+    );
+    const running = made.run();
+    // A group may have come here while the notifier was loaded.
+    if (fromStart) agent.journal.recent().forEach((line) => made.readLine(line));
+    agent.journal.onLine((line) => made.readLine(line));
+    await running;
+  };
+  // An agent without receivers never loads the notifier.
+  const begin = (fromStart: boolean) => {
+    if (begun || parts.config.notify.length === 0) return;
+    begun = true;
+    background.spawn(run(fromStart));
+  };
+  return {
+    handlers: [handler(receiverQuestion, (asked, { server }) => notifier?.answer(asked, server) ?? null)],
+    start: () => begin(true),
+    reconfigured: () => begin(false),
+    farewell: async () => await notifier?.farewell(),
+    // The other servers report the problems that are left, and the next agent the events.
+    async end(inOrder) {
+      stop.abort();
+      if (inOrder && notifier) await atMost(KEEP_MS, notifier.keep());
+    },
+  };
+}
+
+async function textIn(path: string): Promise<string | null> {
+  try {
+    return await Deno.readTextFile(path);
+  } catch (thrown) {
+    if (thrown instanceof Deno.errors.NotFound) return null;
+    throw thrown;
+  }
+}

@@ -1,0 +1,14 @@
+import type { Feature } from "../feature.ts";
+
+/** Helps to write and test drop-ins. */
+export default {
+  commands: [
+    {
+      name: "plugin",
+      task: "extend",
+      before: "schema",
+      summary: "write, test and list your own types",
+      load: async () => (await import("./command.ts")).plugin,
+    },
+  ],
+} satisfies Feature;

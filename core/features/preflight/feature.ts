@@ -1,0 +1,11 @@
+import type { Options } from "../../cli/options.ts";
+import type { Feature } from "../feature.ts";
+
+const check = async (options: Options): Promise<number> => (await import("./command.ts")).checkServers(options);
+
+/** Finds out in advance whether each server could carry its groups. */
+export default {
+  flags: { "check --here": check, "check --all": check },
+  agent: async (host) => (await import("./extension.ts")).extend(host),
+  routes: async () => (await import("./routes.ts")).ROUTES,
+} satisfies Feature;

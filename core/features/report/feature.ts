@@ -1,0 +1,14 @@
+import type { Feature } from "../feature.ts";
+
+/** Writes one file for somebody who helps. */
+export default {
+  commands: [
+    {
+      name: "report",
+      task: "see",
+      before: "debug",
+      summary: "write a file for somebody who helps you",
+      load: async () => (await import("./command.ts")).report,
+    },
+  ],
+} satisfies Feature;

@@ -1,0 +1,21 @@
+import { WHAT_IF_COMMAND } from "../../base/own_command.ts";
+import type { Feature } from "../feature.ts";
+
+/** Answers "what if this fails?" with the real engine in the simulator. */
+export default {
+  commands: [
+    {
+      name: "simulate",
+      task: "set up",
+      before: "key",
+      summary: "simulate crashes and cuts of your cluster.yaml",
+      load: async () => (await import("./command.ts")).simulate,
+    },
+  ],
+  flags: { "move --dry-run": async (options) => (await import("./dry_move.ts")).dryMove(options) },
+  queries: { "what-if": async (call, query) => (await import("./ask.ts")).whatIfQuery(call, query) },
+  hidden: { [WHAT_IF_COMMAND]: async () => (await import("./hidden_command.ts")).main() },
+  agent: ({ parts, view }) => ({
+    api: { whatIf: async (asked) => (await import("./ask.ts")).askWhatIf(parts.config, view().view, asked) },
+  }),
+} satisfies Feature;

@@ -1,0 +1,72 @@
+/**
+ * Says in a sentence or two where a group went, and how long clients were without it.
+ *
+ * @module
+ */
+import { exactly } from "../base/durations.ts";
+import { list } from "./words.ts";
+
+/** The evidence for the beginning of an outage. */
+export type OutageEvidence = "failed" | "stopped" | "switch" | "ended" | "agent-ended" | "silent";
+
+/** The subject of the title of a story. */
+export interface Titled {
+  group: string;
+  from: { server: string } | null;
+  to: { server: string } | null;
+  began: { how: OutageEvidence; laterMs: number | null; cutOffMs: number } | null;
+  outageMs: number | null;
+  /** The drill that it belongs to; null if there was none. */
+  drill: { by: string } | null;
+  /** Resources that could not be started. */
+  without: readonly string[];
+}
+
+/**
+ * Returns what happened, in one sentence or two: where the group went, and for how long clients were without it.
+ * `certain`: if it came online nowhere, is this certain? Only an agent that is in a majority knows it.
+ */
+export function storyTitle(story: Titled, certain = false): string {
+  if (story.to === null) return downText(story, certain);
+  return `${changeText(story, story.to.server)} ${outageText(story)}`.trimEnd();
+}
+
+function downText({ group, from, began, drill }: Titled, certain: boolean): string {
+  const server = from?.server ?? "nobody";
+  const rehearsed = rehearsedText(drill);
+  if (began?.how === "failed") return `${group} has failed on ${server}${rehearsed}, and is not known to serve since.`;
+  if (certain) return `${group} is down${rehearsed}; ${server} carried it last. It has not come online since.`;
+  return began?.how === "silent"
+    ? `It is not known whether ${group} runs: ${server} carried it last, and has been silent since.`
+    : `${group} went down on ${server}${rehearsed}. It is not known whether another server has it.`;
+}
+
+function rehearsedText(drill: Titled["drill"]): string {
+  return drill === null ? "" : `, in a drill by ${drill.by}`;
+}
+
+function changeText({ group, from, drill, began }: Titled, to: string): string {
+  const rehearsed = rehearsedText(drill);
+  if (from === null) return `${group} came online on ${to}.`;
+  return from.server === to
+    ? `${group} ${began?.how === "failed" ? "failed" : "went down"} on ${to} and came back there${rehearsed}.`
+    : `${group} went from ${from.server} to ${to}${rehearsed}.`;
+}
+
+function outageText({ began, outageMs, from, without }: Titled): string {
+  if (without.length > 0) return `It is online without ${list(without)}, so clients may not be served.`;
+  if (from === null) return "";
+  if (began === null || outageMs === null) {
+    return "How long clients were without it is not known.";
+  }
+  if (outageMs <= 0) return "Clients were served all the time.";
+  const { how, laterMs, cutOffMs } = began;
+  const lasted = `Clients were without it for`;
+  if (laterMs === null || laterMs >= outageMs) return `${lasted} at most ${exactly(outageMs)}.`;
+  const least = laterMs === 0 ? "" : `${exactly(outageMs - laterMs)} to `;
+  const less = how === "silent" ? `, or for less if ${from.server} ran on unheard` : "";
+  const more = cutOffMs === 0
+    ? ""
+    : `, or for up to ${exactly(outageMs + cutOffMs)} if they could not reach ${from.server} either`;
+  return `${lasted} ${least}${exactly(outageMs)}${less}${more}.`;
+}

@@ -1,0 +1,40 @@
+/**
+ * Says why a record of the witness may be that of another cluster.
+ *
+ * @module
+ */
+
+/** Only an operator knows which of the two cases it is. */
+export const FOREIGN_REMEDY =
+  "give each cluster its own name or prefix; if the record is of former servers of this cluster, make " +
+  "sure that they are off, and delete it";
+
+/** A record, and whether its mark is that of this cluster: undefined if that is not known here, null without a mark. */
+export interface MarkedRecord {
+  record: { holder: string | null; released: boolean };
+  isOwn: boolean | undefined | null;
+}
+
+/**
+ * Returns why a record may not be this cluster's, without a full stop; undefined if it is. Of a record without a mark,
+ * a holder that has released the group does not count, so a server that was removed in order causes no report.
+ */
+export function foreignHolder(
+  { record: { holder, released }, isOwn }: MarkedRecord,
+  cluster: string,
+  group: string,
+  servers: readonly string[],
+): string | undefined {
+  const other = `another cluster named ${cluster} uses this record`;
+  const marked = `${other}: ${cluster}/${group} was written with another key, or by servers at other addresses`;
+  if (isOwn === undefined) return `unless this server is new to its cluster, ${marked}`;
+  if (isOwn !== null) return isOwn ? undefined : marked;
+  if (holder === null || released || servers.includes(holder)) return undefined;
+  return `${other}: ${holder}, which holds ${cluster}/${group}, is not one of servers (${servers.join(", ")})`;
+}
+
+/** Returns the same with the remedy. */
+export function foreignText(...facts: Parameters<typeof foreignHolder>): string | undefined {
+  const wrong = foreignHolder(...facts);
+  return wrong && `${wrong}; ${FOREIGN_REMEDY}`;
+}
