@@ -53,14 +53,15 @@ labs_for() {
     bench/* | tests/@(overload|quick|releases)/*) ;;
 
     core/cluster/*) echo simulator explorer integration agents disk mirror namespaces demo services ;;
-    core/@(simulation|whatif)/* | tests/@(sim|explore|scenarios)/*) echo simulator explorer integration ;;
+    core/@(simulation|features/whatif/model)/* | tests/@(sim|explore|scenarios)/*) echo simulator explorer integration ;;
     core/console/* | core/http/console/* | tests/console/*) echo console ;;
-    core/win32/* | core/os/windows/* | tests/windows/*) echo integration windows ;;
-    core/@(aws|notify)/*) echo mutants integration environment agents independent demo ;;
-    core/http/*) echo mutants integration agents independent console flood ;;
-    core/@(host|plugin)/*) echo mutants integration environment agents build ocf windows services ;;
-    core/history/*) echo mutants integration environment agents build independent console demo services ;;
-    core/@(cli|compat|config|explain|preflight|problems|sentences)/*)
+    core/os/windows/* | tests/windows/*) echo integration windows ;;
+    core/@(aws|features/notify)/*) echo mutants integration environment agents independent demo ;;
+    core/@(http|status)/*) echo mutants integration agents independent console flood ;;
+    core/@(drop_ins|plugin)/*) echo mutants integration environment agents build ocf windows services ;;
+    core/features/history/story/*) echo mutants integration environment agents build independent console demo services ;;
+    core/@(cli|compat|config|explain|operations|problems|sentences)/* | \
+      core/features/@(cloudformation|plugin_kit|preflight|report|setup|whatif)/*)
       echo mutants integration environment agents build independent console demo
       ;;
     plugins/*@(drbd|mirror)*) echo integration independent kernel mirror ;;

@@ -6,10 +6,9 @@
 import type { AvailabilityZone } from "../core/aws/ec2.ts";
 import type { MonitorPlugin } from "../core/plugin/contract.ts";
 import { FAULT_CODES } from "../core/base/fault.ts";
-import { unknownVerdict } from "../core/plugin/fault_verdict.ts";
+import { normal, unknownVerdict, type Verdict } from "../core/plugin/verdict.ts";
 import { findingOfVerdict } from "../core/plugin/finding.ts";
 import { everywhere } from "../core/plugin/permission.ts";
-import { normal, type Verdict } from "../core/plugin/verdict.ts";
 import { look } from "./lib/aws_findings.ts";
 
 /** Options of `aws-az`. */

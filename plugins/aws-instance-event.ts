@@ -9,8 +9,7 @@ import { duration } from "../core/base/durations.ts";
 import { Fault, FAULT_CODES } from "../core/base/fault.ts";
 import { plainText } from "../core/base/plain_text.ts";
 import type { MonitorPlugin } from "../core/plugin/contract.ts";
-import { unknownVerdict } from "../core/plugin/fault_verdict.ts";
-import { normal, type Verdict } from "../core/plugin/verdict.ts";
+import { normal, unknownVerdict, type Verdict } from "../core/plugin/verdict.ts";
 
 /** Options of `aws-instance-event`. */
 export interface InstanceEventOptions {

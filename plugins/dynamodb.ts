@@ -5,8 +5,7 @@
  */
 import { DynamoItems } from "../core/aws/dynamodb_client.ts";
 import type { PluginContext, WitnessPlugin } from "../core/plugin/contract.ts";
-import { type AwsStoreOptions, endpointOption, REGION, storeSettings } from "./lib/aws_store_options.ts";
-import { Kept } from "./lib/client_cache.ts";
+import { type AwsStoreOptions, ClientCache, endpointOption, REGION, storeSettings } from "./lib/aws_store_options.ts";
 import { witnessPreflight } from "./lib/witness_preflight.ts";
 
 /** Options of `dynamodb`. */
@@ -15,7 +14,7 @@ export interface DynamodbOptions extends AwsStoreOptions {
   keyAttribute: string;
 }
 
-const TABLES = new Kept<DynamoItems>();
+const TABLES = new ClientCache<DynamoItems>();
 
 const dynamodb: WitnessPlugin<DynamodbOptions> = {
   kind: "quorum",

@@ -6,8 +6,7 @@
 import { S3Objects } from "../core/aws/s3_client.ts";
 import type { PluginContext, WitnessPlugin } from "../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../core/base/fault.ts";
-import { type AwsStoreOptions, endpointOption, REGION, storeSettings } from "./lib/aws_store_options.ts";
-import { Kept } from "./lib/client_cache.ts";
+import { type AwsStoreOptions, ClientCache, endpointOption, REGION, storeSettings } from "./lib/aws_store_options.ts";
 import { witnessPreflight } from "./lib/witness_preflight.ts";
 
 /** Options of `s3`. */
@@ -16,7 +15,7 @@ export interface S3Options extends AwsStoreOptions {
   prefix: string;
 }
 
-const BUCKETS = new Kept<S3Objects>();
+const BUCKETS = new ClientCache<S3Objects>();
 
 const s3: WitnessPlugin<S3Options> = {
   kind: "quorum",

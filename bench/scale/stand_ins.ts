@@ -5,7 +5,7 @@
  * @module
  */
 import { handler } from "../../core/agent/channel/question.ts";
-import { stay } from "../../core/features/history/end_watch.ts";
+import { stay } from "../../core/features/history/agent_history.ts";
 import { stayQuestion } from "../../core/features/history/questions.ts";
 import { type PreflightAnswer, preflightQuestion } from "../../core/features/preflight/question.ts";
 import { Inbox } from "../../core/agent/interconnect/inbox.ts";

@@ -5,48 +5,51 @@
  * @module
  */
 import { soon } from "../base/callbacks.ts";
-import { given } from "../base/defined.ts";
-import type { Engine } from "../cluster/engine.ts";
+import { atMost } from "../base/deadline.ts";
+import { defined } from "../base/defined.ts";
+import { Engine } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
 import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import { toldTroubles, type Trouble } from "../cluster/protocol/trouble.ts";
 import { error, type Reason } from "../cluster/reasons.ts";
 import type { Why } from "../cluster/reasons/why.ts";
-import { toldView } from "../sentences/view.ts";
-import { clause } from "../sentences/why.ts";
-import { stateNow } from "../cluster/state_lines.ts";
-import type { Ask } from "./channel/question.ts";
-import { type AgentCore, openCore } from "./agent_core.ts";
-import { Background } from "./background.ts";
-import { atMost } from "../base/deadline.ts";
-import type { AgentApi, AgentParts, Extension, ExtensionHost } from "./extension.ts";
-import { type AgentView, downGroups, pathViews, troubleViews, unguardedGroups } from "./view.ts";
-import { Breakdown } from "./breakdown.ts";
-import { CheckLeftovers } from "./monitors/check_leftovers.ts";
-import { Commands, type ExitCommand } from "./commands.ts";
-import { Contexts } from "./contexts.ts";
-import { Isolation } from "./interconnect/isolation.ts";
-import { Driver } from "./driver.ts";
-import { CLOSE_MS, closeMs, type Ended, endedBy, farewellMs, inOrder, POWER_MS } from "./ending.ts";
-import { EXIT_STATUS } from "./exit_status.ts";
-import { CloudCalls } from "./groups/cloud_calls.ts";
-import { Groups } from "./groups/groups.ts";
-import { Inbox } from "./interconnect/inbox.ts";
-import { Interconnect, interconnectOf } from "./interconnect/interconnect.ts";
-import type { Journal } from "./journal.ts";
-import { Monitors } from "./monitors/monitors.ts";
-import { watchKeys } from "./keys/key_watch.ts";
-import { MachineEnd } from "./power/machine_end.ts";
+import { stateNow } from "../cluster/state_text.ts";
+import { endpointText } from "../config/servers.ts";
+import { toSpec } from "../config/spec.ts";
 import { inCgroup } from "../os/linux/cgroups.ts";
 import { resourceMark } from "../os/marked_processes.ts";
-import { markOf } from "./groups/mark.ts";
-import { Operations } from "./operations.ts";
-import { Outside } from "./arbiters.ts";
+import { toldView } from "../sentences/view.ts";
+import { clause } from "../sentences/why.ts";
+import { Arbiters } from "./arbiters.ts";
+import { Background } from "./background.ts";
+import { Breakdown } from "./breakdown.ts";
+import type { Ask } from "./channel/question.ts";
+import { SystemClock } from "./clock.ts";
+import { Commands, type ExitCommand } from "./commands.ts";
+import { CloudCalls, Contexts } from "./contexts.ts";
+import { Driver } from "./driver.ts";
+import { CLOSE_MS, closeMs, type Ended, endedBy, EXIT_STATUS, farewellMs, inOrder, POWER_MS } from "./ending.ts";
+import type { AgentApi, AgentParts, Extension, ExtensionHost } from "./extension.ts";
+import { FrozenDefinitions } from "./groups/frozen_definitions.ts";
+import { Groups } from "./groups/groups.ts";
+import { markOf } from "./groups/leftover_processes.ts";
+import { Inbox } from "./interconnect/inbox.ts";
+import { Interconnect, interconnectOf } from "./interconnect/interconnect.ts";
+import { Isolation } from "./interconnect/isolation.ts";
+import { Journal } from "./journal.ts";
+import { watchKeys } from "./keys/key_ring.ts";
+import { type AgentView, downGroups, modulesOf, pathViews, troubleViews, unguardedGroups } from "./view.ts";
+import { CheckLeftovers } from "./monitors/monitor_runner.ts";
+import { Monitors } from "./monitors/monitors.ts";
 import { RecoveryScripts } from "./monitors/recovery_scripts.ts";
-import { modulesOf } from "./modules.ts";
+import { Operations } from "./operations.ts";
+import { MachineEnd, PowerLog } from "./power/machine_end.ts";
+import { openWatchdog, type Watchdog } from "./power/watchdog.ts";
 import { ServiceWatch } from "./service_watch.ts";
 import { StandbyProbe } from "./standby_probe.ts";
+import { type Recalled, StateFile } from "./state/state_file.ts";
+import { ClusterMark } from "./votes/cluster_mark.ts";
 
 export type { AgentParts, AgentView, Ended };
 
@@ -76,7 +79,7 @@ export class Agent {
   readonly #scripts: RecoveryScripts;
   readonly #commands: Commands;
   readonly #isolation: Isolation;
-  readonly #outside: Outside;
+  readonly #arbiters: Arbiters;
   readonly #driver: Driver;
   readonly #down = (): string[] => downGroups(this.engine.view());
   /** Returns everything that the engine remembers, for debugging. */
@@ -144,9 +147,9 @@ export class Agent {
       background: this.#background,
       handle,
       timing: (group) => engine.timing(group),
-      holds: (group) => engine.glance.holds(group),
-      adopts: (group) => engine.glance.adopts(group),
-      thawed: (group) => engine.glance.intent(group)?.frozen === undefined,
+      holds: (group) => engine.queries.holds(group),
+      adopts: (group) => engine.queries.adopts(group),
+      thawed: (group) => engine.queries.intent(group)?.frozen === undefined,
       record,
       signal: this.#stop.signal,
     });
@@ -169,7 +172,7 @@ export class Agent {
       contexts: this.#contexts,
       group: (group) => engine.state().groups.find(({ name }) => name === group),
       frozenHere: (group) => isOn(engine.state().durable.pins[group]?.[server] ?? NO_PIN),
-      suspended: (monitor) => engine.glance.suspended(monitor),
+      suspended: (monitor) => engine.queries.suspended(monitor),
     });
     this.#scripts = new RecoveryScripts({
       server,
@@ -180,8 +183,8 @@ export class Agent {
       answer: handle,
     });
     const isolation = this.#isolation = new Isolation(clock);
-    const lastHeard = (other: string) => engine.glance.lastHeard(other);
-    this.#outside = new Outside(parts, {
+    const lastHeard = (other: string) => engine.queries.lastHeard(other);
+    this.#arbiters = new Arbiters(parts, {
       contexts: this.#contexts,
       clock,
       isolation,
@@ -197,8 +200,8 @@ export class Agent {
       mirrors: { carryOut: (order) => this.#groups.orderCopy(order) },
       monitors: this.#monitors,
       scripts: this.#scripts,
-      witness: this.#outside.witness,
-      fencing: this.#outside.fencing,
+      witness: this.#arbiters.witness,
+      fencing: this.#arbiters.fencing,
       machineEnd: {
         carryOut: async (command) => {
           this.#groups.orders.forEach((orders) => this.#background.spawn(orders.machineEnds(command.action)));
@@ -259,7 +262,7 @@ export class Agent {
       configDigest: this.parts.config.digest,
       startedAt: this.#startedAt,
       view: toldView(view),
-      ...this.#outside.view,
+      ...this.#arbiters.view,
       keys: this.parts.keys.view,
       paths: pathViews(this.#interconnect?.paths() ?? []),
       checks: this.#monitors.checks,
@@ -293,8 +296,8 @@ export class Agent {
         for (const one of extensions) one.receive?.(heartbeat);
         this.core.marks.keep(heartbeat.marks);
       },
-      ...given({ file: extensions.find(({ news }) => news)?.news }),
-      instance: () => this.#outside.instances?.own,
+      ...defined({ file: extensions.find(({ news }) => news)?.news }),
+      instance: () => this.#arbiters.instances?.own,
       handlers: [...this.operations.handlers, ...extensions.flatMap(({ handlers = [] }) => handlers)],
       intervalMs: config.timing.intervalMs,
       onUnclear: (event) => inbox.pass(event),
@@ -309,7 +312,7 @@ export class Agent {
     }
     for (const one of extensions) one.start?.();
     this.#driver.handle({ type: "tick" });
-    this.#background.spawn(this.#outside.start().then(this.journal.unprepared));
+    this.#background.spawn(this.#arbiters.start().then(this.journal.unprepared));
     const { signal } = this.#stop;
     this.#background.spawn(this.#probe.run(signal));
     this.#background.spawn(watchKeys(keys, this.journal.record, signal));
@@ -327,7 +330,7 @@ export class Agent {
       contexts: this.#contexts,
       groups: this.#groups,
       monitors: this.#monitors,
-      arbiters: this.#outside,
+      arbiters: this.#arbiters,
       isolation: this.#isolation,
       background: this.#background,
       signal: this.#stop.signal,
@@ -339,7 +342,7 @@ export class Agent {
       reconfigure: (config) => {
         parts.config = config;
         this.#interconnect?.setPeers(interconnectOf(config, parts.server).peers);
-        this.#outside.change(config, parts.server);
+        this.#arbiters.change(config, parts.server);
         // The engine hears of the file later in this step.
         soon("a new file", () => this.#extensions.forEach((one) => one.reconfigured?.()));
       },
@@ -371,7 +374,7 @@ export class Agent {
     const asked = reason?.kind === "asked-to-leave" && !forced && this.#breakdown.reason === undefined;
     const completed: Heartbeat = {
       ...heartbeat,
-      ...given({ marks: this.core.marks.news }),
+      ...defined({ marks: this.core.marks.news }),
       ...(asked && { askedToLeave: true }),
     };
     const troubles = this.#troubles();
@@ -432,7 +435,7 @@ export class Agent {
     this.#scripts.close();
     await Promise.all([
       this.#monitors.close(),
-      this.#outside.close(),
+      this.#arbiters.close(),
       ...this.#extensions.map((one) => one.close?.()),
       ...[...this.#groups.orders].map(async ([name, orders]) => {
         await orders.close();
@@ -445,4 +448,93 @@ export class Agent {
     await Promise.all([this.journal.flush(), this.core.marks.saved(), ...this.#extensions.map((one) => one.flush?.())]);
     await out;
   }
+}
+
+// The parts that an agent needs first: its memory on disk, the journal, the clock, the
+// engine and the watchdog.
+
+/** The core of one agent. */
+interface AgentCore {
+  state: StateFile;
+  journal: Journal;
+  powerLog: PowerLog;
+  clock: SystemClock;
+  engine: Engine;
+  watchdog: Watchdog | undefined;
+  marks: ClusterMark;
+}
+
+/** Opens the core of an agent. Throws if the state folder or a required watchdog can't be used. */
+async function openCore(parts: AgentParts): Promise<AgentCore> {
+  const { config: { stateDir, cluster }, server, os, version } = parts;
+  const state = await StateFile.open(stateDir, { cluster, server }, (dir) => os.facts?.(dir) ?? {}, version);
+  try {
+    const recalled = await state.recall();
+    await os.prepareSwitches?.(stateDir);
+    const powerLog = await PowerLog.open(stateDir);
+    const journal = new Journal(stateDir, server, parts.onJournal);
+    recalled.complaints.forEach(journal.warn);
+    const clock = new SystemClock();
+    const boot = await bootOf(parts);
+    const marks = await ClusterMark.open(() => parts.config, () => parts.keys.accepted, recalled.remembers);
+    const engine = newEngine(parts, recalled, { boot, machine: await namesOf(parts) }, clock.nowMs(), powerLog.count());
+    await new FrozenDefinitions(stateDir, server).check(parts.config, (group) => engine.queries.adopts(group));
+    const watchdog = await openWatchdog(parts, {
+      nowMs: () => clock.nowMs(),
+      leaseUntilMs: (group) => engine.leaseUntilMs(group),
+      timing: (group) => engine.timing(group),
+      timingInUse: () => engine.timingInUse,
+      report: journal.warn,
+    });
+    return { state, journal, powerLog, clock, engine, watchdog, marks };
+  } catch (thrown) {
+    await state.close();
+    throw thrown;
+  }
+}
+
+/**
+ * Creates the engine for a new life of a server. `nowMs` is the time of the clock with which it will be stepped, and
+ * `powerActions` the number within the last hour.
+ */
+function newEngine(
+  { config, server, noPower = false }: AgentParts,
+  { state, remembers }: Recalled,
+  { boot, machine }: { boot: string | undefined; machine: string[] },
+  nowMs: number,
+  powerActions: number,
+): Engine {
+  return new Engine({
+    spec: toSpec(config),
+    me: server,
+    incarnation: crypto.randomUUID(),
+    durable: state,
+    remembers,
+    nowMs,
+    seed: crypto.getRandomValues(new Uint32Array(1))[0]!,
+    powerActions,
+    noPower,
+    machine,
+    ...defined({ boot }),
+  });
+}
+
+/**
+ * Returns the present boot of the machine; undefined if the system can't tell, or if the machine is reset whenever no
+ * agent runs. Then no group can be frozen here.
+ */
+async function bootOf({ config: { watchdog }, os, noPower }: AgentParts): Promise<string | undefined> {
+  const device = watchdog === undefined || noPower ? null : os.watchdog(watchdog.device);
+  const facts = await device?.facts().catch(() => undefined);
+  return facts?.noWayOut ? undefined : os.boot?.();
+}
+
+/** Returns the names by which the others tell this machine from one that replaces it, the most reliable first. */
+async function namesOf({ config: { stateDir, servers }, server, os }: AgentParts): Promise<string[]> {
+  const { instance, uuid, installation } = await os.facts?.(stateDir) ?? {};
+  const addresses = servers.find(({ name }) => name === server)!.interconnect.map(endpointText);
+  return [
+    ...Object.entries(defined({ instance, uuid, installation })).map(([kind, id]) => `${kind}:${id}`),
+    ...addresses.map((address) => `address:${address}`),
+  ];
 }

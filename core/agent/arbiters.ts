@@ -33,7 +33,7 @@ interface OutsidePorts {
 }
 
 /** Tie-breakers, witness and fence of one agent. */
-export class Outside {
+export class Arbiters {
   readonly tieBreakers: TieBreakers;
   readonly witness: WitnessRunner | undefined;
   readonly fencing: FenceRunner;

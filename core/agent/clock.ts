@@ -1,4 +1,4 @@
-import { uptimeMs } from "../os/uptime.ts";
+import { uptimeMs } from "../os/machine_facts.ts";
 
 /** The clock of one agent. It is monotonic, and knows whether the machine was suspended while it stood still. */
 export interface Clock {

@@ -3,23 +3,22 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
 import type { Ec2 } from "../aws/ec2.ts";
 import type { Ec2Binding } from "../aws/ec2_client.ts";
 import { Ec2Sdk } from "../aws/ec2_sdk.ts";
 import type { Imds } from "../aws/imds.ts";
 import { createImds } from "../aws/imds_client.ts";
 import type { Ec2Inspection } from "../aws/inspection.ts";
+import { defined } from "../base/defined.ts";
+import { plainText } from "../base/plain_text.ts";
 import type { AwsConfig, PerServer, ResourceConfig } from "../config/config.ts";
 import type { Os } from "../os/os.ts";
-import type { MirrorHome } from "../plugin/mirrored.ts";
-import type { PluginMemory, PluginState } from "../plugin/helpers.ts";
-import { plainText } from "../base/plain_text.ts";
-import { memoryState } from "../plugin/state.ts";
-import { CloudCalls } from "./groups/cloud_calls.ts";
-import { StartOutputs } from "./groups/start_output.ts";
 import { createContext, fenceContext } from "../plugin/context.ts";
 import type { FenceContext, PluginContext, PluginLog, PreflightContext } from "../plugin/contract.ts";
+import type { PluginMemory, PluginState } from "../plugin/helpers.ts";
+import type { MirrorHome } from "../plugin/mirrored.ts";
+import { memoryState } from "../plugin/state.ts";
+import { StartOutputs } from "./groups/start_output.ts";
 
 /** The subject of a context. */
 export interface Subject extends Partial<Pick<ResourceConfig, "deactivateTimeoutMs" | "keepsLeftovers">> {
@@ -56,14 +55,14 @@ export class Contexts {
     this.#sdk = new Ec2Sdk({
       callTimeoutMs: aws.callTimeoutMs,
       imds: this.#imds,
-      ...given({ way: aws.way, region: aws.region }),
+      ...defined({ way: aws.way, region: aws.region }),
     });
   }
 
   of(subject: Subject, signal: AbortSignal): PluginContext {
     const { name, group, deactivateTimeoutMs: timeoutMs, keepsLeftovers = false } = subject;
     const leaseRemainingMs = group === undefined ? undefined : () => this.leaseLeftMs(group);
-    const binding = given({
+    const binding = defined({
       leaseRemainingMs,
       writing: group === undefined ? undefined : () => this.changing(group, name),
       sending: group === undefined ? undefined : () => this.cloudCalls.sent(group),
@@ -72,17 +71,17 @@ export class Contexts {
       options: { ...subject.options.get(this.server) },
       name,
       server: this.server,
-      ...given({ group, servers: subject.servers }),
+      ...defined({ group, servers: subject.servers }),
       signal,
       log: this.#log(name),
       os: this.os,
       ec2: () => this.#ec2(binding),
       imds: this.#imds,
-      ...given({ way: this.aws.way, mirror: this.mirrors.get(name) }),
+      ...defined({ way: this.aws.way, mirror: this.mirrors.get(name) }),
       state: this.#stateOf(name),
       memory: this.#memory,
       ...timeoutMs === undefined ? {} : { deactivation: { timeoutMs, keepsLeftovers } },
-      ...given({ leaseRemainingMs }),
+      ...defined({ leaseRemainingMs }),
     });
   }
 
@@ -109,7 +108,7 @@ export class Contexts {
       ec2: () => this.#ec2({ leaseRemainingMs: () => 0 }),
       leaseRemainingMs: () => 0,
       everywhere: subject.options,
-      ...given({ below: subject.below, above: subject.above }),
+      ...defined({ below: subject.below, above: subject.above }),
       thorough,
       inspect: () => this.inspection(),
     };
@@ -157,5 +156,33 @@ export class Contexts {
     let state = this.#states.get(name);
     if (state === undefined) this.#states.set(name, state = memoryState());
     return state;
+  }
+}
+
+// The changes in EC2 that were sent for a group and have not succeeded. Each may still take effect, so the dead man's
+// switch must not release the group meanwhile.
+
+/** The open changes of all groups of one agent. */
+export class CloudCalls {
+  #open: { group: string; sentMs: number }[] = [];
+
+  /** A change that is older than `detectionMs` does not count: without a release nobody waits longer for it. */
+  constructor(public detectionMs: number) {}
+
+  /** Notes that a change is sent now. Returns what to call when it has succeeded. */
+  sent(group: string): () => void {
+    const call = { group, sentMs: performance.now() };
+    this.#open = [...this.#recent(), call];
+    return () => void (this.#open = this.#open.filter((other) => other !== call));
+  }
+
+  /** Returns whether no change of the group is open. */
+  isQuiet(group: string): boolean {
+    return this.#open.length === 0 || this.#recent().every((call) => call.group !== group);
+  }
+
+  #recent(): { group: string; sentMs: number }[] {
+    const sinceMs = performance.now() - this.detectionMs;
+    return this.#open.filter(({ sentMs }) => sentMs > sinceMs);
   }
 }

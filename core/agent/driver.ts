@@ -17,8 +17,7 @@ import type { Reason } from "../cluster/reasons.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { later, soon } from "../base/callbacks.ts";
 import type { Clock } from "./clock.ts";
-import { Histogram, type HistogramView } from "./histogram.ts";
-import { type LateBy, Lateness } from "./lateness.ts";
+import { Histogram, type HistogramView, type LateBy, Lateness } from "./lateness.ts";
 
 /** Is told of each step with its event and its commands. */
 export interface StepRecorder {

@@ -13,7 +13,7 @@ import type { ClusterConfig } from "../config/config.ts";
 import type { DropIns } from "../drop_ins/drop_ins.ts";
 import type { Os } from "../os/os.ts";
 import type { PluginLog } from "../plugin/contract.ts";
-import type { Outside } from "./arbiters.ts";
+import type { Arbiters } from "./arbiters.ts";
 import type { Background } from "./background.ts";
 import type { Ask, Handler } from "./channel/question.ts";
 import type { Clock } from "./clock.ts";
@@ -43,7 +43,7 @@ export interface ExtensionHost {
   contexts: Contexts;
   groups: Groups;
   monitors: Monitors;
-  arbiters: Outside;
+  arbiters: Arbiters;
   isolation: Isolation;
   background: Background;
   /** Aborts when the agent stops. */

@@ -4,10 +4,10 @@
  * @module
  */
 import { isTimeout } from "../base/deadline.ts";
-import { numbered, shownCode } from "../cluster/numbered.ts";
+import { numbered, shownCode } from "../cluster/numbers.ts";
 import type { Said } from "../cluster/reasons/kinds.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import { symptomIn } from "../base/outside_text.ts";
 import { plainText } from "../base/plain_text.ts";
 import type { Verdict } from "../plugin/verdict.ts";
@@ -29,12 +29,12 @@ export function sentenceOf(thrown: unknown): string {
 
 /** Returns an error as data: its number, its symptom, and its sentence with the remedy. */
 export function saidOf(thrown: unknown): Said & { code: number } {
-  return { code: numberOf(thrown), ...given({ symptom: symptomOf(thrown) }), message: sentenceOf(thrown) };
+  return { code: numberOf(thrown), ...defined({ symptom: symptomOf(thrown) }), message: sentenceOf(thrown) };
 }
 
 /** Returns a verdict as data, with the number that is shown for it. */
 export function shownSaid({ status, code, symptom, message }: Verdict): Said {
-  return { ...given({ code: shownCode(status, code), symptom }), message };
+  return { ...defined({ code: shownCode(status, code), symptom }), message };
 }
 
 function symptomOf(thrown: unknown): string | undefined {

@@ -1,21 +1,20 @@
 /**
  * Passes requests of operators to the server to which they belong. Most are known to all servers as soon as one has
  * them. A forced failure of a monitor belongs to the server on which the monitor runs, and an operator may name any
- * server. Some questions of operators are for all servers (`statuses.ts`).
+ * server. Some questions of operators are for all servers (`operations.ts`).
  *
  * @module
  */
 import * as z from "zod/mini";
+import { elapsed } from "../base/deadline.ts";
 import type { Engine } from "../cluster/engine.ts";
 import type { Why } from "../cluster/reasons/why.ts";
-import { elapsed } from "../base/pause.ts";
 import type { Field, PassedRequest, Values } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
 import { type Ask, type Handler, handler, type Question } from "./channel/question.ts";
 import type { Clock } from "./clock.ts";
-import { reasonSchema, words } from "./reason_schema.ts";
-import { clockMs, name } from "./schemas.ts";
-import { type AgentStatus, Statuses } from "./statuses.ts";
+import { clockMs, name, reasonSchema, words } from "./schemas.ts";
+import type { AgentView } from "./view.ts";
 
 /** The answer to an operator. */
 export interface Operated {
@@ -163,5 +162,59 @@ export class Operations {
     } catch (thrown) {
       throw new Error(`no answer from ${on}: ${(thrown as Error).message}`, { cause: thrown });
     }
+  }
+}
+
+// Collects the status of every server. In a partition each side sees another cluster, and somebody who helps needs both
+// views.
+
+/** The status of an agent, as `GET /api/v1/status` has it. */
+export type AgentStatus = AgentView & { version: string };
+
+/** The views of all servers. */
+export interface AllStatuses {
+  /** The server that was asked. */
+  server: string;
+  /** By the name of the server that sees it. Another version of Baton may have other fields. */
+  statuses: Record<string, AgentStatus>;
+  /** Servers that did not answer, with the reason. */
+  missing: { server: string; why: string }[];
+}
+
+/** "What do you see?" */
+const statusQuestion: Question<null, Record<string, unknown>> = {
+  name: "status",
+  asked: z.null(),
+  answered: z.record(z.string(), z.unknown()),
+};
+
+/** Asks for the status of other servers, and gives them that of this one. */
+export class Statuses {
+  readonly handler: Handler = handler(statusQuestion, () => ({ ...this.own() }));
+
+  /** `servers` returns the names of all servers, `own` the status of this one. */
+  constructor(
+    private readonly server: string,
+    private readonly servers: () => readonly string[],
+    private readonly own: () => AgentStatus,
+    private readonly ask: Ask,
+  ) {}
+
+  /** Returns the status of every server that answers in time. */
+  async read(): Promise<AllStatuses> {
+    const { server: me } = this;
+    const statuses = { [me]: this.own() };
+    const missing: AllStatuses["missing"] = [];
+    await Promise.all(
+      this.servers().filter((server) => server !== me).map(async (server) => {
+        try {
+          const status = await this.ask(server, statusQuestion, null, AbortSignal.timeout(ANSWER_MS));
+          statuses[server] = status as unknown as AgentStatus;
+        } catch (thrown) {
+          missing.push({ server, why: thrown instanceof Error ? thrown.message : String(thrown) });
+        }
+      }),
+    );
+    return { server: me, statuses, missing };
   }
 }

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import type { EngineVerdict } from "../cluster/events.ts";
 import type { GroupState } from "../cluster/groups/group_state.ts";
 import { STATUS } from "../cluster/groups/phase.ts";
@@ -156,7 +156,7 @@ export class ServiceWatch {
       const unserved = this.#groups.get(group)?.failing.has(name) ? true as const : undefined;
       if (status === "unknown" && !unserved && !this.#unchecked(group).includes(name)) return [];
       const kind = status === "error" ? "monitor-error" : "unchecked";
-      return [{ kind, group, name, message, ...given({ code, unserved }) }];
+      return [{ kind, group, name, message, ...defined({ code, unserved }) }];
     });
     return this.#isWhole ? ofMonitors : [...ofMonitors, ...this.#down ??= this.#resourcesDown()];
   }
@@ -168,7 +168,7 @@ export class ServiceWatch {
         group,
         name,
         ...(optional ? { optional } : { unserved: true }),
-        ...given({ code: failure?.code, message: failure?.message }),
+        ...defined({ code: failure?.code, message: failure?.message }),
       }))
     );
   }

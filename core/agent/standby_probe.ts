@@ -9,9 +9,8 @@
  *
  * @module
  */
-import { bounded } from "../base/deadline.ts";
-import { given } from "../base/defined.ts";
-import { elapsed } from "../base/pause.ts";
+import { bounded, elapsed } from "../base/deadline.ts";
+import { defined } from "../base/defined.ts";
 import type { GroupState } from "../cluster/groups/group_state.ts";
 import type { Stray, Trouble } from "../cluster/protocol/trouble.ts";
 import { error, type Reason } from "../cluster/reasons.ts";
@@ -108,7 +107,7 @@ export class StandbyProbe {
     // The operator who stops it wants to see that soon.
     known.dueRound = round + 1;
     if (known.stray !== undefined) return;
-    const is = given({ is: look.is });
+    const is = defined({ is: look.is });
     known.stray = { kind: "stray", group, name, ...is };
     this.parts.record([error({ kind: "stray", group, resource: name, me: this.parts.contexts.server, ...is })]);
   }

@@ -10,19 +10,19 @@ import { keyOf, problemsOf, type Verdict, verdictOf } from "../problems/problems
 import type { Seen } from "../problems/seen.ts";
 
 /** A time that has passed since a change, in milliseconds. */
-export interface Lasted {
+export interface Age {
   forMs: number;
   /** False if it was so when this agent began to look, so that it may have begun earlier. */
   seen: boolean;
 }
 
 /** How long everything has been as it is. */
-export interface LastingView {
-  verdict: Lasted;
+export interface AgesView {
+  verdict: Age;
   /** By the key of the problem (`keyOf`), in milliseconds. */
   problems: Record<string, number>;
   /** By the name of the group. */
-  groups: Record<string, Lasted>;
+  groups: Record<string, Age>;
 }
 
 /** The time between two looks, in milliseconds. Shorter: more exact times of groups elsewhere. Longer: less work. */
@@ -38,7 +38,7 @@ interface Since {
 }
 
 /** Looks at a running agent again and again. */
-export class Lasting<View extends Seen> {
+export class StatusAges<View extends Seen> {
   #verdict: (Since & { is: Verdict }) | null = null;
   #problems = new Map<string, number>();
   readonly #groups = new Map<string, Since & { place: Place }>();
@@ -63,11 +63,11 @@ export class Lasting<View extends Seen> {
   }
 
   /** Returns the view of the agent, with how long everything has been as it is. */
-  view(): View & { lasting: LastingView } {
+  view(): View & { lasting: AgesView } {
     const view = this.agent.view();
     const nowMs = this.nowMs();
     this.#look(view, nowMs);
-    const lasted = ({ ms, seen }: Since): Lasted => ({ forMs: Math.round(nowMs - ms), seen });
+    const lasted = ({ ms, seen }: Since): Age => ({ forMs: Math.round(nowMs - ms), seen });
     return {
       ...view,
       lasting: {

@@ -1,22 +1,22 @@
 import type { Engine } from "../cluster/engine.ts";
 import type { Trouble } from "../cluster/protocol/trouble.ts";
+import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
 import type { View } from "../cluster/view.ts";
-import type { ToldView } from "../sentences/view.ts";
+import type { ClusterConfig } from "../config/config.ts";
 import type { DropInState } from "../drop_ins/drop_in.ts";
-import type { HistogramView } from "./histogram.ts";
-import type { FileView, GroupChanges, PreflightState } from "./reports.ts";
-import type { TieBreakerState } from "./votes/tie_breakers.ts";
+import type { PluginKind } from "../plugin/contract.ts";
+import type { ToldView } from "../sentences/view.ts";
+import type { StartOutput } from "./groups/start_output.ts";
+import type { PathState } from "./interconnect/interconnect.ts";
+import type { JournalLine } from "./journal.ts";
+import type { KeyView } from "./keys/key_ring.ts";
+import type { HistogramView, LateBy } from "./lateness.ts";
+import type { LatestCheck } from "./monitors/monitor_runner.ts";
 import type { FenceState } from "./power/fence_runner.ts";
 import type { InstancesView } from "./power/instance_watch.ts";
-import type { PathState } from "./interconnect/interconnect.ts";
-import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
-import type { JournalLine } from "./journal.ts";
-import type { LastingView } from "./status_ages.ts";
-import type { LateBy } from "./lateness.ts";
-import type { KeyView } from "./keys/key_ring.ts";
-import type { ModuleView } from "./modules.ts";
-import type { LatestCheck } from "./monitors/monitor_runner.ts";
-import type { StartOutput } from "./groups/start_output.ts";
+import type { FileView, GroupChanges, PreflightState } from "./reports.ts";
+import type { AgesView } from "./status_ages.ts";
+import type { TieBreakerState } from "./votes/tie_breakers.ts";
 import type { WitnessState } from "./votes/witness_runner.ts";
 
 /** The agent as the status endpoint sees it. */
@@ -54,7 +54,7 @@ export interface AgentView {
   /** The problem with the folder for state and journal; null while there is none. */
   stateFolder?: string | null;
   /** How long everything has been as it is. */
-  lasting?: LastingView;
+  lasting?: AgesView;
   /** How late the agent does what is due. */
   lateness?: HistogramView;
   /** The same by what has kept it, the worst first. */
@@ -103,10 +103,44 @@ export function downGroups({ groups }: View): string[] {
 }
 
 /** Returns the groups that need no dead man's switch here: nothing of them is up, or they go on without an agent. */
-export function unguardedGroups(engine: Pick<Engine, "view" | "glance">): string[] {
+export function unguardedGroups(engine: Pick<Engine, "view" | "queries">): string[] {
   const view = engine.view();
   const down = downGroups(view);
-  const { glance } = engine;
+  const { queries } = engine;
   return view.groups.map(({ name }) => name)
-    .filter((name) => down.includes(name) || glance.frozen(name) || glance.adopts(name));
+    .filter((name) => down.includes(name) || queries.frozen(name) || queries.adopts(name));
+}
+
+// Lists what is configured for the status: names, types and the description of each type.
+
+/** A resource, monitor, tie-breaker or witness of `cluster.yaml`, or the fence. */
+export interface ModuleView {
+  name: string;
+  kind: PluginKind;
+  type: string;
+  /** The one-sentence description of the type. */
+  description: string;
+  /** The group to which a resource belongs. */
+  group?: string;
+}
+
+/** Returns all modules of a configuration. */
+export function modulesOf({ groups, monitors, quorum, witness, fence }: ClusterConfig): ModuleView[] {
+  return [
+    ...groups.flatMap((group) => group.resources.map((resource) => ({ ...module(resource), group: group.name }))),
+    ...monitors.map(module),
+    ...quorum.map(module),
+    ...(witness ? [module(witness)] : []),
+    ...(fence ? [module({ name: "fence", type: fence.type, plugin: fence.plugin })] : []),
+  ];
+}
+
+interface Configured {
+  name: string;
+  type: string;
+  plugin: { kind: PluginKind; description: string };
+}
+
+function module({ name, type, plugin: { kind, description } }: Configured): ModuleView {
+  return { name, kind, type, description };
 }

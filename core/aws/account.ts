@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import type { Instance, Tag } from "@aws-sdk/client-ec2";
 import type { CallOptions } from "./ec2.ts";
 import { Ec2Calls } from "./ec2_calls.ts";
@@ -168,7 +168,7 @@ function instanceOf(instance: Instance): AccountInstance {
     sourceDestCheck: first?.SourceDestCheck ?? true,
     dataVolumes: (instance.BlockDeviceMappings ?? []).filter(({ DeviceName }) => DeviceName !== instance.RootDeviceName)
       .flatMap(({ Ebs }) => Ebs?.VolumeId ?? []),
-    ...given({ profile }),
+    ...defined({ profile }),
   };
 }
 

@@ -6,7 +6,7 @@
 import { withAnswerLimit } from "./answer_limit.ts";
 import { type AwsCall, awsFault } from "./aws_fault.ts";
 import { fetchCredentials } from "./credentials.ts";
-import { answeredWithin } from "./deadline.ts";
+import { answeredWithin } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 import { withRetries } from "./retry.ts";
 import { connections } from "./tunnel.ts";

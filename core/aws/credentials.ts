@@ -5,8 +5,8 @@
  * @module
  */
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/defined.ts";
-import { answeredWithin } from "./deadline.ts";
+import { defined } from "../base/defined.ts";
+import { answeredWithin } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 
 /** The part that all clients of the SDK have. */
@@ -88,7 +88,7 @@ async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promi
       remedy: `check that the IAM role ${role ?? "of the instance"} exists and that its trust policy names ` +
         "ec2.amazonaws.com, or provide credentials in the environment or in the shared AWS files",
     });
-    return { fault, ...given({ role }) };
+    return { fault, ...defined({ role }) };
   }
   const fault = new Fault(
     FAULT_CODES.requestFailed,

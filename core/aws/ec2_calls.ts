@@ -4,7 +4,7 @@
  * @module
  */
 import { abandonedFault, type AwsCall, awsFault } from "./aws_fault.ts";
-import { answeredWithin } from "./deadline.ts";
+import { answeredWithin } from "./aws_call.ts";
 import type { Ec2Sdk, LoadedSdk } from "./ec2_sdk.ts";
 import { type LeaseCheck, requireLease } from "./lease.ts";
 import { type RetryPlan, withRetries } from "./retry.ts";

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
+import type { InstanceStatus as SdkStatus } from "@aws-sdk/client-ec2";
+import { defined } from "../base/defined.ts";
 import { Fault } from "../base/fault.ts";
 import { awsFault, missingFault } from "./aws_fault.ts";
 import type {
@@ -25,13 +26,10 @@ import type {
 import { Ec2Calls } from "./ec2_calls.ts";
 import type { Ec2Sdk } from "./ec2_sdk.ts";
 import { classify } from "./failure.ts";
-import { instanceStateOf, type SpotKind, stopAccepted, stopRefusal } from "./instances.ts";
-import { instanceStatuses } from "./instance_statuses.ts";
-import { learntRoutes } from "./route_servers.ts";
+import { instanceStateOf, type SpotKind, stateName, stopAccepted, stopRefusal } from "./instances.ts";
 import { requireFence, withLastLook } from "./lease.ts";
 import { readPages } from "./pages.ts";
-import { assignAddress, unassignAddress } from "./private_addresses.ts";
-import * as volumes from "./volumes.ts";
+import { learntRoutes } from "./route_servers.ts";
 import {
   addressFilter,
   destinationOf,
@@ -42,6 +40,7 @@ import {
   subnetCidrsOf,
   zoneOf,
 } from "./shapes.ts";
+import * as volumes from "./volumes.ts";
 
 /** The caller's rights. */
 export interface Ec2Binding {
@@ -224,7 +223,7 @@ class BoundEc2 implements Ec2 {
       AllocationId: target.allocationId,
       NetworkInterfaceId: target.eniId,
       AllowReassociation: true,
-      ...given({ PrivateIpAddress: target.privateIp }),
+      ...defined({ PrivateIpAddress: target.privateIp }),
     };
     const answer = await this.calls.mutate(
       call,
@@ -370,4 +369,133 @@ function routeInput(route: { tableId: string; destination: string; eniId: string
 
 function isLive(state: string | undefined): boolean {
   return state === undefined || state === "associated" || state === "associating";
+}
+
+// Reads the status checks and the scheduled events of instances.
+
+/** Returns the health of the instances that EC2 knows. Throws a `Fault`. */
+export async function instanceStatuses(
+  calls: Ec2Calls,
+  ids: readonly string[],
+  signal: AbortSignal,
+): Promise<InstanceStatus[]> {
+  // Without ids EC2 would list all instances.
+  if (ids.length === 0) return [];
+  const input = { InstanceIds: [...ids], IncludeAllInstances: true };
+  try {
+    const answer = await calls.read(
+      { action: "DescribeInstanceStatus", subject: ids.join(", ") },
+      signal,
+      ({ client, commands }, abortSignal) =>
+        client.send(new commands.DescribeInstanceStatusCommand(input), { abortSignal }),
+    );
+    return (answer.InstanceStatuses ?? []).map(statusOf);
+  } catch (error) {
+    // One id that EC2 has forgotten fails the whole call. The message names it.
+    const { code, message } = classify(error instanceof Fault ? error.cause : error);
+    const known = ids.filter((id) => !message.split(/[^\w-]/).includes(id));
+    if (code !== "InvalidInstanceID.NotFound" || known.length === ids.length) throw error;
+    return await instanceStatuses(calls, known, signal);
+  }
+}
+
+function statusOf(status: SdkStatus): InstanceStatus {
+  const checks = [
+    ["system", status.SystemStatus],
+    ["instance", status.InstanceStatus],
+    ["attached EBS", status.AttachedEbsStatus],
+  ] as const;
+  return {
+    id: status.InstanceId ?? "",
+    state: stateName(status.InstanceState),
+    impaired: checks.filter(([, check]) => check?.Status === "impaired").map(([name]) => name),
+    // EC2 lists an event for a week after its end, and marks it only in its description.
+    events: (status.Events ?? []).flatMap(({ Code, NotBefore, Description = "" }) =>
+      Code && NotBefore && !/^\[(?:Completed|Canceled)\]/.test(Description)
+        ? [{ code: Code, notBefore: NotBefore.toISOString() }]
+        : []
+    ),
+  };
+}
+
+// Secondary private addresses of an ENI. IPv4 and IPv6 have separate calls, and only the IPv4 one takes an address from
+// its current ENI.
+
+/** Moves the address to the ENI from wherever it is. Needs the lease. */
+export async function assignAddress(
+  ec2: Pick<Ec2, "interfaceWithAddress">,
+  calls: Ec2Calls,
+  target: AddressTarget,
+  signal: AbortSignal,
+): Promise<void> {
+  const { eniId, ip } = target;
+  if (!ip.includes(":")) {
+    await calls.mutate(
+      { action: "AssignPrivateIpAddresses", subject: `${ip} to ${eniId}` },
+      signal,
+      ({ client, commands }, abortSignal, leaseCheck) => {
+        const input = { NetworkInterfaceId: eniId, PrivateIpAddresses: [ip], AllowReassignment: true };
+        return client.send(withLastLook(new commands.AssignPrivateIpAddressesCommand(input), leaseCheck), {
+          abortSignal,
+        });
+      },
+    );
+    return;
+  }
+  const holder = await ec2.interfaceWithAddress({ vpcId: target.vpcId, ip }, { signal });
+  if (holder?.id === eniId) return;
+  if (holder !== null) {
+    await calls.mutate(
+      { action: "UnassignIpv6Addresses", subject: `${ip} from ${holder.id}` },
+      signal,
+      ({ client, commands }, abortSignal, leaseCheck) => {
+        const input = { NetworkInterfaceId: holder.id, Ipv6Addresses: [ip] };
+        return client.send(withLastLook(new commands.UnassignIpv6AddressesCommand(input), leaseCheck), { abortSignal });
+      },
+    );
+  }
+  await calls.mutate(
+    { action: "AssignIpv6Addresses", subject: `${ip} to ${eniId}` },
+    signal,
+    ({ client, commands }, abortSignal, leaseCheck) => {
+      const input = { NetworkInterfaceId: eniId, Ipv6Addresses: [ip] };
+      return client.send(withLastLook(new commands.AssignIpv6AddressesCommand(input), leaseCheck), { abortSignal });
+    },
+  );
+}
+
+/**
+ * Removes the address from the ENI; succeeds when it is not there. Needs no lease: the call names the ENI, so it can't
+ * take the address from another one.
+ */
+export async function unassignAddress(calls: Ec2Calls, target: AddressTarget, signal: AbortSignal): Promise<void> {
+  const { eniId, ip } = target;
+  const six = ip.includes(":");
+  const call = {
+    action: six ? "UnassignIpv6Addresses" : "UnassignPrivateIpAddresses",
+    subject: `${ip} from ${eniId}`,
+  };
+  try {
+    await calls.read(call, signal, async ({ client, commands }, abortSignal) => {
+      const NetworkInterfaceId = eniId;
+      if (six) {
+        await client.send(
+          new commands.UnassignIpv6AddressesCommand({ NetworkInterfaceId, Ipv6Addresses: [ip] }),
+          { abortSignal },
+        );
+      } else {
+        await client.send(
+          new commands.UnassignPrivateIpAddressesCommand({ NetworkInterfaceId, PrivateIpAddresses: [ip] }),
+          { abortSignal },
+        );
+      }
+    });
+  } catch (error) {
+    if (error instanceof Fault && saysGone(classify(error.cause))) return;
+    throw error;
+  }
+}
+
+function saysGone({ code, message }: { code: string; message: string }): boolean {
+  return /^InvalidParameterValue$|\.NotFound$/.test(code) && /not assigned|not found on|does not have/i.test(message);
 }

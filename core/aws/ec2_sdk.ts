@@ -10,7 +10,7 @@ import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { assumeCall, roleCredentials } from "./assume_role.ts";
 import { abandonedFault, awsFault } from "./aws_fault.ts";
 import { fetchCredentials } from "./credentials.ts";
-import { answeredWithin } from "./deadline.ts";
+import { answeredWithin } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 import { createImds } from "./imds_client.ts";
 import { findRegion } from "./region.ts";

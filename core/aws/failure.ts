@@ -5,7 +5,7 @@
  * @module
  */
 import { Fault } from "../base/fault.ts";
-import { DeadlineExceeded } from "./deadline.ts";
+import { DeadlineExceeded } from "./aws_call.ts";
 import { type FailureKind, kindOf } from "./failure_kinds.ts";
 
 /** An error, taken apart. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import { awsFault } from "./aws_fault.ts";
 import type { Ec2Calls } from "./ec2_calls.ts";
 import type { LoadedSdk } from "./ec2_sdk.ts";
@@ -30,7 +30,7 @@ export async function readPages<Answer extends object>(
   const answers: Answer[] = [];
   let NextToken: string | undefined;
   while (answers.length < MAX_PAGES) {
-    const page = { MaxResults: PAGE_SIZE, ...given({ NextToken }) };
+    const page = { MaxResults: PAGE_SIZE, ...defined({ NextToken }) };
     const answer = await calls.read(call, signal, (loaded, abortSignal) => send(loaded, page, { abortSignal }));
     answers.push(answer);
     ({ NextToken } = answer as { NextToken?: string });

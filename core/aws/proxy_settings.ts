@@ -9,7 +9,7 @@
  */
 import { rootCertificates } from "node:tls";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { isLoopback } from "../base/loopback.ts";
+import { isLoopback } from "../base/ip_address.ts";
 
 /**
  * A complete replacement for the AWS that the environment of this process names. No variable is read then. Not
@@ -45,7 +45,7 @@ export interface NamedProxy {
 }
 
 /** The resolved route. */
-export interface FoundWay {
+export interface ProxySettings {
   proxy?: NamedProxy;
   /** The hosts that are asked without the proxy, from `NO_PROXY`. */
   exceptions: string[];
@@ -57,7 +57,10 @@ export interface FoundWay {
  * Resolves the route from the settings and the environment. Throws a `Fault` for a bad URL. `env` is for tests; absent:
  * the environment of this process.
  */
-export function findWay(way: AwsWay = {}, env: (name: string) => string | undefined = Deno.env.get): FoundWay {
+export function proxySettings(
+  way: AwsWay = {},
+  env: (name: string) => string | undefined = Deno.env.get,
+): ProxySettings {
   const named = way.proxy === undefined
     ? firstOf(env, ["HTTPS_PROXY", "https_proxy"])
     : way.proxy === "none"
@@ -102,14 +105,14 @@ export function proxyProblem(text: string): string | undefined {
  * Returns all trusted certificates, or undefined for the well-known ones only. Throws a `Fault` that names the
  * unreadable file.
  */
-export function trusted({ bundles }: FoundWay): string[] | undefined {
+export function trusted({ bundles }: ProxySettings): string[] | undefined {
   if (bundles.length === 0) return undefined;
   const own = bundles.flatMap(({ file, source }) => certificatesIn(file, source));
   return [...rootCertificates, ...own];
 }
 
 /** Returns true when a host is asked without the proxy. */
-export function isDirect({ exceptions }: FoundWay, host: string, port: number): boolean {
+export function isDirect({ exceptions }: ProxySettings, host: string, port: number): boolean {
   const name = host.toLowerCase().replace(/^\[|\]$/g, "").replace(/\.$/, "");
   if (isLoopback(name) || /^(?:169\.254(?:\.\d+){2}|fd00:ec2::.*)$/.test(name)) return true;
   return exceptions.some((exception) => {

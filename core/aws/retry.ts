@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { pause } from "../base/pause.ts";
-import { answeredWithin, DeadlineExceeded } from "./deadline.ts";
+import { pause } from "../base/deadline.ts";
+import { answeredWithin, DeadlineExceeded } from "./aws_call.ts";
 import { type AwsFailure, classify } from "./failure.ts";
 
 /** The limits of the retries of a call. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import type { ResourceRecordSet, Route53Client } from "@aws-sdk/client-route-53";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { AwsCall } from "./aws_fault.ts";
@@ -163,6 +163,6 @@ function recordOf(found: ResourceRecordSet, type: DnsType): FoundRecord {
     type,
     ttlSeconds: found.TTL ?? 0,
     values: (found.ResourceRecords ?? []).map(({ Value }) => Value ?? ""),
-    ...given({ policy }),
+    ...defined({ policy }),
   };
 }

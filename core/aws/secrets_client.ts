@@ -4,7 +4,7 @@
  * @module
  */
 import type { SecretsManagerClient } from "@aws-sdk/client-secrets-manager";
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import { type StoreParts, StoreSdk, type StoreSettings, strangeAnswer } from "./store_sdk.ts";
 
 type Sdk = typeof import("./sdk_secrets.ts");
@@ -21,7 +21,7 @@ export class AwsSecret {
 
   constructor(private readonly id: string, settings: StoreSettings) {
     const region = id.startsWith("arn:") ? id.split(":")[3] : undefined;
-    this.#sdk = new StoreSdk(PARTS, { ...settings, ...given({ region }) });
+    this.#sdk = new StoreSdk(PARTS, { ...settings, ...defined({ region }) });
   }
 
   /** Loads the SDK ahead of time. */

@@ -8,7 +8,7 @@ import { type Limitable, withAnswerLimit } from "./answer_limit.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { abandonedFault, type AwsCall, awsFault, type AwsService } from "./aws_fault.ts";
 import { fetchCredentials } from "./credentials.ts";
-import { answeredWithin } from "./deadline.ts";
+import { answeredWithin } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 import { findRegion, type RegionProbe } from "./region.ts";
 import { type Connections, connections } from "./tunnel.ts";

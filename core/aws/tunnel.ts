@@ -1,23 +1,23 @@
 /**
  * Connections to AWS: direct, or through an HTTP proxy that connects to the endpoint (CONNECT) and sees only its host
- * and port. Requests get their connections once they are up (`lease_check.ts`).
+ * and port. Requests get their connections once they are up (`lease.ts`).
  *
  * @module
  */
 import { runNamed } from "../base/callbacks.ts";
 import { duration } from "../base/durations.ts";
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import { Agent as HttpAgent, type ClientRequest } from "node:http";
 import { Agent as HttpsAgent } from "node:https";
 import { connect as tcpConnect, type Socket } from "node:net";
 import { connect as tlsConnect, type TLSSocket } from "node:tls";
-import { eventOfUp, holdBack } from "./lease_check.ts";
+import { eventOfUp, holdBack } from "./lease.ts";
 import {
   type AwsWay,
-  findWay,
-  type FoundWay,
   isDirect,
   type NamedProxy,
+  type ProxySettings,
+  proxySettings,
   shownProxy,
   trusted,
 } from "./proxy_settings.ts";
@@ -38,9 +38,9 @@ export function connections(
   way: AwsWay | undefined,
   { connectMs, keepAlive, maxSockets }: { connectMs: number; keepAlive: boolean; maxSockets: number },
 ): Connections {
-  const found = findWay(way);
+  const found = proxySettings(way);
   const ca = trusted(found);
-  const options = { keepAlive, maxSockets, ...given({ ca }) };
+  const options = { keepAlive, maxSockets, ...defined({ ca }) };
   const { proxy } = found;
   const httpsAgent = proxy === undefined
     ? new SecureAgent(options, connectMs)
@@ -52,7 +52,11 @@ export function connections(
 }
 
 /** Tests whether the proxy connects to an endpoint. Returns the milliseconds that it took. */
-export async function tryTunnel(way: FoundWay & { proxy: NamedProxy }, host: string, port: number): Promise<number> {
+export async function tryTunnel(
+  way: ProxySettings & { proxy: NamedProxy },
+  host: string,
+  port: number,
+): Promise<number> {
   const startedMs = performance.now();
   await new Promise<void>((resolve, reject) => {
     openTunnel(way.proxy, trusted(way), host, port, (error, socket) => {
@@ -122,7 +126,7 @@ class SecureAgent extends HttpsAgent {
 class TunnelAgent extends SecureAgent {
   readonly #ca: string[] | undefined;
 
-  constructor(options: AgentOptions, private readonly way: FoundWay & { proxy: NamedProxy }, connectMs: number) {
+  constructor(options: AgentOptions, private readonly way: ProxySettings & { proxy: NamedProxy }, connectMs: number) {
     super(options, connectMs);
     this.#ca = options.ca;
   }
@@ -218,7 +222,7 @@ function connectTo(url: URL, ca: string[] | undefined): Socket {
   const host = url.hostname.replace(/^\[|\]$/g, "");
   const port = Number(url.port || (url.protocol === "https:" ? 443 : 80));
   if (url.protocol === "http:") return tcpConnect({ host, port });
-  return tlsConnect({ host, port, servername: host, ...given({ ca }) });
+  return tlsConnect({ host, port, servername: host, ...defined({ ca }) });
 }
 
 function requestFor(url: URL, target: string): string {

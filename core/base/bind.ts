@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { elapsed } from "./pause.ts";
+import { elapsed } from "./deadline.ts";
 
 /** For how long an address that is in use is tried again, and the pause in between, in milliseconds. */
 const LASTS_MS = 1_000;

@@ -4,9 +4,8 @@
  *
  * @module
  */
-import { duration } from "./durations.ts";
 import { later, onAbort } from "./callbacks.ts";
-import { elapsed } from "./pause.ts";
+import { duration } from "./durations.ts";
 
 /** The time that a plugin gets to notice its deadline before it is abandoned, in milliseconds. */
 export const GRACE_MS = 250;
@@ -116,4 +115,38 @@ export function isTimeout(thrown: unknown): thrown is DOMException {
 /** Returns the error of work that has had `ms` milliseconds. */
 export function timeoutError(ms: number): DOMException {
   return new DOMException(`no answer within ${duration(Math.max(0, Math.ceil(ms)))}`, "TimeoutError");
+}
+
+// Waiting for time to pass. An abort makes `pause` throw its reason, and makes `elapsed` return false.
+
+/** Resolves after `ms` milliseconds, or rejects with the reason of `signal` as soon as it aborts. */
+export async function pause(ms: number, signal: AbortSignal): Promise<void> {
+  if (!await elapsed(ms, signal)) throw signal.reason;
+}
+
+/** Resolves with true after `ms` milliseconds, or with false as soon as `signal` aborts. Never rejects. */
+export function elapsed(ms: number, signal: AbortSignal): Promise<boolean> {
+  if (signal.aborted) return Promise.resolve(false);
+  return new Promise((resolve) => {
+    const off = onAbort("the end of a wait", signal, () => {
+      clearTimeout(timer);
+      resolve(false);
+    });
+    const timer = later("a wait", Math.max(0, Math.ceil(ms)), () => {
+      off();
+      resolve(true);
+    });
+  });
+}
+
+/**
+ * Waits for all of `works` to end, and then throws the first failure. `Promise.all` throws at once and lets the others
+ * run on: an address could be activated after its deactivation, and stay.
+ */
+export async function together<Works extends readonly unknown[]>(
+  works: readonly [...{ [Index in keyof Works]: Promise<Works[Index]> }],
+): Promise<Works> {
+  const ends = await Promise.allSettled(works);
+  for (const end of ends) if (end.status === "rejected") throw end.reason;
+  return ends.map((end) => (end as PromiseFulfilledResult<unknown>).value) as unknown as Works;
 }

@@ -1,20 +1,20 @@
 /** `Values` with optional keys in place of those that may be undefined. */
-type Given<Values> =
+type Defined<Values> =
   & { [Key in keyof Values as undefined extends Values[Key] ? never : Key]: Values[Key] }
   & { [Key in keyof Values as undefined extends Values[Key] ? Key : never]?: Exclude<Values[Key], undefined> };
 
 /** Returns a copy of `values` without the keys whose value is undefined. */
-export function given<Values extends object>(values: Values): Given<Values> {
-  return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as Given<Values>;
+export function defined<Values extends object>(values: Values): Defined<Values> {
+  return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as Defined<Values>;
 }
 
 /** Returns the values of the keys that are declared in `keys`, without those that are undefined. */
 export function declaredIn<Values extends object, Keys extends object>(
   keys: Keys,
   values: Values,
-): Given<Pick<Values, keyof Keys & keyof Values>> {
+): Defined<Pick<Values, keyof Keys & keyof Values>> {
   const found = Object.entries(values).filter(([key]) => Object.hasOwn(keys, key));
-  return given(Object.fromEntries(found)) as Given<Pick<Values, keyof Keys & keyof Values>>;
+  return defined(Object.fromEntries(found)) as Defined<Pick<Values, keyof Keys & keyof Values>>;
 }
 
 /** Returns a copy of `values` without the given keys. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { pause } from "./pause.ts";
+import { pause } from "./deadline.ts";
 
 /** The longest wait for a file, and the pause between two tries, in milliseconds. */
 const [PATIENCE_MS, AGAIN_MS] = [10_000, 20];

@@ -9,8 +9,8 @@ import { setImmediate } from "node:timers";
 import { bind } from "./bind.ts";
 import { later, runNamed } from "./callbacks.ts";
 import { EVENTS_TYPE, HttpConnection, type HttpRequest } from "./http_connection.ts";
-import { elapsed } from "./pause.ts";
-import { Allowance } from "./token_bucket.ts";
+import { elapsed } from "./deadline.ts";
+import { TokenBucket } from "./token_bucket.ts";
 
 /** The limits for all clients together. */
 export interface HttpLimits {
@@ -91,10 +91,10 @@ export class HttpServer {
   /** The oldest first. */
   readonly #guests = new Set<Guest>();
   readonly #closed = new AbortController();
-  readonly #allowance: Allowance;
+  readonly #allowance: TokenBucket;
 
   private constructor(private readonly parts: HttpServerParts) {
-    this.#allowance = new Allowance(parts.limits.perSecond, parts.limits.atOnce);
+    this.#allowance = new TokenBucket(parts.limits.perSecond, parts.limits.atOnce);
   }
 
   /** Listens at all addresses. Throws a {@linkcode BindError} for the first one where that fails. */

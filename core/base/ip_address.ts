@@ -61,3 +61,8 @@ function toNumber(ip: string): bigint {
   const zeros = Array.from({ length: 8 - left.length - right.length }, () => "0");
   return [...left, ...zeros, ...right].reduce((sum, group) => (sum << 16n) | BigInt(`0x${group}`), 0n);
 }
+
+/** Returns true when `host`, an address without brackets or a name, can only mean this machine. */
+export function isLoopback(host: string): boolean {
+  return host === "localhost" || host === "::1" || cidrContains("127.0.0.0/8", host);
+}

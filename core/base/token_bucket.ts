@@ -1,5 +1,5 @@
 /** A rate limit (token bucket): an average number per second, and a largest number at once. */
-export class Allowance {
+export class TokenBucket {
   #left: number;
   #latestMs = -Infinity;
 

@@ -3,20 +3,24 @@
  *
  * @module
  */
-import type { Took } from "../agent/operations.ts";
-import type { AgentStatus, AllStatuses } from "../agent/statuses.ts";
-import { tokenPath } from "../http/operator_token.ts";
+import { Buffer } from "node:buffer";
+import type { IncomingMessage } from "node:http";
+import { dirname, resolve } from "node:path";
+import type { AgentStatus, AllStatuses, Took } from "../agent/operations.ts";
+import { isTimeout } from "../base/deadline.ts";
+import { directRequest } from "../base/direct_request.ts";
+import { duration } from "../base/durations.ts";
 import { FAULT_CODES } from "../base/fault.ts";
-import { isLoopback } from "../base/loopback.ts";
+import { isLoopback } from "../base/ip_address.ts";
 import { plainValue } from "../base/plain_text.ts";
-import { ConfigError } from "../config/problem.ts";
 import { isThisMachine, reachableHost } from "../compat/open_status.ts";
-import { type AgentAnswer, type AgentQuestion, askAgent, BROKEN_OFF } from "./agent_request.ts";
-import { type AgentPlace, placeIn } from "./broken_file.ts";
+import { defaultStateDir } from "../config/load.ts";
+import { ConfigError } from "../config/problem.ts";
+import { tokenPath } from "../http/tokens.ts";
+import { tcpConnect } from "../plugin/tcp.ts";
 import { printToStderr, UsageError, WorkError } from "./command.ts";
 import { configPath, openConfig } from "./config_file.ts";
 import type { Options } from "./options.ts";
-import { silence } from "./silent_agent.ts";
 import { trustFile } from "./trust.ts";
 import { Waiting } from "./waiting.ts";
 
@@ -138,7 +142,7 @@ export class AgentClient {
   }
 
   /**
-   * Returns everything that the agent's engine remembers (`core/cluster/state_lines.ts`). Throws a {@linkcode
+   * Returns everything that the agent's engine remembers (`core/cluster/state_text.ts`). Throws a {@linkcode
    * WorkError}.
    */
   async engineState(): Promise<Record<string, unknown>> {
@@ -257,5 +261,134 @@ function parsed(text: string): Record<string, unknown> | undefined {
     return typeof value === "object" && value !== null ? value as Record<string, unknown> : undefined;
   } catch {
     return undefined;
+  }
+}
+
+// Sends requests to an agent's endpoint, never through a proxy, which could read the operator's token.
+
+/** A request. */
+interface AgentQuestion {
+  method: "GET" | "POST";
+  headers?: Record<string, string>;
+  body?: string;
+  /** In milliseconds. */
+  timeoutMs: number;
+}
+
+/** The answer. */
+interface AgentAnswer {
+  status: number;
+  text: string;
+}
+
+/** Most bytes of an answer: far more than the status of 32 servers with drop-ins. */
+const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
+
+/** The message for an answer that ends too early. */
+const BROKEN_OFF = "the answer broke off";
+
+/**
+ * Sends a request without following redirects. Rejects with a `TimeoutError` when the answer is not complete in time.
+ */
+export async function askAgent(url: string, { timeoutMs, body, ...options }: AgentQuestion): Promise<AgentAnswer> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const length = body === undefined ? {} : { "Content-Length": String(Buffer.byteLength(body)) };
+  const headers = { "User-Agent": "baton", ...length, ...options.headers };
+  try {
+    return await new Promise((resolve, reject) => {
+      const request = directRequest(url, { ...options, headers, signal }, (response) => {
+        read(response, resolve, (error) => {
+          request.destroy();
+          reject(error);
+        });
+      });
+      request.on("error", reject);
+      request.end(body);
+    });
+  } catch (error) {
+    throw signal.aborted ? signal.reason : error;
+  }
+}
+
+function read(response: IncomingMessage, resolve: (answer: AgentAnswer) => void, reject: (error: Error) => void) {
+  const parts: Buffer[] = [];
+  let bytes = 0;
+  response.on("error", reject);
+  response.on("data", (part: Buffer) => {
+    bytes += part.length;
+    parts.push(part);
+    if (bytes > MAX_ANSWER_BYTES) reject(new Error(`the answer is longer than ${MAX_ANSWER_BYTES / 1024 / 1024} MiB`));
+  });
+  response.on("end", () => {
+    // The runtime of trial executables never reports an answer as complete.
+    const whole = response.complete || bytes === Number(response.headers["content-length"]);
+    if (!whole) return reject(new Error(BROKEN_OFF));
+    resolve({ status: response.statusCode ?? 0, text: Buffer.concat(parts).toString() });
+  });
+  response.on("close", () => reject(new Error(BROKEN_OFF)));
+}
+
+// Finds out where the agent of an invalid `cluster.yaml` listens. An agent reads the file only when it starts, so a
+// later mistake in the file must not prevent anyone from asking and operating the running agent.
+
+/** The address of an agent, and its state folder. */
+interface AgentPlace {
+  url: string;
+  stateDir: string;
+}
+
+/** Reads the lines `status:` and `state:` of the text, and uses the defaults for missing ones. */
+export function placeIn(text: string, path: string): AgentPlace {
+  const value = (key: string) => new RegExp(`^${key}:[ \\t]+["']?([^\\s"'#{\\[]+)`, "m").exec(text)?.[1];
+  const status = value("status") ?? "127.0.0.1:7711";
+  const state = value("state");
+  return {
+    url: `http://${status}`,
+    stateDir: state === undefined
+      ? defaultStateDir(Deno.build.os, (name) => Deno.env.get(name))
+      : resolve(dirname(resolve(path)), state),
+  };
+}
+
+// Explains why an agent does not answer: none runs, or one that is stopped or hangs. The system accepts connections for
+// a stopped process, so a timeout alone does not tell them apart; but one needs a start, and the other has to be
+// resumed.
+
+/** The time after which it is known whether somebody listens, in milliseconds. */
+const CONNECT_MS = 1_000;
+
+/** The request without an answer. */
+interface Asked {
+  /** The time for which an answer was awaited, in milliseconds. */
+  waitedMs: number;
+  /** True when it would have changed something. */
+  changes: boolean;
+}
+
+/**
+ * Returns why `url` did not answer, and what to do: a sentence without its full stop. `thrown` is the error of the
+ * request.
+ */
+export async function silence(url: string, thrown: unknown, { waitedMs, changes }: Asked): Promise<string> {
+  const timedOut = isTimeout(thrown);
+  if (!timedOut || !await listens(url)) {
+    const said = thrown instanceof Error ? thrown.message : String(thrown);
+    return `no agent answers at ${url} (${said}); check that \`baton run\` runs there`;
+  }
+  return `something listens at ${url} but did not answer within ${duration(waitedMs)}` +
+    `${changes ? ", so it is not known whether the request was carried out" : ""}. If the agent is stopped ` +
+    "(\`ps\` shows it with T), resume it with \`kill -CONT PID\`; if it hangs, restart it. Its groups stop when " +
+    "their leases end, and another server may take them over";
+}
+
+async function listens(url: string): Promise<boolean> {
+  const { hostname, port, protocol } = new URL(url);
+  const host = hostname.replace(/^\[|\]$/g, "");
+  const number = port !== "" ? Number(port) : protocol === "https:" ? 443 : 80;
+  try {
+    await tcpConnect(host, number, AbortSignal.timeout(CONNECT_MS));
+    return true;
+  } catch {
+    return false;
   }
 }

@@ -7,13 +7,11 @@ import type { ClusterConfig, GroupConfig } from "../config/config.ts";
 import { describeTiming } from "../config/describe_timing.ts";
 import { longestOutage, survivesLoss, waitsForFence } from "../config/longest_outage.ts";
 import { type Command, UsageError } from "./command.ts";
-import { openConfig } from "./config_file.ts";
+import { openConfig, warningLines } from "./config_file.ts";
 import { runFlag } from "./flags.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
-import { styleFor } from "./style.ts";
-import { warningLines } from "./warning_lines.ts";
-import { folded } from "./wrapped.ts";
+import { folded, styleFor } from "./style.ts";
 
 /** The command. */
 export const check: Command = {

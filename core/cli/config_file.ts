@@ -5,17 +5,18 @@
  */
 import { dirname, join } from "node:path";
 import { builtIns, families } from "../../plugins/mod.ts";
+import { FAULT_CODES } from "../base/fault.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import { pluginLoader } from "../config/context.ts";
 import { loadConfig } from "../config/load.ts";
+import { placeOf } from "../config/places.ts";
 import { type DropInHosts, DropInsOnDemand } from "../drop_ins/drop_ins_on_demand.ts";
 import { createOs } from "../os/mod.ts";
 import type { PluginLog } from "../plugin/contract.ts";
 import { dropInDirs } from "../plugin/loader.ts";
-import { FAULT_CODES } from "../base/fault.ts";
 import { UsageError } from "./command.ts";
-import { lookingWith } from "./trust.ts";
 import { SYSTEM_FILE } from "./options.ts";
+import { lookingWith } from "./trust.ts";
 
 /** The default paths of the file. */
 export const DEFAULT_PATHS = ["cluster.yaml", SYSTEM_FILE] as const;
@@ -78,4 +79,22 @@ export async function dropInsPath(
     }
   }
   return paths[0] ?? DEFAULT_PATHS[0];
+}
+
+// Adds places in the file to warnings about a valid configuration.
+
+/** Returns the warnings of the file at `path` with the content `text`, each with its line if it has one. */
+export function warningLines(path: string, text: string, warnings: readonly string[]): string[] {
+  return warnings.map((warning) => {
+    const line = lineOf(text, warning);
+    return `${path}:${line === undefined ? "" : `${line}:`} ${warning}`;
+  });
+}
+
+/** Returns the line of the key path that a warning begins with, or undefined when the file does not have it. */
+function lineOf(text: string, warning: string): number | undefined {
+  const keyPath = /^([^\s:]+): /.exec(warning)?.[1]?.split(".") ?? [];
+  // Missing votes are reported at the servers.
+  const { line, keyPath: found } = placeOf(text, keyPath, keyPath[0] === "quorum" ? ["servers"] : []);
+  return found === "" ? undefined : line;
 }

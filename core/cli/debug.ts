@@ -1,6 +1,6 @@
 import type { LateBy } from "../agent/lateness.ts";
 import { measured } from "../base/durations.ts";
-import { partOfState, stateLines } from "../cluster/state_lines.ts";
+import { partOfState, stateLines } from "../cluster/state_text.ts";
 import { AgentClient } from "./agent_client.ts";
 import { type Command, UsageError } from "./command.ts";
 import { CONFIG_HELP, JSON_HELP, readOptions, URL_HELP } from "./options.ts";

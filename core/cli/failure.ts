@@ -7,19 +7,18 @@
 import { IdentityError } from "../agent/identity.ts";
 import { InterconnectError } from "../agent/interconnect/interconnect.ts";
 import { KeyError } from "../agent/keys/key.ts";
-import { StateError } from "../agent/state/state_error.ts";
+import { StateError } from "../agent/state/state_folder.ts";
 import { numberOf, sentenceOf } from "../agent/fault_text.ts";
 import { WatchdogError } from "../agent/power/watchdog.ts";
 import { ConfigError } from "../config/problem.ts";
-import { explained, referenceOf } from "../base/explained.ts";
-import { Fault, FAULT_CODES, type FaultCode } from "../base/fault.ts";
+import { explained, Fault, FAULT_CODES, type FaultCode, referenceOf } from "../base/fault.ts";
 import { StatusError } from "../http/refusal.ts";
-import { PluginError } from "../plugin/plugin_error.ts";
+import { PluginError } from "../plugin/loader.ts";
 import { UsageError, WorkError } from "./command.ts";
 import type { Failure } from "./result.ts";
 
 /** The message and the exit status of an error. */
-export interface Tellable {
+export interface DescribedFailure {
   text: string;
   /** 1: failure; 2: usage error. */
   status: 1 | 2;
@@ -30,7 +29,7 @@ export interface Tellable {
 }
 
 /** Returns a failure as `--json` prints it. */
-export function failureOf({ text, details }: Tellable): Failure {
+export function failureOf({ text, details }: DescribedFailure): Failure {
   return { error: text, explain: referenceOf(text)!, ...details };
 }
 
@@ -50,7 +49,7 @@ const KINDS: readonly (readonly [Kind, FaultCode, 1 | 2])[] = [
 ];
 
 /** Returns the message for any value that a command can throw. */
-export function tellable(error: unknown): Tellable {
+export function describeFailure(error: unknown): DescribedFailure {
   if (error instanceof ConfigError) {
     return { text: error.toString(), status: 2, located: true, details: { problems: error.problems } };
   }

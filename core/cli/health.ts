@@ -10,7 +10,7 @@ import { AgentClient, type Status } from "./agent_client.ts";
 import type { Command } from "./command.ts";
 import { asksJson, CONFIG_HELP, JSON_HELP, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
-import { failureOf, tellable } from "./failure.ts";
+import { describeFailure, failureOf } from "./failure.ts";
 
 /** The exit statuses of monitoring plugins. */
 const EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;
@@ -44,7 +44,7 @@ arguments are wrong.`,
       return exit;
     } catch (thrown) {
       // Monitoring systems read standard output, and take 2 for critical.
-      const failure = failureOf(tellable(thrown));
+      const failure = failureOf(describeFailure(thrown));
       const line = `BATON UNKNOWN: ${oneLine(failure.error)}`;
       printResult(
         { boolean: () => asksJson(argv) },

@@ -4,12 +4,14 @@
  *
  * @module
  */
+import { join } from "node:path";
+import * as z from "zod/mini";
 import type { JournalLine } from "../agent/journal.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import { bareClock, localTime } from "../base/local_time.ts";
+import { plainValue } from "../base/plain_text.ts";
 import type { AgentClient } from "./agent_client.ts";
 import { printMessage, printToStderr, WorkError } from "./command.ts";
-import { journalTail } from "./journal_tail.ts";
 
 /** Most lines that are shown. */
 const MAX_LINES = 8;
@@ -67,4 +69,55 @@ async function linesSince({ stateDir, since }: AgentClient) {
   if (stateDir === undefined) return [];
   await new Promise((resolve) => setTimeout(resolve, WRITING_MS));
   return (await journalTail(stateDir)).filter(({ time }) => time >= since).slice(-MAX_LINES);
+}
+
+// Reads the end of this server's journal. The status endpoint has only the latest lines, and those about one thing may
+// be older.
+
+/** Most bytes that are read. */
+const MAX_BYTES = 1024 * 1024;
+
+/** The required fields of a line. A line about lost lines has fewer, and is skipped. */
+const LINE = z.looseObject({
+  time: z.string(),
+  server: z.string(),
+  code: z.string(),
+  level: z.enum(["info", "warning", "error"]),
+  text: z.string(),
+});
+
+/**
+ * Returns the latest lines, the oldest first. Empty when the journal is not on this machine, or this account may not
+ * read it.
+ */
+export async function journalTail(stateDir: string, maxBytes = MAX_BYTES): Promise<JournalLine[]> {
+  let text: string;
+  try {
+    text = await lastBytes(join(stateDir, "journal.jsonl"), maxBytes);
+  } catch {
+    return [];
+  }
+  return text.split("\n").flatMap((line) => {
+    try {
+      const parsed = LINE.safeParse(JSON.parse(line));
+      return parsed.success ? [plainValue(parsed.data) as unknown as JournalLine] : [];
+    } catch {
+      // The first line may be cut off, and the last one may be incomplete.
+      return [];
+    }
+  });
+}
+
+async function lastBytes(path: string, maxBytes: number): Promise<string> {
+  using file = await Deno.open(path, { read: true });
+  const { size } = await file.stat();
+  await file.seek(Math.max(0, size - maxBytes), Deno.SeekMode.Start);
+  const bytes = new Uint8Array(Math.min(size, maxBytes));
+  let length = 0;
+  while (length < bytes.length) {
+    const count = await file.read(bytes.subarray(length));
+    if (count === null) break;
+    length += count;
+  }
+  return new TextDecoder().decode(bytes.subarray(0, length));
 }

@@ -6,9 +6,9 @@
  */
 import { configure, type LogRecord } from "@logtape/logtape";
 import type { JournalLine } from "../agent/journal.ts";
-import { failuresIn } from "../explain/facts.ts";
-import { explained } from "../base/explained.ts";
-import { given } from "../base/defined.ts";
+import { failuresIn } from "../explain/explanation.ts";
+import { explained } from "../base/fault.ts";
+import { defined } from "../base/defined.ts";
 import { bareClock } from "../base/local_time.ts";
 import { exportLine } from "../base/telemetry.ts";
 import { print } from "./command.ts";
@@ -57,7 +57,7 @@ export async function startLogging({ verbose, json }: { verbose: boolean; json: 
 function dataOf({ properties: { line }, timestamp, level, category, message }: LogRecord): unknown {
   if (line !== undefined) return line;
   const time = new Date(timestamp).toISOString();
-  return { time, level, ...given({ plugin: category[2] }), text: message.map(String).join("") };
+  return { time, level, ...defined({ plugin: category[2] }), text: message.map(String).join("") };
 }
 
 /**

@@ -44,8 +44,8 @@ function find(name: string): ListedCommand {
 
 async function tellError(error: unknown, json: boolean): Promise<number> {
   // It knows the errors of every room, so it is loaded only for one.
-  const { failureOf, tellable } = await import("./failure.ts");
-  const told = tellable(error);
+  const { failureOf, describeFailure } = await import("./failure.ts");
+  const told = describeFailure(error);
   const { status, located } = told;
   const text = plainLines(told.text);
   if (json) {

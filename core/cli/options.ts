@@ -5,6 +5,7 @@
  */
 import { parseArgs } from "node:util";
 import { nearest } from "../base/nearest.ts";
+import { parseOption } from "../plugin/option_values.ts";
 import { COMMON_OPTIONS, type OptionNames, UsageError } from "./command.ts";
 
 /** The place of the file on a server. */
@@ -84,4 +85,16 @@ function tokensOf(argv: readonly string[], valued: readonly string[], boolean: r
     ...boolean.map((name) => [name, { type: "boolean" }] as const),
   ]) as Record<string, { type: "string" | "boolean"; short?: string }>;
   return parseArgs({ args: [...argv], options, strict: false, tokens: true }).tokens;
+}
+
+// Parses times in the options of commands: `30s`, `5m`, `2h`.
+
+/** A day, in milliseconds. */
+const DAY_MS = 86_400_000;
+
+/** Returns the value of `--option` in milliseconds, at most `maxMs`. Throws a {@linkcode UsageError}. */
+export function durationOf(option: string, text: string, maxMs = DAY_MS): number {
+  const parsed = parseOption({ type: "duration", min: 0, max: maxMs, description: "" }, text, { baseDir: "" });
+  if (parsed.ok && typeof parsed.value === "number") return parsed.value;
+  throw new UsageError(`--${option} ${text}: ${parsed.ok ? "is no time" : parsed.problem}`);
 }

@@ -21,7 +21,7 @@ const FLUSH_MS = 100;
 export type Sink = (bytes: Uint8Array) => Promise<number>;
 
 /** Prints lines to an output that may be slow, full or closed. */
-export class Outlet {
+export class OutputQueue {
   #waiting: string[] = [];
   #waitingBytes = 0;
   #dropped = 0;
@@ -71,12 +71,12 @@ export class Outlet {
 /** The weight of a line. */
 export type Level = "info" | "warning" | "error";
 
-const outlets: Outlet[] = [];
-let byLevel: Readonly<Record<Level, Outlet>> | undefined;
+const outlets: OutputQueue[] = [];
+let byLevel: Readonly<Record<Level, OutputQueue>> | undefined;
 
 /** Returns another outlet that {@linkcode outputWritten} waits for. */
-export function openOutlet(sink: Sink): Outlet {
-  const outlet = new Outlet(sink);
+export function openOutlet(sink: Sink): OutputQueue {
+  const outlet = new OutputQueue(sink);
   outlets.push(outlet);
   return outlet;
 }
@@ -93,12 +93,12 @@ export function printLog(level: Level, line: string): void {
  */
 export function loosenOutput(sinkFor?: (level: Level) => Sink): void {
   if (outlets.length > 0) return;
-  const out = new Outlet(sinkFor?.("info") ?? ((bytes) => Deno.stdout.write(bytes)));
-  const err = new Outlet(sinkFor?.("error") ?? ((bytes) => Deno.stderr.write(bytes)));
-  const warnings = sinkFor ? new Outlet(sinkFor("warning")) : err;
+  const out = new OutputQueue(sinkFor?.("info") ?? ((bytes) => Deno.stdout.write(bytes)));
+  const err = new OutputQueue(sinkFor?.("error") ?? ((bytes) => Deno.stderr.write(bytes)));
+  const warnings = sinkFor ? new OutputQueue(sinkFor("warning")) : err;
   if (sinkFor) byLevel = { info: out, warning: warnings, error: err };
   outlets.push(out, warnings, err);
-  const to = (outlet: Outlet) => (...said: unknown[]) =>
+  const to = (outlet: OutputQueue) => (...said: unknown[]) =>
     outlet.put(said.map((part) => typeof part === "string" ? part : inspect(part)).join(" "));
   Object.assign(console, {
     log: to(out),

@@ -9,35 +9,33 @@ import { Agent, type AgentView, type Ended } from "../agent/agent.ts";
 import { inOrder } from "../agent/ending.ts";
 import type { AgentParts } from "../agent/extension.ts";
 import { identify } from "../agent/identity.ts";
-import { Lasting } from "../agent/status_ages.ts";
 import type { JournalLine } from "../agent/journal.ts";
 import { readKeys } from "../agent/keys/key.ts";
 import { KeyRing } from "../agent/keys/key_ring.ts";
-import type { Attempt } from "../features/feature.ts";
-import { EXTENSIONS, FEATURES } from "../features/registry.ts";
-import { writeToken } from "../http/operator_token.ts";
-import { serveStatus, type StatusServer } from "../http/serve.ts";
-import type { StatusSource } from "../http/source.ts";
-import { isLoopback } from "../base/loopback.ts";
+import { StatusAges } from "../agent/status_ages.ts";
+import { isLoopback } from "../base/ip_address.ts";
+import { openStatusWarning } from "../compat/open_status.ts";
 import { type DropInHosts, DropInsOnDemand, stagedDropIns } from "../drop_ins/drop_ins_on_demand.ts";
 import { keepOwnProgram, letGoOfOwnProgram } from "../drop_ins/own_program.ts";
+import type { Attempt } from "../features/feature.ts";
+import { EXTENSIONS, FEATURES } from "../features/registry.ts";
+import { writeToken } from "../http/tokens.ts";
+import { serveStatus, type StatusServer } from "../http/serve.ts";
+import type { StatusSource } from "../http/source.ts";
 import { createOs } from "../os/mod.ts";
 import { goAhead } from "../os/priority.ts";
+import type { ServiceManager } from "../os/service_manager.ts";
 import type { PluginLog } from "../plugin/contract.ts";
 import type { Endpoint } from "../plugin/options.ts";
-import { openStatusWarning } from "../compat/open_status.ts";
-import { type Command, printMessage, UsageError } from "./command.ts";
-import { configPath, openConfig, SILENT } from "./config_file.ts";
 import { layoutOf } from "../status/layout.ts";
+import { type Command, printMessage, UsageError } from "./command.ts";
+import { configPath, openConfig, SILENT, warningLines } from "./config_file.ts";
 import { journalText, startLogging } from "./logging.ts";
-import { printLog } from "./output_queue.ts";
 import { CONFIG_HELP, type Options, readOptions } from "./options.ts";
+import { printLog } from "./output_queue.ts";
 import { asWindowsService, inForeground } from "./service.ts";
 import { trustDropIn, trustFile } from "./trust.ts";
-import { onUncaught } from "./uncaught.ts";
 import { VERSION } from "./version.ts";
-import { warningLines } from "./warning_lines.ts";
-import type { ServiceManager } from "../os/service_manager.ts";
 
 /** The time limit for finding out which server this is, in milliseconds. */
 const IDENTIFY_MS = 10_000;
@@ -190,16 +188,16 @@ async function runAgent(
   const agent = await Agent.start(parts);
   const unkept = await keepOwnProgram(config.stateDir);
   if (unkept !== undefined) printMessage(`warning: ${unkeptText(unkept)}`);
-  const lasting = new Lasting(agent);
-  const status = await openStatus(statusOption(options) ?? config.status, parts, agent, lasting, os.hostname());
-  lasting.start();
+  const ages = new StatusAges(agent);
+  const status = await openStatus(statusOption(options) ?? config.status, parts, agent, ages, os.hostname());
+  ages.start();
   printLog("info", `${server} of ${config.cluster} runs, status at ${status.url}/api/v1/status`);
   stop.agent = agent;
   stop.manager?.ready();
   if (stop.asked) agent.request({ op: "leave", by: "a signal" });
   const settled = started?.(agent.ended);
   const ended = await agent.ended;
-  lasting.close();
+  ages.close();
   await settled;
   stop.agent = null;
   // If something may still be active, only the end of this process lets the dead man's switch stop it.
@@ -229,14 +227,14 @@ async function openStatus(
   at: Endpoint,
   parts: AgentParts,
   agent: Agent,
-  lasting: Lasting<AgentView>,
+  ages: StatusAges<AgentView>,
   hostname: string,
 ): Promise<StatusServer> {
   const { servers, stateDir, statusNames, statusNeedsToken: needsToken, https } = parts.config;
   const names = [hostname, ...servers.map(({ name }) => name), ...statusNames];
   const source: StatusSource = {
     journal: agent.journal,
-    view: () => lasting.view(),
+    view: () => ages.view(),
     layout: () => layoutOf(parts.config),
     operations: agent.operations,
     engineState: agent.engineState,
@@ -275,5 +273,24 @@ function pluginLog(name: string): PluginLog {
     debug: (text) => logger.debug(escape(text)),
     info: (text) => logger.info(escape(text)),
     warn: (text) => logger.warn(escape(text)),
+  };
+}
+
+/**
+ * Passes uncaught errors to `take`. The process continues if that returns true, and ends otherwise. Returns a function
+ * that stops this.
+ */
+export function onUncaught(take: (thrown: unknown) => boolean): () => void {
+  const onError = (event: ErrorEvent) => {
+    if (take(event.error)) event.preventDefault();
+  };
+  const onRejection = (event: PromiseRejectionEvent) => {
+    if (take(event.reason)) event.preventDefault();
+  };
+  globalThis.addEventListener("error", onError);
+  globalThis.addEventListener("unhandledrejection", onRejection);
+  return () => {
+    globalThis.removeEventListener("error", onError);
+    globalThis.removeEventListener("unhandledrejection", onRejection);
   };
 }

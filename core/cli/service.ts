@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { joinSystemd } from "../os/linux/systemd_notify.ts";
+import { joinSystemd } from "../os/linux/systemd.ts";
 import type { ServiceManager } from "../os/service_manager.ts";
 import { UsageError } from "./command.ts";
 import { type Level, loosenOutput } from "./output_queue.ts";

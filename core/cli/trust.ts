@@ -5,7 +5,7 @@
  */
 import { FAULT_CODES } from "../base/fault.ts";
 import { type Account, exposed } from "../base/ownership.ts";
-import { PluginError } from "../plugin/plugin_error.ts";
+import { PluginError } from "../plugin/loader.ts";
 import type { DropInLoader } from "../plugin/registry.ts";
 import { NOTHING_ALLOWED } from "../plugin/settings.ts";
 import { importedFiles } from "../plugin/stripped_copy.ts";

@@ -18,7 +18,7 @@ import type { Event, OperatorRequest, Output } from "./events.ts";
 import { adoptable, rebuilt, specInUse } from "./files/adopt.ts";
 import { type EditionRecord, NO_EDITION } from "./files/edition.ts";
 import type { Proposals } from "./files/proposals.ts";
-import type { Glance } from "./queries.ts";
+import type { Queries } from "./queries.ts";
 import type { GroupRun } from "./groups/group.ts";
 import { type Parts, partsOf } from "./parts.ts";
 import { heartbeatOf } from "./protocol/heartbeat.ts";
@@ -72,8 +72,8 @@ export class Engine {
   }
 
   /** Single facts, for callers that ask often. */
-  get glance(): Glance {
-    return this.#parts.glance;
+  get queries(): Queries {
+    return this.#parts.queries;
   }
 
   /** Whether this server may give the cluster another file, and how far it has come with that. */

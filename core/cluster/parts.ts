@@ -18,7 +18,7 @@ import { Freeze } from "./freeze/freeze.ts";
 import { FreezeRequests } from "./freeze/freeze_requests.ts";
 import { PinVotes } from "./freeze/pin_votes.ts";
 import { Reminders } from "./freeze/reminders.ts";
-import { Glance } from "./queries.ts";
+import { Queries } from "./queries.ts";
 import { Candidates } from "./groups/candidates.ts";
 import { Claims } from "./groups/claims.ts";
 import { Decisions } from "./groups/decisions.ts";
@@ -209,6 +209,6 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     finalActions,
     monitors,
     ending,
-    glance: new Glance(peers, voter, voteTransfer, intents, standing, candidates, groups),
+    queries: new Queries(peers, voter, voteTransfer, intents, standing, candidates, groups),
   };
 }

@@ -23,7 +23,7 @@ export interface LastHeard {
 }
 
 /** The knowledge of one server, fact by fact. */
-export class Glance {
+export class Queries {
   constructor(
     private readonly peers: Peers,
     private readonly voter: Voter,

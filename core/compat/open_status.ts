@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { isLoopback } from "../base/loopback.ts";
+import { isLoopback } from "../base/ip_address.ts";
 
 /** The paths that the preview let everybody read, and the one that `baton status --url` asks for today. */
 const READABLE = /^\/(?:|status|metrics|healthz|groups\/[^/]+\/active|api\/v1\/status)$/;

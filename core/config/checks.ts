@@ -4,7 +4,7 @@
  * @module
  */
 import { FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import type { MonitorConfig, ResourceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
@@ -87,7 +87,7 @@ export async function readCheck(
     timeoutMs: values.timeout ?? Math.min(times.timeoutMs, TIMEOUT_MS),
     timing: "active",
     servers,
-    ...given({ successes: values.successes }),
+    ...defined({ successes: values.successes }),
     graceMs: times.startDelayMs + resource.activateTimeoutMs,
     checks,
     recovery: { ...recovery, onTimeout: recovery.onTimeout ?? "recover" },

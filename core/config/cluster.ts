@@ -3,42 +3,54 @@
  *
  * @module
  */
-import { declaredIn, given } from "../base/defined.ts";
-import { CLUSTER_KEYS } from "../cluster/keys.ts";
 import { resolve } from "node:path";
+import { declaredIn, defined } from "../base/defined.ts";
+import { duration } from "../base/durations.ts";
 import { FAULT_CODES } from "../base/fault.ts";
+import { CLUSTER_KEYS } from "../cluster/keys.ts";
 import { oldKeyWarnings } from "../compat/keys.ts";
 import { AGENT_KEYS } from "./agent_keys.ts";
-import { checkClaims } from "./claims.ts";
 import { readCheck } from "./checks.ts";
+import { checkClaims } from "./claims.ts";
 import { readCompanions } from "./companions.ts";
-import type { AwsConfig, ClusterConfig, MonitorConfig } from "./config.ts";
+import type { AwsConfig, ClusterConfig, GroupConfig, MonitorConfig, PreflightConfig, ServerConfig } from "./config.ts";
 import type { FileContext, PluginLoader } from "./context.ts";
 import { type Cursor, parseYaml } from "./document.ts";
+import { EXCLUSIONS_SHAPE, readExclusions } from "./dependencies.ts";
 import { FENCE_SHAPE, fencedVoteWarnings, readFence } from "./fence.ts";
-import { EXCLUSIONS_SHAPE, readExclusions } from "./exclusions.ts";
-import { withGrace } from "./grace.ts";
+import { MONITORS_SHAPE, monitorTraps, readMonitors, withGrace } from "./monitors.ts";
+import { checkStopTimes, killStopMs } from "./group_times.ts";
 import { checkHealthy, GROUPS_SHAPE, readGroups } from "./groups.ts";
 import { checkListeners, HTTPS_SHAPE, readHttps } from "./https.ts";
 import { LAST_SERVER_SHAPE, readLastServer } from "./last_server.ts";
-import { checkLimits } from "./limits.ts";
-import { monitorTraps } from "./monitor_traps.ts";
-import { MONITORS_SHAPE, readMonitors } from "./monitors.ts";
-import { Names } from "./names.ts";
+import { Names, unknownName } from "./names.ts";
 import { NOTIFY_SHAPE, readNotify } from "./notify.ts";
 import { Owned } from "./owned.ts";
 import { PLUGINS_SHAPE, PluginTypes } from "./plugins.ts";
-import { PREFLIGHT_SHAPE, readPreflight } from "./preflight.ts";
 import { Problems } from "./problem.ts";
 import { QUORUM_SHAPE, readQuorum, voteWarnings } from "./quorum.ts";
 import { readServers, SERVERS_SHAPE } from "./servers.ts";
 import { readSection } from "./shape/read.ts";
 import { NAME, type SectionShape, type ShapeKeys } from "./shape/shape.ts";
-import { unknownName } from "./unknown_name.ts";
 import { stopLoadWarnings } from "./stop_load.ts";
-import { checkStopTimes, killStopMs } from "./group_times.ts";
 import { checkMirrorTiming, readTiming, TIMING_SHAPE } from "./timing.ts";
 import { readWatchdog, WATCHDOG_SHAPE } from "./watchdog.ts";
+
+const PREFLIGHT_KEYS = {
+  interval: {
+    type: "duration",
+    min: 0,
+    max: 86_400_000,
+    default: "10m",
+    description: "time between two preflights, 1m or longer; 0s: only on request",
+  },
+} as const satisfies ShapeKeys;
+
+const PREFLIGHT_SHAPE: SectionShape<typeof PREFLIGHT_KEYS> = {
+  form: "section",
+  description: "how often a running agent checks whether it could carry its groups; this never moves a group",
+  keys: PREFLIGHT_KEYS,
+};
 
 const AWS_KEYS = {
   region: {
@@ -228,12 +240,12 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
     stateDir,
     statusNames: values.statusNames ?? [],
     ...declaredIn(AGENT_KEYS, values),
-    ...given({ https }),
+    ...defined({ https }),
     timing,
-    ...given({ killStopMs: killStopMs(written.get("timing"), timing, groups.map(({ config }) => config)) }),
+    ...defined({ killStopMs: killStopMs(written.get("timing"), timing, groups.map(({ config }) => config)) }),
     ...quorum,
     tieBreaker: values.tieBreaker ?? "any",
-    ...given({ fence }),
+    ...defined({ fence }),
     groups: groups.map((group) => group.config),
     monitors: monitors.map((monitor) => withGrace(monitor, groups.map(({ config }) => config))),
     exclusions,
@@ -243,7 +255,7 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
     preflight,
     ...declaredIn(CLUSTER_KEYS, values),
     lastServer,
-    ...given({ watchdog }),
+    ...defined({ watchdog }),
     warnings: [
       ...(fence === undefined ? voteWarnings(names.length, quorum) : fencedVoteWarnings(names.length, quorum)),
       ...context.warnings,
@@ -267,11 +279,57 @@ function readAws(at: Cursor | undefined, context: FileContext): AwsConfig {
     context.problems.add(place, `has a user or a password: ${why}`, FAULT_CODES.fileSense);
   }
   return {
-    ...given({ region: values.region, kmsKeys: values.kmsKeys }),
+    ...defined({ region: values.region, kmsKeys: values.kmsKeys }),
     callTimeoutMs: values.timeout,
     ...values.watchInstances && { watchInstances: true },
     way: {
-      ...given({ proxy: values.proxy, caBundle: values.caBundle }),
+      ...defined({ proxy: values.proxy, caBundle: values.caBundle }),
     },
   };
+}
+
+// Limits that come from what other things can hold: a heartbeat, and the file of DRBD.
+
+/** A heartbeat has 256 KiB for its groups. More than `most` never fit; up to `safe` do while all of them run. */
+export const GROUPS = { safe: 400, most: 1_280 } as const;
+
+/** Reports what passes a limit. */
+function checkLimits(
+  written: ReadonlyMap<string, Cursor>,
+  servers: readonly ServerConfig[],
+  groups: readonly GroupConfig[],
+  { problems, warnings }: FileContext,
+): void {
+  const many = servers.length > 1 ? groups.length : 0;
+  const advice = `put resources that move together into one group, or make several clusters`;
+  if (many > GROUPS.most) {
+    problems.add(written.get("groups")!.keyPlace, `${many} groups fit no heartbeat, at most ${GROUPS.most}; ${advice}`);
+  } else if (many > GROUPS.safe) {
+    warnings.push(`groups: more than ${GROUPS.safe} may not fit a heartbeat, and no server would be heard; ${advice}`);
+  }
+  const mirrored = groups.filter(({ resources }) => resources.some(({ plugin }) => plugin.mirrored));
+  for (const { name, hostname = name } of servers) {
+    if (/^\w[\w.-]*$/.test(hostname) || !mirrored.some(({ servers }) => servers.includes(name))) continue;
+    const at = written.get("servers")!.get(name)!;
+    problems.add((at.get("hostname") ?? at).place, "a mirror needs a host name of letters, digits and . _ -");
+  }
+}
+
+// `preflight`: how often a running agent checks whether it could take over its groups.
+
+/** The default, in milliseconds. */
+const DEFAULT_MS = 600_000;
+/** The shortest interval, in milliseconds: enough for every use, and far below EC2's rate limits. */
+const LEAST_MS = 60_000;
+
+/** Reads `preflight`. */
+function readPreflight(at: Cursor | undefined, context: FileContext): PreflightConfig {
+  if (at === undefined) return { intervalMs: DEFAULT_MS };
+  const { values, written } = readSection(at, PREFLIGHT_SHAPE, context);
+  const intervalMs = values.interval;
+  if (intervalMs > 0 && intervalMs < LEAST_MS) {
+    const place = (written.get("interval") ?? at).place;
+    context.problems.add(place, `is ${duration(intervalMs)}: write 1m or longer, or 0s for none`);
+  }
+  return { intervalMs };
 }

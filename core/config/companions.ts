@@ -6,7 +6,7 @@
 import type { MonitorConfig, PerServer, ResourceConfig } from "./config.ts";
 import type { CompanionMonitor, MonitorPlugin } from "../plugin/contract.ts";
 import { FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import type { FileContext } from "./context.ts";
 import { monitorTimes } from "./monitors.ts";
 import { readPerServer, rulesOf } from "./per_server.ts";
@@ -134,7 +134,7 @@ async function readCompanion(
       validate: rulesOf(plugin),
     }, context),
     ...times,
-    ...given({ successes: section?.values.successes, graceless: graceless || undefined }),
+    ...defined({ successes: section?.values.successes, graceless: graceless || undefined }),
     ...isWatched ? { watches: { group: config.group, resource: config.name } } : {},
     timing: asked.everywhere ? "always" : "active",
     servers: [...config.options.keys()],

@@ -1,3 +1,6 @@
+import { duration, noLess, noMore } from "../base/durations.ts";
+import { EMERGENCY_STOP_SHARE } from "../cluster/stopping/emergency_stop.ts";
+import { emergencyStopBudget, emergencyStopMs, endMs, powerMs, switchMs } from "../cluster/stopping/stop_budget.ts";
 import {
   CLOCK_DRIFT,
   LOST_HEARTBEATS,
@@ -5,11 +8,9 @@ import {
   safeDetectionMs,
   worstConfirmationMs,
 } from "../cluster/timing.ts";
-import { EMERGENCY_STOP_SHARE } from "../cluster/stopping/emergency_stop.ts";
-import { emergencyStopBudget, emergencyStopMs, endMs, powerMs, switchMs } from "../cluster/stopping/stop_budget.ts";
-import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
 import { LOOK_MS } from "../plugin/look.ts";
-import { duration, noLess, noMore } from "../base/durations.ts";
+import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
+import { describeGroupTimes, describeRelease } from "./group_times.ts";
 import {
   activationOf,
   type Attempts,
@@ -19,8 +20,6 @@ import {
   pausesMs,
   survivesLoss,
 } from "./longest_outage.ts";
-import { describeGroupTimes, describeRelease } from "./group_times.ts";
-import { describeRouteLoad } from "./route_load.ts";
 import { describeStopLoad } from "./stop_load.ts";
 import { describeWatchdog } from "./watchdog.ts";
 
@@ -134,4 +133,23 @@ function describeMonitor({ name, plugin, intervalMs, timeoutMs, retries, startDe
   return `monitor ${name}: an error is known after at most (interval ${duration(intervalMs)} + timeout ${
     duration(timeoutMs)
   }) * (1 + ${retries} retries) = ${longest}${start}${look}`;
+}
+
+// Says how long EC2 needs for the routes of all groups, if one server takes them over at once.
+
+/** The token bucket of mutating actions: "Request throttling for the Amazon EC2 API", in the EC2 Developer Guide. */
+const [AT_ONCE, A_SECOND] = [50, 5];
+
+/** Returns the line for `check`; none if EC2 takes all changes at once. A resource that names no table counts for one. */
+export function describeRouteLoad({ groups }: Pick<ClusterConfig, "groups">): string[] {
+  const changes = groups.flatMap(({ resources }) => resources).flatMap(({ plugin, options }) => {
+    const [own] = options.values();
+    const permissions = own === undefined ? [] : plugin.permissions?.(own) ?? [];
+    return permissions.find(({ action }) => action === "ec2:ReplaceRoute")?.resources ?? [];
+  }).length;
+  if (changes <= AT_ONCE) return [];
+  return [
+    `routes: a failover of all groups changes at least ${changes}; EC2 takes ${AT_ONCE} at once and ${A_SECOND} a ` +
+    `second after that, so the last one waits ${duration(1_000 * (changes - AT_ONCE) / A_SECOND)}`,
+  ];
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { declaredIn, given } from "../base/defined.ts";
+import { declaredIn, defined } from "../base/defined.ts";
 import { GROUP_KEYS, HEALTHY_KEYS } from "../cluster/keys.ts";
 import type { HealthySpec } from "../cluster/spec.ts";
 import { FAULT_CODES } from "../base/fault.ts";
@@ -18,12 +18,11 @@ import {
 } from "./dependencies.ts";
 import type { Cursor, Entry } from "./document.ts";
 import { endsAtOnce, STOP_TIME_SHAPE } from "./group_times.ts";
-import { activationOrder } from "./resource_order.ts";
-import { type ReadResource, readResource, RESOURCES_SHAPE } from "./resources.ts";
+import { activationOrder, type ReadResource, readResource, RESOURCES_SHAPE } from "./resources.ts";
 import { readServerNames } from "./servers.ts";
 import { readSection, readTable } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
-import { unknownName } from "./unknown_name.ts";
+import { unknownName } from "./names.ts";
 
 const HEALTHY_SECTION_KEYS = {
   monitors: {
@@ -112,9 +111,9 @@ async function readGroup({ key: name, place, value }: Entry, context: FileContex
       name,
       servers,
       ...declaredIn(GROUP_KEYS, values),
-      ...given({ healthy }),
+      ...defined({ healthy }),
       ...(startAfter.length === 0 ? {} : { startAfter }),
-      ...given({ stopAfter, stopTimeMs: values.stopTime }),
+      ...defined({ stopAfter, stopTimeMs: values.stopTime }),
       ...(endsAtOnce(resources.map(({ config }) => config)) ? { endsAtOnce: true as const } : {}),
       resources: resources.map((resource) => resource.config),
       ...(mirrored ? { mirrored: true as const } : {}),

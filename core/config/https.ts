@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isLoopback } from "../base/loopback.ts";
+import { isLoopback } from "../base/ip_address.ts";
 import { openStatusWarning } from "../compat/open_status.ts";
 import type { Endpoint } from "../plugin/options.ts";
 import type { HttpsConfig } from "./config.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import type { Plugin, PluginKind } from "../plugin/contract.ts";
 import type { OptionSpec, OptionSpecs } from "../plugin/options.ts";
 import { WRITTEN_DURATION } from "../base/durations.ts";
@@ -160,7 +160,7 @@ function scalarSchema(spec: OptionSpec, type: OptionSpec["type"]): JsonSchema {
     case "number":
       return {
         type,
-        ...given({ minimum: spec.min, maximum: spec.max }),
+        ...defined({ minimum: spec.min, maximum: spec.max }),
         ...oneOf,
       };
     case "duration":

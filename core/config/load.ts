@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import { Buffer } from "node:buffer";
 import { dirname, join, resolve } from "node:path";
 import { FAULT_CODES } from "../base/fault.ts";
@@ -31,7 +31,7 @@ export async function loadConfig(path: string, options: LoadOptions): Promise<Cl
     text: decode(path, bytes),
     digest: await sha256(bytes),
     defaultStateDir: defaultStateDir(Deno.build.os, (name) => Deno.env.get(name)),
-    ...given({ server: options.server }),
+    ...defined({ server: options.server }),
   };
   return await readCluster(file, options.plugins);
 }

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
-import type { MonitorDefaults, MonitorPlugin } from "../plugin/contract.ts";
+import { defined } from "../base/defined.ts";
 import { FAULT_CODES } from "../base/fault.ts";
-import type { MonitorConfig } from "./config.ts";
+import type { MonitorDefaults, MonitorPlugin } from "../plugin/contract.ts";
+import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
 import { INDIVIDUALLY_SHAPE, readPerServer, rulesOf } from "./per_server.ts";
@@ -141,7 +141,7 @@ async function readMonitor(
     options,
     companion: false,
     ...times,
-    ...given({ servers, successes: values.successes }),
+    ...defined({ servers, successes: values.successes }),
     recovery,
     ...scripts,
   };
@@ -166,4 +166,68 @@ export function monitorTimes(
     startDelayMs: values.startDelay ?? own.startDelayMs ?? MONITOR_DEFAULTS.startDelayMs,
     timing: values.timing ?? own.timing ?? MONITOR_DEFAULTS.timing,
   };
+}
+
+// Finds the monitors that a start waits for, and for how long (`core/cluster/recovery/grace.ts`).
+
+/** Returns the monitor with its grace: the time-out of its target's activation, for a group the longest one. */
+export function withGrace(monitor: MonitorConfig, groups: readonly GroupConfig[]): MonitorConfig {
+  const { name, checks, graceless, startDelayMs, recovery: { target } } = monitor;
+  const group = groups.find((one) => "group" in target && one.name === target.group);
+  if (group === undefined || checks || graceless || startDelayMs > 0) return monitor;
+  // It has to pass on a standby too, so it waits for no start.
+  if (group.healthy?.monitors.includes(name)) return monitor;
+  const resources = group.resources.filter((one) => target.kind !== "resource" || one.name === target.resource);
+  return { ...monitor, graceMs: Math.max(...resources.map(({ activateTimeoutMs }) => activateTimeoutMs)) };
+}
+
+// Warns of monitors of a service for which a default does what hardly anybody means. The defaults stay, because files
+// rely on them. To write the key, with any value, ends the warning.
+
+/** Built-in types that take a service that does not answer for an error by themselves. */
+const PROBES: readonly string[] = ["tcp", "http"];
+/** The options with the time after which they do. */
+const PROBE_TIMEOUTS: readonly string[] = ["connectTimeout", "requestTimeout"];
+
+/** Returns the warnings about the monitors under `at`, the key `monitors`. */
+export function monitorTraps(at: Cursor | undefined, { monitors, groups }: ClusterConfig): string[] {
+  return monitors.flatMap((monitor) => {
+    const { name, timing, recovery: { target, onTimeout, onUnknown } } = monitor;
+    const written = at?.get(name);
+    if (written === undefined || !("group" in target) || !asksService(monitor)) return [];
+    const what = target.kind === "resource" ? target.resource : target.group;
+    const path = written.place.keyPath;
+    const found: string[] = [];
+    const ofStandby = groups.some(({ healthy }) => healthy?.monitors.includes(name));
+    if (timing === "always" && written.get("timing") === undefined && !ofStandby) {
+      found.push(
+        `${path}: it also runs on the standby, where ${what} is down, and may be in error there all the time; set ` +
+          "timing: active, or timing: always if that is meant",
+      );
+    }
+    if (onTimeout === undefined && onUnknown !== "recover" && recovers(monitor) && waitsForHang(monitor)) {
+      found.push(
+        `${path}: if ${what} hangs, the check only times out, and nothing is recovered; set ` +
+          "recovery.onTimeout: recover, or warn if that is meant",
+      );
+    }
+    return found;
+  });
+}
+
+/** Returns whether the type may ask the service itself, and not the network or the cloud. */
+function asksService({ type, plugin }: MonitorConfig): boolean {
+  return [...PROBES, "script", "exec"].includes(type) || type.startsWith("ocf:") || plugin.remote !== undefined;
+}
+
+function recovers(
+  { recovery: { maxScripts = 0, maxReactivations, maxFailovers, finalAction } }: MonitorConfig,
+): boolean {
+  return maxScripts + maxReactivations + maxFailovers > 0 || finalAction !== "none";
+}
+
+/** Returns whether a check of a service that hangs lasts until the time-out of the monitor. */
+function waitsForHang({ type, options, timeoutMs }: MonitorConfig): boolean {
+  return !PROBES.includes(type) ||
+    [...options.values()].some((values) => PROBE_TIMEOUTS.some((option) => Number(values[option]) >= timeoutMs));
 }

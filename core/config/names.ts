@@ -1,4 +1,6 @@
+import { isMap, isScalar, parseDocument } from "yaml";
 import { FAULT_CODES } from "../base/fault.ts";
+import { nearest } from "../base/nearest.ts";
 import type { Place, Problems } from "./problem.ts";
 
 /** The kinds of things that have names. */
@@ -55,4 +57,31 @@ export class Names {
   get(name: string): NamedThing | undefined {
     return this.#taken.get(name);
   }
+}
+
+// Reads names from `cluster.yaml`, also from one that is not valid: what completes words while somebody types must be
+// quick and must not complain, so it loads no types and no drop-ins.
+
+/** The names of groups, servers and monitors, in the order of the file. */
+type DeclaredNames = Record<"groups" | "servers" | "monitors", string[]>;
+
+/** Returns no names for text that can't be read. */
+export function declaredNames(text: string): DeclaredNames {
+  const document = parseDocument(text);
+  const keysOf = (key: string): string[] => {
+    const part = isMap(document.contents) ? document.get(key) : undefined;
+    return isMap(part) ? part.items.flatMap(({ key }) => isScalar(key) ? [String(key.value)] : []) : [];
+  };
+  return { groups: keysOf("groups"), servers: keysOf("servers"), monitors: keysOf("monitors") };
+}
+
+/** Returns the sentence about an unknown name, with a similar known one. */
+export function unknownName(
+  kind: "server" | "group" | "resource" | "monitor",
+  name: string,
+  known: readonly string[],
+): string {
+  const meant = nearest(name, known);
+  return `there is no ${kind} ${name}; ` +
+    `${meant === undefined ? `the known ones are ${known.join(", ") || "none"}` : `did you mean ${meant}?`}`;
 }

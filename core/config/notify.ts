@@ -5,7 +5,7 @@
  */
 import { resolve } from "node:path";
 import { FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import { nearest } from "../base/nearest.ts";
 import { PROBLEM_KINDS } from "../problems/problem.ts";
 import type { FileContext } from "./context.ts";
@@ -125,7 +125,7 @@ export function readNotify(at: Cursor | undefined, context: FileContext): Receiv
         readSns(written.get("sns"), context);
     if (to === undefined) return [];
     const { severity, kinds, except = [], after: afterMs, timeout: timeoutMs, link } = values;
-    return [{ name, to, severity, except, afterMs, timeoutMs, ...given({ kinds, link }) }];
+    return [{ name, to, severity, except, afterMs, timeoutMs, ...defined({ kinds, link }) }];
   });
 }
 
@@ -164,7 +164,7 @@ function readWebhook(at: Cursor | undefined, context: FileContext): Destination 
   if (!isSecret && !/^https?:$/.test(parsed?.protocol ?? "")) {
     context.problems.add(written.get("url")!.place, `must be a URL with https or http, or ${SECRET}`);
   }
-  return url === undefined ? undefined : { kind: "webhook", url, format, ...given({ signingKey, token, caFile }) };
+  return url === undefined ? undefined : { kind: "webhook", url, format, ...defined({ signingKey, token, caFile }) };
 }
 
 function readSmtp(at: Cursor | undefined, context: FileContext): Destination | undefined {
@@ -178,7 +178,7 @@ function readSmtp(at: Cursor | undefined, context: FileContext): Destination | u
     context.problems.add(written.get("tls")!.place, why, FAULT_CODES.fileSense);
   }
   const login = user === undefined || password === undefined ? undefined : { user, password };
-  return server && from && to ? { kind: "smtp", server, from, to, tls, ...given({ login, caFile }) } : undefined;
+  return server && from && to ? { kind: "smtp", server, from, to, tls, ...defined({ login, caFile }) } : undefined;
 }
 
 function readSns(at: Cursor | undefined, context: FileContext): Destination | undefined {

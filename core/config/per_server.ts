@@ -12,7 +12,7 @@ import type { PerServer, WrittenOptions } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
 import type { Place } from "./problem.ts";
-import { unknownName } from "./unknown_name.ts";
+import { unknownName } from "./names.ts";
 import { readEntries, readValue, unknownKey } from "./shape/read.ts";
 import type { IndividuallyShape } from "./shape/shape.ts";
 

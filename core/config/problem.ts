@@ -4,8 +4,7 @@
  * @module
  */
 
-import { explained } from "../base/explained.ts";
-import { FAULT_CODES, type FaultCode } from "../base/fault.ts";
+import { explained, FAULT_CODES, type FaultCode } from "../base/fault.ts";
 
 /** A place in the file. Lines and columns are counted from 1. */
 export interface Place {

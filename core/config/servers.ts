@@ -3,18 +3,18 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
 import { isIP } from "node:net";
+import { defined } from "../base/defined.ts";
+import { FAULT_CODES } from "../base/fault.ts";
 import { canonicalIp } from "../base/ip_address.ts";
 import type { Endpoint } from "../plugin/options.ts";
-import { FAULT_CODES } from "../base/fault.ts";
-import type { ServerConfig } from "./config.ts";
+import type { ClusterConfig, ServerConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
 import type { Place } from "./problem.ts";
 import { type ReadContext, readSection, readTable } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
-import { unknownName } from "./unknown_name.ts";
+import { unknownName } from "./names.ts";
 
 /** The default UDP and TCP port of the interconnect. */
 const DEFAULT_INTERCONNECT_PORT = 7710;
@@ -77,7 +77,7 @@ export function readServers(at: Cursor | undefined, context: ReadContext): Serve
       used.set(shown, name);
       interconnect.push(endpoint);
     }
-    return { name, interconnect, ...given({ hostname: values.hostname }) };
+    return { name, interconnect, ...defined({ hostname: values.hostname }) };
   });
 }
 
@@ -118,4 +118,15 @@ export function readServerNames(at: Cursor | undefined, context: FileContext): s
     } else names.push(name);
   }
   return names.length === 0 ? undefined : names;
+}
+
+/** Returns the servers of each availability zone. For a server, its first `aws-az` monitor counts. */
+export function zonesOf({ monitors, servers }: ClusterConfig): Map<string, string[]> {
+  const zones = new Map<string, string[]>();
+  for (const { name } of servers) {
+    const zone = monitors.filter(({ type }) => type === "aws-az")
+      .map(({ options }) => options.get(name)?.["zone"]).find((value) => typeof value === "string");
+    if (typeof zone === "string") zones.set(zone, [...zones.get(zone) ?? [], name]);
+  }
+  return zones;
 }

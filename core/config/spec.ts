@@ -1,4 +1,4 @@
-import { declaredIn, given, without } from "../base/defined.ts";
+import { declaredIn, defined, without } from "../base/defined.ts";
 import { CLUSTER_KEYS } from "../cluster/keys.ts";
 import type { ClusterSpec, GroupSpec } from "../cluster/spec.ts";
 import type { ClusterConfig, GroupConfig } from "./config.ts";
@@ -17,7 +17,7 @@ export function toSpec(config: ClusterConfig): ClusterSpec {
     timing,
     exclusions,
     ...declaredIn(CLUSTER_KEYS, config),
-    ...given({ killStopMs, lastServer, fence: fence && { wait: fence.wait } }),
+    ...defined({ killStopMs, lastServer, fence: fence && { wait: fence.wait } }),
     groups: config.groups.map((group) => groupSpec(group, config)),
     monitors: config.monitors.map((monitor) => without(monitor, OF_MONITOR)),
   };
@@ -49,5 +49,5 @@ const OF_MONITOR = [
 
 function groupSpec(group: GroupConfig, { monitors }: ClusterConfig): GroupSpec {
   const resources = group.resources.map((resource) => without(resource, OF_RESOURCE));
-  return { ...group, resources, ...given({ unseen: unseenIn(group, monitors) }) };
+  return { ...group, resources, ...defined({ unseen: unseenIn(group, monitors) }) };
 }

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { PluginContext, PluginKind } from "../plugin/contract.ts";
 import type { PluginSettings } from "../plugin/settings.ts";
-import type { Cell } from "./host_supervisor.ts";
+import type { HostSupervisor } from "./host_supervisor.ts";
 import type { Declaration } from "./declaration.ts";
 import type { CallFacts } from "./protocol.ts";
 
@@ -66,7 +66,7 @@ export class DropIn {
     readonly kind: PluginKind,
     readonly file: string,
     readonly settings: PluginSettings,
-    public cell: Cell,
+    public cell: HostSupervisor,
   ) {}
 
   /**

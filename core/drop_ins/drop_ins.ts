@@ -8,23 +8,25 @@
  *
  * @module
  */
-import type { Happening } from "../cluster/reasons/happening.ts";
 import { dirname } from "node:path";
-import type { Plugin, PluginContext, PluginKind, PluginLog } from "../plugin/contract.ts";
+import { fileURLToPath } from "node:url";
 import { every } from "../base/callbacks.ts";
-import { until } from "../base/deadline.ts";
-import { pause } from "../base/pause.ts";
+import { pause, until } from "../base/deadline.ts";
 import { Fault } from "../base/fault.ts";
+import type { Happening } from "../cluster/reasons/happening.ts";
+import type { Plugin, PluginContext, PluginKind, PluginLog } from "../plugin/contract.ts";
 import { DEFAULT_SETTINGS, NOTHING_ALLOWED, type PluginSettings } from "../plugin/settings.ts";
 import { importedFiles } from "../plugin/stripped_copy.ts";
-import { Cell } from "./host_supervisor.ts";
+import { incompatibility } from "./declaration.ts";
 import { DropIn, type DropInState, fingerprintOf } from "./drop_in.ts";
+import type { HostPipeParts } from "./host_pipe.ts";
 import { HostProcess } from "./host_process.ts";
-import { hostParts, realPath } from "./host_parts.ts";
-import { NewVersions } from "./new_versions.ts";
-import { permissionKey } from "./permissions.ts";
+import { HostSupervisor } from "./host_supervisor.ts";
+import { ownProgram } from "./own_program.ts";
+import { permissionKey, permissionsOf } from "./permissions.ts";
+import { HOST_COMMAND, type LoadRequest } from "./protocol.ts";
 import { proxyOf } from "./proxy.ts";
-import { Turns } from "./spawn_queue.ts";
+import { SpawnQueue } from "./spawn_queue.ts";
 import { type Usage, usageOf } from "./usage.ts";
 
 /** The parts of the program that drop-ins need. */
@@ -55,7 +57,7 @@ const RETIRE_MS = 60_000;
 export class DropIns {
   /** Receives what an operator should know; may be set later. */
   report: (happening: Happening) => void;
-  readonly #cells = new Set<Cell>();
+  readonly #cells = new Set<HostSupervisor>();
   readonly #types = new Map<string, DropIn>();
   readonly #hosts = new Set<HostProcess>();
   readonly #usage = new Map<number, Usage>();
@@ -63,7 +65,7 @@ export class DropIns {
   readonly #timers: ReturnType<typeof setInterval>[] = [];
   readonly #retiring = new Set<Promise<void>>();
   /** The order of the requests to the machine. Those that decide about a group do not wait for those of checks. */
-  readonly #turns = { checks: new Turns(), decisions: new Turns() };
+  readonly #turns = { checks: new SpawnQueue(), decisions: new SpawnQueue() };
   readonly #versions = new NewVersions({
     dropIns: () => this.#types.values(),
     start: (cell) => this.#start(cell),
@@ -110,7 +112,7 @@ export class DropIns {
   /** Loads a drop-in of any kind to inspect it. It can't be called. */
   async describe(type: string, file: string): Promise<Plugin> {
     this.#measure();
-    const cell = new Cell(`describe ${file}`, (of) => this.#start(of));
+    const cell = new HostSupervisor(`describe ${file}`, (of) => this.#start(of));
     const settings = { ...DEFAULT_SETTINGS, allow: NOTHING_ALLOWED };
     const dropIn = new DropIn(type, "monitor", file, settings, cell);
     const host = await this.#startFor(dropIn, cell);
@@ -219,21 +221,21 @@ export class DropIns {
     return AbortSignal.any([this.#stop.signal, AbortSignal.timeout(this.parts.loadMs ?? LOAD_MS)]);
   }
 
-  #cellFor(kind: PluginKind, file: string, settings: PluginSettings): Cell {
+  #cellFor(kind: PluginKind, file: string, settings: PluginSettings): HostSupervisor {
     if (kind !== "monitor") return this.#newCell(file, URGENT_PAUSE_MS);
     const key = permissionKey(settings, file, realPath(file));
     // A cell that was divided accepts no new drop-ins.
     return [...this.#cells].find((cell) => cell.key === key) ?? this.#newCell(key);
   }
 
-  #newCell(key: string, longestPauseMs?: number, alone?: boolean): Cell {
-    const cell = new Cell(key, (of) => this.#start(of), longestPauseMs, alone);
+  #newCell(key: string, longestPauseMs?: number, alone?: boolean): HostSupervisor {
+    const cell = new HostSupervisor(key, (of) => this.#start(of), longestPauseMs, alone);
     this.#cells.add(cell);
     return cell;
   }
 
   /** Starts a host for the drop-ins that are in the cell now. */
-  async #start(cell: Cell): Promise<HostProcess> {
+  async #start(cell: HostSupervisor): Promise<HostProcess> {
     this.#stop.signal.throwIfAborted();
     const [type = ""] = cell.types;
     const first = this.#types.get(type);
@@ -241,7 +243,7 @@ export class DropIns {
     return await this.#startFor(first, cell);
   }
 
-  async #startFor(first: DropIn, cell: Cell): Promise<HostProcess> {
+  async #startFor(first: DropIn, cell: HostSupervisor): Promise<HostProcess> {
     const host: HostProcess = new HostProcess(
       await hostParts(first, first.shares && !cell.alone, this.parts.command),
       {
@@ -263,7 +265,7 @@ export class DropIns {
     this.#usage.delete(host.pid);
   }
 
-  #cellOf(host: HostProcess): Cell | undefined {
+  #cellOf(host: HostProcess): HostSupervisor | undefined {
     return [...this.#cells].find(({ running }) => running === host);
   }
 
@@ -293,7 +295,7 @@ export class DropIns {
     this.#isolate(type, cell, reason);
   }
 
-  #isolate(type: string, cell: Cell, reason: string): void {
+  #isolate(type: string, cell: HostSupervisor, reason: string): void {
     const dropIn = this.#types.get(type);
     if (!dropIn) return;
     dropIn.wrong(reason);
@@ -308,7 +310,7 @@ export class DropIns {
     this.report({ kind: "drop-in-apart", dropIn: type, message: reason });
   }
 
-  #move(type: string, from: Cell, to: Cell): void {
+  #move(type: string, from: HostSupervisor, to: HostSupervisor): void {
     from.types.delete(type);
     to.types.add(type);
     this.#types.get(type)!.cell = to;
@@ -347,6 +349,132 @@ export class DropIns {
       this.#usage.set(host.pid, usage);
       const { memoryMb } = host;
       if (usage.memoryMb > memoryMb) host.fall(`it uses ${usage.memoryMb} MiB of memory; the limit is ${memoryMb} MiB`);
+    }
+  }
+}
+
+// Determines the command, the permissions and the folders of a host.
+
+/** Added to the nice value of hosts with checks only, so that the agent has priority. */
+const CHECK_NICE = 5;
+
+/**
+ * Returns the parts of a host for the given drop-in. `common` is true when others with the same permissions may join
+ * it.
+ */
+export async function hostParts(
+  { settings: { allow, memoryMb }, folder: own, file, kind, shares }: DropIn,
+  common: boolean,
+  command: readonly [string, ...string[]] = hostCommand(),
+): Promise<Omit<HostPipeParts, "onMessage" | "broke" | "line">> {
+  // Drop-ins that share a process can't be separated within it, so they share the parent folder.
+  const folder = own !== undefined && common ? dirname(own) : own;
+  const scratch = await Deno.makeTempDir({ prefix: "baton-host-" });
+  return {
+    command,
+    permissions: permissionsOf(allow, [file, realPath(file)], folder, scratch),
+    scratch,
+    memoryMb,
+    nice: shares ? CHECK_NICE : 0,
+    guarded: kind === "resource",
+  };
+}
+
+/** Returns the command that starts this program as a host. */
+function hostCommand(): [string, ...string[]] {
+  if (Deno.build.standalone) return [ownProgram(), HOST_COMMAND];
+  const main = fileURLToPath(new URL("./main.ts", import.meta.url));
+  return [
+    ownProgram(),
+    "run",
+    "--quiet",
+    "--no-lock",
+    "--allow-all",
+    "--no-prompt",
+    // As in an executable: a drop-in consists of local files only, without packages from the network.
+    "--no-npm",
+    "--no-remote",
+    "--unstable-worker-options",
+    main,
+  ];
+}
+
+/** Returns the target of a path, without links. */
+export function realPath(file: string): string {
+  try {
+    return Deno.realPathSync(file);
+  } catch {
+    return file;
+  }
+}
+
+// Watches the files of drop-ins. A changed file is loaded in a new host, which replaces the old one only when
+// everything works.
+
+/** The parts that this module needs. */
+export interface NewVersionsParts {
+  /** Returns all loaded drop-ins. */
+  dropIns(): Iterable<DropIn>;
+  /** Starts a host for the drop-ins of a cell. */
+  start(cell: HostSupervisor): Promise<HostProcess>;
+  /** Returns the request that loads a drop-in. */
+  request(dropIn: DropIn): LoadRequest;
+  /** Throws when the current version of the drop-in, or a file that it imports, should not be run. */
+  trust(dropIn: DropIn): Promise<void>;
+  /** Returns a signal with the time limit for loading. */
+  within(): AbortSignal;
+  /** Lets a host finish its calls, and then ends it. */
+  retire(host: HostProcess): void;
+  /** Reports an event to the operator. */
+  report(happening: Happening): void;
+  /** Aborts when the agent ends. */
+  stop: AbortSignal;
+}
+
+/** Finds new versions and starts to use them. */
+export class NewVersions {
+  constructor(private readonly parts: NewVersionsParts) {}
+
+  /** Checks the files for changes, and replaces old versions. */
+  async look(isWhole = false): Promise<void> {
+    for (const dropIn of this.parts.dropIns()) {
+      if (this.parts.stop.aborted) return;
+      const fingerprint = await fingerprintOf(dropIn.files);
+      const settled = isWhole || fingerprint === dropIn.seen;
+      dropIn.seen = fingerprint;
+      // A half-written file must not be loaded, so it has to look the same twice.
+      if (!settled || fingerprint === dropIn.fingerprint) continue;
+      dropIn.fingerprint = fingerprint;
+      await this.#reload(dropIn);
+    }
+  }
+
+  /** Loads the current file in a new host. The old host continues unless everything works. */
+  async #reload(dropIn: DropIn): Promise<void> {
+    const { start, request, trust, within, retire, report, stop } = this.parts;
+    const { cell, type } = dropIn;
+    let host: HostProcess | undefined;
+    try {
+      await trust(dropIn);
+      host = await start(cell);
+      const { declaration, files } = await host.load(request(dropIn), within());
+      const why = incompatibility(dropIn.declaration, declaration);
+      if (why !== undefined) throw new Error(`${why}; restart the agent to use it`);
+      dropIn.files = files;
+      dropIn.fingerprint = dropIn.seen = await fingerprintOf(files);
+      const isAdded = (name: string) => name in dropIn.added || !Object.hasOwn(dropIn.declaration.options, name);
+      dropIn.added = Object.fromEntries(Object.entries(declaration.fallback).filter(([name]) => isAdded(name)));
+      dropIn.latest = declaration;
+      dropIn.outdated = null;
+      // The drop-in may have moved to another cell meanwhile; its next host loads the new file anyway.
+      const before = dropIn.cell === cell ? cell.replace(host) : host;
+      if (before) retire(before);
+      report({ kind: "drop-in-renewed", dropIn: type });
+    } catch (error) {
+      await host?.close();
+      if (stop.aborted) return;
+      dropIn.outdated = error instanceof Error ? error.message : String(error);
+      report({ kind: "drop-in-outdated", dropIn: type, message: dropIn.outdated });
     }
   }
 }

@@ -5,8 +5,8 @@
  */
 import { isTimeout } from "../base/deadline.ts";
 import { Fault } from "../base/fault.ts";
-import { PluginError } from "../plugin/plugin_error.ts";
-import { given } from "../base/defined.ts";
+import { PluginError } from "../plugin/loader.ts";
+import { defined } from "../base/defined.ts";
 import { plainText } from "../base/plain_text.ts";
 import { soundSymptom, type Symptom } from "../base/symptom.ts";
 
@@ -35,7 +35,7 @@ export function failureOf(error: unknown): Failure {
         kind: "fault",
         message,
         code: Number(code),
-        ...given({ symptom }),
+        ...defined({ symptom }),
         remedy: cut(String(remedy)),
         uncertain: uncertain === true,
       };

@@ -8,8 +8,7 @@ import { importsTypeScript } from "../plugin/strip_types.ts";
 import { encodeFrame } from "./frames.ts";
 import { failureOf } from "./failure.ts";
 import { decisiveVariable, mayRun } from "./permissions.ts";
-import type { Ask, FromHost, HostPermissions, ToHost } from "./protocol.ts";
-import type { FromThread, ThreadStart, ToThread } from "./thread_messages.ts";
+import type { Ask, FromHost, FromThread, HostPermissions, ThreadStart, ToHost, ToThread } from "./protocol.ts";
 import { killTree } from "../os/kill_tree.ts";
 
 /** The time between two checks whether the event loop of the plugins' thread runs, in milliseconds. */
@@ -255,6 +254,6 @@ export class HostMain {
 
 function threadUrl(): URL {
   // The bundler keeps the folders of its entries.
-  if (Deno.build.standalone) return new URL("./core/host/worker.js", Deno.mainModule);
+  if (Deno.build.standalone) return new URL("./core/drop_ins/worker.js", Deno.mainModule);
   return new URL("./worker.ts", import.meta.url);
 }

@@ -3,18 +3,18 @@
  *
  * @module
  */
-import { isTimeout } from "../base/deadline.ts";
-import type { PluginContext, PluginLog } from "../plugin/contract.ts";
-import { Fault, FAULT_CODES } from "../base/fault.ts";
-import type { Declaration } from "./declaration.ts";
 import { later, onAbort } from "../base/callbacks.ts";
-import { errorOf, failureOf } from "./failure.ts";
-import { Flow } from "./flow_limit.ts";
-import { HostPipe, type HostPipeParts } from "./host_pipe.ts";
+import { isTimeout } from "../base/deadline.ts";
+import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { plainText } from "../base/plain_text.ts";
+import type { PluginContext, PluginLog, PreflightContext } from "../plugin/contract.ts";
+import type { Declaration } from "./declaration.ts";
+import { EC2_CALLS, INSPECTIONS } from "./ec2_calls.ts";
+import { errorOf, failureOf } from "./failure.ts";
+import { Flow } from "./frames.ts";
+import { HostPipe, type HostPipeParts } from "./host_pipe.ts";
 import { type Ask, type CallFacts, type FromHost, type LoadRequest, MAX_LINE, type ToHost } from "./protocol.ts";
-import { serve, startsPrograms } from "./serve.ts";
-import type { Turns } from "./spawn_queue.ts";
+import type { SpawnQueue } from "./spawn_queue.ts";
 
 /** The time that a plugin gets to answer after an abort, in milliseconds; less than the agent itself waits. */
 const ABORT_GRACE_MS = 180;
@@ -49,7 +49,7 @@ export interface HostListener {
   overran(type: string, reason: string): void;
   log: PluginLog;
   /** The order in which requests may start programs. */
-  turns: Turns;
+  turns: SpawnQueue;
 }
 
 /** A call that the host has not answered. */
@@ -287,4 +287,68 @@ function lateError(type: string, reason: string, aborted: unknown): unknown {
     symptom: "too-slow",
     uncertain: true,
   });
+}
+
+// Answers the requests of drop-ins with the clients of the call's context. So the same deadlines, leases and
+// restrictions for fences apply as for built-in types.
+
+/** The functions of the machine that drop-ins may use, with the types of their arguments. */
+const OS_CALLS: Readonly<Record<string, readonly ("string" | "number")[]>> = {
+  nics: [],
+  addAddress: ["string", "string"],
+  removeAddress: ["string"],
+  whoHas: ["string", "string", "number"],
+  announceAddress: ["string", "string"],
+  ping: ["string", "number"],
+  serviceState: ["string"],
+  startService: ["string"],
+  stopService: ["string"],
+};
+
+/** Those that change something. */
+const OS_CHANGES: readonly string[] = ["addAddress", "removeAddress", "announceAddress", "startService", "stopService"];
+
+const IMDS_CALLS = ["instanceId", "region", "availabilityZone"];
+
+/** Returns true when the agent has to start a program to answer. */
+function startsPrograms({ what }: Ask): boolean {
+  return what.startsWith("os.");
+}
+
+/** Carries out a request of a drop-in. `context` is the agent's context of the call. */
+async function serve({ what, args }: Ask, context: PluginContext, signal: AbortSignal): Promise<unknown> {
+  const [room, name = ""] = what.split(".", 2);
+  if (room === "os" && Object.hasOwn(OS_CALLS, name)) {
+    const kinds = OS_CALLS[name]!;
+    if (args.length !== kinds.length || !args.every((arg, index) => typeof arg === kinds[index])) {
+      throw new TypeError(`${what} takes ${kinds.join(", ") || "nothing"} and a signal`);
+    }
+    if (OS_CHANGES.includes(name)) refuseWhoOnlyLooks(what, context);
+    return await method(context.os, name)(...args, signal);
+  }
+  if (room === "imds" && IMDS_CALLS.includes(name)) return await method(context.imds, name)({ signal });
+  if (room === "ec2" && Object.hasOwn(EC2_CALLS, name)) {
+    if (EC2_CALLS[name as keyof typeof EC2_CALLS] === "changes") refuseWhoOnlyLooks(what, context);
+    const [role, ...given] = args;
+    const ec2 = await context.ec2();
+    return await method(typeof role === "string" ? ec2.assuming(role) : ec2, name)(...given, { signal });
+  }
+  if (room === "inspect" && Object.hasOwn(INSPECTIONS, name) && "inspect" in context) {
+    return await method(await (context as PreflightContext).inspect(), name)(...args, { signal });
+  }
+  throw new TypeError(`a drop-in can't use ${what.slice(0, 80)}`);
+}
+
+/** Refuses changes by monitors and tie-breakers: without a lease or the order for a fence, nothing would limit them. */
+function refuseWhoOnlyLooks(what: string, context: PluginContext): void {
+  if ("reason" in context || "target" in context) return;
+  throw new Fault(FAULT_CODES.internal, `a drop-in may not use ${what} here`, {
+    symptom: "not-allowed",
+    remedy: "only a resource in activate and deactivate, and a fence, can change anything",
+    uncertain: true,
+  });
+}
+
+function method(of: object, name: string): (...args: unknown[]) => Promise<unknown> {
+  return (...args) => (of as Record<string, (...args: unknown[]) => Promise<unknown>>)[name]!(...args);
 }

@@ -13,10 +13,10 @@ const FIRST_PAUSE_MS = 250;
 const LONGEST_PAUSE_MS = 60_000;
 
 /** Starts a host for a cell. */
-export type StartHost = (cell: Cell) => Promise<HostProcess>;
+export type StartHost = (cell: HostSupervisor) => Promise<HostProcess>;
 
 /** Drop-ins that share a host. */
-export class Cell {
+export class HostSupervisor {
   readonly types = new Set<string>();
   #host: HostProcess | null = null;
   #starting: Promise<HostProcess> | null = null;

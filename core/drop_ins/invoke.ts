@@ -4,20 +4,21 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
-import type { ExecResult } from "../os/exec_result.ts";
 import type { Ec2 } from "../aws/ec2.ts";
+import { defined } from "../base/defined.ts";
+import { Fault, FAULT_CODES } from "../base/fault.ts";
+import { withPreviewNames } from "../compat/plugin_context.ts";
+import type { ExecResult } from "../os/exec_result.ts";
 import type { Nic, ServiceState } from "../os/machine_state.ts";
 import type { Os } from "../os/os.ts";
 import { activateContext, createContext, deactivateContext, fenceContext } from "../plugin/context.ts";
 import type { ActivationReason, DeactivationReason, Plugin, PluginContext } from "../plugin/contract.ts";
 import type { PluginMemory } from "../plugin/helpers.ts";
-import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { withPreviewNames } from "../compat/plugin_context.ts";
-import { brokenRules } from "./rules.ts";
-import type { AskFor } from "./requests.ts";
+import { parseOption } from "../plugin/option_values.ts";
+import type { OptionSpec } from "../plugin/options.ts";
 import { EC2_CALLS, INSPECTIONS } from "./ec2_calls.ts";
 import type { CallFacts, ToHost } from "./protocol.ts";
+import type { AskFor } from "./requests.ts";
 
 type Log = (level: "debug" | "info" | "warn", text: string) => void;
 type PluginFunction = (...args: unknown[]) => unknown;
@@ -61,12 +62,12 @@ function contextOf(
     options,
     name,
     server,
-    ...given({ group, servers }),
+    ...defined({ group, servers }),
     // The real lease may last longer because it is renewed meanwhile, which does no harm.
     ...(leaseLeftMs === undefined
       ? {}
       : { leaseRemainingMs: () => Math.max(0, leaseLeftMs - (performance.now() - startedMs)) }),
-    ...given({ folder }),
+    ...defined({ folder }),
     signal,
     memory: MEMORY,
     log: {
@@ -145,4 +146,32 @@ function askedOs({ local, hostname }: Machine, callSignal: AbortSignal, ask: Ask
     power: () => refused("os.power"),
     deadMansSwitch: () => refused("os.deadMansSwitch"),
   };
+}
+
+// Checks the options of a drop-in by its own rules: regular expressions and `validate`. Both are its code, and a bad
+// expression can run for ever just like a bad loop, so they run in its host and never in the agent.
+
+/** Returns the problems of parsed options, as sentences. */
+async function brokenRules(plugin: Plugin, options: Record<string, unknown>): Promise<string[]> {
+  const broken = Object.entries(plugin.options).flatMap(([name, spec]) =>
+    spec.pattern !== undefined && Object.hasOwn(options, name) ? mismatches(name, spec, options[name]) : []
+  );
+  if (broken.length > 0) return broken;
+  return await plugin.validate?.(options as never) ?? [];
+}
+
+function mismatches(name: string, spec: OptionSpec, value: unknown): string[] {
+  const { pattern } = spec;
+  // A path is absolute by now, whatever it was relative to.
+  const text: OptionSpec = {
+    type: "string",
+    description: "",
+    secret: spec.secret ?? false,
+    ...(pattern ? { pattern } : {}),
+  };
+  return (Array.isArray(value) ? value : [value]).flatMap((each) => {
+    if (typeof each !== "string") return [];
+    const parsed = parseOption(text, each, { baseDir: "/" });
+    return parsed.ok ? [] : [`option ${name} ${parsed.problem}`];
+  });
 }

@@ -4,18 +4,84 @@
  * @module
  */
 import process from "node:process";
-import { importDropIn } from "../plugin/loader.ts";
+import { inspect } from "node:util";
 import type { Plugin, PluginKind } from "../plugin/contract.ts";
+import { importDropIn } from "../plugin/loader.ts";
 import { checkShape } from "../plugin/shape.ts";
 import { importedFiles } from "../plugin/stripped_copy.ts";
-import { Asking } from "./requests.ts";
-import { catchConsole } from "./console.ts";
 import { declarationOf } from "./declaration.ts";
 import { errorOf, failureOf } from "./failure.ts";
 import { invoke, type Machine } from "./invoke.ts";
-import { lockMessages, Primordials } from "./primordials.ts";
-import { MAX_ANSWER, MAX_LINE, type ToHost } from "./protocol.ts";
-import type { FromThread, ThreadStart, ToThread } from "./thread_messages.ts";
+import { type FromThread, MAX_ANSWER, MAX_LINE, type ThreadStart, type ToHost, type ToThread } from "./protocol.ts";
+import { Asking } from "./requests.ts";
+
+/** The objects that every object of a thread inherits from. */
+const SHARED = {
+  "Object.prototype": Object.prototype,
+  "Array.prototype": Array.prototype,
+  "Function.prototype": Function.prototype,
+  "String.prototype": String.prototype,
+  "Promise.prototype": Promise.prototype,
+  "RegExp.prototype": RegExp.prototype,
+  "Set.prototype": Set.prototype,
+  "AbortSignal.prototype": AbortSignal.prototype,
+  "JSON": JSON,
+  "Object": Object,
+  "Promise": Promise,
+} as const;
+
+/** Saved before any plugin is loaded, because a plugin could replace them. */
+const { defineProperty, getOwnPropertyDescriptor } = Object;
+
+/**
+ * Freezes the parts that carry the messages of this thread. A plugin that replaced one of them could get hold of
+ * `port`, and answer for its neighbours.
+ */
+function lockMessages(port: MessagePort): void {
+  const carriers = [Event, EventTarget, MessageEvent, Map].map((each) => each.prototype);
+  for (const object of [...carriers, Atomics, Reflect]) {
+    for (const key of Reflect.ownKeys(object)) {
+      const member = getOwnPropertyDescriptor(object, key)!;
+      // Node's modules set constructors there when they are first loaded.
+      if (key === "constructor" || !member.configurable) continue;
+      defineProperty(object, key, { configurable: false, ...("value" in member ? { writable: false } : {}) });
+    }
+  }
+  // The runtime assigns properties of each message, which would call a setter that is inherited.
+  for (const key of Reflect.ownKeys(new MessageEvent("message"))) {
+    if (key in MessageEvent.prototype) continue;
+    const set = function (this: object, value: unknown) {
+      defineProperty(this, key, { value, writable: true, enumerable: true, configurable: true });
+    };
+    defineProperty(MessageEvent.prototype, key, { set });
+  }
+  // The function is inherited, so a plugin could insert another one in between.
+  defineProperty(port, "dispatchEvent", { value: EventTarget.prototype.dispatchEvent });
+}
+
+/** Detects whether a plugin has changed objects that all plugins of its host share. */
+class Primordials {
+  readonly #before = Object.entries(SHARED).map(([name, object]) => [name, object, membersOf(object)] as const);
+
+  /** Returns the name of a changed object, or undefined. */
+  changed(): string | undefined {
+    for (const [name, object, before] of this.#before) {
+      const now = membersOf(object);
+      if (now.size !== before.size) return name;
+      for (const [key, value] of before) if (!now.has(key) || now.get(key) !== value) return `${name}.${String(key)}`;
+    }
+    return undefined;
+  }
+}
+
+function membersOf(object: object): Map<PropertyKey, unknown> {
+  const members = new Map<PropertyKey, unknown>();
+  for (const key of Reflect.ownKeys(object)) {
+    const { value, get } = getOwnPropertyDescriptor(object, key)!;
+    members.set(key, value ?? get);
+  }
+  return members;
+}
 
 type Call = Extract<ToHost, { t: "call" }>;
 type Load = Extract<ToHost, { t: "load" }>;
@@ -171,4 +237,34 @@ function stackOf(error: unknown): string {
   } catch {
     return "";
   }
+}
+
+type Level = "debug" | "info" | "warn";
+
+/** Most lines that are kept of one second; the others are counted. */
+const MAX_LINES = 20;
+const LEVELS = { debug: "debug", trace: "debug", log: "info", info: "info", warn: "warn", error: "warn" } as const;
+
+/** Sends the output of plugins to the log, at most {@linkcode MAX_LINES} lines a second. */
+function catchConsole(log: (level: Level, text: string) => void): void {
+  let second = 0;
+  let lines = 0;
+  let lost = 0;
+  const line = (level: Level, args: unknown[]) => {
+    const now = Math.floor(performance.now() / 1_000);
+    if (now !== second) {
+      if (lost > 0) log("warn", `${lost} lines of output were dropped`);
+      second = now;
+      lines = 0;
+      lost = 0;
+    }
+    lines += 1;
+    if (lines > MAX_LINES) {
+      lost += 1;
+      return;
+    }
+    log(level, args.map((each) => typeof each === "string" ? each : inspect(each, { depth: 2 })).join(" "));
+  };
+  const functions = Object.entries(LEVELS).map(([name, level]) => [name, (...args: unknown[]) => line(level, args)]);
+  Object.assign(globalThis["console"], Object.fromEntries(functions));
 }

@@ -13,10 +13,10 @@ import type {
   WitnessRecordText,
 } from "../plugin/contract.ts";
 import type { Finding } from "../plugin/finding.ts";
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import { plainText } from "../base/plain_text.ts";
 import { soundSymptom } from "../base/symptom.ts";
-import { soundVerdict } from "../plugin/sound_verdict.ts";
+import { soundVerdict } from "../plugin/verdict.ts";
 import { type Declaration, hasOwnRules, optionSpecs } from "./declaration.ts";
 
 /** Calls a function of a drop-in. `context` is undefined for functions without one. */
@@ -89,7 +89,7 @@ function findings(type: string, value: unknown): Finding[] {
     return {
       status: status as Finding["status"],
       code: Number.isSafeInteger(code) ? code as number : null,
-      ...given({ symptom: soundSymptom(symptom) }),
+      ...defined({ symptom: soundSymptom(symptom) }),
       subject: typeof subject === "string" ? plainText(subject, MAX_MESSAGE) : type,
       message: plainText(message, MAX_MESSAGE),
       remedy: typeof remedy === "string" ? plainText(remedy, MAX_MESSAGE) : "",

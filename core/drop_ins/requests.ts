@@ -1,6 +1,5 @@
 import { errorOf } from "./failure.ts";
-import type { Reply } from "./protocol.ts";
-import type { FromThread } from "./thread_messages.ts";
+import type { FromThread, Reply } from "./protocol.ts";
 
 /** Asks for something outside the plugins' thread. Rejects with the reason of `signal` as soon as that aborts. */
 export type AskFor = (what: string, args: unknown[], signal: AbortSignal) => Promise<unknown>;

@@ -12,7 +12,7 @@ const REST = 3;
 const LONGEST_REST_MS = 100;
 
 /** Lets requests begin one after the other, with a pause after each. Lanes take turns. */
-export class Turns {
+export class SpawnQueue {
   /** The waiting requests; the next lane is first. */
   readonly #lanes = new Map<object, (() => void)[]>();
   #taken = false;

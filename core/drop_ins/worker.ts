@@ -7,7 +7,7 @@
  */
 import { createOs, SANDBOX_VARIABLE } from "../os/mod.ts";
 import { PluginThread } from "./plugin_thread.ts";
-import type { ThreadStart } from "./thread_messages.ts";
+import type { ThreadStart } from "./protocol.ts";
 
 self.addEventListener("message", async ({ data: start }: MessageEvent<ThreadStart>) => {
   const local = await createOs({ [SANDBOX_VARIABLE]: start.machine });

@@ -4,7 +4,7 @@
  * @module
  */
 import { symptomIn } from "../base/outside_text.ts";
-import { WARNING_OFFSET } from "../cluster/numbered.ts";
+import { WARNING_OFFSET } from "../cluster/numbers.ts";
 import { canMeet } from "./areas.ts";
 import { ADDRESS, NIC, ROUTE, SOURCE_DEST_CHECK } from "./codes/addresses.ts";
 import { BOOT, CLOCK, DIFFERS, FILTER, FOREIGN, PATH } from "./codes/between.ts";

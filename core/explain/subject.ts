@@ -4,14 +4,229 @@
  * @module
  */
 import type { AgentView } from "../agent/agent.ts";
-import type { ModuleView } from "../agent/modules.ts";
-import type { Explanation } from "./explanation.ts";
-import { explainFence } from "./subjects/fence.ts";
-import { explainGroup } from "./subjects/group.ts";
-import { explainMonitor } from "./subjects/monitor.ts";
-import { explainResource } from "./subjects/resource.ts";
-import { explainServer } from "./subjects/server.ts";
-import { explainVote } from "./subjects/vote.ts";
+import type { ModuleView } from "../agent/view.ts";
+import { defined } from "../base/defined.ts";
+import { ago, measured } from "../base/durations.ts";
+import { localClock } from "../base/local_time.ts";
+import { WARNING_OFFSET } from "../cluster/numbers.ts";
+import { UNCLEAR_CODE } from "../cluster/protocol/presence.ts";
+import type { ServerView } from "../cluster/view.ts";
+import type { ToldGroup } from "../sentences/view.ts";
+import type { Failed } from "./entry.ts";
+import { type Explanation, failuresIn, isAbout, problemTodo, reasonsAbout, todoOf, whereIs } from "./explanation.ts";
+
+/** Explains a tie-breaker or a witness: whether it answers. */
+function explainVote(view: AgentView, module: ModuleView): Explanation {
+  const seen = view.witness?.name === module.name
+    ? view.witness
+    : view.tieBreakers.find(({ name }) => name === module.name);
+  const witness = view.witness?.name === module.name;
+  const reached = seen?.reached ?? null;
+  const failures = failuresIn(seen?.failure).map((each) => ({ ...each, type: module.type }));
+  const reasons = reasonsAbout(
+    view,
+    (line) =>
+      line.code.startsWith(witness ? "witness-" : "tie-breaker-") &&
+      (witness || view.tieBreakers.length === 1 || ("name" in line && line.name === module.name)),
+  );
+  return {
+    name: module.name,
+    kind: "quorum",
+    is: `${witness ? "a witness" : "a tie-breaker"} of the type ${module.type}: ${module.description}`,
+    state: reached === null ? "not asked yet" : reached ? "reached" : "not reached",
+    why: seen ? [seen.message] : [],
+    failures,
+    reasons,
+    todo: reached === false ? todoOf(failures, reasons) : [],
+  };
+}
+
+/** Explains a server: when it was heard, by which paths, and what it carries. */
+function explainServer(view: AgentView, server: ServerView): Explanation {
+  const { name, status, silentMs, unclear, votes, noPower, drained } = server;
+  const me = name === view.view.me;
+  const carries = view.view.groups.filter(({ carrier }) => carrier === name).map((group) => group.name);
+  const fenced = view.view.fence?.targets.find((target) => target.server === name);
+  const { visible, majority, total, quorum } = view.view.votes;
+  const failures: Failed[] = unclear
+    ? [{ code: UNCLEAR_CODE + WARNING_OFFSET, symptom: unclear.cause, message: unclear.message }]
+    : [];
+  return {
+    name,
+    kind: "server",
+    is: "a server of the cluster",
+    state: status,
+    why: [
+      me
+        ? "It is the one that was asked."
+        : silentMs === null
+        ? "It was never heard."
+        : `It was heard ${ago(silentMs)}.`,
+      ...(unclear ? ["It is there, but is not understood."] : []),
+      ...(me
+        ? [`It sees ${visible.length} of ${total} votes; ${majority} are a majority${quorum ? "" : ": too few"}.`]
+        : []),
+      ...(noPower ? ["It runs with --no-power: what would end a machine is only said there."] : []),
+      ...(drained
+        ? [
+          `It is drained by ${drained.by}${drained.reason === null ? "" : ` (${drained.reason})`}, and takes no group.`,
+        ]
+        : []),
+      ...(votes.length > 1 ? [`It holds the votes of ${votes.join(", ")}.`] : []),
+      ...(carries.length > 0 ? [`It carries ${carries.join(", ")}.`] : []),
+      ...(fenced
+        ? [`The fence: ${fenced.stopped ? "it is off" : "it is not known to be off"}. ${fenced.message}`]
+        : []),
+    ],
+    failures,
+    reasons: reasonsAbout(view, (line) => isAbout(line, name)),
+    todo: [
+      ...problemTodo(view, ({ subject }) => subject.kind === "server" && subject.name === name),
+      ...todoOf(failures, []),
+      ...(unclear
+        ? [`when it is off for certain, whatever comes in its name: baton confirm-stopped ${name} --yes`]
+        : []),
+    ],
+  };
+}
+
+/** Explains a resource: its state here, and how its latest start or stop failed. */
+function explainResource(view: AgentView, module: ModuleView, nowMs: number): Explanation {
+  const group = view.view.groups.find(({ name }) => name === module.group);
+  const resource = group?.resources.find(({ name }) => name === module.name);
+  // The failures of the latest start and stop, or the one that kept the group from starting at all.
+  const failures = resource?.failure
+    ? [{ type: module.type, ...resource.failure }]
+    : group === undefined
+    ? []
+    : failuresIn(group.why);
+  const reasons = reasonsAbout(view, (line) => line.resource === module.name);
+  return {
+    name: module.name,
+    kind: "resource",
+    is: `a resource of the type ${module.type} in the group ${module.group}: ${module.description}`,
+    state: `${resource?.status ?? "unknown"} on ${view.server}`,
+    why: group === undefined ? [] : [
+      `${group.name} is ${whereIs(group, nowMs)}: ${group.why.text}`,
+      ...(group.waiting === null ? [] : [`${group.name} waits: ${group.waiting.text}`]),
+    ],
+    failures,
+    reasons,
+    todo: [
+      ...problemTodo(
+        view,
+        ({ subject }) =>
+          subject.kind === "resource"
+            ? subject.name === module.name
+            : group?.carrier === null && subject.kind === "group" && subject.name === group.name,
+      ),
+      ...todoOf(failures, reasons),
+    ],
+  };
+}
+
+/** Explains a monitor: its latest verdict, and what its recovery has done so far. */
+function explainMonitor(view: AgentView, module: ModuleView): Explanation {
+  const monitor = view.view.monitors.find(({ name }) => name === module.name);
+  const check = view.checks[module.name];
+  const status = monitor?.status ?? "unknown";
+  const bad = status !== "normal" && status !== "offline";
+  const { code = null, symptom, message = "", suspended } = monitor ?? {};
+  const failures = bad && code !== null
+    ? [{ type: module.type, code, ...defined({ symptom: symptom ?? undefined }), message }]
+    : [];
+  const reasons = reasonsAbout(view, (line) => line.monitor === module.name);
+  const counts = (monitor?.reactivations ?? 0) + (monitor?.failovers ?? 0);
+  return {
+    name: module.name,
+    kind: "monitor",
+    is: `a monitor of the type ${module.type}: ${module.description}`,
+    state: `${status} on ${view.server}`,
+    why: [
+      ...(suspended
+        ? [`${suspended.by} has suspended it${suspended.reason === null ? "" : `: ${suspended.reason}`}.`]
+        : []),
+      ...(status === "offline" && !suspended
+        ? ["It does not run here now: it runs where what it recovers is active."]
+        : []),
+      ...(check
+        ? [`Last checked at ${check.time}, which took ${measured(check.elapsedMs)}: ${check.verdict.message}`]
+        : []),
+      ...(monitor?.forcedBy ? [`${monitor.forcedBy} forces it into error; its own checks do not count.`] : []),
+      ...(monitor && monitor.failures > 0 ? [`It failed ${monitor.failures} times in a row.`] : []),
+      ...((monitor?.begun ?? 0) > 1 ? [`Its recovery was begun ${monitor!.begun} times within the last hour.`] : []),
+      ...(counts > 0
+        ? [`Recovery so far: reactivations ${monitor!.reactivations}, failovers ${monitor!.failovers}.`]
+        : []),
+    ],
+    failures,
+    reasons,
+    todo: [
+      ...problemTodo(view, ({ subject }) => subject.kind === "monitor" && subject.name === module.name),
+      ...(bad && !monitor?.forcedBy ? todoOf(failures, reasons) : []),
+    ],
+  };
+}
+
+/** Explains a failover group: where it is, why, and why each server could or could not have it. */
+function explainGroup(view: AgentView, group: ToldGroup, nowMs: number): Explanation {
+  const ofResources = failuresOf(view, group);
+  const failures = ofResources.length > 0 ? ofResources : failuresIn(group.why);
+  const reasons = reasonsAbout(view, (line) => line.group === group.name);
+  return {
+    name: group.name,
+    kind: "group",
+    is: `a failover group of ${group.resources.map(({ name }) => name).join(", ")}`,
+    state: `${whereIs(group, nowMs)}, epoch ${group.epoch}`,
+    why: [
+      `Here it is ${group.status} since ${localClock(nowMs - group.forMs)}: ${group.why.text}`,
+      ...(group.waiting === null ? [] : [`It waits: ${group.waiting.text}`]),
+      ...group.servers.map(({ name, ready, why, status, errors }) =>
+        `${name}: ${status}; ${ready ? "ready" : why?.text ?? "not ready"}` +
+        (errors === 0 ? "" : `; ${errors} recorded error${errors === 1 ? "" : "s"}`)
+      ),
+    ],
+    failures,
+    reasons,
+    todo: [
+      ...problemTodo(
+        view,
+        ({ subject, severity }) =>
+          (subject.kind === "group" ? subject.name : subject.group) === group.name &&
+          (subject.kind === "group" || severity === "critical"),
+      ),
+      ...todoOf(failures, group.carrier === null ? reasons : []),
+    ],
+  };
+}
+
+function failuresOf({ modules }: AgentView, { resources }: ToldGroup): Failed[] {
+  return resources.flatMap(({ name, failure }) => {
+    const type = modules.find((module) => module.kind === "resource" && module.name === name)?.type;
+    return failure === null ? [] : [{ of: name, ...(type === undefined ? {} : { type }), ...failure }];
+  });
+}
+
+/** Explains the fence: which servers it could stop. */
+function explainFence(view: AgentView, module: ModuleView): Explanation {
+  const targets = view.fence?.targets ?? [];
+  const failures = targets.flatMap(({ target, ready, code, symptom, message }) =>
+    code === null || ready === "normal"
+      ? []
+      : [{ of: target, type: module.type, code, ...defined({ symptom: symptom ?? undefined }), message }]
+  );
+  const reasons = reasonsAbout(view, ({ code }) => code.startsWith("fence-") || code === "fencing");
+  return {
+    name: module.name,
+    kind: "fence",
+    is: `the fence, of the type ${module.type}: ${module.description}`,
+    state: failures.length === 0 ? "ready" : "not ready",
+    why: targets.map(({ target, ready, message }) => `${target}: ${ready ?? "not looked at yet"}; ${message}`),
+    failures,
+    reasons,
+    todo: todoOf(failures, failures.length === 0 ? [] : reasons),
+  };
+}
 
 /**
  * Explains everything that has the name, because a server may have the same name as a group. Returns nothing if nothing

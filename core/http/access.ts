@@ -8,15 +8,57 @@
  *
  * @module
  */
+import { isIPv6 } from "node:net";
 import { duration } from "../base/durations.ts";
-import type { Credentials } from "../cluster/reasons/happening.ts";
+import { TokenBucket } from "../base/token_bucket.ts";
 import type { Reason } from "../cluster/reasons.ts";
+import type { Credentials } from "../cluster/reasons/happening.ts";
 import { isReadable, isThisMachine } from "../compat/open_status.ts";
-import type { Caller, Right } from "./caller.ts";
-import { authorized } from "./operator_token.ts";
+import { authorized, rightOf, type TokenHashes } from "./tokens.ts";
 import { type RefusalStatus, Refused } from "./refusal.ts";
-import { rightOf, type TokenHashes } from "./tokens.ts";
-import { BLOCK_MS, MAX_WRONG, WrongTokens } from "./wrong_tokens.ts";
+
+/** Wrong tokens that an address may send at once, and in a minute. */
+export const MAX_WRONG = 10;
+/** How long an address is blocked, in milliseconds. */
+const BLOCK_MS = 60_000;
+/** The largest number of addresses that are remembered. */
+const MAX_ADDRESSES = 1_024;
+
+/**
+ * Counts wrong tokens by the address that they come from. After too many, no token from there is looked at for a
+ * minute.
+ */
+export class WrongTokens {
+  /** The address that was wrong last is the last one. */
+  readonly #addresses = new Map<string, { allowance: TokenBucket; blockedUntilMs: number }>();
+
+  /** Returns true while no token from this address is looked at. */
+  blocks(address: string, nowMs: number): boolean {
+    return (this.#addresses.get(keyOf(address))?.blockedUntilMs ?? 0) > nowMs;
+  }
+
+  /** Counts a wrong token. Returns true when the address is blocked from now on. */
+  add(address: string, nowMs: number): boolean {
+    const key = keyOf(address);
+    const known = this.#addresses.get(key) ?? {
+      allowance: new TokenBucket(MAX_WRONG / 60, MAX_WRONG),
+      blockedUntilMs: 0,
+    };
+    this.#addresses.delete(key);
+    this.#addresses.set(key, known);
+    if (this.#addresses.size > MAX_ADDRESSES) this.#addresses.delete(this.#addresses.keys().next().value!);
+    if (known.allowance.take(nowMs)) return false;
+    known.blockedUntilMs = nowMs + BLOCK_MS;
+    return true;
+  }
+}
+
+/** One customer usually has a whole /64 of IPv6. */
+function keyOf(address: string): string {
+  if (!isIPv6(address) || address.startsWith("::ffff:")) return address;
+  const [head = ""] = address.split("::");
+  return [...head.split(":"), "0", "0", "0"].slice(0, 4).join(":");
+}
 
 /** The parts of the decision. */
 export interface AccessParts {
@@ -86,4 +128,27 @@ function caller(from: string, right: Right, token: Credentials, status: RefusalS
     ? { "Retry-After": String(BLOCK_MS / 1_000) }
     : {};
   return { from, right, token, denial: () => new Refused(status, why, { headers }) };
+}
+
+// The rights of a caller. Each route names the one that it needs.
+
+/** Nothing (health checks), reading, or reading and operations. */
+export type Right = "none" | "view" | "operate";
+
+/** The origin of a request, and what it may do. */
+export interface Caller {
+  /** The IP address from which it came. */
+  from: string;
+  right: Right;
+  /** The credentials that came with it, for the journal. */
+  token: Credentials;
+  /** Returns the answer to a request that needs a higher right. */
+  denial(): Refused;
+}
+
+const RANK: Readonly<Record<Right, number>> = { none: 0, view: 1, operate: 2 };
+
+/** Returns true when the caller has this right, or a higher one. */
+export function may({ right }: Pick<Caller, "right">, needed: Right): boolean {
+  return RANK[right] >= RANK[needed];
 }

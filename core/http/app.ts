@@ -5,16 +5,15 @@
  * @module
  */
 import { type Context, Hono } from "hono";
-import { Allowance } from "../base/token_bucket.ts";
+import * as z from "zod/mini";
 import { plainValue } from "../base/plain_text.ts";
+import { TokenBucket } from "../base/token_bucket.ts";
+import { type Caller, may } from "./access.ts";
 import { audited, authorOf } from "./audit.ts";
-import { type Caller, may } from "./caller.ts";
 import { consoleRoutes } from "./console/routes.ts";
 import { Sessions } from "./console/sessions.ts";
-import { Denials } from "./denials.ts";
 import type { EventFeed } from "./event_feed.ts";
 import { addPreviewRoutes } from "./preview_routes.ts";
-import { readBody, readTexts } from "./read_fields.ts";
 import { refusal, Refused } from "./refusal.ts";
 import { type Answers, bodyOf, type Fields, type Reply, type Route, type ValuesOf } from "./route.ts";
 import { allRoutes } from "./routes.ts";
@@ -24,7 +23,7 @@ import type { StatusSource } from "./source.ts";
 type Asked = Context<{ Bindings: Caller }>;
 
 /** The values that handlers get beside the request. */
-type Own = { routes: readonly Route[]; agent: StatusSource; version: string; events: EventFeed; looks: Allowance };
+type Own = { routes: readonly Route[]; agent: StatusSource; version: string; events: EventFeed; looks: TokenBucket };
 
 /** How often all servers read their histories for callers that only may read: in a second, and at once. */
 const LOOKS = { perSecond: 0.2, atOnce: 5 } as const;
@@ -42,7 +41,7 @@ export async function createApp(
     agent,
     version,
     events,
-    looks: new Allowance(LOOKS.perSecond, LOOKS.atOnce),
+    looks: new TokenBucket(LOOKS.perSecond, LOOKS.atOnce),
   };
   app.route("/", consoleRoutes({ ...own, sessions }));
   addPreviewRoutes(app, agent, version);
@@ -105,4 +104,76 @@ function written({ answers }: Route, { status, body }: Reply<Answers>): Response
   // Some texts come from programs, plugins and other servers.
   const sent = type === "application/json" ? JSON.stringify(plainValue(body)) : body as string | ReadableStream;
   return new Response(sent, { status, headers: { "Content-Type": type, "Cache-Control": "no-store" } });
+}
+
+// Notes operations in the journal that were refused because of their token. Strangers can send any number of them, so
+// only some get a line, and the next line says how many got none.
+
+/** Lines that refused operations get at once, and in an hour. */
+export const MAX_DENIALS = 20;
+
+/** The refused operations of one endpoint. */
+export class Denials {
+  readonly #allowance = new TokenBucket(MAX_DENIALS / 3_600, MAX_DENIALS);
+  #unrecorded = 0;
+
+  constructor(private readonly journal: Pick<StatusSource["journal"], "record">) {}
+
+  /** Notes that `caller` may not carry out `operation`. `nowMs` must never go back. */
+  recordDenial(operation: string, { from, token }: Pick<Caller, "from" | "token">, nowMs: number): void {
+    if (!this.#allowance.take(nowMs)) {
+      this.#unrecorded += 1;
+      return;
+    }
+    const unrecorded = this.#unrecorded;
+    this.#unrecorded = 0;
+    const facts = { kind: "operation-denied", operation, from, token, unrecorded } as const;
+    this.journal.record([{ code: "access", level: "warning", ...facts }]);
+  }
+}
+
+// Checks what comes with a request against the declaration of its route.
+
+/** Returns the values of the fields that `given` has as text. Throws a {@linkcode Refused}. */
+function readTexts<Some extends Fields>(
+  fields: Some,
+  given: (name: string) => string | undefined,
+): ValuesOf<Some> {
+  return read(fields, Object.fromEntries(Object.keys(fields).map((name) => [name, given(name)])));
+}
+
+/** Returns the values of the fields in a JSON object. No body is an empty object. Throws a {@linkcode Refused}. */
+function readBody<Some extends Fields>(fields: Some, bytes: ArrayBuffer): ValuesOf<Some> {
+  let body: unknown;
+  try {
+    body = bytes.byteLength === 0 ? {} : JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
+  } catch {
+    throw new Refused(400, "the body is not JSON in UTF-8");
+  }
+  if (typeof body !== "object" || body === null || Array.isArray(body)) {
+    throw new Refused(400, "the body is not a JSON object");
+  }
+  const names = Object.keys(fields);
+  const unknown = Object.keys(body).find((name) => !names.includes(name));
+  if (unknown !== undefined) {
+    throw new Refused(400, `the body has an unknown field ${JSON.stringify(unknown)}; it may have ${names.join(", ")}`);
+  }
+  return read(fields, body);
+}
+
+function read<Some extends Fields>(fields: Some, given: object): ValuesOf<Some> {
+  const values = Object.entries(fields).map(([name, schema]) => {
+    const value = Object.hasOwn(given, name) ? given[name as keyof typeof given] : undefined;
+    const result = z.safeParse(schema, value);
+    if (result.success) return [name, result.data];
+    throw new Refused(400, `${name} is ${value === undefined ? "missing" : "wrong"}: ${descriptionOf(schema)}`);
+  });
+  return Object.fromEntries(values) as ValuesOf<Some>;
+}
+
+/** Returns the description of a value, which may stand at the schema that an optional or converted one wraps. */
+function descriptionOf(schema: z.core.$ZodType): string {
+  const { innerType, in: before } = schema._zod.def as { innerType?: z.core.$ZodType; in?: z.core.$ZodType };
+  const inner = innerType ?? before;
+  return z.globalRegistry.get(schema)?.description ?? (inner === undefined ? "" : descriptionOf(inner));
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import { plainText } from "../base/plain_text.ts";
-import type { Caller } from "./caller.ts";
+import type { Caller } from "./access.ts";
 import type { StatusSource } from "./source.ts";
 
 /** Most characters of a name, or of a field in the journal, which has no room for a whole file. */

@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import type { Right } from "./caller.ts";
+import type { Right } from "./access.ts";
 import { REFUSAL } from "./refusal.ts";
 import { text } from "./schemas/reason.ts";
 import { type Answer, bodyOf, type Fields, type Route } from "./route.ts";

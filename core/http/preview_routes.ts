@@ -8,7 +8,7 @@ import type { Hono } from "hono";
 import { plainValue } from "../base/plain_text.ts";
 import { OPERATIONS } from "../compat/routes.ts";
 import { previewHealth, previewStatus } from "../compat/status.ts";
-import { type Caller, may } from "./caller.ts";
+import { type Caller, may } from "./access.ts";
 import { Refused } from "./refusal.ts";
 import type { StatusSource } from "./source.ts";
 

@@ -6,8 +6,7 @@
 import * as z from "zod/mini";
 import type { FileRefusal } from "../cluster/reasons/file.ts";
 import type { Why } from "../cluster/reasons/why.ts";
-import { explained } from "../base/explained.ts";
-import { FAULT_CODES } from "../base/fault.ts";
+import { explained, FAULT_CODES } from "../base/fault.ts";
 import { REASON, text } from "./schemas/reason.ts";
 
 /** The statuses of refusals, with the fault code of each. */

@@ -5,10 +5,10 @@
  * @module
  */
 import * as z from "zod/mini";
-import type { Allowance } from "../base/token_bucket.ts";
+import type { TokenBucket } from "../base/token_bucket.ts";
 import { EVENTS_TYPE } from "../base/http_connection.ts";
 import { MAX_REASON } from "./audit.ts";
-import type { Caller, Right } from "./caller.ts";
+import type { Caller, Right } from "./access.ts";
 import type { EventFeed } from "./event_feed.ts";
 import type { StatusSource } from "./source.ts";
 
@@ -41,7 +41,7 @@ export interface Call<Path extends Fields, Query extends Fields, Body extends Fi
   agent: StatusSource;
   events: EventFeed;
   /** How often callers that only may read can let all servers read their histories. */
-  looks: Allowance;
+  looks: TokenBucket;
   /** The version of Baton. */
   version: string;
   caller: Caller;

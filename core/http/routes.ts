@@ -2,8 +2,7 @@ import { FEATURES } from "../features/registry.ts";
 import type { Route } from "./route.ts";
 import { HEALTH } from "./routes/health.ts";
 import { OPERATION_ROUTES } from "./routes/operations.ts";
-import { OVERVIEW } from "./routes/overview.ts";
-import { READING } from "./routes/reading.ts";
+import { OVERVIEW, READING } from "./routes/reading.ts";
 
 /** Returns all routes, in the order of the OpenAPI document. */
 export async function allRoutes(): Promise<Route[]> {

@@ -4,20 +4,19 @@
  *
  * @module
  */
+import { bounded, elapsed } from "../base/deadline.ts";
 import { BindError, type Certificate, type HttpLimits, HttpServer } from "../base/http_server.ts";
+import { isLoopback } from "../base/ip_address.ts";
 import { exposed } from "../base/ownership.ts";
-import { isLoopback } from "../base/loopback.ts";
 import type { Endpoint } from "../plugin/options.ts";
 import { Access, type CallerOf } from "./access.ts";
-import { hostNames } from "./allowed_host.ts";
+import { exchange, type Exchanger, hostNames } from "./exchange.ts";
 import { createApp } from "./app.ts";
 import { Sessions } from "./console/sessions.ts";
 import { EventFeed } from "./event_feed.ts";
-import { exchange, type Exchanger } from "./exchange.ts";
 import { StatusError } from "./refusal.ts";
 import type { StatusSource } from "./source.ts";
 import { readHashes } from "./tokens.ts";
-import { watch } from "./watched.ts";
 
 /** A running status endpoint. */
 export interface StatusServer {
@@ -180,4 +179,41 @@ function reportUnusable({ agent }: StatusParts, message: string): void {
 
 function urlOf(protocol: string, { host }: Endpoint, { ports: [port] }: HttpServer): string {
   return `${protocol}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+}
+
+/** The interval between two looks, and the longest time for one, in milliseconds. */
+const LOOK_MS = 2_000;
+
+/** A file, or several, that may change while the agent runs. */
+interface Watched<Value> {
+  read(): Promise<Value>;
+  /** Gets the value when it has changed. */
+  onChange(value: Value): void | Promise<void>;
+  /** Gets a problem once. The earlier value stays in use. */
+  trouble(message: string): void;
+}
+
+/** Watches files until `signal` aborts. `latest` is the value in use. */
+export async function watch<Value>(
+  latest: Value,
+  { read, onChange, trouble }: Watched<Value>,
+  signal: AbortSignal,
+  lookMs = LOOK_MS,
+): Promise<void> {
+  let known = JSON.stringify(latest);
+  let problem = "";
+  while (await elapsed(lookMs, signal)) {
+    try {
+      const value = await bounded(signal, LOOK_MS, read);
+      const text = JSON.stringify(value);
+      if (text !== known) await onChange(value);
+      known = text;
+      problem = "";
+    } catch (error) {
+      const why = error instanceof Error ? error.message : String(error);
+      if (signal.aborted || why === problem) continue;
+      problem = why;
+      trouble(why);
+    }
+  }
 }

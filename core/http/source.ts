@@ -1,8 +1,7 @@
 import type { AgentApi } from "../agent/extension.ts";
 import type { AgentView } from "../agent/agent.ts";
 import type { Journal } from "../agent/journal.ts";
-import type { Operations } from "../agent/operations.ts";
-import type { Statuses } from "../agent/statuses.ts";
+import type { Operations, Statuses } from "../agent/operations.ts";
 import type { Layout } from "../status/layout.ts";
 
 /** The part of the agent that the endpoint needs. */

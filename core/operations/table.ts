@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import { measured } from "../base/durations.ts";
 import type { View } from "../cluster/view.ts";
 import { type Operation, operation } from "./operation.ts";
@@ -119,7 +119,7 @@ itself. To change the time, freeze the group again.`,
       reason: reason("for the journal"),
     },
     dryRun: true,
-    request: ({ group, forMs, reason }, by) => ({ op: "freeze", group, note: given({ forMs, reason }), by }),
+    request: ({ group, forMs, reason }, by) => ({ op: "freeze", group, note: defined({ forMs, reason }), by }),
     isHeard: ({ group }, view) => isFrozen(view, group),
     command: {
       help: `For maintenance. The group stays on its server whatever happens, without
@@ -229,7 +229,7 @@ first step of their recovery. The group stays as it is.`,
       reason: reason(),
     },
     dryRun: true,
-    request: ({ server, force = false, reason }, by) => ({ op: "drain", server, force, by, ...given({ reason }) }),
+    request: ({ server, force = false, reason }, by) => ({ op: "drain", server, force, by, ...defined({ reason }) }),
     isHeard: ({ server }, view) => isDrained(view, server),
     command: {
       summary: "move all groups away from a server, and keep it free",
@@ -292,7 +292,7 @@ soon as nothing more can move now.`,
       reason: reason(),
     },
     dryRun: true,
-    request: ({ monitor, forMs, reason }, by) => ({ op: "suspend", monitor, by, ...given({ forMs, reason }) }),
+    request: ({ monitor, forMs, reason }, by) => ({ op: "suspend", monitor, by, ...defined({ forMs, reason }) }),
     isHeard: ({ monitor }, view) => isSuspended(view, monitor),
     command: {
       summary: "keep a monitor from running, so that nothing recovers",

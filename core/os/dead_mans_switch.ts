@@ -21,7 +21,7 @@ import { watchPrograms } from "./programs.ts";
 import { type Session, startInSession } from "./session.ts";
 import { LINES } from "./switch_lines.ts";
 import { turnToStart } from "./spawn_pacing.ts";
-import { uptimeMs } from "./uptime.ts";
+import { uptimeMs } from "./machine_facts.ts";
 
 /** How to start a switch. */
 export interface SwitchProgram {

@@ -4,12 +4,13 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
+import { defined } from "../base/defined.ts";
 import { parseMounts } from "./linux/mount_table.ts";
 import type { MachineFacts } from "./os.ts";
 import type { Mount } from "./volumes.ts";
+import { kernel32 } from "./windows/win32/kernel32.ts";
 
 /** The file with the id of an EC2 instance; Nitro instances only, readable by everybody. */
 const ASSET_TAG = "sys/class/dmi/id/board_asset_tag";
@@ -33,7 +34,7 @@ export function machineFacts(dir: string, root = "/"): MachineFacts {
   const installation = first(root, INSTALLATIONS, (text) => /^[0-9a-f]{32}$/i.test(text));
   const volumes = volumesUnder(dir, root);
   return {
-    ...given({ instance }),
+    ...defined({ instance }),
     ...(uuid === undefined ? {} : { uuid: fingerprint(uuid) }),
     ...(installation === undefined ? {} : { installation: fingerprint(installation) }),
     ...(volumes.length === 0 ? {} : { volumes: volumes.map(fingerprint) }),
@@ -119,5 +120,17 @@ function names(path: string): string[] {
     return [...Deno.readDirSync(path)].map(({ name }) => name);
   } catch {
     return [];
+  }
+}
+
+// The clock of this boot, which all processes of a machine share. It goes on while the machine is suspended.
+
+/** Returns the time since the boot in milliseconds, to some hundredths of a second; NaN if the system does not tell. */
+export function uptimeMs(): number {
+  if (Deno.build.os === "windows") return Number(kernel32().GetTickCount64());
+  try {
+    return Number.parseFloat(Deno.readTextFileSync("/proc/uptime")) * 1_000;
+  } catch {
+    return NaN;
   }
 }

@@ -14,10 +14,9 @@
  * @module
  */
 import { join } from "node:path";
-import { pause } from "../base/pause.ts";
+import { pause } from "../base/deadline.ts";
 import { sharedRead } from "../base/shared_read.ts";
-import { cgroupOf, inCgroup, logins, removeEmptyCgroups } from "./linux/cgroups.ts";
-import type { Cgroups } from "./linux/cgroup_control.ts";
+import { cgroupOf, type Cgroups, inCgroup, logins, removeEmptyCgroups } from "./linux/cgroups.ts";
 import { SWITCH_NAME } from "./switch_lines.ts";
 import { inJob, killJob } from "./windows/jobs.ts";
 

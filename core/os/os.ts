@@ -7,7 +7,7 @@
  *
  * @module
  */
-import type { Cgroups } from "./linux/cgroup_control.ts";
+import type { Cgroups } from "./linux/cgroups.ts";
 import type { ExecResult } from "./exec_result.ts";
 import type { Nic } from "./machine_state.ts";
 import type { ServiceControl } from "./service_control.ts";

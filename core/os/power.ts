@@ -5,7 +5,7 @@
  * @module
  */
 import { measured } from "../base/durations.ts";
-import { pause } from "../base/pause.ts";
+import { pause } from "../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 
 /** One way to end the machine. */

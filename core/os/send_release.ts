@@ -6,7 +6,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { pause } from "../base/pause.ts";
+import { pause } from "../base/deadline.ts";
 import type { CommandLine } from "./exec.ts";
 import { marked } from "./marked_processes.ts";
 import { RELEASE_MS } from "./switch_lines.ts";

@@ -14,7 +14,7 @@
  * @module
  */
 import { existsSync } from "node:fs";
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import { entering } from "./linux/cgroups.ts";
 import type { ExecResult } from "./exec_result.ts";
 import { killTree } from "./kill_tree.ts";
@@ -52,10 +52,10 @@ export function startInSession(command: readonly [string, ...string[]], options:
   let child: Deno.ChildProcess;
   // `nice` would take such a name for an option.
   if (tools === null || program.startsWith("-")) {
-    child = new Deno.Command(program, { ...common, ...given({ cwd }), args, detached: true }).spawn();
+    child = new Deno.Command(program, { ...common, ...defined({ cwd }), args, detached: true }).spawn();
   } else {
     // Only the root folder can't hang.
-    const [own, enter] = cwd === undefined || cwd === "/" ? [given({ cwd }), []] : [{}, [tools.env, "-C", cwd]];
+    const [own, enter] = cwd === undefined || cwd === "/" ? [defined({ cwd }), []] : [{}, [tools.env, "-C", cwd]];
     const lower = [tools.nice, "-n", String(urgent ? 0 : niceToOrdinary())];
     const born = cgroup === undefined ? [] : entering(cgroup, options.env);
     const words = [...enter, ...born, ...lower, ...command];

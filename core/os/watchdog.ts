@@ -9,7 +9,7 @@
  */
 import { basename, join } from "node:path";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { checked } from "./checked.ts";
+import { checked } from "./exec.ts";
 
 /** The places of devices and of their attributes. */
 export interface WatchdogPlaces {

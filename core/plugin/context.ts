@@ -1,12 +1,12 @@
-import { given } from "../base/defined.ts";
 import type { Ec2 } from "../aws/ec2.ts";
 import type { Imds } from "../aws/imds.ts";
 import type { AwsWay } from "../aws/proxy_settings.ts";
+import { defined } from "../base/defined.ts";
+import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { Os } from "../os/os.ts";
 import type { ActivateContext, DeactivateContext, FenceContext, PluginContext, PluginLog } from "./contract.ts";
-import { resolveDns } from "./dns.ts";
 import { filesOf } from "./files.ts";
-import type { PluginMemory, PluginState } from "./helpers.ts";
+import type { DnsRecordType, PluginMemory, PluginState } from "./helpers.ts";
 import { requestHttp } from "./http.ts";
 import { fileState, memoryState } from "./state.ts";
 import { tcpConnect } from "./tcp.ts";
@@ -46,14 +46,19 @@ export function createContext<Options = Record<string, unknown>>(parts: ContextP
     options: parts.options,
     name: parts.name,
     server: parts.server,
-    ...given({ group: parts.group, servers: parts.servers }),
+    ...defined({ group: parts.group, servers: parts.servers }),
     signal,
     log: parts.log,
     os,
     ec2: parts.ec2,
     imds: parts.imds,
-    ...given({ way: parts.way, leaseRemainingMs: parts.leaseRemainingMs, folder: parts.folder, mirror: parts.mirror }),
-    ...given({ deactivation: parts.deactivation }),
+    ...defined({
+      way: parts.way,
+      leaseRemainingMs: parts.leaseRemainingMs,
+      folder: parts.folder,
+      mirror: parts.mirror,
+    }),
+    ...defined({ deactivation: parts.deactivation }),
     state: parts.state ?? (parts.folder === undefined ? memoryState() : fileState(parts.folder, parts.name)),
     memory: parts.memory ?? new Map(),
     http: {
@@ -67,7 +72,7 @@ export function createContext<Options = Record<string, unknown>>(parts: ContextP
     tcp: { connect: (host, port, options) => tcpConnect(host, port, both(signal, options.signal)) },
     exec: (command, options = {}) =>
       os.exec(command, {
-        ...given({ env: options.env, stdin: options.stdin }),
+        ...defined({ env: options.env, stdin: options.stdin }),
         signal: both(signal, options.signal),
       }),
   };
@@ -81,7 +86,7 @@ export function activateContext<Options>(
   lostServer?: string,
   discards?: readonly string[],
 ): ActivateContext<Options> {
-  return { ...context, reason, epoch, ...given({ lostServer, discards }) };
+  return { ...context, reason, epoch, ...defined({ lostServer, discards }) };
 }
 
 /** Adds what a deactivation needs. */
@@ -103,4 +108,49 @@ export function fenceContext<Options>(
 
 function both(signal: AbortSignal, other?: AbortSignal): AbortSignal {
   return other === undefined || other === signal ? signal : AbortSignal.any([signal, other]);
+}
+
+/** Asks the name service. Throws the reason of `signal` when that aborts for another reason than a deadline. */
+async function resolveDns(
+  name: string,
+  type: DnsRecordType,
+  server: string | undefined,
+  signal: AbortSignal,
+): Promise<string[]> {
+  signal.throwIfAborted();
+  const [ipAddr = "", port = "53"] = server === undefined ? [] : splitPort(server);
+  const options = { signal, ...(server === undefined ? {} : { nameServer: { ipAddr, port: Number(port) } }) };
+  try {
+    // The runtime has a type for each kind of record; all of them can be written as text.
+    const records = await Deno.resolveDns(name, type as "A", options) as unknown[];
+    return records.map((record) => asText(record, type)).sort();
+  } catch (error) {
+    if (signal.aborted) throw signal.reason;
+    if (error instanceof Deno.errors.NotFound) return [];
+    const said = error instanceof Error ? error.message : String(error);
+    const code = error instanceof Deno.errors.TimedOut ? FAULT_CODES.timeout : FAULT_CODES.requestFailed;
+    throw new Fault(code, `${name} could not be resolved: ${said}`, {
+      symptom: code === FAULT_CODES.timeout ? "silent" : "unreachable",
+      uncertain: true,
+      remedy: "check the name servers of this server",
+      cause: error,
+    });
+  }
+}
+
+function asText(record: unknown, type: DnsRecordType): string {
+  if (typeof record === "string") return record;
+  if (type === "TXT") return (record as string[]).join("");
+  if (type === "MX") {
+    const { preference, exchange } = record as Deno.MxRecord;
+    return `${preference} ${exchange}`;
+  }
+  const { priority, weight, port, target } = record as Deno.SrvRecord;
+  return `${priority} ${weight} ${port} ${target}`;
+}
+
+/** Splits `10.0.0.2`, `10.0.0.2:5353`, `fd00::2` or `[fd00::2]:5353` into address and port. */
+function splitPort(server: string): string[] {
+  const match = /^\[(.+)\]:(\d+)$/.exec(server) ?? /^([^:]+):(\d+)$/.exec(server);
+  return match === null ? [server] : [match[1]!, match[2]!];
 }

@@ -1,4 +1,4 @@
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { FileFacts, FilesHelper } from "./helpers.ts";
 import { rename } from "../base/held_files.ts";
@@ -28,7 +28,7 @@ export async function replaceFile(path: string, text: string, signal?: AbortSign
     // A drop-in may not call Windows. It writes only into the state folder, whose rights its files inherit.
     const restricts = Deno.build.os === "windows" && Deno.permissions.querySync({ name: "ffi" }).state === "granted";
     if (restricts) await writePrivate(beside, text, { synced: false });
-    else await Deno.writeTextFile(beside, text, { mode: 0o600, ...given({ signal }) });
+    else await Deno.writeTextFile(beside, text, { mode: 0o600, ...defined({ signal }) });
     await rename(beside, path, signal);
   } catch (error) {
     await Deno.remove(beside).catch(() => {});

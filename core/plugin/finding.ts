@@ -4,10 +4,9 @@
  * @module
  */
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import type { Symptom } from "../base/symptom.ts";
-import { unknownVerdict } from "./fault_verdict.ts";
-import type { Verdict } from "./verdict.ts";
+import { unknownVerdict, type Verdict } from "./verdict.ts";
 
 /** `error`: whatever depends on it will fail. `unknown`: the preflight could not find out. */
 export type FindingStatus = "ok" | "warning" | "error" | "unknown";
@@ -49,7 +48,7 @@ export function broken(
   remedy: string,
   symptom?: Symptom,
 ): Finding {
-  return { status: "error", code, ...given({ symptom }), subject, message, remedy };
+  return { status: "error", code, ...defined({ symptom }), subject, message, remedy };
 }
 
 /** Returns the finding for a thing that works now, but may cause trouble later. */
@@ -60,7 +59,7 @@ export function doubtful(
   remedy: string,
   symptom?: Symptom,
 ): Finding {
-  return { status: "warning", code, ...given({ symptom }), subject, message, remedy };
+  return { status: "warning", code, ...defined({ symptom }), subject, message, remedy };
 }
 
 /** Returns the finding for a thing that could not be checked. */
@@ -71,7 +70,7 @@ export function unclear(
   remedy = "",
   symptom?: Symptom,
 ): Finding {
-  return { status: "unknown", code, ...given({ symptom }), subject, message, remedy };
+  return { status: "unknown", code, ...defined({ symptom }), subject, message, remedy };
 }
 
 /**
@@ -82,7 +81,7 @@ export function findingOfThrown(subject: string, thrown: unknown, denied = false
   if (thrown instanceof Fault) {
     const { code, symptom, message, remedy, uncertain } = thrown;
     const status = uncertain && !denied ? "unknown" : "error";
-    return { status, code, ...given({ symptom }), subject, message, remedy };
+    return { status, code, ...defined({ symptom }), subject, message, remedy };
   }
   return findingOfVerdict(subject, unknownVerdict(thrown));
 }
@@ -90,5 +89,5 @@ export function findingOfThrown(subject: string, thrown: unknown, denied = false
 /** Returns the finding for a verdict. Its message already contains the remedy, if there is one. */
 export function findingOfVerdict(subject: string, { status, code, symptom, message }: Verdict): Finding {
   if (status === "normal") return fine(subject, message);
-  return { status, code: code ?? FAULT_CODES.internal, ...given({ symptom }), subject, message, remedy: "" };
+  return { status, code: code ?? FAULT_CODES.internal, ...defined({ symptom }), subject, message, remedy: "" };
 }

@@ -6,7 +6,6 @@
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { stripVTControlCharacters } from "node:util";
-import { PluginError } from "./plugin_error.ts";
 import { importsTypeScript } from "./strip_types.ts";
 import { importStripped } from "./stripped_copy.ts";
 
@@ -101,4 +100,22 @@ function placeIn(text: string, href: string): { line: number; column: number } |
     if (match !== null) return { line: Number(match[1]), column: Number(match[2]) };
   }
   return undefined;
+}
+
+/**
+ * A type that can't be used. The message is one sentence for the operator: what is wrong, where, and what would be
+ * right.
+ */
+export class PluginError extends Error {
+  override name = "PluginError";
+  constructor(
+    /** The name of the type in `cluster.yaml`. */
+    readonly type: string,
+    message: string,
+    /** The place in the file of a drop-in; lines and columns count from 1. */
+    readonly place: { file?: string; line?: number; column?: number } = {},
+    options?: ErrorOptions,
+  ) {
+    super(message, options);
+  }
 }

@@ -5,9 +5,8 @@
  */
 import { basename, join } from "node:path";
 import type { FencePlugin, MonitorPlugin, Plugin, PluginKind, QuorumPlugin, ResourcePlugin } from "./contract.ts";
-import { dropInFiles, importDropIn } from "./loader.ts";
+import { dropInFiles, importDropIn, PluginError } from "./loader.ts";
 import { nearest } from "../base/nearest.ts";
-import { PluginError } from "./plugin_error.ts";
 import { DEFAULT_SETTINGS, type PluginSettings } from "./settings.ts";
 import { checkShape } from "./shape.ts";
 

@@ -1,6 +1,6 @@
 import type { PluginKind } from "./contract.ts";
 import type { OptionSpec } from "./options.ts";
-import { PluginError } from "./plugin_error.ts";
+import { PluginError } from "./loader.ts";
 
 const KINDS: readonly PluginKind[] = ["resource", "monitor", "quorum", "fence"];
 

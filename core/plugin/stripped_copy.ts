@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../base/defined.ts";
+import { defined } from "../base/defined.ts";
 import { dirname, join, parse, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { stripTypes } from "./strip_types.ts";
@@ -38,7 +38,7 @@ export async function importStripped(url: URL, scratch?: string): Promise<Record
   if (![...files.keys()].some((path) => TYPESCRIPT.test(path))) return await import(url.href);
   const folder = await Deno.makeTempDir({
     prefix: "baton-dropin-",
-    ...given({ dir: scratch }),
+    ...defined({ dir: scratch }),
   });
   const copies = new Map<string, Copied>();
   try {

@@ -1,5 +1,5 @@
 /** Finds the servers whose votes are missing, and why. */
-import type { Away } from "./problem.ts";
+import { type Away, type Problem, problem } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 
 /** If the last packet is not older than this, packets still arrive. In milliseconds. */
@@ -21,4 +21,18 @@ export function awayServer({ view, paths = [] }: Seen, name: string): Away | nul
 /** Returns all servers that are not online. */
 export function awayServers(seen: Seen): Away[] {
   return seen.view.servers.flatMap(({ name }) => awayServer(seen, name) ?? []);
+}
+
+// Finds the requests that operators left in force: drained servers and suspended monitors.
+
+/** Returns the drains and suspensions, so that nobody forgets them. */
+export function maintenanceProblems({ view: { servers, monitors } }: Seen): Problem[] {
+  return [
+    ...servers.flatMap(({ name, drained }) =>
+      drained ? [problem("server-drained", { kind: "server", name }, drained)] : []
+    ),
+    ...monitors.flatMap(({ name, group, suspended }) =>
+      suspended ? [problem("monitor-suspended", { kind: "monitor", name, ...(group ? { group } : {}) }, suspended)] : []
+    ),
+  ];
 }

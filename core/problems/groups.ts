@@ -1,6 +1,6 @@
 /** Problems of groups: down, carried twice, something left over, no reserve. */
 import { type GroupView, witnessedCarrier } from "../cluster/view.ts";
-import { frozenProblems, mayRunUnheard } from "./frozen.ts";
+import { awayServer } from "./away.ts";
 import { outageOf } from "./outage.ts";
 import { authorOf } from "./place.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
@@ -71,4 +71,26 @@ function resourceProblems({ view: { me } }: Seen, { name, status, resources }: G
       resource.optional ? { severity: "warning" } : {},
     )
   );
+}
+
+// Problems of frozen groups.
+
+/**
+ * Returns what is to be said of a freeze. It is only a notice as long as everything is as somebody wants it, the agent
+ * is there, and the freeze does not last longer than it should.
+ */
+function frozenProblems(seen: Seen, group: GroupView): Problem[] {
+  const { name, frozen, intent } = group;
+  if (frozen === undefined) return [];
+  const { server, confirmed, ending, missing, leftMs } = frozen;
+  const away = server === null ? null : awayServer(seen, server);
+  const facts = { ...frozen, by: authorOf(group), reason: intent.frozen?.reason ?? null, away };
+  const calm = confirmed && !ending && missing.length === 0 && away === null && (leftMs ?? 1) > 0;
+  return [problem("group-frozen", { kind: "group", name }, facts, calm ? { severity: "notice" } : {})];
+}
+
+/** Returns whether the group may run although nobody hears its server. */
+function mayRunUnheard(seen: Seen, { frozen }: GroupView): boolean {
+  const server = frozen?.server ?? null;
+  return server !== null && awayServer(seen, server) !== null;
 }

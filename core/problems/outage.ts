@@ -4,12 +4,13 @@
  *
  * @module
  */
-import type { GroupView } from "../cluster/view.ts";
+import { lacksData } from "../cluster/copies/copy_fitness.ts";
 import { mayBeActive } from "../cluster/groups/status.ts";
+import type { Condition } from "../cluster/reasons/why.ts";
+import type { GroupView } from "../cluster/view.ts";
 import { awayServers } from "./away.ts";
-import { discardsOf } from "./discard.ts";
 import { authorOf } from "./place.ts";
-import type { Outage } from "./problem.ts";
+import type { Discard, Outage, Unready } from "./problem.ts";
 import { unreadyServers } from "./reserve.ts";
 import type { Seen } from "./seen.ts";
 import { missingVotes, unheardOf } from "./votes.ts";
@@ -63,4 +64,34 @@ export function outageOf(seen: Seen, group: GroupView): Outage {
     if (other === name) return true;
     return groups.find((one) => one.name === other)?.servers.some(({ status }) => status === "online") ?? true;
   }
+}
+
+// The way out of an outage in which every copy of mirrored data lacks something, or may lack something: an operator
+// gives up what only one server has.
+
+/**
+ * Returns what an operator could give up: one choice if one copy is clearly the best that is left, several if somebody
+ * has to compare them, and none if data is not the reason.
+ */
+export function discardsOf(servers: readonly Unready[]): Discard[] {
+  const present = servers.flatMap(({ server, is, away }) => away === null && is !== null ? [{ server, is }] : []);
+  // A server that waits for something else may have all data.
+  if (!present.every(({ is }) => lacksData(is))) return [];
+  const copies = present.map(({ server, is }) => ({ keeps: server, loss: lossOf(is) })).filter(({ loss }) =>
+    loss < Infinity
+  );
+  const least = Math.min(...copies.map(({ loss }) => loss));
+  return copies.filter(({ loss }) => loss === least).flatMap(({ keeps }) =>
+    servers.filter(({ server }) => server !== keeps).map(({ server }) => ({ keeps, gives: server }))
+  );
+}
+
+/**
+ * Returns how much a copy lacks, as a rank: 0 perhaps nothing, 1 perhaps the latest writes. A volume with another name
+ * may be older or later than an old copy. Half a copy is no data, and can't be kept.
+ */
+function lossOf(is: Condition): number {
+  if (is.kind === "copy-behind") return 1;
+  if (is.kind !== "copy") return 0;
+  return is.state === "outdated" ? 1 : Infinity;
 }

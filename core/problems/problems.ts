@@ -4,16 +4,13 @@
  *
  * @module
  */
-import { fenceProblems } from "./fence.ts";
+import { fenceProblems, instanceProblems, ownProblems, serverProblems } from "./servers.ts";
 import { fileProblems } from "./files.ts";
 import { groupProblems } from "./groups.ts";
-import { instanceProblems } from "./instances.ts";
-import { maintenanceProblems } from "./maintenance.ts";
+import { maintenanceProblems } from "./away.ts";
 import { monitorProblems } from "./monitors.ts";
-import { ownProblems } from "./own.ts";
 import { type Problem, PROBLEM_KINDS, type Severity } from "./problem.ts";
 import type { Seen } from "./seen.ts";
-import { serverProblems } from "./servers.ts";
 import { troubleProblems } from "./troubles.ts";
 import { voteProblems } from "./votes.ts";
 

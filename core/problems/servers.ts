@@ -63,3 +63,71 @@ function isLate({ kind }: Condition): boolean {
 function isDisk({ kind }: Condition): boolean {
   return kind === "disk-waits" || kind === "disk-took";
 }
+
+// Problems of the fence: servers that it could not stop, or has failed to stop.
+
+/** Returns the problems of the fence. */
+export function fenceProblems({ view, fence }: Seen): Problem[] {
+  const off = new Set((view.fence?.targets ?? []).filter(({ stopped }) => stopped).map(({ server }) => server));
+  const subject = (name: string): Subject => ({ kind: "server", name });
+  return [
+    ...(view.fence?.targets ?? []).filter(({ stopped, said }) => !stopped && said !== "").map(({ server, said }) =>
+      problem("fence-failed", subject(server), { said })
+    ),
+    ...(fence?.targets ?? []).flatMap(({ target, ready, code, message }) => {
+      if (ready === null || ready === "normal" || off.has(target)) return [];
+      const found = code === null ? { message } : { code, message };
+      return [problem("fence-unready", subject(target), { fence: fence!.type, status: ready, found })];
+    }),
+  ];
+}
+
+// Problems that EC2 reports of the instances of the other servers.
+
+/** Returns the problems of the instances. */
+export function instanceProblems({ view, instances }: Seen): Problem[] {
+  if (!instances) return [];
+  const { failure, servers } = instances;
+  if (failure) return [problem("instances-unknown", { kind: "server", name: view.me }, { failure })];
+  return servers.flatMap(({ server, id, state, impaired, events }) => {
+    const subject: Subject = { kind: "server", name: server };
+    const seen = view.servers.find(({ name }) => name === server);
+    // A heartbeat is newer than any read of EC2.
+    const isOff = state !== "running" && state !== "pending" && seen?.status !== "online";
+    if (isOff) return [problem("instance-off", subject, { id, state }, seen?.left ? { severity: "notice" } : {})];
+    return [
+      ...impaired.length > 0 ? [problem("instance-impaired", subject, { id, impaired })] : [],
+      ...events.length > 0 ? [problem("instance-event", subject, { id, events })] : [],
+    ];
+  });
+}
+
+// Problems of the viewing server itself: its disk, its state folder, its files and drop-ins, and what it may not do.
+
+/** Most withheld actions that are named. */
+const LATEST = 5;
+
+/** Returns the problems of the viewing server. */
+export function ownProblems(seen: Seen): Problem[] {
+  const { view: { me, leaving, disk }, stateFolder, history, dropIns = [], noPower } = seen;
+  const subject: Subject = { kind: "server", name: me };
+  const withheld = noPower?.withheld ?? [];
+  return [
+    ...(leaving ? [problem("leaving", subject, {})] : []),
+    ...(stateFolder ? [problem("state-folder", subject, { message: stateFolder })] : []),
+    ...(disk.slow ? [problem("disk-slow", subject, { is: disk.slow })] : lateProblems(seen, subject)),
+    ...(noPower ? [problem("no-power", subject, {})] : []),
+    ...(withheld.length > 0
+      ? [
+        problem("power-withheld", subject, {
+          count: withheld.length,
+          latest: withheld.slice(-LATEST).map(({ text }) => text),
+        }),
+      ]
+      : []),
+    ...(history ? [problem("history-waits", subject, { problem: history })] : []),
+    ...dropIns.flatMap(({ type, outdated }) =>
+      outdated === null ? [] : [problem("drop-in-outdated", { kind: "drop-in", name: type }, { why: outdated })]
+    ),
+  ];
+}

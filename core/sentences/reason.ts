@@ -3,21 +3,124 @@
  *
  * @module
  */
+import { duration, exactly, measured } from "../base/durations.ts";
 import type { Reason } from "../cluster/reasons.ts";
+import type { DrillHappenings, DrillHow, DrillResult } from "../cluster/reasons/drill.ts";
+import type { Credentials, Happenings, HistoryTrouble, Refusals } from "../cluster/reasons/happening.ts";
 import type { Said } from "../cluster/reasons/kinds.ts";
-import type { Happenings, HistoryTrouble, Refusals } from "../cluster/reasons/happening.ts";
+import type { NotifyHappenings } from "../cluster/reasons/notify.ts";
 import type { OperatorWording } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
-import { ACCESS_SENTENCES } from "./access.ts";
-import { COPY_SENTENCES } from "./copies.ts";
-import { DRILL_SENTENCES } from "./drill.ts";
-import { DROP_IN_SENTENCES } from "./drop_ins.ts";
 import { fileWaitText, startFailureText, takenUpText } from "./file.ts";
-import { NOTIFY_SENTENCES } from "./notify.ts";
+import { SERVICE_SENTENCES } from "./service.ts";
 import { SWITCH_SENTENCES } from "./switch.ts";
 import { carriersText, clause, comingText, predicate, STEPS, stepText, voters } from "./why.ts";
-import { duration, measured } from "../base/durations.ts";
 import { capital, list, quoted, sentence, worded, type Wording } from "./words.ts";
+
+/** The sentences about receivers of notifications. */
+const NOTIFY_SENTENCES: Wording<NotifyHappenings> = {
+  ...SERVICE_SENTENCES,
+  "receiver-fails": ({ receiver, message }) =>
+    `A notification has not reached ${receiver}, and Baton goes on trying. ${message}`,
+  "receiver-works": ({ receiver }) => `Notifications reach ${receiver} again.`,
+  "notifications-forgotten": ({ path, message }) =>
+    `${path} can't be used, so notifications that the agent before had not sent yet are lost. ${message}`,
+};
+
+type Kinds = "drop-in-killed" | "drop-ins-killed" | "drop-in-apart" | "drop-in-renewed" | "drop-in-outdated";
+
+/** The sentences about the processes of drop-ins. */
+const DROP_IN_SENTENCES: Wording<Pick<Happenings, Kinds>> = {
+  "drop-in-killed": ({ dropIn, message }) => sentence(`The process of the drop-in ${dropIn} was killed: ${message}`),
+  "drop-ins-killed": ({ count, suspects, message }) =>
+    `The process of ${count} drop-ins was killed: ${message}. The cause is one of ${
+      few(suspects)
+    }, which get separate ` +
+    "processes now.",
+  "drop-in-apart": ({ dropIn, message }) => sentence(`The drop-in ${dropIn} now has a process of its own: ${message}`),
+  "drop-in-renewed": ({ dropIn }) => `The new version of the drop-in ${dropIn} is in use now.`,
+  "drop-in-outdated": ({ dropIn, message }) =>
+    sentence(`The new version of the drop-in ${dropIn} can't be used, and the old one stays in use: ${message}`),
+};
+
+function few(names: readonly string[]): string {
+  return names.length <= 4 ? names.join(", ") : `${names.slice(0, 3).join(", ")} and ${names.length - 3} more`;
+}
+
+/** The effect of a drill on `carrier`, as the end of a sentence. */
+const DEEDS: Readonly<Record<DrillHow, (carrier: string, forMs: number | null) => string>> = {
+  move: (carrier) => `it moves away from ${carrier}`,
+  agent: (carrier) => `the agent on ${carrier} is killed`,
+  isolation: (carrier, forMs) => `${carrier} is isolated for ${measured(forMs ?? 0)}`,
+  power: (carrier) => `the fence stops ${carrier}`,
+};
+
+/** The sentences about drills. */
+const DRILL_SENTENCES: Wording<DrillHappenings> = {
+  "drill": ({ group, by, how, carrier, forMs }) => `${by} begins a drill of ${group}: ${DEEDS[how](carrier, forMs)}.`,
+  "drill-ended": (result) => {
+    const { group, by, outageMs, promisedMs, limitMs } = result;
+    const passed = outageMs !== null && outageMs <= limitMs;
+    const limit = limitMs < promisedMs ? "--max-outage allowed" : "baton check promises";
+    return `The drill of ${group} by ${by} has ${passed ? "" : "not "}passed: ${outageText(result)}, and ${limit} an ` +
+      `outage of at most ${duration(limitMs)}.`;
+  },
+  "isolation-ended": ({ me }) => `${me} is not isolated any more.`,
+};
+
+function outageText({ probed, outageMs }: DrillResult): string {
+  if (outageMs === null) {
+    return probed ? "the probe was still not served" : "it is not known for how long clients were without it";
+  }
+  if (outageMs <= 0) return `${probed ? "the probe was" : "clients were"} served all the time`;
+  return probed
+    ? `the probe was not served for ${exactly(outageMs)}`
+    : `clients were without it for ${exactly(outageMs)}`;
+}
+
+/** The sentences about mirrored data. */
+const COPY_SENTENCES: Wording<
+  Pick<Happenings, "data-current" | "goes-on-without">
+> = {
+  "data-current": ({ group, current }) =>
+    current.length === 1
+      ? `Only the copy of ${current[0]} has all data of ${group} from now on.`
+      : `The copies of ${list(current)} have all data of ${group}.`,
+  "goes-on-without": ({ group, without, votes }) =>
+    `${group} goes on writing without the copy of ${list(without)}, and ${list(voters(votes))} ${
+      votes.length === 1 ? "remembers" : "remember"
+    } that it is older.`,
+};
+
+const TOKENS: Readonly<Record<Credentials, string>> = {
+  own: "the token of this server",
+  view: "the token `view`",
+  operate: "the token `operate`",
+  none: "no token",
+  wrong: "a wrong token",
+  blocked: "a token that was not looked at",
+};
+
+/** The sentences about requests to the API. */
+const ACCESS_SENTENCES: Wording<
+  Pick<Happenings, "operation" | "operation-denied" | "tokens-refused" | "access-unusable">
+> = {
+  "operation": ({ operation, by, from, token, asked, refused }) => {
+    const fields = Object.entries(asked).map(([name, value]) => `${name} ${value}`);
+    const what = `${by} at ${from} has requested the operation ${operation}${
+      fields.length > 0 ? ` (${fields.join(", ")})` : ""
+    }${token === undefined ? "" : ` with ${TOKENS[token]}`}`;
+    return refused === null ? `${what}.` : sentence(`${what}, which was refused: ${refused}`);
+  },
+  "operation-denied": ({ operation, from, token, unrecorded }) =>
+    `Somebody at ${from} has requested the operation ${operation} with ${TOKENS[token]}, which was refused.` +
+    (unrecorded === 0 ? "" : ` ${unrecorded} refused requests before it are not in the journal.`),
+  "tokens-refused": ({ from, count, forMs }) =>
+    `More than ${count} wrong tokens have come from ${from} within a minute. Its requests with a token are refused for ` +
+    `${duration(forMs)}.`,
+  "access-unusable": ({ message }) =>
+    sentence(`The API goes on with the tokens and the certificate that it has: ${message}`),
+};
 
 const REFUSALS: Wording<Refusals> = {
   "other-version": () => "it is not of this version of Baton",

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Said } from "../cluster/reasons/kinds.ts";
-import { numbered } from "../cluster/numbered.ts";
+import { numbered } from "../cluster/numbers.ts";
 
 /** A map of kinds to functions that make a text of their facts. */
 export type Wording<Kinds> = { readonly [Kind in keyof Kinds]: (facts: Kinds[Kind]) => string };

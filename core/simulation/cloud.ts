@@ -6,7 +6,7 @@
  */
 import type { MonitorSpec } from "../cluster/spec.ts";
 import type { Random } from "./random.ts";
-import { Reach } from "./reach.ts";
+import { Reach } from "./network.ts";
 import type { Scene, Server } from "./scene.ts";
 
 /** The fate of requests. The shares exclude each other, in this order. */

@@ -5,7 +5,7 @@ export const SIGHTS = ["seen", "no-member", "no-cgroup", "client", "escaped", "l
 export type Sight = typeof SIGHTS[number];
 
 /** The duration of the work on resources, and how often it fails. Both are drawn for each order. */
-export interface Manners {
+export interface Conditions {
   activateMs: [number, number];
   activateFails: number;
   deactivateMs: [number, number];
@@ -28,7 +28,7 @@ export interface Manners {
 }
 
 /** Nothing fails, and everything is fast. */
-export const CALM: Manners = {
+export const CALM: Conditions = {
   activateMs: [1, 20],
   activateFails: 0,
   deactivateMs: [1, 20],

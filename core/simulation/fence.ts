@@ -6,7 +6,7 @@
  */
 import type { Command } from "../cluster/events.ts";
 import type { Random } from "./random.ts";
-import { Reach } from "./reach.ts";
+import { Reach } from "./network.ts";
 import type { Scene, Server } from "./scene.ts";
 
 /** The fate of fence requests. */

@@ -5,7 +5,7 @@
  */
 import type { Cause, Output } from "../cluster/events.ts";
 import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
-import type { Glance } from "../cluster/queries.ts";
+import type { Queries } from "../cluster/queries.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import { FIRST_VERSION, versionOf } from "../cluster/votes/durable.ts";
 import { Violation } from "./trace.ts";
@@ -103,7 +103,7 @@ export class Invariants {
     times.set(group, machine.clockMs);
     // A group that only waits for its monitors starts nothing more.
     const statusOf = (name: string) =>
-      machine.engine?.glance.inGrace(name) ? "online" : machine.engine?.glance.status(name) ?? "offline";
+      machine.engine?.queries.inGrace(name) ? "online" : machine.engine?.queries.status(name) ?? "offline";
     const rising = [...times].filter(([name, ms]) =>
       statusOf(name) === "online-pending" && machine.clockMs - ms < machine.spec.timing.detectionMs
     );
@@ -119,14 +119,14 @@ export class Invariants {
    * drained server may start what it had last, as far as it has heard.
    */
   said(machine: Server, reasons: readonly Reason[]): void {
-    if (machine.engine?.glance.drained(machine.as)) this.#listen(machine, machine.engine.glance);
+    if (machine.engine?.queries.drained(machine.as)) this.#listen(machine, machine.engine.queries);
     for (const reason of reasons) {
       if (reason.kind === "won") this.#won.set(reason.group, machine.name);
       else if (reason.kind === "version-raised") this.#asked = true;
       else if (reason.kind === "online") this.#online.set(reason.group, machine.name);
-      else if (reason.kind === "recovery" && machine.engine?.glance.suspended(reason.monitor)) {
+      else if (reason.kind === "recovery" && machine.engine?.queries.suspended(reason.monitor)) {
         this.#break(`${reason.monitor} is suspended, and recovers on ${machine.name}`);
-      } else if (reason.kind === "claim" && machine.engine?.glance.drained(machine.as)) {
+      } else if (reason.kind === "claim" && machine.engine?.queries.drained(machine.as)) {
         const last = [this.#won.get(reason.group), this.#online.get(reason.group)];
         if (last.includes(undefined) || last.includes(machine.name)) continue;
         if (!this.#heard.get(machine.name)?.has(reason.group)) continue;
@@ -178,11 +178,11 @@ export class Invariants {
   }
 
   /** Notes which groups are online on other servers, as far as the drained `machine` knows. */
-  #listen({ name, as, spec: { groups } }: Server, glance: Glance): void {
+  #listen({ name, as, spec: { groups } }: Server, queries: Queries): void {
     const heard = this.#heard.get(name) ?? new Set();
     this.#heard.set(name, heard);
     for (const group of groups) {
-      const on = glance.online(group.name);
+      const on = queries.online(group.name);
       if (on === as) heard.delete(group.name);
       else if (on !== undefined) heard.add(group.name);
     }
@@ -191,7 +191,7 @@ export class Invariants {
   #thaws(machine: Server, group: string): void {
     const { engine, name } = machine;
     if (machine.active(group) && !machine.guarded(group)) this.#break(`${name} thaws ${group} without its switch`);
-    const wanted = engine?.glance.intent(group)?.frozen !== undefined;
+    const wanted = engine?.queries.intent(group)?.frozen !== undefined;
     if (wanted && !this.#forgetful && this.#frozen.get(group) === name) this.#break(`${name} thaws ${group} by itself`);
   }
 

@@ -6,8 +6,10 @@
  * @module
  */
 import { Engine } from "../cluster/engine.ts";
+import type { Command, Event, Output } from "../cluster/events.ts";
 import { rebuilt } from "../cluster/files/adopt.ts";
 import type { Edition } from "../cluster/files/edition.ts";
+import type { ClusterSpec } from "../cluster/spec.ts";
 import {
   type DurableState,
   emptyDurableState,
@@ -15,16 +17,13 @@ import {
   versionOf,
   type Write,
 } from "../cluster/votes/durable.ts";
-import type { Command, Event, Output } from "../cluster/events.ts";
-import type { ClusterSpec } from "../cluster/spec.ts";
-import { PowerActions } from "./power_actions.ts";
-import { SpinCheck } from "./spin_check.ts";
+import type { Conditions } from "./conditions.ts";
 import type { Random } from "./random.ts";
+import type { Scene, Server } from "./scene.ts";
 import { SlowProcessor } from "./slow_processor.ts";
-import type { Server } from "./scene.ts";
 import type { Surroundings } from "./surroundings.ts";
+import { Violation } from "./trace.ts";
 import { type Trouble, Work } from "./work.ts";
-import type { Manners } from "./conditions.ts";
 
 /**
  * The largest number of events that wait for a process that does not run. A socket's receive buffer is limited as well.
@@ -91,7 +90,12 @@ export class Machine implements Server {
   /** The write that is in flight on a slow disk. */
   #writing: Write | null = null;
 
-  constructor(public name: string, private readonly world: Surroundings, public manners: Manners, file = world.spec) {
+  constructor(
+    public name: string,
+    private readonly world: Surroundings,
+    public manners: Conditions,
+    file = world.spec,
+  ) {
     this.file = file;
     this.spec = file;
     this.as = name;
@@ -453,5 +457,67 @@ export class Machine implements Server {
     this.monitors.add(monitor);
     const spec = this.spec.monitors.find(({ name }) => name === monitor);
     if (spec && this.world.cloud) this.world.cloud.watch(this, spec);
+  }
+}
+
+/** The time for which a shutdown or reboot by a final action counts, in milliseconds. */
+const WINDOW_MS = 3_600_000;
+
+/** The final actions that turned a machine off or rebooted it. They are on its disk. */
+class PowerActions {
+  /** In true time. */
+  #atMs: number[] = [];
+
+  constructor(private readonly machine: Server, private readonly world: Scene) {}
+
+  /** Notes an action that happens now. */
+  add(): void {
+    this.#atMs.push(this.world.nowMs);
+  }
+
+  /** Counts the actions of the last hour. The engine hears of it when the number goes down. */
+  count(): number {
+    this.#atMs = this.#atMs.filter((ms) => this.world.nowMs - ms < WINDOW_MS);
+    const [oldest] = this.#atMs;
+    const { life } = this.machine;
+    if (oldest !== undefined) {
+      this.world.after(oldest + WINDOW_MS - this.world.nowMs, () => {
+        if (life === this.machine.life) this.machine.deliver({ type: "power-actions", count: this.count() });
+      });
+    }
+    return this.#atMs.length;
+  }
+}
+
+// Checks that an engine never spins. An engine that asks to be woken at once would keep a processor busy. Servers that
+// answer every heartbeat with a heartbeat would talk without end. Either would also stop virtual time.
+
+/**
+ * The largest number of heartbeats that one server may send within a second. The busiest of 4,000 drawn histories sent
+ * 30, an idle one sends 5.
+ */
+const MAX_HEARTBEATS_PER_SECOND = 300;
+
+/** Watches the wake-ups and heartbeats of one engine. */
+export class SpinCheck {
+  #secondMs = -Infinity;
+  #heartbeats = 0;
+
+  /** Runs after each step; `clockMs` is the time that the engine was given. Throws a {@link Violation}. */
+  stepped(name: string, { wakeMs, heartbeat }: Output, clockMs: number): void {
+    if (wakeMs <= clockMs) {
+      throw new Violation(`${name} asks to be woken at once, again and again, at its ${clockMs} ms`);
+    }
+    if (!heartbeat) return;
+    if (clockMs - this.#secondMs >= 1_000 || clockMs < this.#secondMs) {
+      this.#secondMs = clockMs;
+      this.#heartbeats = 0;
+    }
+    this.#heartbeats += 1;
+    if (this.#heartbeats > MAX_HEARTBEATS_PER_SECOND) {
+      throw new Violation(
+        `${name} sends more than ${MAX_HEARTBEATS_PER_SECOND} heartbeats within a second, by its ${clockMs} ms`,
+      );
+    }
   }
 }

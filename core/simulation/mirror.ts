@@ -10,12 +10,9 @@
  * @module
  */
 import type { Copy, CopyState } from "../cluster/copies/copy.ts";
-import { haveSameData, laterOf, type MirroredDisk, newDisk } from "./mirrored_disk.ts";
-import type { Promoted, Promotion } from "./promotion.ts";
 import type { Random } from "./random.ts";
 import type { Scene, Server } from "./scene.ts";
 import { Violation } from "./trace.ts";
-import { COPY_MS, DROP_MS, LOOK_MS, MEET_MS, NOTICE_MS, STEP_MS } from "./mirror_times.ts";
 
 const OLD = "it needs access to data that is up to date";
 
@@ -391,3 +388,93 @@ export class Mirror {
     done();
   }
 }
+
+// The disk under one copy of mirrored data, and the comparison of two of them.
+
+/** The copy on one server. It survives the server. */
+interface MirroredDisk {
+  volume: string;
+  state: CopyState;
+  /** All writes, in their order. */
+  writes: number[];
+  generation: number;
+  former: number[];
+  /** The number of the loss for which it holds its writes; null if it does not. */
+  held: number | null;
+  /** Writes that are only here and not confirmed yet. */
+  waiting: number[];
+  looks: number;
+  /** The last look of which the engine has heard, and the life of that engine. */
+  heard: { life: number; state: CopyState } | null;
+  /** The life of the engine that has noticed the failure of this disk; null if none has. */
+  noticed: number | null;
+  /** True if the server can't forget that this disk has failed. */
+  remembered: boolean;
+  /** True if it has failed at any time. */
+  hasFailed: boolean;
+  /** True if it was being copied to when it last failed. DRBD has written that onto the disk before the copy began. */
+  wasHalf: boolean;
+  /**
+   * Writes that it missed in its failure, and that were only on a volume which no record named and which is gone. They
+   * are not promised once its server loses its note of the failure too: nothing else could tell of them.
+   */
+  onlyNoted: number[];
+}
+
+/** Returns a disk without data on a volume that nobody has seen yet. */
+function newDisk(volume: string, state: CopyState, generation: number): MirroredDisk {
+  return {
+    volume,
+    state,
+    writes: [],
+    generation,
+    former: [],
+    held: null,
+    waiting: [],
+    looks: 0,
+    heard: null,
+    noticed: null,
+    remembered: false,
+    hasFailed: false,
+    wasHalf: false,
+    onlyNoted: [],
+  };
+}
+
+/** Returns whether nothing has to be copied between two disks. */
+function haveSameData(one: MirroredDisk, other: MirroredDisk): boolean {
+  return one.generation === other.generation && one.writes.length === other.writes.length &&
+    one.writes.at(-1) === other.writes.at(-1) &&
+    one.state !== "inconsistent" && other.state !== "inconsistent";
+}
+
+/** Returns the disk that DRBD takes for the later one; null if each has writes of its own. */
+function laterOf(one: MirroredDisk, other: MirroredDisk, inUse: MirroredDisk | undefined): MirroredDisk | null {
+  if (other.former.includes(one.generation) || one.generation === 0) return other;
+  if (one.former.includes(other.generation) || other.generation === 0) return one;
+  if (one.generation !== other.generation) return null;
+  if (one.state === "inconsistent" || other.state === "inconsistent") return one.state === "inconsistent" ? other : one;
+  return inUse ?? (one.writes.length >= other.writes.length ? one : other);
+}
+
+/** A server that wants to use mirrored data, and waits for the engine. */
+interface Promotion {
+  server: string;
+  done: Promoted;
+}
+
+/** Hears how a promotion has ended: `problem` is left out if the server uses the data now. */
+type Promoted = (problem?: string) => void;
+
+// The times of the simulated mirror, in milliseconds. A pair is a range from which one is drawn.
+
+/** The interval between two looks at the link, and between two writes of the service. */
+const STEP_MS = 50;
+/** The time until a lost connection is noticed, until two copies meet again, and of a copy run. */
+const NOTICE_MS: readonly [number, number] = [100, 3_000];
+const MEET_MS: readonly [number, number] = [50, 1_500];
+const COPY_MS: readonly [number, number] = [50, 4_000];
+/** The time from the failure of a disk to the end of the connection. */
+const DROP_MS: readonly [number, number] = [0, 900];
+/** The time from a look of the agent at the mirror until the engine hears of it. */
+const LOOK_MS: readonly [number, number] = [1, 60];

@@ -7,21 +7,19 @@
  *
  * @module
  */
-import { NEWEST_VERSION } from "../cluster/votes/durable.ts";
-import { OPERATIONS } from "../operations/table.ts";
-import { failService } from "./service_fault.ts";
 import type { OperatorRequest } from "../cluster/events.ts";
 import { timingFor } from "../cluster/timing.ts";
-import { type Roles, rolesOf } from "./roles.ts";
-import type { Machine } from "./machine.ts";
-import { CLEAR } from "./network.ts";
-import { Params } from "./params.ts";
-import { type Action, formatAction } from "./plan.ts";
-import { addGroup, grow, shrink, takeFile } from "./rolling.ts";
-import { SURE } from "./fence.ts";
-import { PROMPT } from "./witness_store.ts";
+import { NEWEST_VERSION } from "../cluster/votes/durable.ts";
+import { OPERATIONS } from "../operations/table.ts";
 import { PUNCTUAL } from "./cloud.ts";
 import { CALM, SIGHTS } from "./conditions.ts";
+import { SURE } from "./fence.ts";
+import type { Machine } from "./machine.ts";
+import { CLEAR } from "./network.ts";
+import { type Action, formatAction } from "./plan.ts";
+import { addGroup, grow, shrink, takeFile } from "./rolling.ts";
+import { failService } from "./services.ts";
+import { PROMPT } from "./witness_store.ts";
 import type { World } from "./world.ts";
 
 /** The surroundings of an action. */
@@ -393,3 +391,86 @@ const ACTS: Readonly<Record<string, Act>> = {
     for (const machine of servers()) takeFile(world, machine);
   },
 };
+
+// The roles in a history. Which servers play them is only known when the history has come so far.
+
+/** A carrier and two others, and a group that the carrier has. */
+interface Roles {
+  carrier: string;
+  /** The server that stays in touch with the carrier the longest. */
+  friend: string;
+  /** The server that wants the group. */
+  challenger: string;
+  group: string;
+  /** Two more servers, if there are five. */
+  fourth?: string;
+  fifth?: string;
+}
+
+/**
+ * Fills the roles; `pick` in [0, 1) chooses. Returns undefined while nobody carries anything, or with fewer than three
+ * servers.
+ */
+function rolesOf(world: World, pick: number): Roles | undefined {
+  let rest = pick;
+  const choose = <T>(items: readonly T[]): T | undefined => {
+    const scaled = rest * items.length;
+    rest = scaled - Math.floor(scaled);
+    return items[Math.floor(scaled)];
+  };
+  const carried = (machine: Machine) => world.spec.groups.filter(({ name }) => machine.active(name));
+  const carrier = choose(world.machines.filter((machine) => carried(machine).length > 0));
+  if (!carrier) return undefined;
+  const others = world.machines.filter((machine) => machine !== carrier);
+  const friend = choose(others);
+  const challenger = choose(others.filter((machine) => machine !== friend));
+  const group = choose(carried(carrier));
+  if (!friend || !challenger || !group) return undefined;
+  const [fourth, fifth] = others.filter((machine) => machine !== friend && machine !== challenger);
+  return {
+    carrier: carrier.name,
+    friend: friend.name,
+    challenger: challenger.name,
+    group: group.name,
+    ...(fourth && fifth ? { fourth: fourth.name, fifth: fifth.name } : {}),
+  };
+}
+
+// Reads and checks the parameters of an action.
+
+/** Reads the parameters of one action. Errors contain the name of the action. */
+export class Params {
+  constructor(private readonly action: Action) {}
+
+  has(key: string): boolean {
+    return this.action.params[key] !== undefined;
+  }
+
+  text(key: string): string {
+    const value = this.action.params[key];
+    if (typeof value !== "string") throw this.#wrong(key, "a word");
+    return value;
+  }
+
+  number(key: string, fallback?: number): number {
+    const value = this.action.params[key] ?? fallback;
+    if (typeof value !== "number") throw this.#wrong(key, "a number");
+    return value;
+  }
+
+  range(key: string, fallback?: readonly [number, number]): [number, number] {
+    const value = this.action.params[key] ?? fallback;
+    if (typeof value !== "object") throw this.#wrong(key, "a range from..to");
+    return [value[0], value[1]];
+  }
+
+  /** Reads words with commas between them; `none` is an empty list. */
+  list(key: string): string[] {
+    const text = this.text(key);
+    return text === "none" ? [] : text.split(",");
+  }
+
+  #wrong(key: string, wanted: string): Error {
+    return new Error(`${this.action.what}: ${key} has to be ${wanted}`);
+  }
+}

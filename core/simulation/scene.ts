@@ -8,7 +8,7 @@ import type { Engine } from "../cluster/engine.ts";
 import type { Event, Output } from "../cluster/events.ts";
 import type { DurableState } from "../cluster/votes/durable.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
-import type { Manners } from "./conditions.ts";
+import type { Conditions } from "./conditions.ts";
 import type { Streams } from "./random.ts";
 
 /** A server as the network, the stores and the cloud see it. */
@@ -37,7 +37,7 @@ export interface Server {
   readonly clockMs: number;
   /** The file that it runs with. */
   readonly spec: ClusterSpec;
-  readonly manners: Manners;
+  readonly manners: Conditions;
   /** Monitors that the engine has started. */
   readonly monitors: ReadonlySet<string>;
   /** The rate of its clock in true time. */

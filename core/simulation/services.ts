@@ -6,13 +6,14 @@
  *   start, or their time is over.
  * - A service that is only slow to start is not recovered.
  *
- * `passes.ts` has those that are judged by the verdicts.
+ * `services.ts` has those that are judged by the verdicts.
  *
  * @module
  */
 import type { Command, EngineVerdict, Event, Output } from "../cluster/events.ts";
+import type { Heartbeat } from "../cluster/protocol/message.ts";
+import type { Reason } from "../cluster/reasons.ts";
 import type { MonitorSpec } from "../cluster/spec.ts";
-import { Passes } from "./passes.ts";
 import type { Random } from "./random.ts";
 import type { Scene, Server } from "./scene.ts";
 import { Violation } from "./trace.ts";
@@ -141,7 +142,7 @@ export class Services {
 
   #check(machine: Server, monitor: string, group: string | undefined): EngineVerdict["status"] {
     const service = group === undefined ? undefined : this.#of(machine, group);
-    if (group !== undefined && !this.verdicts && machine.engine?.glance.status(group) === "online") {
+    if (group !== undefined && !this.verdicts && machine.engine?.queries.status(group) === "online") {
       this.#expectPassed(machine, group, "is called online");
     }
     const flaps = service?.is === "serving" && this.world.nowMs < (this.flapsUntilMs.get(group!) ?? -Infinity);
@@ -160,7 +161,7 @@ export class Services {
     const open = service &&
       machine.spec.monitors.find((monitor) =>
         groupOf(monitor) === group && counts(monitor) && !service.passed.has(monitor.name) &&
-        machine.clockMs - service.startedMs < monitor.graceMs! && !machine.engine?.glance.suspended(monitor.name)
+        machine.clockMs - service.startedMs < monitor.graceMs! && !machine.engine?.queries.suspended(monitor.name)
       );
     if (open) this.#break(`${group} ${what} on ${machine.name} before ${open.name} has passed`);
   }
@@ -178,4 +179,123 @@ export class Services {
 function groupOf(monitor: MonitorSpec | undefined): string | undefined {
   const target = monitor?.graceMs === undefined ? undefined : monitor.recovery.target;
   return target && "group" in target ? target.group : undefined;
+}
+
+// The invariants about the passes of monitors, judged by the verdicts that each engine got:
+//
+// - A monitor is called normal, and its recovery begins anew, only after `successes` passes in a row.
+// - A group goes back only to a server on which the monitors that it needs have passed.
+
+/** The facts about one life of an agent. */
+interface Agent {
+  life: number;
+  /** Monitor -> its passes in a row. */
+  passes: Map<string, number>;
+  /** The monitors that have begun a recovery, and have not been well since. */
+  recovering: Set<string>;
+  /** Server and group -> when the agent last got a heartbeat that was sent while that server was fit, on its clock. */
+  fitMs: Map<string, number>;
+}
+
+/** Follows the monitors of all servers. */
+class Passes {
+  readonly #agents = new Map<Server, Agent>();
+  /** Incarnation -> sequence number of a heartbeat -> the groups for which its sender was not fit then. */
+  readonly #unfit = new Map<string, Map<number, readonly string[]>>();
+
+  constructor(private readonly world: Scene) {}
+
+  /** Checks the invariants after a step of an engine. */
+  stepped(machine: Server, event: Event, { reasons, heartbeat }: Output): void {
+    const { life } = machine;
+    let agent = this.#agents.get(machine);
+    if (agent?.life !== life) {
+      this.#agents.set(machine, agent = { life, passes: new Map(), recovering: new Set(), fitMs: new Map() });
+    }
+    if (event.type === "heartbeat") this.#received(machine, agent, event.heartbeat);
+    else if (event.type === "verdict") {
+      const { monitor, verdict } = event;
+      agent.passes.set(monitor, verdict.status === "normal" ? (agent.passes.get(monitor) ?? 0) + 1 : 0);
+      if (isWell(machine, agent, monitor)) agent.recovering.delete(monitor);
+    }
+    for (const reason of reasons) this.#said(machine, agent, reason);
+    if (heartbeat) this.#sent(machine, agent, heartbeat);
+  }
+
+  #said(machine: Server, agent: Agent, reason: Reason): void {
+    if (reason.kind === "operator-resets") agent.recovering.clear();
+    else if (reason.kind === "monitor-normal" && !isWell(machine, agent, reason.monitor)) {
+      this.#break(`${reason.monitor} is called normal on ${machine.name} after too few passes`);
+    } else if (reason.kind === "recovery" && reason.taken.step === "reactivation") {
+      if (reason.taken.number === 1 && agent.recovering.has(reason.monitor)) {
+        this.#break(`${reason.monitor} begins its recovery anew on ${machine.name} after too few passes`);
+      }
+      agent.recovering.add(reason.monitor);
+    } else if (reason.kind === "failback") {
+      const { group, to } = reason;
+      if (!machine.spec.groups.some(({ name, healthy }) => name === group && healthy)) return;
+      if (machine.clockMs - (agent.fitMs.get(`${to} ${group}`) ?? -Infinity) < machine.spec.timing.detectionMs) return;
+      this.#break(`${group} goes back to ${to} before its checks have passed`);
+    }
+  }
+
+  #sent(machine: Server, agent: Agent, { incarnation, sequence }: Heartbeat): void {
+    const isOpen = (monitor: string) => !isWell(machine, agent, monitor) && !machine.engine?.queries.suspended(monitor);
+    const groups = machine.spec.groups.filter(({ healthy }) => healthy?.monitors.some(isOpen));
+    if (groups.length === 0) return;
+    const sent = this.#unfit.get(incarnation) ?? new Map<number, readonly string[]>();
+    this.#unfit.set(incarnation, sent.set(sequence, groups.map(({ name }) => name)));
+  }
+
+  #received(machine: Server, agent: Agent, { from, incarnation, sequence }: Heartbeat): void {
+    for (const { name, healthy } of machine.spec.groups) {
+      if (!healthy || this.#unfit.get(incarnation)?.get(sequence)?.includes(name)) continue;
+      agent.fitMs.set(`${from} ${name}`, machine.clockMs);
+    }
+  }
+
+  #break(what: string): never {
+    throw new Violation(`${what}, at ${this.world.nowMs.toFixed(1)} ms`);
+  }
+}
+
+function isWell({ spec }: Server, { passes }: Agent, monitor: string): boolean {
+  return (passes.get(monitor) ?? 0) >= (spec.monitors.find(({ name }) => name === monitor)?.successes ?? 1);
+}
+
+// A service that fails: its monitor finds an error again and again for a while, and then finds that all is well.
+
+/** The time between two verdicts, in milliseconds. */
+const FAULT_LOOK_MS = 400;
+
+/** The extent of the failure. */
+export interface ServiceFault {
+  /** Name of the monitor. */
+  monitor: string;
+  status: "error" | "unknown";
+  /** The number of verdicts in a row with this error; 1 to 1,000. */
+  times: number;
+}
+
+/** Makes the monitor of `machine` find an error for this long, wherever and whenever it runs there. */
+export function failService(
+  world: Scene & { readonly serviceFaults: Set<ServiceFault> },
+  machine: Server,
+  fault: ServiceFault,
+): void {
+  const { monitor, status, times } = fault;
+  world.serviceFaults.add(fault);
+  const verdictOf = (left: number): EngineVerdict =>
+    left > 0
+      ? { status, code: NO_ANSWER, message: "the service does not answer" }
+      : { status: "normal", message: "the service answers" };
+  const look = (planned: number): void => {
+    const left = world.serviceFaults.has(fault) ? planned : 0;
+    if (machine.running && machine.monitors.has(monitor)) {
+      machine.deliver({ type: "verdict", monitor, verdict: verdictOf(left) });
+    }
+    if (left > 0) world.after(FAULT_LOOK_MS, () => look(left - 1));
+    else world.serviceFaults.delete(fault);
+  };
+  look(times);
 }

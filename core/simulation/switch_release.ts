@@ -57,7 +57,7 @@ export class SwitchReleases {
   #fireBeside(release: SwitchRelease): void {
     const { machine, world } = this;
     const { group } = release;
-    const isFrozen = machine.engine?.glance.intent(group)?.frozen !== undefined || !machine.guarded(group);
+    const isFrozen = machine.engine?.queries.intent(group)?.frozen !== undefined || !machine.guarded(group);
     if (!world.releases?.fires || this.#settled.get(group) !== release || isFrozen) return;
     this.unsettle(group);
     world.note(machine, `The dead man's switch of ${group} fires beside its agent.`);

@@ -12,11 +12,9 @@ import type { Cloud } from "./cloud.ts";
 import type { Invariants } from "./invariants.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Random } from "./random.ts";
-import type { Server } from "./scene.ts";
-import { SlowStops } from "./slow_stops.ts";
-import { SlowSwitches } from "./slow_switches.ts";
+import type { Scene, Server } from "./scene.ts";
+import { SlowStops, SlowSwitches } from "./slow_stops.ts";
 import { type ReleaseScene, SwitchReleases } from "./switch_release.ts";
-import { drawTermination, type TerminationScene } from "./terminations.ts";
 
 /** Work that fails the next few times, whatever the manners say: resource -> remaining failures. */
 export interface Trouble {
@@ -116,7 +114,7 @@ export class Work {
   /** Removes what an earlier process may have left, apart from frozen groups that still run. */
   startUp(): void {
     for (const { name } of this.machine.spec.groups) {
-      if (this.machine.engine?.glance.adopts(name)) this.adopt(name);
+      if (this.machine.engine?.queries.adopts(name)) this.adopt(name);
       else this.sweep(name);
     }
   }
@@ -124,7 +122,7 @@ export class Work {
   /** Disarms the switches of frozen groups, so that they outlive the agent. */
   leave(): void {
     for (const { name } of this.machine.spec.groups) {
-      if (!this.machine.engine?.glance.frozen(name)) continue;
+      if (!this.machine.engine?.queries.frozen(name)) continue;
       this.world.invariants.freezes(this.machine, name);
       this.#unguarded.add(name);
     }
@@ -134,7 +132,7 @@ export class Work {
   adopt(group: string): void {
     const { life } = this.machine;
     this.machine.after(this.random.between(...LOOK_MS), () => {
-      if (life !== this.machine.life || !this.machine.engine?.glance.adopts(group)) return;
+      if (life !== this.machine.life || !this.machine.engine?.queries.adopts(group)) return;
       const missing = this.#missing(group);
       if (missing === undefined) return void this.machine.deliver({ type: "adopted", group });
       const failure = { code: 5, message: `${missing} is not there` };
@@ -173,7 +171,7 @@ export class Work {
     const { life } = this.machine;
     this.machine.after(this.random.between(...LOOK_MS), () => {
       if (life !== this.machine.life) return;
-      if (this.machine.engine?.glance.status(group) === "online") this.#arm(group);
+      if (this.machine.engine?.queries.status(group) === "online") this.#arm(group);
       this.machine.deliver({ type: "retimed", group, request });
     });
   }
@@ -447,4 +445,38 @@ function fails(trouble: Map<string, number>, name: string): boolean {
   const left = trouble.get(name) ?? 0;
   if (left > 0) trouble.set(name, left - 1);
   return left > 0;
+}
+
+// EC2's word that a machine which lost its power is terminated. The server may come back all the same, as one on another
+// instance would; here it even has its disk. The word comes at any time, also long after that.
+
+/** The world as EC2 sees it. */
+interface TerminationScene extends Scene {
+  /** The share of the losses of power that are terminations. */
+  readonly terminated: number;
+}
+
+/** The word comes so often to each server, within so many detection times. */
+const READS = 20;
+const WITHIN = 10;
+
+/** Draws whether the machine is terminated. It has just lost its power. */
+function drawTermination(machine: Server, world: TerminationScene): void {
+  // A second machine with the same name may be the one that was heard.
+  if (world.terminated === 0 || world.machines.some(({ poses }) => poses)) return;
+  const random = world.streams(`termination ${machine.name} ${machine.life}`);
+  if (!random.chance(world.terminated)) return;
+  for (const to of world.machines) {
+    const event = terminationOf(machine, to);
+    for (let read = 0; event && read < READS; read++) {
+      world.after(random.between(0, WITHIN * machine.spec.timing.detectionMs), () => void to.deliver(event));
+    }
+  }
+}
+
+/** Returns what `to` would read of a machine that is off; undefined if it has never heard it. */
+export function terminationOf({ name: server }: Server, to: Server) {
+  const incarnation = to.engine?.queries.lastHeard(server)?.incarnation;
+  if (incarnation === undefined) return undefined;
+  return { type: "terminated", server, incarnation, instance: "its instance" } as const;
 }

@@ -4,30 +4,26 @@
  *
  * @module
  */
-import { acquainted } from "../cluster/votes/durable.ts";
 import type { Event, Output } from "../cluster/events.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
-import type { ServiceFault } from "./service_fault.ts";
+import { MOST_RELAXATIONS } from "../cluster/stopping/last_resort.ts";
+import { acquainted } from "../cluster/votes/durable.ts";
 import { Cloud } from "./cloud.ts";
+import { CALM, type Conditions } from "./conditions.ts";
 import { Fence } from "./fence.ts";
-import { Held } from "./held.ts";
+import { type Broken, Invariants } from "./invariants.ts";
 import { Machine } from "./machine.ts";
 import { Mirror } from "./mirror.ts";
 import { Network, type Weather } from "./network.ts";
-import { Patience } from "./patience.ts";
 import { type Random, seedOf, type Streams, streamsOf } from "./random.ts";
-import { Schedule } from "./schedule.ts";
-import { Services } from "./services.ts";
-import type { Line } from "./trace.ts";
-import { TieBreaker } from "./tie_breaker.ts";
-import { type Broken, Invariants } from "./invariants.ts";
-import { Understanding } from "./understanding.ts";
-import { WitnessStore } from "./witness_store.ts";
-import type { ReleaseFaults } from "./switch_release.ts";
-import { CALM, type Manners } from "./conditions.ts";
-import type { Server } from "./scene.ts";
+import type { Scene, Server } from "./scene.ts";
+import { type ServiceFault, Services } from "./services.ts";
 import type { Surroundings } from "./surroundings.ts";
+import type { ReleaseFaults } from "./switch_release.ts";
+import { TieBreaker, WitnessStore } from "./witness_store.ts";
+import { type Line, Violation } from "./trace.ts";
+import { Understanding } from "./understanding.ts";
 
 /** The simulated world. */
 export class World implements Surroundings {
@@ -76,7 +72,7 @@ export class World implements Surroundings {
     /** The latest file. New machines run with it, and its groups are watched. */
     public spec: ClusterSpec,
     private readonly seed: number,
-    private readonly manners: Manners = CALM,
+    private readonly manners: Conditions = CALM,
     random?: Random,
   ) {
     this.streams = random ? () => random : streamsOf(seed);
@@ -271,6 +267,162 @@ export class World implements Surroundings {
 
   /** Returns the servers on which the group is online, according to their engines. */
   online(group: string): string[] {
-    return this.machines.filter(({ engine }) => engine?.glance.status(group) === "online").map(({ name }) => name);
+    return this.machines.filter(({ engine }) => engine?.queries.status(group) === "online").map(({ name }) => name);
+  }
+}
+
+// Heartbeats that wait on their way until somebody delivers or drops them, one by one. They are for histories in which
+// the order of messages matters.
+
+/** A heartbeat that waits. */
+export interface HeldHeartbeat {
+  heartbeat: Heartbeat;
+  /** Delivers it now. */
+  arrive: () => void;
+}
+
+/** All heartbeats that wait. */
+class Held {
+  /** The ways, `a>b`, on which heartbeats are held, and the heartbeats that wait there, the oldest first. */
+  readonly #ways = new Map<string, HeldHeartbeat[]>();
+
+  /** Holds everything that `from` sends to `to` from now on. */
+  hold(from: string, to: string): void {
+    const way = `${from}>${to}`;
+    if (!this.#ways.has(way)) this.#ways.set(way, []);
+  }
+
+  /** Keeps a heartbeat that goes out now. Returns false if this way is not held; then the heartbeat goes on. */
+  keep(from: string, to: string, held: HeldHeartbeat): boolean {
+    const waiting = this.#ways.size > 0 ? this.#ways.get(`${from}>${to}`) : undefined;
+    waiting?.push(held);
+    return waiting !== undefined;
+  }
+
+  /** Takes the oldest heartbeat that waits on a way; undefined if none does. */
+  next(from: string, to: string): HeldHeartbeat | undefined {
+    return this.#ways.get(`${from}>${to}`)?.shift();
+  }
+
+  /** Holds nothing any more. Heartbeats that wait are lost. */
+  heal(): void {
+    this.#ways.clear();
+  }
+}
+
+// The invariant that Baton does not cut off a stop while no other server can have the group: an emergency stop for an
+// ended lease is over in the step in which a majority confirms what was sent since it began. Only a stop that loses
+// its lease again and again may stay one (`last_resort.ts`).
+
+/** The emergency stops of one agent. */
+interface Stops {
+  life: number;
+  /** Group -> when its lease ended, on the clock of the machine. */
+  sinceMs: Map<string, number>;
+  /** Group -> how often its stop has become an ordinary one since it was last won. */
+  relaxed: Map<string, number>;
+  /** True once a final action has begun, which nothing calls off. */
+  ends: boolean;
+}
+
+/** A time is later than another one if it is more than a rounding error later, in milliseconds. */
+const LATER_MS = 0.001;
+
+/** Follows the emergency stops of all servers. */
+class Patience {
+  readonly #stops = new Map<Server, Stops>();
+
+  constructor(private readonly world: Scene) {}
+
+  /** Checks the invariant after a step of an engine. */
+  stepped(machine: Server, { reasons, commands }: Output): void {
+    const { engine, life } = machine;
+    let stops = this.#stops.get(machine);
+    if (stops?.life !== life) {
+      this.#stops.set(machine, stops = { life, sinceMs: new Map(), relaxed: new Map(), ends: false });
+    }
+    for (const reason of reasons) {
+      if (reason.kind === "lease-lost") stops.sinceMs.set(reason.group, machine.clockMs);
+      else if (reason.kind === "won") stops.relaxed.delete(reason.group);
+      else if (reason.kind === "emergency-stop-relaxed") {
+        stops.relaxed.set(reason.group, (stops.relaxed.get(reason.group) ?? 0) + 1);
+      } else if (reason.kind === "emergency-stopped") stops.sinceMs.delete(reason.group);
+      else if (reason.kind === "final-action") stops.ends = true;
+      // The clock has missed some time, so what it says of earlier heartbeats is wrong.
+      else if (reason.kind === "suspended") stops.sinceMs.clear();
+    }
+    if (!engine || stops.ends || stops.sinceMs.size === 0) return;
+    for (const command of commands) if (command.do === "deactivate") stops.sinceMs.delete(command.group);
+    for (const [group, sinceMs] of stops.sinceMs) {
+      const untilMs = engine.leaseUntilMs(group);
+      if (untilMs <= machine.clockMs || untilMs - engine.timing(group).leaseMs < sinceMs + LATER_MS) continue;
+      if (!machine.active(group) || (stops.relaxed.get(group) ?? 0) >= MOST_RELAXATIONS) continue;
+      throw new Violation(
+        `${machine.name} is confirmed, and still cuts off the stop of ${group}, at ${this.world.nowMs.toFixed(1)} ms`,
+      );
+    }
+  }
+}
+
+// A queue of events in virtual time: a binary heap. Events at the same time happen in the order in which they were
+// added.
+
+/** The queue. */
+export class Schedule {
+  #heap: { ms: number; order: number; run: () => void }[] = [];
+  #order = 0;
+
+  get size(): number {
+    return this.#heap.length;
+  }
+
+  /** The time of the next event; Infinity if there is none. */
+  get nextMs(): number {
+    return this.#heap[0]?.ms ?? Infinity;
+  }
+
+  at(ms: number, run: () => void): void {
+    const heap = this.#heap;
+    heap.push({ ms, order: this.#order++, run });
+    let i = heap.length - 1;
+    while (i > 0) {
+      const parent = (i - 1) >> 1;
+      if (!this.#before(i, parent)) break;
+      this.#swap(i, parent);
+      i = parent;
+    }
+  }
+
+  pop(): { ms: number; run: () => void } | undefined {
+    const heap = this.#heap;
+    const first = heap[0];
+    const last = heap.pop();
+    if (first === undefined || last === undefined) return undefined;
+    if (heap.length > 0) {
+      heap[0] = last;
+      let i = 0;
+      for (;;) {
+        const left = 2 * i + 1;
+        let least = left < heap.length && this.#before(left, i) ? left : i;
+        if (left + 1 < heap.length && this.#before(left + 1, least)) least = left + 1;
+        if (least === i) break;
+        this.#swap(i, least);
+        i = least;
+      }
+    }
+    return first;
+  }
+
+  #before(a: number, b: number): boolean {
+    const x = this.#heap[a]!;
+    const y = this.#heap[b]!;
+    return x.ms < y.ms || (x.ms === y.ms && x.order < y.order);
+  }
+
+  #swap(a: number, b: number): void {
+    const heap = this.#heap;
+    const item = heap[a]!;
+    heap[a] = heap[b]!;
+    heap[b] = item;
   }
 }

@@ -1,6 +1,5 @@
 import type { ClusterConfig } from "../config/config.ts";
-import { endpointText } from "../config/servers.ts";
-import { zonesOf } from "../config/zones.ts";
+import { endpointText, zonesOf } from "../config/servers.ts";
 
 /** Returns where the servers of a file are. */
 export function layoutOf(config: ClusterConfig): Layout {

@@ -6,15 +6,14 @@
 import type { DnsRecord, FoundRecord } from "../../core/aws/route53_client.ts";
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
-import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
+import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { fine } from "../../core/plugin/finding.ts";
 import type { Endpoint } from "../../core/plugin/options.ts";
-import { normal, type Verdict } from "../../core/plugin/verdict.ts";
 import { look } from "../lib/aws_findings.ts";
-import { dnsPermissions } from "./permissions.ts";
 import {
   canonical,
   DNS_RECORD_OPTIONS,
+  dnsPermissions,
   type DnsRecordOptions,
   dnsRecordProblems,
   recordsOf,

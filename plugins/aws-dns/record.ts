@@ -3,12 +3,13 @@
  *
  * @module
  */
-import { given } from "../../core/base/defined.ts";
 import { type DnsRecord, type DnsType, type FoundRecord, Route53Records } from "../../core/aws/route53_client.ts";
-import type { PluginContext } from "../../core/plugin/contract.ts";
+import { defined } from "../../core/base/defined.ts";
 import { canonicalIp } from "../../core/base/ip_address.ts";
+import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
-import { Kept } from "../lib/client_cache.ts";
+import { everywhere, type Permission } from "../../core/plugin/permission.ts";
+import { ClientCache } from "../lib/aws_store_options.ts";
 
 /** The record, and the value that it should have. */
 export interface DnsRecordOptions {
@@ -90,18 +91,31 @@ export function canonical(type: DnsType, value: string): string {
   return type === "CNAME" ? absolute(value) : canonicalIp(value) ?? value;
 }
 
-const clients = new Kept<Route53Records>();
+const clients = new ClientCache<Route53Records>();
 
 /** Returns the records of the zone. The client is created once and kept. */
 export function recordsOf(
   { memory, options, imds, way }: Pick<PluginContext<DnsRecordOptions>, "memory" | "options" | "imds" | "way">,
 ) {
   const { zone, region } = options;
-  const settings = { ...(region ? { region } : {}), ...given({ way }), imds };
+  const settings = { ...(region ? { region } : {}), ...defined({ way }), imds };
   return clients.of(memory, { zone, region, way }, () => new Route53Records(zone, settings));
 }
 
 function absolute(name: string): string {
   const lower = name.toLowerCase();
   return lower.endsWith(".") ? lower : `${lower}.`;
+}
+
+/** Returns the permissions for a record: reading it, and with `changes` also changing it. */
+export function dnsPermissions(zone: string, changes: boolean): Permission[] {
+  const resources = [`arn:{partition}:route53:::hostedzone/${zone}`];
+  const reading = { action: "route53:ListResourceRecordSets", resources, purpose: "reading the record" };
+  if (!changes) return [reading];
+  return [
+    reading,
+    { action: "route53:ChangeResourceRecordSets", resources, purpose: "moving the record" },
+    // The id of a change is not known before the change is made.
+    everywhere("route53:GetChange", "checking whether all name servers have it"),
+  ];
 }

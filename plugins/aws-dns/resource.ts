@@ -7,15 +7,14 @@
 import { duration } from "../../core/base/durations.ts";
 import type { DnsRecord, Route53Records } from "../../core/aws/route53_client.ts";
 import type { ActivateContext, DeactivateContext, ResourcePlugin } from "../../core/plugin/contract.ts";
-import { withDeadline } from "../../core/base/deadline.ts";
-import { pause } from "../../core/base/pause.ts";
+import { pause, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { doubtful, fine } from "../../core/plugin/finding.ts";
 import { look } from "../lib/aws_findings.ts";
 import { persist } from "../lib/retry.ts";
-import { dnsPermissions } from "./permissions.ts";
 import {
   DNS_RECORD_OPTIONS,
+  dnsPermissions,
   type DnsRecordOptions,
   dnsRecordProblems,
   recordsOf,

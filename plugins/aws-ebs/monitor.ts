@@ -6,8 +6,7 @@
 import type { EbsVolume } from "../../core/aws/ec2.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
-import { faultVerdict, unknownVerdict } from "../../core/plugin/fault_verdict.ts";
-import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { faultVerdict, normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { type AwsEbsOptions, EBS_OPTIONS } from "../lib/aws_options.ts";
 import { EBS_READS, ebsPreflight } from "./preflight.ts";
 import { diskOf, goneFault } from "./disk.ts";

@@ -7,10 +7,9 @@ import type { ElasticIp } from "../../core/aws/ec2.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
-import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
-import { normal } from "../../core/plugin/verdict.ts";
-import { together } from "../../core/base/together.ts";
-import { Kept } from "../lib/client_cache.ts";
+import { normal, unknownVerdict } from "../../core/plugin/verdict.ts";
+import { together } from "../../core/base/deadline.ts";
+import { ClientCache } from "../lib/aws_store_options.ts";
 import { localAddress } from "../lib/local_address.ts";
 import { EIP_READS, eipPreflight } from "./preflight.ts";
 import { placeVerdict } from "../lib/own_eni.ts";
@@ -18,7 +17,7 @@ import { type AwsEipOptions, EIP_OPTIONS } from "../lib/aws_options.ts";
 import { isInPlace } from "./resource.ts";
 
 /** The allocation of an EIP -> the private address that it leads to, if the latest check found it on this server. */
-const LEADS_TO = new Kept<Map<string, string>>();
+const LEADS_TO = new ClientCache<Map<string, string>>();
 
 const awsEip: MonitorPlugin<AwsEipOptions> = {
   kind: "monitor",

@@ -1,7 +1,7 @@
-import { given } from "../../core/base/defined.ts";
+import { defined } from "../../core/base/defined.ts";
 import type { AwsEipOptions } from "../lib/aws_options.ts";
 
 /** Returns the target of an Elastic IP, for an activation and for its preflight. */
 export function targetOf({ allocation, eni, privateIp }: AwsEipOptions) {
-  return { allocationId: allocation, eniId: eni, ...given({ privateIp }) };
+  return { allocationId: allocation, eniId: eni, ...defined({ privateIp }) };
 }

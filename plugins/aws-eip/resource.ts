@@ -5,7 +5,7 @@
  */
 import type { Ec2, ElasticIp } from "../../core/aws/ec2.ts";
 import { isHopeless } from "../../core/aws/failure.ts";
-import { Kept } from "../lib/client_cache.ts";
+import { ClientCache } from "../lib/aws_store_options.ts";
 import type { DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { releaseInCloud } from "../lib/cloud_release.ts";
@@ -16,7 +16,7 @@ import { ownInterface, placeOf } from "../lib/own_eni.ts";
 import { EIP_READS, eipChanges, eipPreflight } from "./preflight.ts";
 
 /** The latest association by allocation id: the one to remove when EC2 can't be read. */
-const MADE = new Kept<Map<string, string>>();
+const MADE = new ClientCache<Map<string, string>>();
 
 const awsEip: ResourcePlugin<AwsEipOptions> = {
   kind: "resource",

@@ -5,11 +5,10 @@
  */
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
-import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
-import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { localAddress } from "../lib/local_address.ts";
 import { placeVerdict } from "../lib/own_eni.ts";
-import { together } from "../../core/base/together.ts";
+import { together } from "../../core/base/deadline.ts";
 import { type AwsSecondaryIpOptions, ENI, NIC, SECONDARY_IP } from "../lib/aws_options.ts";
 import { hasAddress } from "./resource.ts";
 import { SECONDARY_IP_READS, secondaryIpPreflight } from "./preflight.ts";

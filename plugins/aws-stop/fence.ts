@@ -6,13 +6,12 @@
 import type { Ec2, InstanceState, StopAnswer } from "../../core/aws/ec2.ts";
 import type { FenceContext, FencePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { faultVerdict } from "../../core/plugin/fault_verdict.ts";
+import { faultVerdict, normal, type Verdict } from "../../core/plugin/verdict.ts";
 import { ec2Arn, everywhere } from "../../core/plugin/permission.ts";
-import { normal, type Verdict } from "../../core/plugin/verdict.ts";
 import { isForbidden } from "../../core/aws/failure.ts";
 import { type AwsStopOptions, checkIdentity, unknownInstance } from "./instances.ts";
 import { INSTANCE } from "../lib/aws_options.ts";
-import { together } from "../../core/base/together.ts";
+import { together } from "../../core/base/deadline.ts";
 import { AwsFence } from "./stopping.ts";
 
 const awsStop: FencePlugin<AwsStopOptions> = {

@@ -12,7 +12,7 @@ import { measured } from "../../core/base/durations.ts";
 import { classify, isForbidden } from "../../core/aws/failure.ts";
 import type { Ec2, InstanceState } from "../../core/aws/ec2.ts";
 import type { FenceContext } from "../../core/plugin/contract.ts";
-import { pause } from "../../core/base/pause.ts";
+import { pause } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { type AwsStopOptions, unknownInstance } from "./instances.ts";
 

@@ -6,9 +6,8 @@
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { Symptom } from "../../core/base/symptom.ts";
-import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
-import { normal, type Verdict } from "../../core/plugin/verdict.ts";
-import { together } from "../../core/base/together.ts";
+import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
+import { together } from "../../core/base/deadline.ts";
 import { VIP_READS, vipPreflight } from "./preflight.ts";
 import { placeVerdict } from "../lib/own_eni.ts";
 import { type AwsVipOptions, VIP_OPTIONS } from "../lib/aws_options.ts";

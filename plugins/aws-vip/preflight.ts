@@ -11,7 +11,7 @@ import { broken, doubtful, type Finding, fine } from "../../core/plugin/finding.
 import { cidrContains, hostBlock } from "../../core/base/ip_address.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
 import { attemptFinding, inspectEni, look, ownershipAndNicFinding, wayOutFinding } from "../lib/aws_findings.ts";
-import { together } from "../../core/base/together.ts";
+import { together } from "../../core/base/deadline.ts";
 import { hasRoute, stepOf, type TableStep } from "./plan.ts";
 import { noTableFault, readVipTables, tableSets, targetOf, type VipTable } from "./tables.ts";
 

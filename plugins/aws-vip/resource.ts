@@ -10,7 +10,7 @@ import type { ActivateContext, DeactivateContext, ResourcePlugin } from "../../c
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { cidrContains, unusable } from "../../core/base/ip_address.ts";
 import { candidateNics, localNic, vpcCidrs } from "../lib/eni_waiting.ts";
-import { together } from "../../core/base/together.ts";
+import { together } from "../../core/base/deadline.ts";
 import { persist } from "../lib/retry.ts";
 import { type AwsVipOptions, VIP_OPTIONS } from "../lib/aws_options.ts";
 import { ownInterface } from "../lib/own_eni.ts";

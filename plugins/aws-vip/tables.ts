@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { given } from "../../core/base/defined.ts";
+import { defined } from "../../core/base/defined.ts";
 import type { Ec2, RouteTable } from "../../core/aws/ec2.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
-import { Kept } from "../lib/client_cache.ts";
+import { ClientCache } from "../lib/aws_store_options.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { hostBlock } from "../../core/base/ip_address.ts";
@@ -27,7 +27,7 @@ interface TableSet {
 export type Asking = Pick<PluginContext, "memory" | "signal">;
 
 /** Tables that had a route for a VIP. */
-const SEEN = new Kept<{ tables: VipTable[] }>();
+const SEEN = new ClientCache<{ tables: VipTable[] }>();
 
 /** Returns the sets of tables that the options name; that of this account comes first. */
 export function tableSets({ tables, assumeRole = [] }: Pick<VipRoute, "tables" | "assumeRole">): TableSet[] {
@@ -76,7 +76,7 @@ async function readSet(ec2: Ec2, route: VipRoute, set: TableSet, signal: AbortSi
     .map((id) => ({ id, vpcId: route.vpc, routes: [] }));
   // Of the tables that were not named, only those that an activation would change.
   const own = listed === undefined ? found.filter((table) => stepOf(route, table, listed) !== "leave") : found;
-  return [...own, ...missing].map((table) => ({ ...table, ...given({ role: set.role }) }));
+  return [...own, ...missing].map((table) => ({ ...table, ...defined({ role: set.role }) }));
 }
 
 /** Returns the tables that are remembered from earlier reads. */

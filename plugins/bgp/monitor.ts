@@ -3,15 +3,18 @@
  *
  * @module
  */
+import type { LearntRoute } from "../../core/aws/ec2.ts";
+import { withDeadline } from "../../core/base/deadline.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
-import type { MonitorPlugin } from "../../core/plugin/contract.ts";
-import { faultVerdict } from "../../core/plugin/fault_verdict.ts";
-import { normal } from "../../core/plugin/verdict.ts";
+import { hostBlock } from "../../core/base/ip_address.ts";
+import { plainText } from "../../core/base/plain_text.ts";
+import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
+import { faultVerdict, normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
+import { ClientCache } from "../lib/aws_store_options.ts";
+import { localAddress } from "../lib/local_address.ts";
 import { announcedTo, sessionsDown, sessionsOf, unwatchedPeers } from "./bird_client.ts";
 import { addressProblems, ANNOUNCEMENT_OPTIONS, type AnnouncementOptions } from "./options.ts";
-import { localAddress } from "../lib/local_address.ts";
-import { installedRoute } from "./route_server_routes.ts";
-import { monitorPermissions } from "./route_server_permissions.ts";
+import { monitorPermissions } from "./route_server_preflight.ts";
 
 const bgp: MonitorPlugin<AnnouncementOptions> = {
   kind: "monitor",
@@ -53,3 +56,48 @@ const bgp: MonitorPlugin<AnnouncementOptions> = {
 };
 
 export default bgp;
+
+// Checks what a VPC Route Server has made of an announcement. The verdict is never an error, because another server would
+// meet the same route server. Without an answer it is normal, because `onUnknown` must not make BGP depend on the API.
+
+/** A normal verdict stands for this long. In milliseconds. */
+const STANDS_MS = 30_000;
+/** The wait for EC2 has to leave the monitor the time to look at BIRD. In milliseconds. */
+const ASK_MS = 1_500;
+
+const LATEST = new ClientCache<{ verdict?: Verdict; untilMs: number }>();
+
+/** Returns whether the route server `id` sends the address to this server. */
+export async function installedRoute(context: PluginContext<{ ip: string }>, id: string): Promise<Verdict> {
+  const { options: { ip }, os, memory, signal } = context;
+  const latest = LATEST.of(memory, [id, ip], () => ({ untilMs: -Infinity }));
+  if (latest.verdict && performance.now() < latest.untilMs) return latest.verdict;
+  const own = (await os.nics(signal)).flatMap(({ addresses }) => addresses.map((address) => address.ip));
+  const ec2 = await context.ec2();
+  const query = { routeServerId: id, destination: hostBlock(ip) };
+  const verdict = await withDeadline(signal, ASK_MS, (within) => ec2.learntRoutes(query, { signal: within }))
+    .then(
+      (routes) => verdictOf(id, ip, routes, own),
+      (thrown) => normal(`${id} could not be read: ${unknownVerdict(thrown).message}`),
+    );
+  signal.throwIfAborted();
+  // A route that is just being installed is looked at again soon.
+  Object.assign(latest, { verdict, untilMs: verdict.status === "warning" ? -Infinity : performance.now() + STANDS_MS });
+  return verdict;
+}
+
+function verdictOf(id: string, ip: string, routes: readonly LearntRoute[], own: readonly string[]): Verdict {
+  const warning = (message: string): Verdict => ({
+    status: "warning",
+    code: FAULT_CODES.bgp,
+    symptom: "route-server",
+    message: plainText(message, 400),
+  });
+  const chosen = routes.find(({ isChosen }) => isChosen);
+  if (!chosen) return warning(`${id} has no route for ${ip} yet`);
+  if (!own.includes(chosen.nextHop)) return warning(`${id} sends ${ip} to ${chosen.nextHop}, not to this server`);
+  const [rejected] = chosen.rejected;
+  if (rejected) return warning(`${rejected.tableId} has rejected the route of ${ip} from ${id}: ${rejected.why}`);
+  if (chosen.installed.length === 0) return warning(`${id} has installed the route of ${ip} in no route table`);
+  return normal(`${id} has installed it in ${chosen.installed.join(", ")}`);
+}

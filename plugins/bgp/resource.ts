@@ -5,16 +5,15 @@
  * @module
  */
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { given } from "../../core/base/defined.ts";
-import { pause } from "../../core/base/pause.ts";
+import { defined } from "../../core/base/defined.ts";
+import { pause } from "../../core/base/deadline.ts";
 import type { PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { look } from "../lib/aws_findings.ts";
 import { announcedTo, configure, notIncluded, outdatedFiles, sessionsDown, sessionsOf } from "./bird_client.ts";
 import { LOOPBACK } from "./bird_config.ts";
 import { addressProblems, BGP_OPTIONS, type BgpOptions } from "./options.ts";
-import { preflightPermissions } from "./route_server_permissions.ts";
-import { routeServerFindings } from "./route_server_preflight.ts";
+import { preflightPermissions, routeServerFindings } from "./route_server_preflight.ts";
 
 /** The pause between two looks at BIRD doubles from the first to the longest. In milliseconds. */
 const [FIRST_LOOK_MS, LONGEST_LOOK_MS] = [10, 500];
@@ -59,7 +58,7 @@ const bgp: ResourcePlugin<BgpOptions> = {
 
   companion: ({ ip, peers, socket, routeServer }) => ({
     type: "bgp",
-    options: { ip, peers, socket, ...given({ routeServer }) },
+    options: { ip, peers, socket, ...defined({ routeServer }) },
   }),
 };
 

@@ -9,6 +9,7 @@ import { hostBlock } from "../../core/base/ip_address.ts";
 import type { PreflightContext } from "../../core/plugin/contract.ts";
 import { broken, doubtful, type Finding, fine } from "../../core/plugin/finding.ts";
 import { type Filters, pathFindings } from "../../core/plugin/packet_filters.ts";
+import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
 import type { BgpOptions } from "./options.ts";
 
 type Context = PreflightContext<BgpOptions>;
@@ -160,4 +161,34 @@ function tableFindings(context: Context, { id, tableIds }: RouteServer, tables: 
 
 function propagate(id: string, table: string): string {
   return `aws ec2 enable-route-server-propagation --route-server-id ${id} --route-table-id ${table}`;
+}
+
+// The permissions with which Baton reads a VPC Route Server. It changes nothing there.
+
+/** Returns those of the preflight; none without a route server. */
+export function preflightPermissions({ routeServer }: { routeServer?: string }): Permission[] {
+  if (routeServer === undefined) return [];
+  const purpose = "preflight: the route server";
+  const listed = [
+    "RouteServers",
+    "RouteServerEndpoints",
+    "RouteServerPeers",
+    "RouteTables",
+    "NetworkInterfaces",
+    "SecurityGroups",
+    "NetworkAcls",
+  ];
+  const resources = [ec2Arn(`route-server/${routeServer}`), ec2Arn("route-table/*")];
+  return [
+    ...listed.map((things) => everywhere(`ec2:Describe${things}`, purpose)),
+    { action: "ec2:GetRouteServerPropagations", resources, purpose },
+    ...monitorPermissions({ routeServer }),
+  ];
+}
+
+/** Returns those of the monitor; none without a route server. */
+export function monitorPermissions({ routeServer }: { routeServer?: string }): Permission[] {
+  if (routeServer === undefined) return [];
+  const resources = [ec2Arn(`route-server/${routeServer}`)];
+  return [{ action: "ec2:GetRouteServerRoutingDatabase", resources, purpose: "checking the installed route" }];
 }

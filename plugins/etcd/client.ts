@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../../core/base/defined.ts";
+import { defined } from "../../core/base/defined.ts";
 import type * as z from "zod/mini";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { base64, fromBase64, rangeAnswer, tokenAnswer, txnAnswer } from "./answers.ts";
@@ -123,7 +123,7 @@ export class EtcdClient {
       const where = endpoints[at]!;
       const last = tried === endpoints.length;
       try {
-        const request = { url: where + ask.path, body: ask.body, tls, ...given({ token }) };
+        const request = { url: where + ask.path, body: ask.body, tls, ...defined({ token }) };
         return await exchange(ask, where, request, ask.read && !last ? MEMBER_MS : REQUEST_MS, signal);
       } catch (error) {
         if (signal.aborted) {

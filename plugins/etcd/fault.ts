@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { given } from "../../core/base/defined.ts";
+import { defined } from "../../core/base/defined.ts";
 import { isTimeout } from "../../core/base/deadline.ts";
-import { DeadlineExceeded } from "../../core/aws/deadline.ts";
+import { DeadlineExceeded } from "../../core/aws/aws_call.ts";
 import { classify } from "../../core/aws/failure.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { errorAnswer } from "./answers.ts";
@@ -105,7 +105,7 @@ function said(text: string): { message?: string; code?: number } {
   try {
     const { message, error, code } = errorAnswer.parse(JSON.parse(text));
     const sentence = message ?? error;
-    return { ...given({ message: sentence, code }) };
+    return { ...defined({ message: sentence, code }) };
   } catch {
     const line = text.trim().split("\n", 1)[0]!.slice(0, 200);
     return line === "" ? {} : { message: line };

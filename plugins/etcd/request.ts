@@ -5,10 +5,10 @@
  *
  * @module
  */
-import { given } from "../../core/base/defined.ts";
+import { defined } from "../../core/base/defined.ts";
 import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
-import { answeredWithin } from "../../core/aws/deadline.ts";
+import { answeredWithin } from "../../core/aws/aws_call.ts";
 import { directRequest } from "../../core/base/direct_request.ts";
 
 /** The certificates and the key of a connection, in PEM. */
@@ -49,7 +49,7 @@ function exchange({ url, body, token, tls }: EtcdRequest, signal: AbortSignal): 
       "Content-Type": "application/json",
       "Content-Length": String(content.length),
       "User-Agent": "baton",
-      ...given({ Authorization: token }),
+      ...defined({ Authorization: token }),
     },
     ...tls,
   };

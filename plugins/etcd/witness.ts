@@ -5,7 +5,7 @@
  */
 import type { PluginContext, WitnessPlugin } from "../../core/plugin/contract.ts";
 import { EtcdClient } from "./client.ts";
-import { Kept } from "../lib/client_cache.ts";
+import { ClientCache } from "../lib/aws_store_options.ts";
 import { witnessPreflight } from "../lib/witness_preflight.ts";
 
 /** Options of `etcd`. */
@@ -19,7 +19,7 @@ export interface EtcdOptions {
   keyFile?: string;
 }
 
-const CLIENTS = new Kept<EtcdClient>();
+const CLIENTS = new ClientCache<EtcdClient>();
 
 const etcd: WitnessPlugin<EtcdOptions> = {
   kind: "quorum",

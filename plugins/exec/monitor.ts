@@ -4,7 +4,7 @@
  * @module
  */
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
-import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
+import { unknownVerdict } from "../../core/plugin/verdict.ts";
 import { EXEC_OPTIONS, type ExecOptions, execProblems, runExec } from "./program.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
 import { programVerdict } from "../lib/program_verdict.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { measured } from "../../core/base/durations.ts";
-import { given } from "../../core/base/defined.ts";
+import { defined } from "../../core/base/defined.ts";
 import type {
   ActivationReason,
   DeactivationReason,
@@ -44,7 +44,7 @@ async function run(
   event: ActivationReason | DeactivationReason,
   { epoch, lostServer }: ScriptFacts = {},
 ): Promise<void> {
-  const known = { ...given({ epoch, lostServer }) };
+  const known = { ...defined({ epoch, lostServer }) };
   const facts: ExecFacts = { event, ...known };
   const result = await runExec(context, verb, facts, scriptEnvironment(context, event, known));
   const program = context.options.command[0]!;

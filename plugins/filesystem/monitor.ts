@@ -8,8 +8,7 @@ import { duration } from "../../core/base/durations.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { Mount } from "../../core/os/volumes.ts";
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
-import { faultVerdict, unknownVerdict } from "../../core/plugin/fault_verdict.ts";
-import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { faultVerdict, normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { mountAt, MOUNTED_OPTIONS, type MountedOptions, volumesOf } from "../lib/mounted.ts";
 import { absent } from "./resource.ts";
 

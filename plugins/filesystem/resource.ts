@@ -6,14 +6,12 @@
  *
  * @module
  */
-import { isTimeout, withDeadline } from "../../core/base/deadline.ts";
+import { isTimeout, pause, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { given } from "../../core/base/defined.ts";
-import { pause } from "../../core/base/pause.ts";
+import { defined } from "../../core/base/defined.ts";
 import type { BlockDevice, Mount, Volumes } from "../../core/os/volumes.ts";
 import type { PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
-import { faultVerdict } from "../../core/plugin/fault_verdict.ts";
-import { normal } from "../../core/plugin/verdict.ts";
+import { faultVerdict, normal } from "../../core/plugin/verdict.ts";
 import { isWanted, mountAt, MOUNTED_OPTIONS, type MountedOptions, volumesOf } from "../lib/mounted.ts";
 import { filesystemPreflight } from "./preflight.ts";
 
@@ -83,7 +81,7 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
     if (present === undefined) {
       if (fsck === "before" && block !== null) await volumes.repair(block, fsType, signal);
       await volumes.mount(
-        { device: block?.name ?? device, path, options: mountOptions, ...given({ fsType }) },
+        { device: block?.name ?? device, path, options: mountOptions, ...defined({ fsType }) },
         signal,
       );
     }
@@ -138,7 +136,7 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
 
   companion: ({ device, path, fsType, mountOptions }) => ({
     type: "filesystem",
-    options: { device, path, mountOptions, ...given({ fsType }) },
+    options: { device, path, mountOptions, ...defined({ fsType }) },
   }),
 };
 
@@ -155,12 +153,12 @@ async function own(volumes: Volumes, { options, signal }: Looking): Promise<{ mo
   const { device, path } = options;
   const mount = mountAt(await volumes.mounts(signal), path);
   const block = await findIfHere(volumes, device, signal);
-  if (mount === undefined) return given({ block: block ?? undefined });
+  if (mount === undefined) return defined({ block: block ?? undefined });
   if (block === null) return isWanted(mount, options, null) ? { mount } : {};
   const isOwn = block !== undefined && isWanted(mount, options, block) || await hasLostDisk(volumes, mount, signal) ||
     // A link such as UUID=… may be gone while its disk is still here, for example when that can't be read any more.
     block === undefined && !device.startsWith("vol-") && mount.device.startsWith("/dev/");
-  return given({ mount: isOwn ? mount : undefined, block });
+  return defined({ mount: isOwn ? mount : undefined, block });
 }
 
 /** Returns undefined for a block device that is not here. */

@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { given } from "../../core/base/defined.ts";
+import { defined } from "../../core/base/defined.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
 import type { ActivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
-import { pause } from "../../core/base/pause.ts";
+import { pause } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { unusable } from "../../core/base/ip_address.ts";
@@ -116,7 +116,7 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
     }
   },
 
-  companion: ({ ip, nic }) => ({ type: "floating-ip", options: { ip, ...given({ nic }) } }),
+  companion: ({ ip, nic }) => ({ type: "floating-ip", options: { ip, ...defined({ nic }) } }),
 };
 
 export default floatingIp;

@@ -1,6 +1,7 @@
-import { given } from "../../core/base/defined.ts";
 import type { StoreSettings } from "../../core/aws/store_sdk.ts";
+import { defined } from "../../core/base/defined.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
+import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import type { OptionSpec } from "../../core/plugin/options.ts";
 
 /** The options of all stores that are used through the AWS SDK. */
@@ -29,7 +30,23 @@ export function endpointOption(what: string): OptionSpec {
 export function storeSettings({ options, imds, way }: PluginContext<AwsStoreOptions>): StoreSettings {
   const { region, endpoint } = options;
   return {
-    ...given({ region, endpoint, way }),
+    ...defined({ region, endpoint, way }),
     imds,
   };
+}
+
+/**
+ * Things that are created once and used by all calls of an agent, such as a client with its credentials. There is one
+ * for each set of options.
+ */
+export class ClientCache<Thing> {
+  /** Returns the thing for these options, and creates it when there is none. */
+  of(memory: PluginMemory, options: unknown, make: () => Thing): Thing {
+    const things = (memory.get(this) ?? new Map()) as Map<string, Thing>;
+    memory.set(this, things);
+    const key = JSON.stringify(options);
+    const thing = things.get(key) ?? make();
+    things.set(key, thing);
+    return thing;
+  }
 }

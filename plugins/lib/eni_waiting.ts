@@ -9,7 +9,7 @@ import type { PluginContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
-import { Kept } from "./client_cache.ts";
+import { ClientCache } from "./aws_store_options.ts";
 
 /** The remembered answers. */
 interface Known {
@@ -18,7 +18,7 @@ interface Known {
   cidrs: Map<string, string[]>;
 }
 
-const KNOWN = new Kept<Known>();
+const KNOWN = new ClientCache<Known>();
 
 const known = (memory: PluginMemory) => KNOWN.of(memory, null, () => ({ enis: new Map(), cidrs: new Map() }));
 

@@ -1,9 +1,8 @@
 import type { Nic } from "../../core/os/machine_state.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
-import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
+import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { cidrContains } from "../../core/base/ip_address.ts";
-import { normal, type Verdict } from "../../core/plugin/verdict.ts";
 
 /** The address to look for. */
 interface Wanted {

@@ -7,11 +7,9 @@
 import type { Ec2, NetworkInterface } from "../../core/aws/ec2.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
-import { withDeadline } from "../../core/base/deadline.ts";
+import { together, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { faultVerdict } from "../../core/plugin/fault_verdict.ts";
-import { normal, type Verdict } from "../../core/plugin/verdict.ts";
-import { together } from "../../core/base/together.ts";
+import { faultVerdict, normal, type Verdict } from "../../core/plugin/verdict.ts";
 import { freshInterface, networkInterface } from "./eni_waiting.ts";
 
 /** The time limit for the metadata service to identify this instance, in milliseconds. */

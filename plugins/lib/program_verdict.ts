@@ -3,13 +3,13 @@
  *
  * @module
  */
+import * as z from "zod/mini";
+import { defined } from "../../core/base/defined.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import type { Symptom } from "../../core/base/symptom.ts";
 import type { ExecResult } from "../../core/os/exec_result.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 import { normal, type Verdict } from "../../core/plugin/verdict.ts";
-import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { given } from "../../core/base/defined.ts";
-import type { Symptom } from "../../core/base/symptom.ts";
-import { parseReport } from "./program_report.ts";
 
 /** Exit statuses with another meaning than the default. */
 export interface StatusLists {
@@ -72,7 +72,7 @@ export function programVerdict(program: string, result: ExecResult, lists: Statu
     // The exit status replaces a missing code.
     code: report?.code ??
       (listed === undefined && status === "unknown" ? FAULT_CODES.internal : Math.max(1, result.status)),
-    ...given({ symptom: report?.symptom ?? (exit === "normal" ? undefined : symptom) }),
+    ...defined({ symptom: report?.symptom ?? (exit === "normal" ? undefined : symptom) }),
     ...(report?.measurements === undefined ? {} : { measurements: report.measurements }),
   };
 }
@@ -105,4 +105,35 @@ export function assertEndedWell(verb: string, program: string, result: ExecResul
     symptom: symptomOfStatus(result.status),
     remedy: "run it yourself to find out why",
   });
+}
+
+/** Most characters of a message; longer ones are cut. */
+const MAX_MESSAGE = 500;
+
+const REPORT = z.object({
+  status: z.optional(z.enum(["normal", "warning", "error", "unknown"])),
+  code: z.optional(z.int().check(z.positive())),
+  symptom: z.optional(z.string()),
+  message: z.optional(z.pipe(
+    z.string().check(z.minLength(1)),
+    z.transform((text: string) => text.slice(0, MAX_MESSAGE)),
+  )),
+  measurements: z.optional(z.record(z.string(), z.number())),
+});
+
+/** The report that a monitoring program can print besides its exit status. */
+type ScriptReport = z.infer<typeof REPORT>;
+
+/**
+ * Returns the report from the last line of the output that is a JSON object. Undefined when there is none, or when it
+ * is not valid.
+ */
+function parseReport(stdout: string): ScriptReport | undefined {
+  const line = stdout.split("\n").map((text) => text.trim()).findLast((text) => text.startsWith("{"));
+  if (line === undefined) return undefined;
+  try {
+    return REPORT.safeParse(JSON.parse(line)).data;
+  } catch {
+    return undefined;
+  }
 }

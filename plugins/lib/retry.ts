@@ -6,7 +6,7 @@
  */
 import { isHopeless } from "../../core/aws/failure.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
-import { pause } from "../../core/base/pause.ts";
+import { pause } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 
 /** The first and the longest pause between two attempts, in milliseconds; the pause doubles each time. */

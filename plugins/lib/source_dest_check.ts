@@ -5,7 +5,7 @@
  */
 import type { Ec2 } from "../../core/aws/ec2.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
-import { pause } from "../../core/base/pause.ts";
+import { pause } from "../../core/base/deadline.ts";
 import { Fault } from "../../core/base/fault.ts";
 import { freshInterface } from "./eni_waiting.ts";
 

@@ -1,8 +1,7 @@
 import { lacksRights } from "../../core/aws/failure.ts";
-import type { PreflightContext, WitnessPlugin } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
+import type { PluginContext, PreflightContext, WitnessPlugin } from "../../core/plugin/contract.ts";
 import { broken, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
-import { probeConditions } from "./witness_probe.ts";
 
 /** A key that no group has. It is only read, so such a record never exists. */
 const NO_RECORD = "~preflight";
@@ -34,4 +33,47 @@ export async function witnessPreflight<Options>(
     const denied = lacksRights(thrown);
     return [findingOfThrown(name, thrown, denied)];
   }
+}
+
+// Tests whether a store really compares before it swaps. Some accept a condition and ignore it, and a witness on such a
+// store gives its vote to both sides. Ordinary answers do not show that.
+
+/** The result of the test. */
+interface ConditionsVerdict {
+  honoured: boolean;
+  /** The behaviour of the store: one sentence without its full stop. */
+  message: string;
+}
+
+/** Returns the key of the test record. No cluster name contains this character. */
+function scratchKey(): string {
+  return `~probe/${crypto.randomUUID()}`;
+}
+
+/**
+ * Makes writes that must succeed and writes that must not, and checks the result. Leaves one small record in the store
+ * each time. Throws the plugin's `Fault` when the store can't be asked.
+ */
+export async function probeConditions<Options>(
+  plugin: WitnessPlugin<Options>,
+  context: PluginContext<Options>,
+  key = scratchKey(),
+): Promise<ConditionsVerdict> {
+  const broken = (message: string): ConditionsVerdict => ({ honoured: false, message });
+  const first = await plugin.write(context, key, null, "first");
+  if (first === "conflict") return broken("a record that does not exist can't be created");
+  if (await plugin.write(context, key, null, "second") !== "conflict") {
+    return broken("a record that exists was created again: the condition that it must not exist is ignored");
+  }
+  const second = await plugin.write(context, key, first.version, "third");
+  if (second === "conflict") return broken("a record that nobody has changed can't be replaced");
+  if (second.version === first.version) return broken("a record has the same version after it was replaced");
+  if (await plugin.write(context, key, first.version, "fourth") !== "conflict") {
+    return broken("a record was replaced by its old version: the condition that it must be unchanged is ignored");
+  }
+  const left = await plugin.read(context, key);
+  if (left?.text !== "third" || left.version !== second.version) {
+    return broken(`the latest write left "third", but "${left?.text ?? "nothing"}" was read`);
+  }
+  return { honoured: true, message: "a record can be created only once, and replaced only by its current version" };
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../../core/base/defined.ts";
+import { defined } from "../../core/base/defined.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 
 /** The options of one server. Lists have a value for each volume. */
@@ -139,7 +139,7 @@ export function volumesIn(options: MirrorDiskOptions): VolumeOptions[] {
     ...common,
     volume,
     dataPartition,
-    ...given({ clusterPartition: [clusterPartition].flat()[volume] }),
+    ...defined({ clusterPartition: [clusterPartition].flat()[volume] }),
     device: Array.isArray(device) ? device[volume] ?? "" : `/dev/drbd${minorOf({ device }) + volume}`,
     mountPoint: [mountPoint].flat()[volume] ?? "",
   }));

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { pause } from "../../core/base/pause.ts";
+import { pause } from "../../core/base/deadline.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { readState, type Running } from "./commands.ts";
 import { isCopying, type MirrorState } from "./state.ts";
@@ -20,7 +20,7 @@ const LOOK_MS = 500;
 const MOVED = {};
 
 /** Returns the state when the other copy is known, or when it was not found in time. */
-export async function met(running: Running): Promise<MirrorState | undefined> {
+export async function connectedState(running: Running): Promise<MirrorState | undefined> {
   const untilMs = performance.now() + MEET_MS;
   let state = await readState(running);
   // DRBD says "Connected" before it knows the other copy.
@@ -44,7 +44,11 @@ export async function isTurnedAway(running: Running): Promise<boolean> {
 
 /** Calls `seen` with each state while the mirror copies or verifies. Resolves when it does neither any more. */
 export async function follow(running: Running, seen: (state: MirrorState) => void): Promise<void> {
-  for (let state = await met(running); state !== undefined && isBusy(state); state = await readState(running)) {
+  for (
+    let state = await connectedState(running);
+    state !== undefined && isBusy(state);
+    state = await readState(running)
+  ) {
     seen(state);
     await pause(LOOK_MS, running.signal);
   }

@@ -9,11 +9,11 @@
  */
 import type { ActivateContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { pause } from "../../core/base/pause.ts";
+import { pause } from "../../core/base/deadline.ts";
 import { hasAllVolumes, returned } from "./bring_up.ts";
 import { reach, readState } from "./commands.ts";
 import { isMarked } from "./folder.ts";
-import { TWO_HISTORIES_FILE } from "./marks.ts";
+import { TWO_HISTORIES_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
 import { isCopying, type MirrorState } from "./state.ts";
 import { eachVolume } from "./system.ts";

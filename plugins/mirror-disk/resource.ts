@@ -4,18 +4,18 @@
  *
  * @module
  */
-import { FAULT_CODES } from "../../core/base/fault.ts";
-import type { ResourcePlugin } from "../../core/plugin/contract.ts";
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import type { DeactivateContext, PreflightContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { normal } from "../../core/plugin/verdict.ts";
 import { bringUp, look, outdate, resumeWrites } from "./bring_up.ts";
 import { readState } from "./commands.ts";
+import { judge } from "./judgement.ts";
 import { MIRROR_DISK_OPTIONS, type MirrorDiskOptions, optionProblems, volumesIn } from "./options.ts";
-import { mirrorPreflight } from "./preflight.ts";
 import { promote } from "./promote.ts";
 import { eachVolume } from "./system.ts";
-import { describeTimes } from "./times.ts";
 import { systemOf } from "./system_of.ts";
-import { takeDown } from "./take_down.ts";
+import { describeTimes } from "./times.ts";
 
 const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
   kind: "resource",
@@ -74,3 +74,51 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
 };
 
 export default mirrorDisk;
+
+/** Checks whether this server could use the mirrored data: programs, partition, folder, and the copy itself. */
+export async function mirrorPreflight(context: PreflightContext<MirrorDiskOptions>): Promise<Finding[]> {
+  const { name, options, signal } = context;
+  const findings: Finding[] = [];
+  const wrong = (message: string, remedy: string) =>
+    findings.push(broken(name, FAULT_CODES.mirror, message, remedy, "not-on-server"));
+  const system = systemOf(context);
+  try {
+    for (const lack of await system.lacks(context)) wrong(...lack);
+    for (const each of context.mirror?.servers ?? []) {
+      if (each.addresses[options.interconnect - 1] !== undefined) continue;
+      wrong(
+        `${each.name} has no interconnect address number ${options.interconnect}, which the mirror is to use`,
+        "correct the option interconnect, or give the server another address in servers",
+      );
+    }
+    if (findings.length > 0) return findings;
+    const state = await readState(context);
+    const { status, message } = judge(state);
+    const found = status === "normal"
+      ? fine(name, message)
+      : doubtful(name, FAULT_CODES.mirror, `the mirror is ${status}: ${message}`, "see baton mirror status");
+    const volume = { sizeKiB: 0, usedKiB: state?.sizeKiB ?? 0 };
+    for (const each of eachVolume(context)) volume.sizeKiB += await system.partitionKiB(each);
+    return [volume.sizeKiB > 0 ? { ...found, volume } : found, ...await system.otherUsers(context)];
+  } catch (thrown) {
+    signal.throwIfAborted();
+    return [...findings, findingOfThrown(name, thrown)];
+  }
+}
+
+/** Takes the data from this server. The mirror goes on, so that this copy gets the writes of the next carrier. */
+export async function takeDown(context: DeactivateContext<MirrorDiskOptions>): Promise<void> {
+  const { name, options, reason, exec, log } = context;
+  const system = systemOf(context);
+  const { status, stderr } = await exec(system.wayOut(context, reason));
+  if (status === 0) return log.info(`this server does not use the data of ${name}`);
+  const devices = volumesIn(options).map(({ device }) => device);
+  throw new Fault(
+    FAULT_CODES.mirror,
+    `${devices.join(" or ")} is still in use: ${stderr.trim().split("\n").at(-1) ?? ""}`,
+    {
+      symptom: "command-failed",
+      remedy: `see who uses it: ${system.findUsers(context)}`,
+    },
+  );
+}

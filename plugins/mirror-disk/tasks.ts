@@ -10,9 +10,9 @@ import { procText, reach, readState } from "./commands.ts";
 import { constructCopy, isNew, joinCopies } from "./create.ts";
 import { forget, homeOf } from "./folder.ts";
 import { type Consent, guard } from "./guard.ts";
-import { DISK_FAILED_FILE, TWO_HISTORIES_FILE } from "./marks.ts";
+import { DISK_FAILED_FILE, TWO_HISTORIES_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
-import { isTurnedAway, met } from "./progress.ts";
+import { connectedState, isTurnedAway } from "./progress.ts";
 import { isCopying, type MirrorState } from "./state.ts";
 import { eachVolume } from "./system.ts";
 import { systemOf } from "./system_of.ts";
@@ -44,7 +44,7 @@ export const MIRROR_TASKS: Readonly<
         await constructCopy(context, consent.keepData);
       }
       if (consent.keepData) return "this copy has the data: type baton mirror create --yes on the other server";
-      const state = await met(context);
+      const state = await connectedState(context);
       if (state && (isCopying(state) || state.peer.disk === "UpToDate")) {
         return "this copy gets the data of the other server";
       }

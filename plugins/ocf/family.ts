@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import type { Os } from "../../core/os/os.ts";
 import type { PluginFamily } from "../../core/plugin/registry.ts";
-import { PluginError } from "../../core/plugin/plugin_error.ts";
+import { PluginError } from "../../core/plugin/loader.ts";
 import { nearest } from "../../core/base/nearest.ts";
 import { lastLine } from "../lib/program_verdict.ts";
 import { agentEnvironment, type OcfAgent } from "./agent.ts";

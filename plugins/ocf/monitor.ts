@@ -1,8 +1,7 @@
 import type { ExecResult } from "../../core/os/exec_result.ts";
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
-import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
-import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
 import { couldNotLook } from "../lib/program_verdict.ts";
 import { type OcfAgent, runAction } from "./agent.ts";

@@ -1,15 +1,14 @@
+import { join } from "node:path";
 import { measured } from "../../core/base/durations.ts";
-import type { ExecResult } from "../../core/os/exec_result.ts";
-import type { PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import type { ExecResult } from "../../core/os/exec_result.ts";
+import type { Claim, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { broken, type Finding, fine, unclear } from "../../core/plugin/finding.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
-import { actionEnvironment, type OcfAgent, runAction } from "./agent.ts";
-import { ocfClaims } from "./claims.ts";
-import { OCF, ocfReason, ocfSucceeded, ocfSymptom, ocfUnable, ocfWords } from "./exit_codes.ts";
 import { couldNotLook } from "../lib/program_verdict.ts";
+import { actionEnvironment, type OcfAgent, runAction } from "./agent.ts";
+import { OCF, ocfReason, ocfSucceeded, ocfSymptom, ocfUnable, ocfWords } from "./exit_codes.ts";
 import { isSecret, optionsOf, parameterOf } from "./options.ts";
-import { SealedEnvironment } from "./sealed_environment.ts";
 
 /** A monitor action without an interval is a probe, which expects nothing to run. */
 const PROBE = { OCF_RESKEY_CRM_meta_interval: "0" };
@@ -101,4 +100,64 @@ function actionFault({ name }: OcfAgent, action: string, result: ExecResult): Fa
     symptom: ocfSymptom(result.status),
     remedy: "run baton check --here, which makes the agent check its parameters",
   });
+}
+
+// The claims of OCF agents. Their meta-data says that a parameter is unique, but not what it names. This table adds the
+// agents that claim the same kinds of things as other types.
+
+/** By agent. IPaddr2 puts an address on an interface that awsvip assigns to it, so these are different claims. */
+const KNOWN: Readonly<Record<string, readonly Claim[]>> = {
+  "heartbeat:IPaddr": [{ what: "IP address", options: ["ip"], within: "cluster" }],
+  "heartbeat:IPaddr2": [{ what: "IP address", options: ["ip"], within: "cluster" }],
+  "heartbeat:IPv6addr": [{ what: "IP address", options: ["ipv6addr"], within: "cluster" }],
+  "heartbeat:aws-vpc-move-ip": [{ what: "IP address", options: ["ip"], within: "cluster" }],
+  "heartbeat:awsvip": [{ what: "secondary private IP", options: ["secondary_private_ip"], within: "cluster" }],
+  "heartbeat:awseip": [{ what: "Elastic IP", options: ["allocation_id"], within: "cluster" }],
+  "heartbeat:aws-vpc-route53": [{ what: "DNS record", options: ["fullname", "hostedzoneid"], within: "cluster" }],
+  "heartbeat:Filesystem": [
+    { what: "mount point", options: ["directory"], within: "server" },
+    { what: "block device", options: ["device"], within: "server" },
+  ],
+};
+
+/** Returns the claims of an agent: those in the table, and each parameter that its meta-data calls unique. */
+function ocfClaims({ provider, name, metaData: { parameters } }: OcfAgent): Claim[] {
+  const has = (option: string) => parameters.some((parameter) => parameter.name === option);
+  const known = (KNOWN[`${provider}:${name}`] ?? []).filter(({ options }) => options.every(has));
+  const told = parameters.filter((each) => each.unique && !known.some(({ options }) => options.includes(each.name)))
+    .map((each) => ({ what: `${each.name} of ${name}`, options: [parameterOf(each.name)], within: "server" as const }));
+  return [...known, ...told];
+}
+
+// Passes environments with secrets to the dead man's switch. Its commands are arguments of a process, which everybody
+// can read as long as it lives. So the environment is in a file that only the agent's account can read.
+
+/** Reads lines `NAME=value`, exports them unchanged, and replaces itself by the program that follows. */
+const EXPORT = 'while IFS= read -r line; do export "$line"; done <"$0"; exec "$@"';
+
+/** The files of one type. */
+class SealedEnvironment {
+  readonly #folders = new Map<string, string>();
+
+  /** Returns the command that runs `command` with `env`, which is written to a file of the resource. */
+  async command(
+    resource: string,
+    env: Readonly<Record<string, string>>,
+    command: readonly string[],
+  ): Promise<[string, ...string[]]> {
+    await this.remove(resource);
+    const folder = await Deno.makeTempDir({ prefix: "baton-ocf-" });
+    this.#folders.set(resource, folder);
+    const file = join(folder, "environment");
+    const lines = Object.entries(env).map(([name, value]) => `${name}=${value}\n`);
+    await Deno.writeTextFile(file, lines.join(""), { mode: 0o600, createNew: true });
+    return ["sh", "-c", EXPORT, file, ...command];
+  }
+
+  /** Removes the file of a stopped resource. */
+  async remove(resource: string): Promise<void> {
+    const folder = this.#folders.get(resource);
+    this.#folders.delete(resource);
+    if (folder !== undefined) await Deno.remove(folder, { recursive: true }).catch(() => {});
+  }
 }

@@ -1,8 +1,7 @@
 import { duration } from "../../core/base/durations.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
-import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
-import { normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 
 /** The number of addresses that have to answer. */
 export type PingNeed = "any" | "all";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
-import { unknownVerdict } from "../../core/plugin/fault_verdict.ts";
+import { unknownVerdict } from "../../core/plugin/verdict.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
 import { programVerdict, STATUS_OPTIONS, type StatusLists, statusProblems } from "../lib/program_verdict.ts";
 import { isRelativePath } from "../../core/base/relative_path.ts";

@@ -1,8 +1,7 @@
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { withDeadline } from "../../core/base/deadline.ts";
-import { faultVerdict } from "../../core/plugin/fault_verdict.ts";
+import { faultVerdict, normal, type Verdict } from "../../core/plugin/verdict.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
-import { normal, type Verdict } from "../../core/plugin/verdict.ts";
 
 /** Options of a TCP probe. */
 export interface TcpOptions {

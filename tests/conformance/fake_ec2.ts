@@ -12,7 +12,7 @@ import type {
   StopOptions,
   TableQuery,
 } from "../../core/aws/ec2.ts";
-import { pause } from "../../core/base/pause.ts";
+import { pause } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 
 /** The calls of EC2 by name. */

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { askImds } from "../../core/aws/imds_request.ts";
+import { askImds } from "../../core/aws/imds_client.ts";
 import type { AwsInstead, AwsWay } from "../../core/aws/proxy_settings.ts";
 import type { Sandbox } from "../../sandbox/mod.ts";
 

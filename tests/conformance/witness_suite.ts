@@ -9,7 +9,7 @@ import type { PluginContext, WitnessPlugin } from "../../core/plugin/contract.ts
 import { Fault } from "../../core/base/fault.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 import { parseOptions } from "../../core/plugin/option_values.ts";
-import { probeConditions } from "../../plugins/lib/witness_probe.ts";
+import { probeConditions } from "../../plugins/lib/witness_preflight.ts";
 import { createBench, type TestBench } from "./bench.ts";
 import { endsPromptly } from "./prompt.ts";
 import { Relay } from "./relay.ts";

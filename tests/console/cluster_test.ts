@@ -1,7 +1,7 @@
 /** An operator at the page of a real agent: logs in, moves a group, watches a failover, and loses the agent. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { tokenPath } from "../../core/http/operator_token.ts";
+import { tokenPath } from "../../core/http/tokens.ts";
 import { Pair } from "../e2e/pair.ts";
 import { until } from "../e2e/waiting.ts";
 import { assertAccessible, browserTest } from "./browser.ts";

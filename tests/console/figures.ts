@@ -3,7 +3,7 @@
  * the page is right in the end.
  */
 import { join } from "node:path";
-import { tokenPath } from "../../core/http/operator_token.ts";
+import { tokenPath } from "../../core/http/tokens.ts";
 import { Pair } from "../e2e/pair.ts";
 import { until } from "../e2e/waiting.ts";
 import { sleep } from "../lab/commands.ts";

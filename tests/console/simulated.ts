@@ -1,6 +1,6 @@
 /** The real endpoint in front of a simulated cluster, which shows the same at each run. */
 import { findStory } from "../../core/features/history/find_story.ts";
-import { foresee } from "../../core/features/whatif/foresee.ts";
+import { foresee } from "../../core/features/whatif/hidden_command.ts";
 import { tellStory } from "../../core/features/history/story/story.ts";
 import { serveStatus } from "../../core/http/serve.ts";
 import type { StatusSource } from "../../core/http/source.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { withMark } from "../../core/agent/groups/mark.ts";
+import { withMark } from "../../core/agent/groups/leftover_processes.ts";
 import { cgroupOf, inCgroup, removeEmptyCgroups } from "../../core/os/linux/cgroups.ts";
 import { killMarked } from "../../core/os/marked_processes.ts";
 import { activateContext } from "../../core/plugin/context.ts";
-import { PluginError } from "../../core/plugin/plugin_error.ts";
+import { PluginError } from "../../core/plugin/loader.ts";
 import { setEnv } from "../environment/variables.ts";
 import { DropInAgent, eventually } from "./drop_in_agent.ts";
 import { ON_WINDOWS, SHELL, shellText } from "./system.ts";

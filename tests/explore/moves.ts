@@ -164,7 +164,7 @@ function killAndRelease(server: Server, world: SmallWorld): void {
 
 /** An operator wants the group to be frozen, as far as this server knows. */
 function isFrozen({ engine }: Server): boolean {
-  return engine?.glance.intent(GROUP)?.frozen !== undefined;
+  return engine?.queries.intent(GROUP)?.frozen !== undefined;
 }
 
 /** Any service may be slow to stop. One with a check may also be slow to start, and crash. */

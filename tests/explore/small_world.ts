@@ -274,7 +274,7 @@ export class SmallWorld implements MirrorWorld {
 
   /** An agent that starts goes on with a frozen group that still runs, and removes whatever else is left of one. */
   #lookForGroup(server: Server): void {
-    if (server.engine?.glance.adopts(GROUP)) {
+    if (server.engine?.queries.adopts(GROUP)) {
       if (server.active) return this.deliver(server, { type: "adopted", group: GROUP });
       this.deliver(server, {
         type: "adopted",
@@ -327,7 +327,7 @@ export class SmallWorld implements MirrorWorld {
       case "power":
         return this.powerOff(server);
       case "exit":
-        if (server.engine?.glance.frozen(GROUP)) server.guarded = false;
+        if (server.engine?.queries.frozen(GROUP)) server.guarded = false;
         return server.engine ? this.kill(server) : undefined;
       default:
         throw new Error(`nobody carries out ${command.do} here`);

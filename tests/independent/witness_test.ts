@@ -4,7 +4,7 @@ import { CreateBucketCommand, S3Client } from "@aws-sdk/client-s3";
 import dynamodb from "../../plugins/dynamodb.ts";
 import etcd from "../../plugins/etcd/witness.ts";
 import s3, { type S3Options } from "../../plugins/s3.ts";
-import { probeConditions } from "../../plugins/lib/witness_probe.ts";
+import { probeConditions } from "../../plugins/lib/witness_preflight.ts";
 import { createBench } from "../conformance/bench.ts";
 import { Relay } from "../conformance/relay.ts";
 import { s3InSandbox } from "../conformance/sandbox_store.ts";

@@ -15,7 +15,7 @@ export interface Mutant extends Fault {
 }
 
 /** The rooms whose faults are drawn. The engine has its own: the simulator judges it (`deno task mutations`). */
-export const ROOMS = ["core/agent", "core/aws", "core/config", "core/http", "plugins"] as const;
+export const ROOMS = ["core/agent", "core/aws", "core/config", "core/features", "core/http", "plugins"] as const;
 
 /** Draws up to `count` faults of a room below `root`. */
 export async function draw(root: string, room: string, count: number, seed: number): Promise<Mutant[]> {

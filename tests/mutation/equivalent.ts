@@ -41,7 +41,7 @@ export const EQUIVALENT: readonly Equivalent[] = [
     why: "with exactly half of the records it asks once more, and tells the same story",
   },
   {
-    file: "core/agent/interconnect/retransmission.ts",
+    file: "core/agent/interconnect/interconnect.ts",
     from: "if (nowMs <= this.#dueMs(server, sent, nowMs)) continue;",
     to: "if (nowMs < this.#dueMs(server, sent, nowMs)) continue;",
     why: "two readings of a clock meet the bound by chance only, and one more copy of a heartbeat does no harm",
@@ -59,7 +59,7 @@ export const EQUIVALENT: readonly Equivalent[] = [
     why: "no two keys of an object are equal",
   },
   {
-    file: "core/features/history/checking.ts",
+    file: "core/features/history/agent_history.ts",
     from: "for (let at = 0; at < values.length && await elapsed(0, signal); at += SLICE) {",
     to: "for (let at = 0; at <= values.length && await elapsed(0, signal); at += SLICE) {",
     why: "the additional slice is empty",

@@ -1,7 +1,7 @@
 /** A heartbeat that the preview really sent, from server2 to server1 of the cluster c, at today's interconnect. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { Signs } from "../../core/agent/interconnect/beacons.ts";
+import { Beacons } from "../../core/agent/interconnect/beacons.ts";
 import { KeyRing } from "../../core/agent/keys/key_ring.ts";
 import { heartbeatOf } from "../unit/agent/helpers.ts";
 
@@ -13,7 +13,7 @@ const THERE = { host: "127.0.0.2", port: 7710 };
 
 function receiver({ key = "k", cluster = "c", me = "server1" } = {}) {
   const told = [];
-  const signs = new Signs({
+  const signs = new Beacons({
     cluster,
     me,
     keys: new KeyRing([Buffer.from(key.repeat(64))]),

@@ -4,22 +4,21 @@
  */
 import type { EngineVerdict, OperatorRequest } from "../../core/cluster/events.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
-import { partOfState, stateLines, stateNow } from "../../core/cluster/state_lines.ts";
-import type { HeldHeartbeat } from "../../core/simulation/held.ts";
+import { partOfState, stateLines, stateNow } from "../../core/cluster/state_text.ts";
+import { type HeldHeartbeat, World } from "../../core/simulation/world.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { Random } from "../../core/simulation/random.ts";
 import { clause } from "../../core/sentences/why.ts";
-import type { Manners } from "../../core/simulation/conditions.ts";
-import { terminationOf } from "../../core/simulation/terminations.ts";
+import type { Conditions } from "../../core/simulation/conditions.ts";
+import { terminationOf } from "../../core/simulation/work.ts";
 import { type Line, textOf } from "../../core/simulation/trace.ts";
-import { World } from "../../core/simulation/world.ts";
 import { clusterOf, exclusionOf, groupOf, monitorOf } from "./cluster_spec.ts";
 import { escalation } from "./escalation.ts";
 import { problemsAt } from "./problems.ts";
 import { statusOf } from "./status.ts";
 import { durationOf, onlyOptions, type Words, wordsOf } from "./words.ts";
 
-const STEADY: Manners = {
+const STEADY: Conditions = {
   activateMs: [10, 10],
   activateFails: 0,
   deactivateMs: [10, 10],

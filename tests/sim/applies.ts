@@ -9,9 +9,8 @@ import type { Edition, Proposal } from "../../core/cluster/files/edition.ts";
 import { waitsForServers } from "../../core/cluster/files/take_up.ts";
 import type { View } from "../../core/cluster/view.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
-import { Params } from "../../core/simulation/params.ts";
+import { type Act, Params } from "../../core/simulation/runner.ts";
 import type { Random } from "../../core/simulation/random.ts";
-import type { Act } from "../../core/simulation/runner.ts";
 import type { World } from "../../core/simulation/world.ts";
 import { edited, type File, outlineOf } from "./edits.ts";
 
@@ -174,7 +173,7 @@ export class Applies {
   }
 
   #hears(from: Machine, to: Machine): boolean {
-    const hears = (one: Machine, other: Machine) => one.engine?.glance.lastHeard(other.as)?.silentMs === null;
+    const hears = (one: Machine, other: Machine) => one.engine?.queries.lastHeard(other.as)?.silentMs === null;
     return hears(from, to) && hears(to, from);
   }
 

@@ -75,5 +75,5 @@ function strike(world: World, carrier: Machine, blow: Blow): void {
 }
 
 function isOnline({ engine }: Machine, group: string): boolean {
-  return engine?.glance.status(group) === "online";
+  return engine?.queries.status(group) === "online";
 }

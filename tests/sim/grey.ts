@@ -11,7 +11,7 @@
  * So there the links are less slow.
  */
 import { MOST_RELAXATIONS } from "../../core/cluster/stopping/last_resort.ts";
-import { failService } from "../../core/simulation/service_fault.ts";
+import { failService } from "../../core/simulation/services.ts";
 import type { Asker } from "../../core/cluster/reasons/why.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { toldView } from "../../core/sentences/view.ts";
@@ -208,13 +208,13 @@ class Losses {
 
 /** A monitor has moved it away. */
 function recovered(world: World, group: string): boolean {
-  return world.machines.some(({ engine }) => engine?.glance.intent(group)?.recovery);
+  return world.machines.some(({ engine }) => engine?.queries.intent(group)?.recovery);
 }
 
 /** Stopped by an order, or on its way back to the server that it prefers: that is no loss. */
 function ordered(world: World, group: string): boolean {
   return world.machines.some(({ engine }) => {
-    const intent = engine?.glance.intent(group);
+    const intent = engine?.queries.intent(group);
     return intent !== undefined && (!intent.run || isFailback(intent.by));
   });
 }
@@ -226,7 +226,7 @@ function isFailback(by: Asker): boolean {
 /** Too many are gone (by a final action), or have their votes with one that is slow: no majority is well. */
 function beyond(world: World, slow: readonly Machine[]): boolean {
   const lost = world.machines.filter((machine) =>
-    !slow.includes(machine) && machine.engine?.glance.votes.includes(machine.name) !== true
+    !slow.includes(machine) && machine.engine?.queries.votes.includes(machine.name) !== true
   );
   return slow.length + lost.length > slowAtMost(world.spec);
 }

@@ -124,20 +124,20 @@ function mayGoBack(world: World): boolean {
 function unwell(world: World): string | undefined {
   if (world.fence.pending > 0 || (world.cloud?.pending ?? 0) > 0) return "a request is still in flight";
   for (const { name, engine } of world.machines) {
-    const drained = world.spec.servers.find((server) => engine?.glance.drained(server));
+    const drained = world.spec.servers.find((server) => engine?.queries.drained(server));
     if (drained) return `${drained} is drained, as ${name} knows`;
-    const suspended = world.spec.monitors.find((monitor) => engine?.glance.suspended(monitor.name));
+    const suspended = world.spec.monitors.find((monitor) => engine?.queries.suspended(monitor.name));
     if (suspended) return `${suspended.name} is suspended, as ${name} knows`;
   }
   const newer = world.machines.filter(({ engine, speaks }) => engine && speaks > FIRST_VERSION);
   if (new Set(newer.map(({ disk }) => disk?.version)).size > 1) return "the servers use two cluster versions";
   for (const { name, resources } of world.spec.groups) {
     // An order given where nobody heard it may still be on its way.
-    const frozen = world.machines.find(({ engine }) => engine?.glance.frozen(name));
+    const frozen = world.machines.find(({ engine }) => engine?.queries.frozen(name));
     if (frozen) return `${name} is still frozen on ${frozen.name}`;
-    const freezes = world.machines.find(({ engine }) => engine?.glance.intent(name)?.frozen !== undefined);
+    const freezes = world.machines.find(({ engine }) => engine?.queries.intent(name)?.frozen !== undefined);
     if (freezes) return `${name} is to be frozen by an order that ${freezes.name} knows of`;
-    const asked = world.machines.find(({ engine }) => engine?.glance.intent(name)?.run === false);
+    const asked = world.machines.find(({ engine }) => engine?.queries.intent(name)?.run === false);
     if (asked) return `${name} is stopped by an order that ${asked.name} knows of`;
     const [carrier, ...others] = world.online(name);
     if (carrier === undefined || others.length > 0) {

@@ -8,7 +8,7 @@ import { emergencyBudgetMs } from "../../core/cluster/stopping/emergency_stop.ts
 import { worstConfirmationMs } from "../../core/cluster/timing.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { CALM } from "../../core/simulation/conditions.ts";
-import { failService } from "../../core/simulation/service_fault.ts";
+import { failService } from "../../core/simulation/services.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";
 import { LEADER_MONITOR } from "./slow_services.ts";
@@ -122,7 +122,7 @@ function expectPatience(world: World, carrier: Machine, { name }: GroupSpec, fau
 }
 
 function isOnline({ engine }: Machine, { name }: GroupSpec): boolean {
-  return engine?.glance.status(name) === "online";
+  return engine?.queries.status(name) === "online";
 }
 
 function isolate(world: World, { name }: Machine): void {

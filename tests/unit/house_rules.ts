@@ -137,7 +137,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   sandbox: {},
   examples: {},
   bench: {
-    ...all([...CORE, "core/features/preflight"]),
+    ...all([...CORE, "core/features/history", "core/features/preflight"]),
     sandbox: "all",
     tests: "all",
     packaging: "all",
@@ -222,7 +222,7 @@ const HTTP_REQUEST =
   /\bimport\s*\{[^}]*\b(?:request|get)\b[^}]*\}\s*from\s*["']node:https?["']|\bimport\s+(?:\*\s+as\s+)?\w+\s+from\s*["']node:https?["']|\bimport\s*\(\s*["']node:https?["']/g;
 /** Webhooks are on the internet, and decide nothing. */
 const WEBHOOKS = "core/features/notify/senders/webhook.ts";
-const DIRECT_FILES = ["core/base/direct_request.ts", "core/base/direct_fetch.ts", "sandbox/demo/ask_directly.ts"];
+const DIRECT_FILES = ["core/base/direct_request.ts", "core/base/direct_request.ts", "sandbox/demo/ask_directly.ts"];
 
 /** Where a callback that throws must be told with its name: all that runs in the process that renews leases. */
 const GUARDED_ROOMS = [

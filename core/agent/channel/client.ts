@@ -7,9 +7,9 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { directFetch, TooLarge } from "../../base/direct_fetch.ts";
+import { directFetch, TooLarge } from "../../base/direct_request.ts";
 import type { Endpoint } from "../../plugin/options.ts";
-import { elapsed } from "../../base/pause.ts";
+import { elapsed } from "../../base/deadline.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
 import { digest, type Reply, STATUS } from "./app.ts";
 import { Declined, type Question } from "./question.ts";

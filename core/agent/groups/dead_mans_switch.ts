@@ -38,8 +38,14 @@
  *
  * @module
  */
+import { every } from "../../base/callbacks.ts";
+import { atMost, bounded, elapsed } from "../../base/deadline.ts";
+import { defined } from "../../base/defined.ts";
 import { duration, measured } from "../../base/durations.ts";
-import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
+import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { ownCommand, RELEASE_COMMAND } from "../../base/own_command.ts";
+import type { Happening } from "../../cluster/reasons/happening.ts";
+import { type Blindness, blindnessOf, runsPrograms } from "../../cluster/stopping/sight.ts";
 import {
   deadlineMs,
   type EmergencyStopAction,
@@ -49,17 +55,11 @@ import {
   SWITCH_NEWS,
   switchBudget,
 } from "../../cluster/stopping/stop_budget.ts";
-import { type Blindness, blindnessOf, runsPrograms } from "../../cluster/stopping/sight.ts";
-import type { Happening } from "../../cluster/reasons/happening.ts";
+import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { DeadMansSwitch, SwitchPlan } from "../../os/os.ts";
-import { every } from "../../base/callbacks.ts";
+import type { ReleaseOrder, ReleasePacket } from "../../os/send_release.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
-import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { atMost, bounded } from "../../base/deadline.ts";
-import { given } from "../../base/defined.ts";
-import { elapsed } from "../../base/pause.ts";
 import type { Contexts } from "../contexts.ts";
-import { releaseOf, type ReleaseParts, withChecks } from "./switch_release.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
 
 /** The least time that is worth starting a stop command for. */
@@ -432,7 +432,7 @@ export class GroupSwitch {
       owners,
       kill,
       ...budget,
-      ...given({ mark, release, lastResort: this.#lastResort(), pidFile: switches?.filesOf(name).pidFile }),
+      ...defined({ mark, release, lastResort: this.#lastResort(), pidFile: switches?.filesOf(name).pidFile }),
       ...(timing.killsFirst ? { killsFirst: true } : {}),
     };
   }
@@ -446,6 +446,41 @@ export class GroupSwitch {
     const ways = this.contexts.os.powerCommands?.(action, reason);
     const otherWays = this.contexts.os.powerCommands?.(action === "reboot" ? "shutdown" : "reboot", reason);
     const withinMs = powerMs(this.#timing.stopMs, this.#timing.stopTimeMs);
-    return ways && { ways, withinMs, ...given({ otherWays, later: switches?.filesOf(name).later }) };
+    return ways && { ways, withinMs, ...defined({ otherWays, later: switches?.filesOf(name).later }) };
   }
+}
+
+// Gives a dead man's switch the release that it sends when the agent has died and the group is down.
+// `core/cluster/votes/switch_release.ts` explains why the others may believe it.
+
+type Release = NonNullable<SwitchPlan["release"]>;
+
+/** The agent's side of releases. */
+export interface ReleaseParts {
+  /** Returns the release of a group under its present epoch; none if the others would ignore it. */
+  seal(group: string): ReleasePacket[];
+  /** Returns a text that changes when a release has to be sealed anew: with the epoch, or with a key. */
+  edition(group: string): string;
+  isDropIn(type: string): boolean;
+}
+
+/** Returns the release of a group; undefined if the others would ignore it. */
+function releaseOf(
+  { name, resources }: GroupConfig,
+  { server, mark }: { server: string; mark: string },
+  { seal }: ReleaseParts,
+): Release | undefined {
+  const packets = seal(name);
+  if (packets.length === 0) return undefined;
+  const addresses = resources.map(({ options }) => options.get(server)?.["ip"]).filter((ip) => typeof ip === "string");
+  return {
+    command: ownCommand([RELEASE_COMMAND]),
+    env: defined({ DENO_DIR: Deno.env.get("DENO_DIR") }),
+    input: JSON.stringify({ addresses, mark, packets } satisfies ReleaseOrder),
+  };
+}
+
+/** Returns a release that is sent only if these commands succeed. They are no part of what is sealed anew. */
+function withChecks(release: Release, checks: readonly (readonly string[])[]): Release {
+  return checks.length === 0 ? release : { ...release, command: [...release.command, JSON.stringify(checks)] };
 }

@@ -4,12 +4,19 @@
  *
  * @module
  */
+import { join } from "node:path";
+import { atMost, bounded, elapsed } from "../../base/deadline.ts";
+import { defined } from "../../base/defined.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { replaceSynced } from "../../base/synced_files.ts";
 import type { Event, Failure } from "../../cluster/events.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
 import { deadlineMs, overtimeMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
-import { FAULT_CODES } from "../../base/fault.ts";
-import type { ResourceConfig } from "../../config/config.ts";
-import { elapsed } from "../../base/pause.ts";
+import type { ClusterConfig, GroupConfig, ResourceConfig } from "../../config/config.ts";
+import { lookersOf } from "../../config/lookers.ts";
+import type { PluginContext } from "../../plugin/contract.ts";
+import { soundVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
+import type { Contexts } from "../contexts.ts";
 import type { GroupOrders } from "./group_orders.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
 
@@ -109,4 +116,108 @@ async function adopt(
   if (signal.aborted || !awaited()) return true;
   handle({ type: "adopted", group, ...(failure ? { failure } : {}) });
   return !failure;
+}
+
+// Finds out whether a frozen group still runs that an earlier agent has left (`core/cluster/freeze/pins.ts`).
+//
+// Nothing is assumed: each resource is looked at, by its type or by the monitors that have it as their target. If a
+// look can't find anything out, it is repeated for as long as the group is to be frozen, because the group runs on
+// without an agent, and a silent cloud is no reason to stop it. Once somebody has thawed the group, nobody may wait for
+// ever: then the resource counts as missing, and the group is removed and started again.
+
+/** Looks that found nothing out before an operator hears of it, and before a thawed group counts as missing. */
+const UNKNOWNS = 10;
+/** Looks in a row that must find a resource missing before it counts as missing. */
+const LOOKS = 3;
+/** The pause between two looks at one resource, in milliseconds. */
+const AGAIN_MS = 500;
+
+/** The agent's side of an inspection. */
+interface InspectionParts {
+  config: Pick<ClusterConfig, "monitors">;
+  contexts: Contexts;
+  signal: AbortSignal;
+  /** Returns whether the group is not to be frozen any more. */
+  thawed(): boolean;
+  /** Reports that nobody can see whether a resource runs. */
+  reportUnseen(resource: string, failure: Failure): void;
+}
+
+/**
+ * Resolves with undefined if every resource of the group is active here, and otherwise with what is missing. Rejects
+ * only when the signal aborts.
+ */
+export async function inspect(group: GroupConfig, parts: InspectionParts): Promise<Failure | undefined> {
+  const found = await Promise.all(group.resources.map((resource) => see(resource, parts)));
+  return found.find((failure) => failure !== undefined);
+}
+
+async function see(resource: ResourceConfig, parts: InspectionParts): Promise<Failure | undefined> {
+  const { signal, reportUnseen, thawed } = parts;
+  for (let missing = 0, unknown = 0;;) {
+    const verdicts = await looks(resource, parts);
+    signal.throwIfAborted();
+    const bad = verdicts.find(({ status }) => status === "error");
+    const silent = verdicts.find(({ status }) => status === "unknown");
+    if (!bad && !silent) return undefined;
+    missing = bad ? missing + 1 : 0;
+    if (bad && missing >= LOOKS) return failureOf(bad, `${resource.name}: `);
+    if (!bad && silent) {
+      if (++unknown === UNKNOWNS) reportUnseen(resource.name, failureOf(silent));
+      if (unknown >= UNKNOWNS && thawed()) {
+        return failureOf(silent, `${resource.name}: nothing can tell whether it runs: `);
+      }
+    }
+    if (!await elapsed(AGAIN_MS, signal)) signal.throwIfAborted();
+  }
+}
+
+function looks(resource: ResourceConfig, { config, contexts, signal }: InspectionParts): Promise<Verdict[]> {
+  const { name, group, options, type, plugin, activateTimeoutMs } = resource;
+  const look = (
+    subject: Pick<ResourceConfig, "name" | "options" | "type">,
+    timeoutMs: number,
+    check: (context: PluginContext) => Promise<Verdict>,
+  ) =>
+    bounded(signal, timeoutMs, (within) => check(contexts.of({ ...subject, group }, within)))
+      .then((said) => soundVerdict(subject.type, said)).catch(unknownVerdict);
+  if (plugin.check) return Promise.all([look({ name, options, type }, activateTimeoutMs, plugin.check.bind(plugin))]);
+  const lookers = lookersOf(resource, config.monitors).filter(({ servers }) =>
+    servers === undefined || servers.includes(contexts.server)
+  );
+  if (lookers.length === 0) {
+    return Promise.resolve([{
+      status: "unknown",
+      code: FAULT_CODES.internal,
+      symptom: "baton-failed",
+      message: "no monitor has it as target",
+    }]);
+  }
+  return Promise.all(
+    lookers.map((monitor) => look(monitor, monitor.timeoutMs, monitor.plugin.check.bind(monitor.plugin))),
+  );
+}
+
+function failureOf({ code = FAULT_CODES.internal, symptom, message }: Verdict, prefix = ""): Failure {
+  return { code, ...defined({ symptom }), message: prefix + message };
+}
+
+// Remembers the boot of the machine in which an agent last had its groups in hand. No process outlives a boot.
+
+/** The longest wait for a disk that hangs. */
+const DISK_MS = 2_000;
+
+/** Returns whether the machine has booted since the agent before this one, and notes `boot` for the next. */
+export async function hasBooted(stateDir: string, boot: string | undefined): Promise<boolean> {
+  if (boot === undefined) return false;
+  const path = join(stateDir, "boot");
+  let booted = false;
+  const noted = async () => {
+    const last = await Deno.readTextFile(path).catch(() => "");
+    // An old note would tell the next agent of a boot that has not happened.
+    if (last !== boot) await replaceSynced(path, boot).catch(() => Deno.remove(path));
+    booted = last !== "" && last !== boot;
+  };
+  await atMost(DISK_MS, noted());
+  return booted;
 }

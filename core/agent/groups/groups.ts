@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import type { Command, Event, Failure } from "../../cluster/events.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
@@ -13,15 +13,13 @@ import type { GroupTiming } from "../../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
 import type { Background } from "../background.ts";
 import type { Contexts } from "../contexts.ts";
-import { inspect } from "./adoption.ts";
+import { hasBooted, inspect, startUpGroup } from "./group_startup.ts";
 import { FrozenDefinitions } from "./frozen_definitions.ts";
 import { GroupOrders } from "./group_orders.ts";
-import { hasBooted } from "./last_boot.ts";
-import { markOf } from "./mark.ts";
+import { markOf } from "./leftover_processes.ts";
 import { SwitchPidFiles } from "./switch_pid_files.ts";
-import type { ReleaseParts } from "./switch_release.ts";
+import type { ReleaseParts } from "./dead_mans_switch.ts";
 import type { Watchdog } from "../power/watchdog.ts";
-import { startUpGroup } from "./group_startup.ts";
 
 /** The agent's side of its groups. */
 export interface GroupsParts extends ReleaseParts {
@@ -147,7 +145,7 @@ export class Groups {
         signal,
         handle,
         reportUnprepared,
-        ...given({ frozen }),
+        ...defined({ frozen }),
       }),
     );
   }

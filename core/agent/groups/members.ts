@@ -4,9 +4,8 @@
  *
  * @module
  */
-import { until, withDeadline } from "../../base/deadline.ts";
+import { elapsed, until, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { elapsed } from "../../base/pause.ts";
 import type { Happening } from "../../cluster/reasons/happening.ts";
 import { type Members, runsPrograms } from "../../cluster/stopping/sight.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";

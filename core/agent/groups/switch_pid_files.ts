@@ -11,9 +11,8 @@ import { join } from "node:path";
 import process from "node:process";
 import { PREVIEW_SWITCH_NAME } from "../../compat/preview_layouts.ts";
 import { DOWN, SWITCH_NAME, ticks } from "../../os/switch_lines.ts";
-import { atMost } from "../../base/deadline.ts";
-import { elapsed } from "../../base/pause.ts";
-import { uptimeMs } from "../../os/uptime.ts";
+import { atMost, elapsed } from "../../base/deadline.ts";
+import { uptimeMs } from "../../os/machine_facts.ts";
 import { programOf } from "../../os/windows/processes.ts";
 
 /** The interval between two looks. */

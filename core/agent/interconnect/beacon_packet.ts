@@ -30,7 +30,7 @@ const schema = z.discriminatedUnion("kind", [
 ]);
 
 /** A sign of life. */
-export type SignPacket = z.infer<typeof schema>;
+export type BeaconPacket = z.infer<typeof schema>;
 
 /** Returns true if a packet is a sign, or says so. */
 export function isSign(packet: Uint8Array): boolean {
@@ -38,13 +38,13 @@ export function isSign(packet: Uint8Array): boolean {
 }
 
 /** Packs a sign with its proof. */
-export function packSign(key: Uint8Array, packet: SignPacket): Buffer {
+export function packSign(key: Uint8Array, packet: BeaconPacket): Buffer {
   const body = Buffer.from(JSON.stringify(packet));
   return Buffer.concat([MAGIC, hash(key, body), body]);
 }
 
 /** Reads a sign for `me`. Returns undefined if it is none. */
-export function unpackSign(key: Uint8Array, cluster: string, me: string, bytes: Uint8Array): SignPacket | undefined {
+export function unpackSign(key: Uint8Array, cluster: string, me: string, bytes: Uint8Array): BeaconPacket | undefined {
   const packet = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const body = packet.subarray(HEADER_BYTES);
   if (!isSign(packet) || !timingSafeEqual(packet.subarray(MAGIC.length, HEADER_BYTES), hash(key, body))) {

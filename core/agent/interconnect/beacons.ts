@@ -11,7 +11,7 @@ import type { Obscurity } from "../../cluster/reasons/why.ts";
 import { previewSender, RUNS_THE_PREVIEW } from "../../compat/preview_packet.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
-import { momentOf, packSign, type SignPacket, unpackSign } from "./beacon_packet.ts";
+import { type BeaconPacket, momentOf, packSign, unpackSign } from "./beacon_packet.ts";
 
 /** An event for the engine about something that was not understood. */
 export type Unclear = Extract<Event, { type: "unclear" }>;
@@ -23,7 +23,7 @@ export interface Origin extends Endpoint {
 }
 
 /** The settings of the signs. */
-export interface SignsSettings {
+export interface BeaconSettings {
   cluster: string;
   me: string;
   keys: Pick<KeyRing, "for" | "accepted">;
@@ -45,7 +45,7 @@ const SMALL_BYTES = 500;
 const PAUSE_MS = 100;
 
 /** Sends and reads the signs of one server. */
-export class Signs {
+export class Beacons {
   /** The number of heartbeats since the last acknowledgement. */
   readonly #unanswered = new Map<string, number>();
   /** The latest heartbeat of each server that was understood. */
@@ -60,7 +60,7 @@ export class Signs {
   /** Address of a machine -> the servers of the file that are there. */
   readonly #byHost = new Map<string, string[]>();
 
-  constructor(private readonly settings: SignsSettings) {
+  constructor(private readonly settings: BeaconSettings) {
     this.follow();
   }
 
@@ -102,7 +102,7 @@ export class Signs {
     return true;
   }
 
-  #readSign(sign: Exclude<SignPacket, { kind: "release" }>, origin: Origin): void {
+  #readSign(sign: Exclude<BeaconPacket, { kind: "release" }>, origin: Origin): void {
     const { me } = this.settings;
     if (sign.kind === "knock") return this.settings.invite?.(origin.host);
     if (sign.kind === "name") {
@@ -181,7 +181,7 @@ export class Signs {
     return true;
   }
 
-  #pack(to: string, sign: DistributiveOmit<SignPacket, "cluster" | "from" | "to">): Uint8Array {
+  #pack(to: string, sign: DistributiveOmit<BeaconPacket, "cluster" | "from" | "to">): Uint8Array {
     const { keys, cluster, me } = this.settings;
     return packSign(keys.for(to), { cluster, from: me, to, ...sign });
   }

@@ -4,27 +4,26 @@
  *
  * @module
  */
-import type { Happening, Refusal } from "../../cluster/reasons/happening.ts";
-import type { FileNews, Heartbeat, SwitchRelease } from "../../cluster/protocol/message.ts";
-import type { ClusterConfig } from "../../config/config.ts";
+import { setImmediate } from "node:timers";
 import { bind } from "../../base/bind.ts";
-import { later } from "../../base/callbacks.ts";
-import { given } from "../../base/defined.ts";
+import { later, runNamed } from "../../base/callbacks.ts";
+import { defined } from "../../base/defined.ts";
 import { BindError } from "../../base/http_server.ts";
-import type { Endpoint } from "../../plugin/options.ts";
+import { elapsed } from "../../base/deadline.ts";
+import type { FileNews, Heartbeat, SwitchRelease } from "../../cluster/protocol/message.ts";
+import type { Happening, Refusal } from "../../cluster/reasons/happening.ts";
+import type { ClusterConfig } from "../../config/config.ts";
 import type { ReleasePacket } from "../../os/send_release.ts";
-import { isSign, packSign, unpackSign } from "./beacon_packet.ts";
-import { type Origin, Signs, type Unclear } from "./beacons.ts";
+import type { Endpoint } from "../../plugin/options.ts";
 import { Channel } from "../channel/channel.ts";
 import type { Ask, Handler } from "../channel/question.ts";
-import { Door, type Guest, isOfOtherVersion, type Refused, UNNUMBERED } from "./packet_filter.ts";
-import { Editions } from "./editions.ts";
-import { NewsReader } from "./news.ts";
-import { readAll } from "./intake.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
+import { isSign, packSign, unpackSign } from "./beacon_packet.ts";
+import { Beacons, type Origin, type Unclear } from "./beacons.ts";
+import { Editions, NewsReader } from "./news.ts";
 import { MAX_PACKET_BYTES, pack, unpack } from "./packet.ts";
+import { type Guest, isOfOtherVersion, PacketFilter, type Refused, UNNUMBERED } from "./packet_filter.ts";
 import { Refusals } from "./refusals.ts";
-import { Repeats } from "./retransmission.ts";
 
 /** The settings of an interconnect. */
 export interface InterconnectSettings {
@@ -106,8 +105,8 @@ export class Interconnect {
   readonly #reading: Promise<void>[] = [];
   readonly #heard = new Map<string, number>();
   readonly #openedMs = performance.now();
-  readonly #door: Door;
-  readonly #signs: Signs;
+  readonly #door: PacketFilter;
+  readonly #signs: Beacons;
   #repeats: Repeats | undefined;
   #editions: Editions;
   /** The reader of each server, and the packet whose news it has kept. */
@@ -127,11 +126,11 @@ export class Interconnect {
 
   private constructor(private readonly settings: InterconnectSettings & { peers: Map<string, readonly Endpoint[]> }) {
     const { cluster, me, peers, keys, intervalMs, onUnclear } = settings;
-    this.#door = new Door(cluster, me, peers.keys(), keys);
+    this.#door = new PacketFilter(cluster, me, peers.keys(), keys);
     this.#repeats = intervalMs === undefined ? undefined : new Repeats(intervalMs);
     this.#editions = new Editions(intervalMs ?? 0);
     for (const server of peers.keys()) this.#readers.set(server, { reader: new NewsReader() });
-    this.#signs = new Signs({
+    this.#signs = new Beacons({
       cluster,
       me,
       peers,
@@ -209,7 +208,7 @@ export class Interconnect {
   send(heartbeat: Heartbeat): void {
     const { file, instance, keys, cluster } = this.settings;
     this.#sent = heartbeat;
-    const added = { keys: keys.ids, ...given({ file: file?.(), instance: instance?.() }) };
+    const added = { keys: keys.ids, ...defined({ file: file?.(), instance: instance?.() }) };
     const news = this.#editions.next({ ...heartbeat, ...added });
     for (const server of this.settings.peers.keys()) {
       const said = this.#editions.isKnownTo(server) ? { digest: news.digest } : news;
@@ -406,3 +405,101 @@ const REFUSALS: Readonly<Record<Refused, "other-version" | "no-key" | null>> = {
   repeated: null,
   crowded: null,
 };
+
+// Reads one socket of the interconnect. The packets of a flood are all there at once, and a loop that reads as long as
+// there is one would read for ever. So after a bounded number of packets, everything else that is due gets its turn
+// (leases, the dead man's switch, fences), and the kernel drops what does not fit into the socket's buffer meanwhile.
+
+/**
+ * The number of packets that are read before everything else gets its turn. At some ten microseconds each, they take
+ * less than a millisecond.
+ */
+const PER_TURN = 64;
+/** The largest datagram. In bytes. */
+const MAX_DATAGRAM_BYTES = 65_536;
+/** The pause after a failure that is not the end of the socket. */
+const REST_MS = 10;
+
+/** Reads `socket` until it is closed. `take` gets each packet, whose bytes are good until it returns. */
+export async function readAll(
+  socket: Deno.DatagramConn,
+  take: (packet: Uint8Array, from: Deno.NetAddr) => void,
+  closed: AbortSignal,
+): Promise<void> {
+  const buffer = new Uint8Array(MAX_DATAGRAM_BYTES);
+  for (let read = 1; !closed.aborted; read++) {
+    let received: [Uint8Array, Deno.Addr];
+    try {
+      received = await socket.receive(buffer);
+    } catch {
+      // If a peer that is down refuses its port, our socket reports an error: it is no news.
+      await elapsed(REST_MS, closed);
+      continue;
+    }
+    const [packet, from] = received;
+    runNamed("a packet of the interconnect", () => take(packet, from as Deno.NetAddr));
+    if (read % PER_TURN === 0) await new Promise<void>((resolve) => void setImmediate(resolve));
+  }
+}
+
+// Sends the latest heartbeat to a server again, within the interval, while that server does not acknowledge what it is
+// sent. A network that loses packets, or a flood that fills the other's socket, then costs copies instead of leases.
+// The door turns away a copy that is not needed for the price of a look at its number.
+
+/** The number of copies of one heartbeat within its interval, itself among them. */
+export const COPIES = 4;
+/** A healthy peer acknowledges a heartbeat within an interval plus the round trip. In intervals. */
+const LATE = 1.5;
+/** A server that was silent for this long gets no copies: it is gone, and not in a flood. In intervals. */
+const GONE = 20;
+
+interface Sent {
+  packet: Uint8Array;
+  sentMs: number;
+  copies: number;
+}
+
+/** The last heartbeat that was sent to each server, and the last one that it has acknowledged. */
+export class Repeats {
+  readonly #sent = new Map<string, Sent>();
+  readonly #heard = new Map<string, { acknowledgedMs: number; atMs: number }>();
+
+  constructor(private readonly intervalMs: number) {}
+
+  /** Notes a heartbeat to `server`, sent at `sentMs` (on the clock of the heartbeats). */
+  sent(server: string, packet: Uint8Array, sentMs: number): void {
+    this.#sent.set(server, { packet, sentMs, copies: 1 });
+  }
+
+  /** Notes a heartbeat of `server` that has come at `nowMs` and acknowledges the one of `acknowledgedMs`. */
+  heard(server: string, acknowledgedMs: number, nowMs: number): void {
+    this.#heard.set(server, { acknowledgedMs, atMs: nowMs });
+  }
+
+  /** Returns how long after `nowMs` the next copy may be due, in milliseconds; Infinity if none may. */
+  nextInMs(nowMs: number): number {
+    let inMs = Infinity;
+    for (const [server, sent] of this.#sent) inMs = Math.min(inMs, this.#dueMs(server, sent, nowMs) - nowMs);
+    return Math.max(inMs, this.intervalMs / COPIES);
+  }
+
+  /** Returns the packets to send once more at `nowMs`. */
+  due(nowMs: number): { server: string; packet: Uint8Array }[] {
+    const due: { server: string; packet: Uint8Array }[] = [];
+    for (const [server, sent] of this.#sent) {
+      if (nowMs <= this.#dueMs(server, sent, nowMs)) continue;
+      sent.copies += 1;
+      due.push({ server, packet: sent.packet });
+    }
+    return due;
+  }
+
+  /** Returns the time after which `server` gets a copy unless it is heard before. */
+  #dueMs(server: string, sent: Sent, nowMs: number): number {
+    const heard = this.#heard.get(server);
+    if (!heard || nowMs - heard.atMs > GONE * this.intervalMs || sent.copies >= COPIES) return Infinity;
+    return sent.sentMs - heard.acknowledgedMs > LATE * this.intervalMs
+      ? -Infinity
+      : heard.atMs + LATE * this.intervalMs;
+  }
+}

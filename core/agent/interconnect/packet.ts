@@ -1,7 +1,7 @@
 /**
  * The format of a heartbeat on the wire: four bytes that mark it as one, a keyed hash over the rest, a line of JSON
  * with its cluster, its addressee, its pulse and the digest of its news, and then the news (`news.ts`), unless the
- * addressee has it already (`editions.ts`). Of the acknowledgements each server gets only its own.
+ * addressee has it already (`news.ts`). Of the acknowledgements each server gets only its own.
  *
  * The hash proves that the heartbeat comes from a holder of the key and that nobody changed it. The engine makes sure
  * that it is not an old one which somebody recorded: a sequence number within one life of a server, and between lives

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { Allowance } from "../../base/token_bucket.ts";
-import { given } from "../../base/defined.ts";
+import { TokenBucket } from "../../base/token_bucket.ts";
+import { defined } from "../../base/defined.ts";
 import type { Happening, Trouble } from "../../cluster/reasons/happening.ts";
 
 /** The same refusal is reported again after this time, with the number of times that it has come meanwhile. */
@@ -31,7 +31,7 @@ interface Kind {
 /** Reports refusals, within bounds. */
 export class Refusals {
   readonly #kinds = new Map<string, Kind>();
-  readonly #lines = new Allowance(LINES.perSecond, LINES.atOnce);
+  readonly #lines = new TokenBucket(LINES.perSecond, LINES.atOnce);
 
   constructor(private readonly say: (happening: Happening) => void, private readonly nowMs = () => performance.now()) {}
 
@@ -59,6 +59,6 @@ export class Refusals {
     if (nowMs - kind.saidMs < PAUSE_MS || !this.#lines.take(nowMs)) return;
     const times = kind.unsaid;
     Object.assign(kind, { saidMs: nowMs, unsaid: 0 });
-    this.say({ ...trouble, ...given({ from }), times } as Happening);
+    this.say({ ...trouble, ...defined({ from }), times } as Happening);
   }
 }

@@ -11,7 +11,7 @@
  * @module
  */
 import { randomInt } from "node:crypto";
-import { Allowance } from "../../base/token_bucket.ts";
+import { TokenBucket } from "../../base/token_bucket.ts";
 
 /** The number of lives of one server that may try at once. */
 const PLACES = 4;
@@ -34,7 +34,7 @@ interface Place {
    * The allowance belongs to the place and not to the life, so that turns that change let in no more packets than turns
    * that don't.
    */
-  allowance: Allowance;
+  allowance: TokenBucket;
   life: string | undefined;
   endsMs: number;
 }
@@ -47,7 +47,7 @@ interface Trial {
 /** The trials of one server's lives. */
 export class Trials {
   readonly #places: Place[] = Array.from({ length: PLACES }, () => ({
-    allowance: new Allowance(UNPROVEN.perSecond, UNPROVEN.atOnce),
+    allowance: new TokenBucket(UNPROVEN.perSecond, UNPROVEN.atOnce),
     life: undefined,
     endsMs: 0,
   }));

@@ -10,7 +10,10 @@
  * @module
  */
 import { createHmac } from "node:crypto";
+import { bounded, elapsed } from "../../base/deadline.ts";
 import type { Heartbeat } from "../../cluster/protocol/message.ts";
+import { info, type Reason, warning } from "../../cluster/reasons.ts";
+import { readKeys } from "./key.ts";
 
 /** A server that was heard within this time lives. A key that goes is accepted for the same time. */
 const LIVING_MS = 60_000;
@@ -119,4 +122,36 @@ export class KeyRing {
 
 function keyOf(bytes: Uint8Array): Key {
   return { bytes, id: createHmac("sha256", bytes).update("the name of a key of Baton").digest("hex").slice(0, 16) };
+}
+
+// Watches the key file, and takes up its changes while the agent runs.
+
+/** The interval between two looks at the file, and the longest time for one. */
+const LOOK_MS = 2_000;
+
+/** Watches the file of `keys` until `signal` aborts. Leaves key rings without a file as they are. */
+export async function watchKeys(
+  keys: KeyRing,
+  record: (reasons: Reason[]) => void,
+  signal: AbortSignal,
+  lookMs = LOOK_MS,
+): Promise<void> {
+  const { path } = keys;
+  if (path === undefined) return;
+  let problem = "";
+  while (await elapsed(lookMs, signal)) {
+    try {
+      const read = await bounded(signal, LOOK_MS, () => readKeys(path));
+      if (keys.replace(read)) {
+        const { accepted, waiting } = keys.view;
+        record([info({ kind: "key-changed", accepted, waiting })]);
+      }
+      problem = "";
+    } catch (error) {
+      const why = error instanceof Error ? error.message : String(error);
+      if (signal.aborted || why === problem) continue;
+      problem = why;
+      record([warning({ kind: "key-unusable", message: why })]);
+    }
+  }
 }

@@ -10,7 +10,7 @@
  *
  * @module
  */
-import { elapsed } from "../../base/pause.ts";
+import { elapsed } from "../../base/deadline.ts";
 import type { Verdict } from "../../plugin/verdict.ts";
 
 /** The pause between two looks at the members, and before a failure is checked again. In milliseconds. */

@@ -5,10 +5,9 @@
  */
 import type { Event } from "../../cluster/events.ts";
 import type { MonitorConfig } from "../../config/config.ts";
-import type { CheckLeftovers } from "./check_leftovers.ts";
+import { type CheckLeftovers, type LatestCheck, MonitorRunner } from "./monitor_runner.ts";
 import type { Contexts } from "../contexts.ts";
 import { CrashWatch } from "./crash_watch.ts";
-import { type LatestCheck, MonitorRunner } from "./monitor_runner.ts";
 
 /** All monitors, by their names. */
 export class Monitors {

@@ -9,11 +9,8 @@ import type { Said } from "../../cluster/reasons/kinds.ts";
 import type { FenceConfig } from "../../config/config.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import type { Symptom } from "../../base/symptom.ts";
-import { faultVerdict } from "../../plugin/fault_verdict.ts";
-import { soundVerdict } from "../../plugin/sound_verdict.ts";
-import type { Verdict } from "../../plugin/verdict.ts";
-import { bounded } from "../../base/deadline.ts";
-import { elapsed } from "../../base/pause.ts";
+import { faultVerdict, soundVerdict, type Verdict } from "../../plugin/verdict.ts";
+import { bounded, elapsed } from "../../base/deadline.ts";
 import type { Contexts, Subject } from "../contexts.ts";
 import { saidOf, shownSaid } from "../fault_text.ts";
 

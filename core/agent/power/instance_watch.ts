@@ -6,8 +6,7 @@
  * @module
  */
 import type { InstanceStatus } from "../../aws/ec2.ts";
-import { bounded } from "../../base/deadline.ts";
-import { elapsed } from "../../base/pause.ts";
+import { bounded, elapsed } from "../../base/deadline.ts";
 import type { Event } from "../../cluster/events.ts";
 import type { LastHeard } from "../../cluster/queries.ts";
 import type { Said } from "../../cluster/reasons/kinds.ts";

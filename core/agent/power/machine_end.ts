@@ -3,12 +3,14 @@
  *
  * @module
  */
+import { join } from "node:path";
+import * as z from "zod/mini";
+import { atMost, elapsed } from "../../base/deadline.ts";
+import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { replaceSynced } from "../../base/synced_files.ts";
 import type { Command } from "../../cluster/events.ts";
 import { clause } from "../../sentences/why.ts";
-import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { atMost } from "../../base/deadline.ts";
 import type { AgentParts } from "../extension.ts";
-import type { PowerLog } from "./power_log.ts";
 
 /** The time that the ways to turn the machine off share if nothing is up any more. */
 export const MAX_POWER_MS = 15_000;
@@ -39,5 +41,65 @@ export class MachineEnd {
     // A disk that hangs does not delay the end.
     if (counts) await atMost(Math.min(NOTE_MS, withinMs / 4), this.log.recordAction(action));
     await this.machine.os.power(action, reason, Math.max(0, withinMs - (performance.now() - startedMs)));
+  }
+}
+
+// Remembers when final actions turned this machine off or rebooted it, over those very restarts. It uses the wall
+// clock, and a file of its own, because it is written when the state may no longer be. An entry that can't be read or
+// written costs a count, not the agent: then a limit is reached later.
+
+/** The time for which a shutdown or reboot counts. */
+export const POWER_WINDOW_MS = 3_600_000;
+/** The number of entries that are kept. It is higher than any limit. */
+const MAX_ENTRIES = 128;
+
+const schema = z.array(z.object({ time: z.iso.datetime(), action: z.enum(["shutdown", "reboot"]) }));
+
+/** The shutdowns and reboots by final actions of one machine. */
+export class PowerLog {
+  #entries: { atMs: number; action: "shutdown" | "reboot" }[] = [];
+
+  private constructor(private readonly path: string, private readonly wallMs: () => number) {}
+
+  /** Reads the log. `wallMs` returns the time of the wall clock. */
+  static async open(dir: string, wallMs: () => number = Date.now): Promise<PowerLog> {
+    const log = new PowerLog(join(dir, "power.json"), wallMs);
+    try {
+      const read = schema.safeParse(JSON.parse(await Deno.readTextFile(log.path)));
+      const nowMs = wallMs();
+      // The clock may have been set back meanwhile. An entry in the future counts as one of just now.
+      log.#entries = (read.success ? read.data : []).map(({ time, action }) => ({
+        atMs: Math.min(nowMs, Date.parse(time)),
+        action,
+      }));
+    } catch {
+      // The file is missing or torn.
+    }
+    return log;
+  }
+
+  /** Returns the number of entries within the last hour. */
+  count(): number {
+    const sinceMs = this.wallMs() - POWER_WINDOW_MS;
+    this.#entries = this.#entries.filter(({ atMs }) => atMs > sinceMs).slice(-MAX_ENTRIES);
+    return this.#entries.length;
+  }
+
+  /** Notes a shutdown or reboot that is about to happen. Resolves once the entry would survive it. */
+  async recordAction(action: "shutdown" | "reboot"): Promise<void> {
+    this.#entries.push({ atMs: this.wallMs(), action });
+    const entries = this.#entries.map(({ atMs, action }) => ({ time: new Date(atMs).toISOString(), action }));
+    await replaceSynced(this.path, JSON.stringify(entries));
+  }
+
+  /** Calls `onFewer` each time the number falls, until it is 0 or `signal` aborts. */
+  async watch(onFewer: (count: number) => void, signal: AbortSignal): Promise<void> {
+    for (let count = this.count(); count > 0 && !signal.aborted;) {
+      const oldestMs = Math.min(...this.#entries.map(({ atMs }) => atMs));
+      if (!await elapsed(Math.max(1_000, oldestMs + POWER_WINDOW_MS - this.wallMs() + 1), signal)) return;
+      const now = this.count();
+      if (now < count) onFewer(now);
+      count = now;
+    }
   }
 }

@@ -19,7 +19,7 @@ import { type DurableState, FIRST_VERSION, NEWEST_VERSION, versionOf } from "../
 import { previewState } from "../../compat/preview_layouts.ts";
 import type { MachineFacts } from "../../os/os.ts";
 import { count, durableSchema, factsSchema, firstProblem, isOfNumbers, withoutBadWishes } from "../schemas.ts";
-import { StateError } from "./state_error.ts";
+import { StateError } from "./state_folder.ts";
 
 /** The server whose memory it is. Another server's memory is not used. */
 export interface Owner {

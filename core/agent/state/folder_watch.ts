@@ -7,8 +7,7 @@
 import { duration } from "../../base/durations.ts";
 import { join } from "node:path";
 import { error, info, type Reason } from "../../cluster/reasons.ts";
-import { bounded, isTimeout } from "../../base/deadline.ts";
-import { elapsed } from "../../base/pause.ts";
+import { bounded, elapsed, isTimeout } from "../../base/deadline.ts";
 
 /** The interval between two looks, and the longest time for one. */
 const INTERVAL_MS = 10_000;

@@ -24,19 +24,16 @@
  * @module
  */
 import { join } from "node:path";
-import { type DurableState, emptyDurableState } from "../../cluster/votes/durable.ts";
-import type { Happening } from "../../cluster/reasons/happening.ts";
-import { atMost } from "../../base/deadline.ts";
 import { later } from "../../base/callbacks.ts";
-import type { MachineFacts } from "../../os/os.ts";
-import { lockFile } from "./file_lock.ts";
-import { elsewhere } from "./same_machine.ts";
-import { FolderWatch } from "./folder_watch.ts";
-import { strangersIn } from "./state_folder.ts";
-import { type Found, type Owner, stateIn, textOf, type Unusable } from "./envelope.ts";
-import { StateError } from "./state_error.ts";
+import { atMost } from "../../base/deadline.ts";
 import { rename, whenFree } from "../../base/held_files.ts";
 import { makePrivateFolder } from "../../base/private_files.ts";
+import type { Happening } from "../../cluster/reasons/happening.ts";
+import { type DurableState, emptyDurableState } from "../../cluster/votes/durable.ts";
+import type { MachineFacts } from "../../os/os.ts";
+import { type Found, type Owner, stateIn, textOf, type Unusable } from "./envelope.ts";
+import { FolderWatch } from "./folder_watch.ts";
+import { lockFile, StateError, strangersIn } from "./state_folder.ts";
 
 /** The result of reading the memory at the start. */
 export interface Recalled {
@@ -328,4 +325,38 @@ async function exists(path: string): Promise<boolean> {
     if (error instanceof Deno.errors.NotFound) return false;
     throw error;
   }
+}
+
+// Decides whether a state was written on this machine, and on the volume where it is now. A state that came with an
+// image, a snapshot or the volume of another machine may be older than the latest vote, and is no memory.
+//
+// The strongest identifier that is known of both machines decides: the id of the EC2 instance, the one that the
+// hypervisor gave the machine, or the one that was made when the system was installed. A volume made from a snapshot
+// has another serial number than the original, also on the same machine. If no identifier is known of both, it may be
+// any machine. Nobody can detect a volume that was put back in place, with its number.
+
+const KINDS = [
+  ["instance", "by the id of its instance"],
+  ["uuid", "by what its hypervisor calls it"],
+  ["installation", "by its machine-id"],
+] as const;
+
+/** Returns why a state with the facts `then` was not written here, or undefined if it was. */
+export function elsewhere(then: MachineFacts, here: MachineFacts): string | undefined {
+  const kind = KINDS.find(([name]) => then[name] !== undefined && here[name] !== undefined);
+  if (kind && then[kind[0]] !== here[kind[0]]) {
+    const [name, how] = kind;
+    return name === "instance"
+      ? `was written on ${then.instance}, and this is ${here.instance}`
+      : `was written on another machine (${how})`;
+  }
+  const [before, now] = [then.volumes ?? [], here.volumes ?? []];
+  if (before.length > 0 && now.length > 0 && !before.some((volume) => now.includes(volume))) {
+    return "was written on another volume than it lies on (by the serial numbers of both), as after a snapshot";
+  }
+  const known = Object.keys(then).length > 0;
+  if (known && !kind && (before.length === 0 || now.length === 0)) {
+    return "was written where more was known of the machine than can be read here, so that it may be another one";
+  }
+  return undefined;
 }

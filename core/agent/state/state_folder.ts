@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { later } from "../../base/callbacks.ts";
 import { accountName, exposed, exposedAs, exposedOnWindows } from "../../base/ownership.ts";
 
 /**
@@ -29,4 +30,34 @@ export async function strangersIn(dir: string): Promise<string | undefined> {
 
 function missing(error: unknown): undefined {
   if (!(error instanceof Deno.errors.NotFound)) throw error;
+}
+
+/**
+ * The time after which a lock that is not granted counts as held by another process. A lock that was given back may
+ * last a moment longer: a program that is being started has copies of all open files until it begins.
+ */
+const GRANT_MS = 500;
+/** The pause between two tries. */
+const PAUSE_MS = 20;
+
+/**
+ * Takes the exclusive lock of a file, which lasts until the file is closed or the process is gone. Returns false if
+ * another process has it.
+ */
+export async function lockFile(file: Deno.FsFile): Promise<boolean> {
+  for (const startedMs = performance.now(); !await file.tryLock(true);) {
+    if (performance.now() - startedMs >= GRANT_MS) return false;
+    await new Promise<void>((resolve) => later("the wait for a lock", PAUSE_MS, resolve));
+  }
+  return true;
+}
+
+/** A problem with the state folder that keeps the agent from starting. */
+export class StateError extends Error {
+  override name = "StateError";
+
+  /** `what` is wrong, and the `remedy`, if the message does not have it already. */
+  constructor(readonly what: string, readonly remedy = "") {
+    super(remedy === "" ? what : `${what}; ${remedy}`);
+  }
 }

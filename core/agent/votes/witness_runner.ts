@@ -9,7 +9,7 @@
 import type { Command, Event, WitnessOutcome } from "../../cluster/events.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
 import type { Said } from "../../cluster/reasons/kinds.ts";
-import { numbered } from "../../cluster/numbered.ts";
+import { numbered } from "../../cluster/numbers.ts";
 import type { WitnessConfig } from "../../config/config.ts";
 import { soon } from "../../base/callbacks.ts";
 import type { PluginContext } from "../../plugin/contract.ts";

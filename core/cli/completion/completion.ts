@@ -7,7 +7,7 @@ import { nearest } from "../../base/nearest.ts";
 import { type Command, UsageError } from "../command.ts";
 import { JSON_HELP, readOptions } from "../options.ts";
 import { printResult } from "../result.ts";
-import { SCRIPTS } from "./scripts.ts";
+import { COMPLETE } from "./protocol.ts";
 
 /** The command. */
 export const completion: Command = {
@@ -39,3 +39,69 @@ ${JSON_HELP}`,
     return Promise.resolve(0);
   },
 };
+
+// The scripts for shells. They know no command: they ask the program with the words that are typed, so they stay true
+// when Baton is updated. See `protocol.ts`.
+
+const BASH = `
+# Completion of baton for bash.
+_baton() {
+  local candidate
+  COMPREPLY=()
+  while IFS=$'\\t' read -r candidate _; do
+    COMPREPLY+=("$candidate")
+  done < <("\${COMP_WORDS[0]}" ${COMPLETE} "\${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
+}
+# Without a candidate, a file is meant.
+complete -o default -F _baton baton
+`;
+
+const ZSH = `
+#compdef baton
+# Completion of baton for zsh.
+_baton() {
+  local candidate about
+  local -a candidates
+  while IFS=$'\\t' read -r candidate about; do
+    candidates+=("\${candidate//:/\\\\:}\${about:+:$about}")
+  done < <("\${words[1]}" ${COMPLETE} "\${(@)words[2,CURRENT]}" 2>/dev/null)
+  if (( \${#candidates} )); then
+    _describe baton candidates
+  else
+    _files
+  fi
+}
+if [ "$funcstack[1]" = _baton ]; then _baton "$@"; else compdef _baton baton; fi
+`;
+
+const FISH = `
+# Completion of baton for fish.
+function __baton_complete
+  set -l typed (commandline -opc)
+  set -l candidates (command $typed[1] ${COMPLETE} $typed[2..] (commandline -ct) 2>/dev/null)
+  if set -q candidates[1]
+    printf '%s\\n' $candidates
+  else
+    __fish_complete_path (commandline -ct)
+  end
+end
+complete -c baton -f -a '(__baton_complete)'
+`;
+
+const POWERSHELL = `
+# Completion of baton for PowerShell.
+Register-ArgumentCompleter -Native -CommandName baton -ScriptBlock {
+  param($word, $line, $cursor)
+  $typed = @($line.CommandElements | Where-Object { $_.Extent.EndOffset -lt $cursor } | ForEach-Object { "$_" })
+  $rest = @($typed | Select-Object -Skip 1)
+  $last = if ("$word" -eq '') { '""' } else { "$word" }
+  & $typed[0] ${COMPLETE} @rest $last 2>$null | ForEach-Object {
+    $candidate, $about = $_ -split [char]9, 2
+    if (-not $about) { $about = $candidate }
+    [System.Management.Automation.CompletionResult]::new($candidate, $candidate, 'ParameterValue', $about)
+  }
+}
+`;
+
+/** The script for each shell. */
+export const SCRIPTS = { bash: BASH, zsh: ZSH, fish: FISH, powershell: POWERSHELL };

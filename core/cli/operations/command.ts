@@ -11,13 +11,12 @@ import type { ToldView } from "../../sentences/view.ts";
 import { list } from "../../sentences/words.ts";
 import { AgentClient } from "../agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../command.ts";
-import { durationOf } from "../duration_option.ts";
+import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, URL_HELP } from "../options.ts";
 import { runFlag } from "../flags.ts";
 import { withLastWords } from "../last_words.ts";
-import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../options.ts";
 import { printDone, type Result } from "../result.ts";
 import { type Goal, groupGoal, reach, waitOf } from "./goals.ts";
-import { drainFate, type Wish } from "./progress.ts";
+import { drainProgress, type GroupRequest } from "./progress.ts";
 
 /** The time in which all servers that run have heard of a suspension, in milliseconds, and that between two looks. */
 const HEARD_MS = 3_000;
@@ -133,10 +132,12 @@ async function run(name: string, options: Options): Promise<number> {
     });
   const [about = ""] = options.args;
   return await withLastWords(client, async () => {
-    if (waitsFor === "group") return await onGroups(client, { ...values, op: name } as Wish, operate, waitMs, options);
+    if (waitsFor === "group") {
+      return await onGroups(client, { ...values, op: name } as GroupRequest, operate, waitMs, options);
+    }
     const { on } = await operate();
     if (waitsFor === "drain") {
-      const fate = (view: ToldView) => drainFate(view, about, options.string("wait") !== undefined);
+      const fate = (view: ToldView) => drainProgress(view, about, options.string("wait") !== undefined);
       return await reach(client, [{ about, missing: `${about} is not drained`, fate }], waitMs, options);
     }
     if (waitsFor === "suspension") await tellSuspension(client, about, options);
@@ -149,7 +150,7 @@ async function run(name: string, options: Options): Promise<number> {
 /** Asks for the group that is named, or for all, and waits for them. */
 async function onGroups(
   client: AgentClient,
-  wish: Wish,
+  wish: GroupRequest,
   operate: (asked: { group: string }) => Promise<unknown>,
   waitMs: number,
   options: Options,

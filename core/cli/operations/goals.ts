@@ -11,7 +11,7 @@ import { printMessage, UsageError, WorkError } from "../command.ts";
 import type { Options } from "../options.ts";
 import { printStep, printWhole, type Result } from "../result.ts";
 import { QUIET_MS } from "../waiting.ts";
-import { type Fate, fateOf, type Wish } from "./progress.ts";
+import { type GroupRequest, type Progress, progressOf } from "./progress.ts";
 
 /** The time between two checks of the outcome, in milliseconds. */
 const POLL_MS = 100;
@@ -25,7 +25,7 @@ export interface Goal {
   /** The missing condition as a clause: `web is not online`. */
   missing: string;
   /** Returns the state of the operation. `nowMs` is the wall clock time of the view. */
-  fate(view: ToldView, nowMs: number): Fate;
+  fate(view: ToldView, nowMs: number): Progress;
 }
 
 /** Returns the time that `--wait` gives, in milliseconds. Throws a {@linkcode UsageError}. */
@@ -105,7 +105,11 @@ function showProgress(one: { goal: Goal; text: string; told: string }, passedMs:
 const GOALS = { start: "online", stop: "offline", move: "online on", freeze: "frozen", thaw: "thawed" } as const;
 
 /** Returns the goal of an operation on a group. */
-export function groupGoal(group: string, wish: Wish): Goal {
+export function groupGoal(group: string, wish: GroupRequest): Goal {
   const goal = wish.op === "move" ? `${GOALS.move} ${wish.to}` : GOALS[wish.op];
-  return { about: group, missing: `${group} is not ${goal}`, fate: (view, nowMs) => fateOf(view, group, wish, nowMs) };
+  return {
+    about: group,
+    missing: `${group} is not ${goal}`,
+    fate: (view, nowMs) => progressOf(view, group, wish, nowMs),
+  };
 }

@@ -5,17 +5,19 @@
  * @module
  */
 import { mayBeActive } from "../../cluster/groups/status.ts";
-import { resetAfter } from "../../sentences/problems/maintenance.ts";
+import { resetAfter } from "../../sentences/problems/away.ts";
 import { clause } from "../../sentences/why.ts";
 import type { ToldGroup, ToldView } from "../../sentences/view.ts";
-import { whereIs } from "../../explain/where.ts";
+import { whereIs } from "../../explain/explanation.ts";
 import { list } from "../../sentences/words.ts";
 
 /** The requested operation. */
-export type Wish = { op: "start" } | { op: "stop" } | { op: "move"; to: string } | { op: "freeze" } | { op: "thaw" };
+export type GroupRequest = { op: "start" } | { op: "stop" } | { op: "move"; to: string } | { op: "freeze" } | {
+  op: "thaw";
+};
 
 /** The state of the operation; texts are without their full stop. */
-export type Fate =
+export type Progress =
   | { is: "done"; text: string }
   /** `final`: the state is not temporary. */
   | { is: "over"; text: string; final: boolean }
@@ -25,7 +27,7 @@ export type Fate =
 const LASTING: readonly string[] = ["drained", "left", "removed", "stuck", "excluded"];
 
 /** Returns the state. `nowMs` is the wall clock time of the view. */
-export function fateOf({ groups }: ToldView, name: string, wish: Wish, nowMs: number): Fate {
+export function progressOf({ groups }: ToldView, name: string, wish: GroupRequest, nowMs: number): Progress {
   const group = groups.find((candidate) => candidate.name === name);
   if (!group) return { is: "over", text: `there is no group ${name} any more: another file is in use`, final: true };
   const status = group.servers.find((server) => server.name === group.carrier)?.status ?? "offline";
@@ -43,7 +45,7 @@ export function fateOf({ groups }: ToldView, name: string, wish: Wish, nowMs: nu
 }
 
 /** Returns the state of a freeze or a thaw. */
-function freezeFate({ name, frozen, intent, waiting }: ToldGroup, op: "freeze" | "thaw"): Fate {
+function freezeFate({ name, frozen, intent, waiting }: ToldGroup, op: "freeze" | "thaw"): Progress {
   if (op === "thaw") {
     if (frozen === undefined) return { is: "done", text: `${name} is not frozen any more` };
     if (!frozen.ending) return { is: "over", text: `${intent.by} has frozen ${name} meanwhile`, final: true };
@@ -61,7 +63,7 @@ function freezeFate({ name, frozen, intent, waiting }: ToldGroup, op: "freeze" |
 }
 
 /** An operation that changes where the group runs. */
-export type Placing = Exclude<Wish, { op: "freeze" | "thaw" }>;
+export type Placing = Exclude<GroupRequest, { op: "freeze" | "thaw" }>;
 
 function isDone({ carrier, known, intent }: ToldGroup, wish: Placing, status: string): boolean {
   // A server in a minority that sees no carrier can't know that there is none.
@@ -105,7 +107,7 @@ function failure(group: ToldGroup, wish: Placing, status: string, nowMs: number)
 }
 
 /** Returns how far a drain is. `patient`: wait also for groups that no other server can take now. */
-export function drainFate({ servers, groups }: ToldView, name: string, patient: boolean): Fate {
+export function drainProgress({ servers, groups }: ToldView, name: string, patient: boolean): Progress {
   const server = servers.find((each) => each.name === name);
   if (!server?.drained) return { is: "over", text: `somebody has ended the drain of ${name} meanwhile`, final: true };
   const { left, known } = server.drained;

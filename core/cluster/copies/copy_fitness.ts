@@ -30,8 +30,8 @@ import type { TieBreaker } from "../votes/tie_breaker.ts";
 import { WITNESS_VOTE } from "../votes/vote_names.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Witness } from "../votes/witness.ts";
-import type { CopiesState } from "./copies.ts";
 import { hasMet, volumeOf } from "./connected_copies.ts";
+import type { CopiesState } from "./copies.ts";
 
 /**
  * Returns whether a tie-breaker decides in such a way that no vote has to remember a record. Two majorities with the
@@ -147,4 +147,20 @@ export class CopyFitness {
     }
     return this.witness.remembers(group) ? [...votes, WITNESS_VOTE] : votes;
   }
+}
+
+const KINDS: ReadonlySet<Condition["kind"]> = new Set([
+  "copy",
+  "copy-behind",
+  "copy-lacks",
+  "copy-doubted",
+  "copies-apart",
+  "copy-unsure",
+  "copy-unremembered",
+  "copy-forgotten",
+]);
+
+/** Returns whether a server with this condition can't carry a group because its copy of the data lacks something. */
+export function lacksData({ kind }: Condition): boolean {
+  return KINDS.has(kind);
 }

@@ -22,7 +22,7 @@ import type { Fencing } from "../stopping/fencing.ts";
 import type { Votes } from "../votes/votes.ts";
 import type { CopiesState } from "./copies.ts";
 import { isLater } from "./data_record.ts";
-import { lacksData } from "./lacks_data.ts";
+import { lacksData } from "./copy_fitness.ts";
 
 /** The writes that operators have given up at one server. */
 export class Discards {

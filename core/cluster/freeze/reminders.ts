@@ -1,6 +1,6 @@
 /**
  * Counts how long groups have been frozen, if somebody has said how long they should be. Nothing ends a freeze but a
- * thaw; but once the time is over, the freeze is a problem (`core/problems/frozen.ts`).
+ * thaw; but once the time is over, the freeze is a problem (`core/problems/groups.ts`).
  *
  * No server reads the clock of another one. So each counts for itself and says in its heartbeats how long it was, and
  * the longest time counts. The disk has the time up to a minute ago. So only the time for which no agent runs is

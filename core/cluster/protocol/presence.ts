@@ -56,7 +56,7 @@
  */
 import type { Event } from "../events.ts";
 import type { Local } from "../local.ts";
-import { WARNING_OFFSET } from "../numbered.ts";
+import { WARNING_OFFSET } from "../numbers.ts";
 import type { AdmittedHeartbeat, Moment } from "./message.ts";
 import type { Peers } from "./peers.ts";
 import { info, warning } from "../reasons.ts";

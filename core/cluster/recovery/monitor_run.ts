@@ -9,7 +9,7 @@ import type { EngineVerdict, Failure } from "../events.ts";
 import type { Local } from "../local.ts";
 import { Escalation, type EscalationState, newEscalation, type RecoveryHands } from "./escalation.ts";
 import { failedStart, type Grace } from "./grace.ts";
-import { shownCode } from "../numbered.ts";
+import { shownCode } from "../numbers.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Said } from "../reasons/kinds.ts";
 import type { Why } from "../reasons/why.ts";

@@ -1,4 +1,4 @@
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import type { Summary } from "../../status/summary.ts";
 import type { WhyAnswer } from "../../features/history/why_route.ts";
 import { Section, timeText } from "../words.tsx";
@@ -7,12 +7,12 @@ import { Timeline } from "./timeline.tsx";
 
 /** Returns the link to the latest change of a group, or to that of a time in milliseconds since 1970. */
 export function whyLink(group: string, ms?: number): string {
-  return `#why?${new URLSearchParams(given({ group, at: ms === undefined ? undefined : String(Math.ceil(ms)) }))}`;
+  return `#why?${new URLSearchParams(defined({ group, at: ms === undefined ? undefined : String(Math.ceil(ms)) }))}`;
 }
 
 /** One change of a group as a picture and in words, and the changes before it. */
 export function Why({ summary, query }: { summary: Summary; query: URLSearchParams }) {
-  const asked = given({ group: query.get("group") ?? undefined, at: query.get("at") ?? undefined });
+  const asked = defined({ group: query.get("group") ?? undefined, at: query.get("at") ?? undefined });
   const news = summary.groups.filter(({ name }) => name === (asked.group ?? name))
     .map(({ state, latestChange }) => `${state} ${latestChange?.what}`).join();
   const { answer, problem } = useReading<WhyAnswer>("/api/v1/why", asked, news);

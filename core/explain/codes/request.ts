@@ -1,9 +1,63 @@
 import { inArea } from "../areas.ts";
-import type { CodeEntry } from "../entry.ts";
+import type { Cause, CodeEntry } from "../entry.ts";
 import { AWS_ACCESS } from "./aws_access.ts";
 import { AWS_THINGS } from "./aws_things.ts";
-import { NETWORK } from "./network.ts";
-import { STORES } from "./stores.ts";
+
+/** Answers of a witness's store. */
+const STORES: readonly Cause[] = [
+  {
+    what: "The bucket or table of the witness does not exist in this region.",
+    symptoms: ["no-store"],
+    check: "look for it in the console, in the region of the option region",
+    remedy: "create it, or correct bucket, table or region of the witness",
+  },
+  {
+    what: "The object is not a record of Baton.",
+    symptoms: ["not-a-record"],
+    check: "look at the object or item in the message",
+    remedy: "choose another prefix; stop all servers before you remove the object",
+  },
+  {
+    what: "etcd refuses the user, or lacks its JSON gateway or its majority.",
+    symptoms: ["store-refuses"],
+    check: "etcdctl endpoint status, etcdctl alarm list, and the role of the user",
+    remedy: "do what the message says after the semicolon",
+  },
+];
+
+/** Answers of another program on the network. */
+const NETWORK: readonly Cause[] = [
+  {
+    what: "No program listens on this port.",
+    symptoms: ["connection-refused"],
+    check: "on that machine, ss -ltn (Windows: netstat -an) shows the programs and addresses that listen",
+    remedy: "start the service, or correct host, port or url",
+  },
+  {
+    what: "This server has no route to the address, or can't resolve the name.",
+    symptoms: ["unreachable"],
+    check: "ip route get ADDRESS, and getent hosts NAME, on this server",
+    remedy: "correct the route table of the subnet, the name, or the name service",
+  },
+  {
+    what: "The answer of the web server is not the expected one.",
+    symptoms: ["answer-wrong"],
+    check: "type curl -i URL on this server",
+    remedy: "repair the service, or correct status, contains, method or url",
+  },
+  {
+    what: "The URL is invalid.",
+    symptoms: ["url-invalid"],
+    check: "it must begin with http:// or https://",
+    remedy: "correct url",
+  },
+  {
+    what: "The agent can't verify the certificate.",
+    symptoms: ["certificate-invalid"],
+    check: "openssl s_client -connect HOST:PORT shows its issuer and its expiry date",
+    remedy: "renew the certificate, or set caFile to your own CA",
+  },
+];
 
 /** 5: the guide's "the AWS CLI command failed". Baton has no command line client; here the service itself refused. */
 export const REQUEST: CodeEntry = {

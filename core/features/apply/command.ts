@@ -6,18 +6,16 @@
 import { dropInsOf } from "./drop_in_files.ts";
 import { duration, measured } from "../../base/durations.ts";
 import type { ApplyOutcome } from "./coordinator.ts";
-import { changeOf } from "../../config/change.ts";
+import { changeOf, keyChangeLine, keyChanges, secretOptions } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import { keyChangeLine, keyChanges, secretOptions } from "../../config/key_changes.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { AgentClient, type Status } from "../../cli/agent_client.ts";
 import { describeChange } from "./change_text.ts";
 import { type Command, printMessage, printToStderr, UsageError, WorkError } from "../../cli/command.ts";
-import { openConfig } from "../../cli/config_file.ts";
+import { openConfig, warningLines } from "../../cli/config_file.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
 import { printResult, printStep, printWhole, type Result } from "../../cli/result.ts";
-import { warningLines } from "../../cli/warning_lines.ts";
-import { folded } from "../../cli/wrapped.ts";
+import { folded } from "../../cli/style.ts";
 
 /** The time between two checks of the outcome, in milliseconds. */
 const POLL_MS = 200;

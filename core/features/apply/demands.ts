@@ -6,7 +6,7 @@
  * @module
  */
 import type { FileObstacle } from "../../cluster/reasons/file.ts";
-import { lacksData } from "../../cluster/copies/lacks_data.ts";
+import { lacksData } from "../../cluster/copies/copy_fitness.ts";
 import type { Condition } from "../../cluster/reasons/why.ts";
 import type { View } from "../../cluster/view.ts";
 import { EDITIONS_VERSION, FIRST_VERSION } from "../../cluster/votes/durable.ts";

@@ -4,7 +4,7 @@ import { downGroups } from "../../agent/view.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import { type ApplyOutcome, ApplyRefused } from "./coordinator.ts";
 import { FileChanges } from "./file_changes.ts";
-import { goOn } from "./reconfigure.ts";
+import { reconfigure } from "./reconfigure.ts";
 declare module "../../agent/extension.ts" {
   interface AgentApi {
     /** Applies a file to all servers. Rejects with an `ApplyRefused`, whose message is a sentence. */
@@ -33,8 +33,8 @@ export async function extend(host: ExtensionHost): Promise<Extension> {
     record: host.journal.record,
     ask: host.ask,
     rejected,
-    goOn: (before, after) =>
-      goOn(before, after, {
+    reconfigure: (before, after) =>
+      reconfigure(before, after, {
         load: (path) => load(path, "to run"),
         monitors: host.monitors,
         tieBreakers: host.arbiters.tieBreakers,

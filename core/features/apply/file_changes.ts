@@ -29,7 +29,7 @@ export interface FileChangesParts extends Pick<ApplyingHost, "load" | "handle" |
   record(reasons: readonly Reason[]): void;
   ask: Ask;
   /** Goes on with another file in the running agent. Resolves with the configuration that runs then. */
-  goOn(before: ClusterConfig, after: ClusterConfig): Promise<ClusterConfig>;
+  reconfigure(before: ClusterConfig, after: ClusterConfig): Promise<ClusterConfig>;
   /** Moves a group in order. Returns why it can't, or undefined if it does. */
   move(group: string, to: string, by: string): Why | undefined;
   /** Leaves in order, then starts again with the file. */
@@ -63,7 +63,7 @@ export class FileChanges {
       retire: parts.retire,
       record: parts.record,
       ask: parts.ask,
-      swap: async (config) => void (running = await parts.goOn(running, config)),
+      swap: async (config) => void (running = await parts.reconfigure(running, config)),
       move: parts.move,
       restart: (_config, by) => parts.restart(by),
       goBack: async (request) => void await changes.apply(request),

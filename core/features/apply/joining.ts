@@ -7,7 +7,7 @@
  */
 import { isIP } from "node:net";
 import * as z from "zod/mini";
-import { elapsed } from "../../base/pause.ts";
+import { elapsed } from "../../base/deadline.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { editedText, valuesIn } from "../../config/edited_text.ts";
 import { endpointText } from "../../config/servers.ts";

@@ -8,33 +8,33 @@
  *
  * @module
  */
+import { type Ask, type Handler, handler } from "../../agent/channel/question.ts";
 import type { Rejected } from "../../agent/extension.ts";
 import type { FileView, PeerFile } from "../../agent/reports.ts";
-import { atMost } from "../../base/deadline.ts";
+import { every } from "../../base/callbacks.ts";
+import { atMost, elapsed } from "../../base/deadline.ts";
+import { digestOf } from "../../base/synced_files.ts";
 import type { Event } from "../../cluster/events.ts";
 import type { Difference } from "../../cluster/files/difference.ts";
 import type { Edition } from "../../cluster/files/edition.ts";
 import type { FileNews } from "../../cluster/protocol/message.ts";
 import { error as failure, info, warning } from "../../cluster/reasons.ts";
 import type { FileRefusal, FileWait, Rollback } from "../../cluster/reasons/file.ts";
+import type { View } from "../../cluster/view.ts";
 import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { differenceBetween } from "../../config/outline.ts";
 import { ConfigError } from "../../config/problem.ts";
-import { every } from "../../base/callbacks.ts";
-import { elapsed } from "../../base/pause.ts";
 import { fileWaitText, rollbackAuthor } from "../../sentences/file.ts";
-import { type Ask, type Handler, handler } from "../../agent/channel/question.ts";
+import type { ApplyRequest } from "./apply_request.ts";
 import { type Applied, ConfigStore, MAX_BY } from "./config_store.ts";
 import { demands } from "./demands.ts";
 import { dropInsOf } from "./drop_in_files.ts";
-import { digestOf } from "../../base/synced_files.ts";
 import { FileNewsBoard } from "./file_news.ts";
 import { Busy, Hold } from "./hold.ts";
 import { abortFile, commitFile, fetchFile, type FileVersion, prepareFile } from "./questions.ts";
 import { ReadFile } from "./read_file.ts";
 import { TakeUp, type TakeUpHost } from "./take_up.ts";
-import { rollback, type RollbackRequest } from "./rollback.ts";
 
 /** The agent's side of taking up a file. */
 export interface ApplyingHost extends TakeUpHost {
@@ -404,4 +404,24 @@ function rejectedWait({ why }: Rejected, state: Rollback): FileWait {
 /** Returns whether an agent that can't start with a file may go on with the one before, while others run it. */
 function isBearable(change: Change | null, { edition }: Applied): boolean {
   return change !== null && change.bearable && (!change.timing || edition !== undefined);
+}
+
+// Decides when a server that can't start with a new file may have all servers go back to the former one. No other
+// server knows that something is wrong, and those before it in the order run the new file already. So the server itself
+// applies the former file, like any other, and all have one file again.
+
+/** The request that the server sends to all others. */
+type RollbackRequest = ApplyRequest & { back: true };
+
+/** Returns the servers to leave out, or what the rollback waits for. */
+export function rollback(applied: Applied, view: View): { without: string[] } | { waits: Rollback } {
+  // Two servers that each can't start with the other's file would go on for ever.
+  if (applied.back) return { waits: { kind: "not-twice" } };
+  const silent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
+  // A server that was dead when the file was applied, or that the file takes out, does not keep the others from going
+  // back.
+  const missed = silent.filter((name) => applied.order.includes(name));
+  if (missed.length > 0) return { waits: { kind: "unheard", server: missed[0]! } };
+  if (!view.votes.quorum) return { waits: { kind: "no-majority" } };
+  return { without: silent };
 }

@@ -6,7 +6,7 @@
 import * as z from "zod/mini";
 import type { FileRefusal } from "../../cluster/reasons/file.ts";
 import { done, type Question } from "../../agent/channel/question.ts";
-import { reasonSchema } from "../../agent/reason_schema.ts";
+import { reasonSchema } from "../../agent/schemas.ts";
 import { type Applied, appliedSchema } from "./config_store.ts";
 import { type DropInFiles, dropInFilesSchema } from "./drop_in_files.ts";
 

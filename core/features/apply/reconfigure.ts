@@ -13,7 +13,7 @@ import type { TieBreakers } from "../../agent/votes/tie_breakers.ts";
 import type { Monitors } from "../../agent/monitors/monitors.ts";
 
 /** The agent's side of going on. */
-export interface GoOnParts {
+export interface ReconfigureParts {
   /** Reads the file again, with plugins that can be called for as long as the agent runs. */
   load(path: string): Promise<ClusterConfig>;
   monitors: Pick<Monitors, "add" | "change" | "remove">;
@@ -29,7 +29,11 @@ export interface GoOnParts {
 }
 
 /** Goes on with `after`. Rejects with a sentence if that can't be done now; then nothing has changed. */
-export async function goOn(before: ClusterConfig, after: ClusterConfig, parts: GoOnParts): Promise<ClusterConfig> {
+export async function reconfigure(
+  before: ClusterConfig,
+  after: ClusterConfig,
+  parts: ReconfigureParts,
+): Promise<ClusterConfig> {
   const read = await parts.load(after.path);
   if (read.digest !== after.digest) throw new Error(`${after.path} was changed while it was read`);
   const next: ClusterConfig = { ...read, path: before.path };

@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
 import type { ApplyRefused } from "./coordinator.ts";
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { Refused } from "../../http/refusal.ts";
 import { json, reply, type Route, route } from "../../http/route.ts";
 import { text } from "../../http/schemas/reason.ts";
@@ -41,7 +41,7 @@ const apply = route({
   answers: { 200: json("All servers have it.", z.object({ outcome: OUTCOME })) },
   async handle({ agent, by, body: { file, without = [], gone, dropIns, dryRun, mayMove = false } }) {
     try {
-      const outcome = await agent.apply({ text: file, without, mayMove, by, ...given({ gone, dropIns, dryRun }) });
+      const outcome = await agent.apply({ text: file, without, mayMove, by, ...defined({ gone, dropIns, dryRun }) });
       return reply(200, { outcome });
     } catch (error) {
       if (!isRefused(error)) throw error;

@@ -10,7 +10,7 @@
  */
 import type { Rejected } from "../../agent/extension.ts";
 import { atMost } from "../../base/deadline.ts";
-import { EXIT_STATUS } from "../../agent/exit_status.ts";
+import { EXIT_STATUS } from "../../agent/ending.ts";
 import { count } from "../../agent/schemas.ts";
 import { digestOf, replaceSynced } from "../../base/synced_files.ts";
 import * as z from "zod/mini";

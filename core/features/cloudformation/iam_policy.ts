@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { partitionOf } from "../../aws/partition.ts";
+import { partitionOf } from "../../aws/region.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { secretsOf } from "../../config/receiver.ts";
 import { everywhere, type Permission } from "../../plugin/permission.ts";
-import { isLoopback } from "../../base/loopback.ts";
+import { isLoopback } from "../../base/ip_address.ts";
 import { allPermissions } from "../preflight/plugins.ts";
 
 /** The values for ARNs; absent ones stay placeholders. */

@@ -4,10 +4,9 @@
  *
  * @module
  */
-import { given } from "../../base/defined.ts";
-import { isLoopback } from "../../base/loopback.ts";
+import { defined } from "../../base/defined.ts";
+import { canonicalIp, cidrContains, isLoopback } from "../../base/ip_address.ts";
 import { type ClusterConfig, type PerServer, volumesOn } from "../../config/config.ts";
-import { canonicalIp, cidrContains } from "../../base/ip_address.ts";
 import { iamPolicy } from "./iam_policy.ts";
 import { WorkError } from "../../cli/command.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
@@ -154,7 +153,7 @@ export function layoutOf(config: ClusterConfig): Layout {
     const secondaries = eips.map(({ options }) => String(options.get(name)?.privateIp ?? ip)).filter((one) =>
       one !== ip
     );
-    const ids = given({ eni, instance }) as Pick<LaidServer, "eni" | "instance">;
+    const ids = defined({ eni, instance }) as Pick<LaidServer, "eni" | "instance">;
     return { name, id: `Server${at + 1}`, ip, subnet, paths, secondaries: [...new Set(secondaries)], ...ids };
   });
   const natSubnets: Subnet[] = [];
@@ -195,7 +194,7 @@ export function layoutOf(config: ClusterConfig): Layout {
     askedPorts: askedPorts(config),
     isPinging: pingers.length > 0,
     gatewayEndpoints: config.witness?.type === "s3" || config.witness?.type === "dynamodb" ? [config.witness.type] : [],
-    ...given({ bucket, table: witnessTable(config) }),
+    ...defined({ bucket, table: witnessTable(config) }),
     tables: vips.flatMap(({ options }) => first(options).tables as string[] | undefined ?? []),
     ...destinationsOf(config, block),
   };
@@ -281,7 +280,7 @@ function subnetOf(subnets: Subnet[], prefix: string, ip: string, zone: string | 
   const found = subnets.find((one) => one.block === block);
   if (found) return found;
   const number = subnets.length;
-  const subnet = { id: `${prefix}${number + 1}`, block, number, ...given({ zone }) };
+  const subnet = { id: `${prefix}${number + 1}`, block, number, ...defined({ zone }) };
   subnets.push(subnet);
   return subnet;
 }
@@ -295,7 +294,7 @@ function freeSubnets(block: string, taken: readonly Subnet[], others: readonly S
     id: `PublicSubnet${number + 1}`,
     block: free[number]!,
     number,
-    ...given({ zone }),
+    ...defined({ zone }),
   }));
 }
 

@@ -4,10 +4,9 @@
  *
  * @module
  */
-import { attribute, ref, sub } from "./intrinsic.ts";
+import { attribute, ref, type Section, sub, type Value } from "./yaml.ts";
 import type { Layout, Subnet } from "./layout.ts";
 import { gatewayEndpoint } from "./witness.ts";
-import type { Section, Value } from "./yaml.ts";
 
 const ANYWHERE = "0.0.0.0/0";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { iamPolicy } from "./iam_policy.ts";
 import { type Command, print, printToStderr, UsageError } from "../../cli/command.ts";
 import { openConfig } from "../../cli/config_file.ts";
@@ -40,7 +40,7 @@ Exit status: 0 success, 2 usage error.`,
     const config = await openConfig(options.string("config"));
     const region = options.string("region") ?? config.aws.region;
     const { document, actions } = iamPolicy(config, {
-      ...given({ account, region }),
+      ...defined({ account, region }),
     });
     print(JSON.stringify(document, null, 2));
     if (actions.length === 0) printToStderr("nothing in this file uses AWS, so no policy is needed");

@@ -7,8 +7,7 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { cidrContains } from "../../base/ip_address.ts";
 import type { ResourceConfig } from "../../config/config.ts";
 import { WorkError } from "../../cli/command.ts";
-import { attribute, ref } from "./intrinsic.ts";
-import type { Section, Value } from "./yaml.ts";
+import { attribute, ref, type Section, type Value } from "./yaml.ts";
 
 /** A server, as far as a route server needs it. */
 interface Neighbour {

@@ -3,11 +3,10 @@
  *
  * @module
  */
-import { attribute, ref } from "./intrinsic.ts";
+import { attribute, ref, type Section, type Value } from "./yaml.ts";
 import type { Layout } from "./layout.ts";
 import { tags } from "./network.ts";
 import { routeServerRules } from "./route_servers.ts";
-import type { Section, Value } from "./yaml.ts";
 
 const ANYWHERE = "0.0.0.0/0";
 

@@ -4,10 +4,9 @@
  * @module
  */
 import type { PolicyStatement } from "./iam_policy.ts";
-import { attribute, literal, ref, sub } from "./intrinsic.ts";
+import { attribute, literal, ref, type Section, sub, type Value } from "./yaml.ts";
 import type { Layout } from "./layout.ts";
 import { tags } from "./network.ts";
-import type { Section, Value } from "./yaml.ts";
 
 /** Returns the network interfaces. For a virtual address they have to accept packets that are not addressed to them. */
 export function interfaces(layout: Layout, ours: boolean): Section {

@@ -8,8 +8,7 @@ import type { ClusterConfig } from "../../config/config.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { iamPolicy, type PolicyStatement } from "./iam_policy.ts";
 import { WorkError } from "../../cli/command.ts";
-import { literal, ref, sub } from "./intrinsic.ts";
-import type { Section, Template, Value } from "./yaml.ts";
+import { literal, ref, type Section, sub, type Template, type Value } from "./yaml.ts";
 
 /** Returns the bucket of the witness, or undefined when there is none, or it is not in AWS. */
 export function witnessBucket({ witness }: ClusterConfig): string | undefined {

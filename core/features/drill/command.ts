@@ -9,16 +9,13 @@ import { longestOutage } from "../../config/longest_outage.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../../cli/command.ts";
 import { openConfig } from "../../cli/config_file.ts";
-import { drillClient } from "./client.ts";
+import { drillClient, type DrillWish, rehearse, type Rehearsed } from "./rehearsal.ts";
 import { drillText, type DrillVerdict, verdictOf } from "./text.ts";
 import { Probe } from "./probe.ts";
-import { type DrillWish, rehearse, type Rehearsed } from "./rehearsal.ts";
-import { durationOf } from "../../cli/duration_option.ts";
-import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
+import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import { onSignals } from "../../cli/signals.ts";
-import { styleFor } from "../../cli/style.ts";
-import { folded } from "../../cli/wrapped.ts";
+import { folded, styleFor } from "../../cli/style.ts";
 
 /** The effect of each kind of drill, for the dry run. */
 const DEEDS: Readonly<Record<DrillHow, (carrier: string) => string>> = {

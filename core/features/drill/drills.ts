@@ -12,13 +12,11 @@ import type { Why } from "../../cluster/reasons/why.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { longestOutage } from "../../config/longest_outage.ts";
 import type { PassedRequest } from "../../operations/operation.ts";
-import { type DrillHindrance, type DrillPlan, planDrill } from "./refusals.ts";
+import { type DrillHindrance, type DrillPlan, hindranceText, planDrill } from "./refusals.ts";
 import type { Seen } from "../../problems/seen.ts";
-import { hindranceText } from "./refusal_text.ts";
 import { type Ask, Declined, done, type Handler, handler, type Question } from "../../agent/channel/question.ts";
 import type { FenceAnswer } from "../../agent/power/fence_runner.ts";
-import { words } from "../../agent/reason_schema.ts";
-import { clockMs, name } from "../../agent/schemas.ts";
+import { clockMs, name, words } from "../../agent/schemas.ts";
 import type { Isolation } from "../../agent/interconnect/isolation.ts";
 
 /** A drill that an operator asks for. */

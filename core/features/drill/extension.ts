@@ -1,5 +1,5 @@
 import type { Extension, ExtensionHost } from "../../agent/extension.ts";
-import { elapsed } from "../../base/pause.ts";
+import { elapsed } from "../../base/deadline.ts";
 import { Drills } from "./drills.ts";
 declare module "../../agent/extension.ts" {
   interface AgentApi {

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { measured } from "../../base/durations.ts";
 import type { DrillHow } from "../../cluster/reasons/drill.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import type { GroupView } from "../../cluster/view.ts";
@@ -11,6 +12,9 @@ import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
 import { reserveOf } from "../../problems/reserve.ts";
 import type { Seen } from "../../problems/seen.ts";
+import { tellProblem } from "../../sentences/problems/tell.ts";
+import { clause } from "../../sentences/why.ts";
+import { list } from "../../sentences/words.ts";
 
 /** The reason why no drill may begin. */
 export type DrillHindrance =
@@ -87,4 +91,43 @@ function votesWithout({ view: { votes, servers, fence } }: Seen, carrier: string
 
 function onlineOn({ servers }: GroupView): string | undefined {
   return servers.find(({ status }) => status === "online")?.name;
+}
+
+// Says why no drill may begin.
+
+/** Returns the reason as a clause, with what to do about it. */
+export function hindranceText(hindrance: DrillHindrance): string {
+  switch (hindrance.kind) {
+    case "no-group":
+      return `there is no group ${hindrance.group}; the groups are ${list(hindrance.groups)}`;
+    case "other-drill": {
+      const { group, by, leftMs } = hindrance;
+      return `no drill while another one lasts: ${by} has begun one of ${group}, which ends within ${measured(leftMs)}`;
+    }
+    case "problem": {
+      const { what, todo } = tellProblem(hindrance.problem);
+      const [next] = todo;
+      return `no drill while ${what}${next === undefined ? "" : `; first: ${next}`}`;
+    }
+    case "alone":
+      return `no drill: no other server than ${hindrance.carrier} may take ${hindrance.group} now`;
+    case "votes": {
+      const { carrier, left, needed, total } = hindrance;
+      return `no drill: without ${carrier}, ${left.length} of ${total} votes are left, and a failover needs ${needed}`;
+    }
+    case "by-hand":
+      return `no drill: no server would take ${hindrance.group} over by itself (failover: manual)`;
+    case "power": {
+      const { carrier, by } = hindrance;
+      return `this drill ends the machine of ${carrier}, because ${
+        by === "fence" ? "the fence stops a silent server" : "its watchdog is not fed any more"
+      }; if you want that, add --consent-power`;
+    }
+    case "no-fence":
+      return "cluster.yaml has no fence, so Baton can't stop another server";
+    case "no-power":
+      return "the servers run with --no-power, so nothing stops a machine";
+    case "request":
+      return clause(hindrance.why);
+  }
 }

@@ -4,16 +4,16 @@
  *
  * @module
  */
-import type { JoinedHistory } from "../history/joined_history.ts";
-import { recordsIn } from "../history/record_schema.ts";
-import type { DrillClient } from "./client.ts";
-import type { DrillBegun } from "./drills.ts";
-import type { DrillHow } from "../../cluster/reasons/drill.ts";
-import { until } from "../../base/deadline.ts";
+import { pause, until } from "../../base/deadline.ts";
 import { duration, measured, noLess } from "../../base/durations.ts";
-import { pause } from "../../base/pause.ts";
-import { tellStory, type Told } from "../history/story/story.ts";
+import type { AgentClient } from "../../cli/agent_client.ts";
 import { printMessage, WorkError } from "../../cli/command.ts";
+import type { DrillHow } from "../../cluster/reasons/drill.ts";
+import { askHistory } from "../history/client.ts";
+import type { JoinedHistory, JoinedQuery } from "../history/joined_history.ts";
+import { recordsIn } from "../history/record_schema.ts";
+import { tellStory, type Told } from "../history/story/story.ts";
+import type { DrillBegun, DrillRequest } from "./drills.ts";
 import { type MeasuredOutage, measuredOutage } from "./measured_outage.ts";
 import type { Probe } from "./probe.ts";
 
@@ -192,4 +192,22 @@ async function historyOf(
     await pause(LOOK_MS, signal);
   }
   return { told: null, missing: [] };
+}
+
+// The agent as a drill asks it. Each request throws a `WorkError` when it is refused.
+
+interface DrillClient extends Pick<AgentClient, "status" | "operate" | "waiting"> {
+  drill(asked: Omit<DrillRequest, "by">): Promise<DrillBegun>;
+  history(query: JoinedQuery): Promise<JoinedHistory>;
+}
+
+/** Returns that for an agent. */
+export function drillClient(client: AgentClient): DrillClient {
+  return {
+    waiting: client.waiting,
+    status: () => client.status(),
+    operate: (operation, asked) => client.operate(operation, asked),
+    drill: (asked) => client.post("drill", asked) as Promise<DrillBegun>,
+    history: (query) => askHistory(client, query),
+  };
 }

@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
-import { given } from "../../base/defined.ts";
-import { hindranceText } from "./refusal_text.ts";
+import { defined } from "../../base/defined.ts";
+import { hindranceText } from "./refusals.ts";
 import { Refused } from "../../http/refusal.ts";
 import { json, reply, type Route, route } from "../../http/route.ts";
 import { ms, text } from "../../http/schemas/reason.ts";
@@ -57,7 +57,7 @@ const drill = route({
   },
   answers: { 200: json("The servers of the drill.", BEGUN) },
   async handle({ agent, by, body: { group, how = "move", maxMs, consentPower = false, dryRun = false } }) {
-    const begun = await agent.drills.begin({ group, how, by, consentPower, dryRun, ...given({ maxMs }) })
+    const begun = await agent.drills.begin({ group, how, by, consentPower, dryRun, ...defined({ maxMs }) })
       .catch((thrown: Error) => {
         throw new Refused(409, thrown.message);
       });

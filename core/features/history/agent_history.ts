@@ -3,27 +3,26 @@
  *
  * @module
  */
-import type { AgentParts } from "../../agent/extension.ts";
-import type { Engine } from "../../cluster/engine.ts";
-import type { HistoryTrouble } from "../../cluster/reasons/happening.ts";
-import { error, info, type Reason, warning } from "../../cluster/reasons.ts";
-import type { HistoryRecord } from "./story/record.ts";
-import type { Change } from "./story/story.ts";
-import { bounded } from "../../base/deadline.ts";
-import { elapsed } from "../../base/pause.ts";
-import { type Ask, type Handler, handler } from "../../agent/channel/question.ts";
+import type { HeldConnection } from "../../agent/channel/client.ts";
+import { type Ask, type Asker, type Handler, handler } from "../../agent/channel/question.ts";
 import type { Clock } from "../../agent/clock.ts";
+import type { AgentParts } from "../../agent/extension.ts";
 import type { Interconnect } from "../../agent/interconnect/interconnect.ts";
 import type { Journal } from "../../agent/journal.ts";
-import { stay, watchEnd } from "./end_watch.ts";
-import { Checking } from "./checking.ts";
+import { bounded, elapsed } from "../../base/deadline.ts";
+import type { Engine } from "../../cluster/engine.ts";
+import { error, info, type Reason, warning } from "../../cluster/reasons.ts";
+import type { HistoryTrouble } from "../../cluster/reasons/happening.ts";
 import { findStory, type FoundStory, type WantedStory } from "./find_story.ts";
 import { HistoryFile } from "./history_file.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import { LatestChanges, type LatestChangesParts } from "./latest_changes.ts";
 import { historyQuestion, inTimeOf, MOST_RECORDS, stayQuestion } from "./questions.ts";
+import { recordsIn } from "./record_schema.ts";
 import { Recorder, type RecorderParts } from "./recorder.ts";
 import type { HistoryQuery } from "./store.ts";
+import type { HistoryRecord } from "./story/record.ts";
+import type { Change } from "./story/story.ts";
 
 /** The parts of a history. */
 interface AgentHistoryParts extends Omit<RecorderParts, "add"> {
@@ -219,5 +218,71 @@ export class AgentHistory {
       (length += JSON.stringify(record.event).length + 200) > MOST_LENGTH
     );
     return [...records.slice(first + 1), this.recorder.alive()];
+  }
+}
+
+/** So many records are checked at a time, which takes a few milliseconds. */
+const SLICE = 100;
+
+/**
+ * Checks the records of other servers in slices, one at a time for all callers. The thread that renews the
+ * leases has to do it, and thousands at once would make it late.
+ */
+export class Checking {
+  #latest: Promise<unknown> = Promise.resolve();
+
+  /** Returns the records in `values` that this version knows; fewer if `signal` aborts. */
+  check(values: readonly unknown[], signal: AbortSignal): Promise<HistoryRecord[]> {
+    const before = this.#latest;
+    const work = async () => {
+      await before;
+      const records: HistoryRecord[] = [];
+      for (let at = 0; at < values.length && await elapsed(0, signal); at += SLICE) {
+        records.push(...recordsIn(values.slice(at, at + SLICE)));
+      }
+      return records;
+    };
+    const checked = work();
+    this.#latest = checked;
+    return checked;
+  }
+}
+
+// Notices at once when the agent of another server has ended. Heartbeats show that only after the detection time, and
+// then nobody knows when it happened. But the kernel closes the connections of a process that has died.
+//
+// Each agent keeps one connection to each other agent, on which it waits for an answer. Nothing is decided by this: it
+// only lets the history say when an outage began, and whether an agent or a whole machine was lost.
+
+/** The answer comes after this time, because nobody answers a question for ever. In milliseconds. */
+const STAY_MS = 45_000;
+/** The longest wait for that answer, in case a network swallows the end of a connection. In milliseconds. */
+const PATIENCE_MS = 55_000;
+/** The pause before the next connection when one did not last. In milliseconds. */
+const AGAIN_MS = 3_000;
+/**
+ * The same when there was none. It is short, because an agent may carry a group soon after its start. In milliseconds.
+ */
+const UNREACHED_MS = 500;
+
+/** Answers the question of another agent after a while, or when this agent stops. */
+export async function stay(_asked: null, { signal }: Asker): Promise<null> {
+  await elapsed(STAY_MS, signal);
+  return null;
+}
+
+/** Keeps a connection to `server` until `signal` aborts. Calls `closed` each time when the other end has closed one. */
+export async function watchEnd(
+  hold: (signal: AbortSignal) => Promise<HeldConnection>,
+  closed: () => void,
+  signal: AbortSignal,
+): Promise<void> {
+  while (!signal.aborted) {
+    const startedMs = performance.now();
+    const result = await hold(AbortSignal.any([signal, AbortSignal.timeout(PATIENCE_MS)]));
+    if (signal.aborted) return;
+    if (result === "closed") closed();
+    if (result === "unreached") await elapsed(UNREACHED_MS, signal);
+    else if (result === "closed" || performance.now() - startedMs < AGAIN_MS) await elapsed(AGAIN_MS, signal);
   }
 }

@@ -225,6 +225,6 @@ export class HistoryFile {
 
 function threadUrl(): URL {
   // The bundler keeps the folders of its entries.
-  if (Deno.build.standalone) return new URL("./core/agent/history/store_thread.js", Deno.mainModule);
+  if (Deno.build.standalone) return new URL("./core/features/history/store_thread.js", Deno.mainModule);
   return new URL("./store_thread.ts", import.meta.url);
 }

@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { json, reply, route } from "../../http/route.ts";
 import { facts, ms, text } from "../../http/schemas/reason.ts";
 
@@ -46,7 +46,7 @@ export const history = route({
   },
   async handle({ agent, query: { from, to, limit = LIMIT, servers } }) {
     const time = (text: string | undefined) => text === undefined ? undefined : Number(text);
-    const asked = given({ fromMs: time(from), toMs: time(to), servers: servers?.split(",") });
+    const asked = defined({ fromMs: time(from), toMs: time(to), servers: servers?.split(",") });
     return reply(200, await agent.history.read({ limit: Number(limit), ...asked }));
   },
 });

@@ -3,21 +3,20 @@
  *
  * @module
  */
-import type { JoinedHistory } from "./joined_history.ts";
-import { given } from "../../base/defined.ts";
+import { elapsed } from "../../base/deadline.ts";
+import { defined } from "../../base/defined.ts";
+import { writtenMs } from "../../base/durations.ts";
 import { bareClock, localTime } from "../../base/local_time.ts";
-import { elapsed } from "../../base/pause.ts";
-import { groupOf, recordKey } from "./story/record.ts";
-import { type Placed, timelineOf } from "./story/timeline.ts";
-import { sentenceOf } from "../../sentences/reason.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
-import { print, printMessage, WorkError } from "../../cli/command.ts";
+import { print, printMessage, UsageError, WorkError } from "../../cli/command.ts";
 import type { Options } from "../../cli/options.ts";
 import { onReaderGone, printNews } from "../../cli/reader.ts";
-import { type Style, styleFor } from "../../cli/style.ts";
+import { folded, type Style, styleFor } from "../../cli/style.ts";
+import { sentenceOf } from "../../sentences/reason.ts";
 import { ALL_RECORDS, askedHistory, historyOf } from "./client.ts";
-import { folded } from "../../cli/wrapped.ts";
-import { timeOption } from "./time_option.ts";
+import type { JoinedHistory } from "./joined_history.ts";
+import { groupOf, recordKey } from "./story/record.ts";
+import { type Placed, timelineOf } from "./story/timeline.ts";
 
 /** The number of records that are asked for if no time is given. */
 const RECORDS = 2_000;
@@ -37,7 +36,7 @@ export async function printJournal(options: Options): Promise<void> {
   const ask = async (fromMs?: number) => {
     // Without a name, it is the journal of the server that answers.
     if (servers?.length === 0) servers = [(await client.status()).server];
-    return await askedHistory(client, { limit: limitOf(fromMs), ...given({ servers, fromMs }) });
+    return await askedHistory(client, { limit: limitOf(fromMs), ...defined({ servers, fromMs }) });
   };
   const shown = new Set<string>();
   const show = (history: JoinedHistory, sinceMs: number | undefined) => {
@@ -53,7 +52,7 @@ export async function printJournal(options: Options): Promise<void> {
       else write(terminal ? folded(lineText(line, style)) : lineText(line, style));
     }
   };
-  const first = await historyOf(client, { limit: limitOf(fromMs), ...given({ fromMs }) }, () => ask(fromMs));
+  const first = await historyOf(client, { limit: limitOf(fromMs), ...defined({ fromMs }) }, () => ask(fromMs));
   show(first, fromMs);
   const missing = first.missing.map(({ server, why }) => `The journal of ${server} is missing: ${why}.`);
   const follows = options.boolean("follow");
@@ -104,4 +103,43 @@ function lineText({ record, ms }: Placed, style: Style): string {
   const text = sentenceOf(reason);
   const said = reason.level === "error" ? style.bad(text) : reason.level === "warning" ? style.warn(text) : text;
   return `${style.dim(time)} ${record.server}: ${said}`;
+}
+
+// Reads the times that people give to a command: how long ago (`2h`, `30min`), a time of the day (`14:12`), or a date
+// with or without a time.
+
+/**
+ * Returns the time in milliseconds since 1970. A time of the day is the latest one that has passed. Throws a
+ * {@linkcode UsageError} for anything else.
+ */
+export function timeOption(option: string, text: string, nowMs = Date.now()): number {
+  const agoMs = writtenMs(text);
+  if (agoMs !== undefined) return nowMs - agoMs;
+  const [, hours, minutes, seconds = "0"] = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/.exec(text) ?? [];
+  if (hours !== undefined) {
+    const at = new Date(nowMs);
+    at.setHours(Number(hours), Number(minutes), Number(seconds), 0);
+    if (at.getTime() > nowMs) at.setDate(at.getDate() - 1);
+    return at.getTime();
+  }
+  // Commands print times with their zone, and people copy them: "2026-01-31 14:12:05 UTC", or "... +09:00".
+  const iso = text.replace(/ UTC$/, "Z").replace(/ (?=[+-]\d\d:\d\d$)/, "").replace(" ", "T");
+  const ms = /^\d{4}-\d\d-\d\d/.test(iso) ? new Date(iso).getTime() : NaN;
+  if (Number.isFinite(ms)) return ms;
+  throw new UsageError(`--${option} ${text}: write a time like 14:12, 2h, or 2026-01-31T14:12`);
+}
+
+/** A date, a time of the day, or both. The parts are there if the text has minutes, seconds and their fractions. */
+const PARTS = /^(?:\d{4}-\d\d-\d\d)?[T ]?(\d\d?:\d\d)?(:\d\d)?(\.\d+)?/;
+
+/**
+ * Returns the last millisecond that `text` can mean: `14:12` lasts until 14:12:59.999, and a date until midnight. Else
+ * as {@linkcode timeOption}.
+ */
+export function wholeTimeOption(option: string, text: string, nowMs = Date.now()): number {
+  const ms = timeOption(option, text, nowMs);
+  if (writtenMs(text) !== undefined) return ms;
+  const [, minutes, seconds, fraction] = PARTS.exec(text) ?? [];
+  if (fraction !== undefined) return ms;
+  return ms + (seconds !== undefined ? 1_000 : minutes !== undefined ? 60_000 : 86_400_000) - 1;
 }

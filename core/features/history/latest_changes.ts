@@ -9,7 +9,7 @@
  * @module
  */
 import type { GroupChanges, LatestChange } from "../../agent/reports.ts";
-import { elapsed } from "../../base/pause.ts";
+import { elapsed } from "../../base/deadline.ts";
 import type { View } from "../../cluster/view.ts";
 import { groupOf, type HistoryRecord } from "./story/record.ts";
 import type { Change } from "./story/story.ts";

@@ -8,8 +8,7 @@ import * as z from "zod/mini";
 import { MAX_COUNT } from "../../cluster/numbers.ts";
 import type { Reason } from "../../cluster/reasons.ts";
 import type { HistoryRecord } from "./story/record.ts";
-import { reasonSchema } from "../../agent/reason_schema.ts";
-import { clockMs, count, name } from "../../agent/schemas.ts";
+import { clockMs, count, name, reasonSchema } from "../../agent/schemas.ts";
 
 const number = z.int().check(z.minimum(-MAX_COUNT), z.maximum(MAX_COUNT));
 const signedMs = z.number().check(z.minimum(-MAX_COUNT), z.maximum(MAX_COUNT));

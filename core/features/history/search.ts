@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { may } from "../../http/caller.ts";
+import { may } from "../../http/access.ts";
 import { Refused } from "../../http/refusal.ts";
 import type { ConsoleQuery } from "../feature.ts";
 import type { JoinedHistory } from "./joined_history.ts";

@@ -1,10 +1,10 @@
 import * as z from "zod/mini";
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { storyTitle } from "../../sentences/outage.ts";
 import { type ToldStory, toldStory } from "./story/text.ts";
 import type { AgentView } from "../../agent/agent.ts";
 import type { FoundStory } from "./find_story.ts";
-import { may } from "../../http/caller.ts";
+import { may } from "../../http/access.ts";
 import { type Present, presentOf } from "../../http/present.ts";
 import { Refused } from "../../http/refusal.ts";
 import { json, reply, route } from "../../http/route.ts";
@@ -56,7 +56,7 @@ export const why = route({
     if (!may(caller, "operate") && !looks.take(performance.now())) {
       throw new Refused(429, "too many stories at once; ask again in 5 s", { headers: { "Retry-After": "5" } });
     }
-    const found = await agent.history.why(given({ group, atMs: at === undefined ? undefined : Number(at) }));
+    const found = await agent.history.why(defined({ group, atMs: at === undefined ? undefined : Number(at) }));
     return reply(200, whyAnswer(found, group, agent.view()));
   },
 });

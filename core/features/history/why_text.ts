@@ -6,7 +6,7 @@
 import { storyTitle } from "../../sentences/outage.ts";
 import type { JoinedHistory } from "./joined_history.ts";
 import { findStory, type WantedStory } from "./find_story.ts";
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { exactly, measured as rounded } from "../../base/durations.ts";
 import { bareClock, localTime } from "../../base/local_time.ts";
 import { type Story, tellStory, type Told } from "./story/story.ts";
@@ -18,11 +18,10 @@ import { AgentClient } from "../../cli/agent_client.ts";
 import { WorkError } from "../../cli/command.ts";
 import type { Options } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
-import { type Style, styleFor } from "../../cli/style.ts";
-import { wrapped } from "../../cli/wrapped.ts";
+import { type Style, styleFor, wrapped } from "../../cli/style.ts";
 import { problemLines } from "../../cli/status/text.ts";
 import { askWhy, ownRecords } from "./client.ts";
-import { wholeTimeOption } from "./time_option.ts";
+import { wholeTimeOption } from "./journal_lines.ts";
 
 /** Clocks that differ by more than this are mentioned, in milliseconds. */
 const CLOCKS_MS = 100;
@@ -37,7 +36,7 @@ export async function printStory(options: Options): Promise<void> {
   const at = options.string("at");
   const atMs = at === undefined || options.boolean("last") ? undefined : wholeTimeOption("at", at);
   const client = await AgentClient.find(options);
-  const told = await storyOf(client, given({ group, atMs }));
+  const told = await storyOf(client, defined({ group, atMs }));
   printResult(options, told, () => {
     if (told.story === null && atMs !== undefined) {
       const what = `no change of ${group ?? "any group"} before ${localTime(atMs)}`;

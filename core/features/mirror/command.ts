@@ -1,22 +1,25 @@
-import { mirroredIn, mirrorHome } from "./context.ts";
+import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
+import { eachVolume } from "../../../plugins/mirror-disk/system.ts";
+import { systemOf } from "../../../plugins/mirror-disk/system_of.ts";
+import { discard, MIRROR_TASKS, type MirrorTask } from "../../../plugins/mirror-disk/tasks.ts";
 import { Contexts } from "../../agent/contexts.ts";
 import { identify } from "../../agent/identity.ts";
 import { readKeys } from "../../agent/keys/key.ts";
+import type { Ec2 } from "../../aws/ec2.ts";
+import { volumeIdOf } from "../../aws/volumes.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
 import { nearest } from "../../base/nearest.ts";
-import type { PluginContext } from "../../plugin/contract.ts";
-import { createOs } from "../../os/mod.ts";
-import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
-import { discard, MIRROR_TASKS, type MirrorTask } from "../../../plugins/mirror-disk/tasks.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, printToStderr, UsageError, WorkError } from "../../cli/command.ts";
 import { openConfig, SILENT } from "../../cli/config_file.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
 import { printDone, printResult } from "../../cli/result.ts";
-import { snapshotAdvice, takeSnapshot, type Victim, victimsOf } from "./snapshot.ts";
-import { type Side, sidesOf, sideText } from "./sides.ts";
-import { showProgress, showStatus } from "./status.ts";
+import { folded } from "../../cli/style.ts";
 import { Waiting } from "../../cli/waiting.ts";
-import { folded } from "../../cli/wrapped.ts";
+import { createOs } from "../../os/mod.ts";
+import type { PluginContext } from "../../plugin/contract.ts";
+import { mirroredIn, mirrorHome } from "./context.ts";
+import { showProgress, showStatus, type Side, sidesOf, sideText } from "./status.ts";
 
 /** The longest time for a task, in milliseconds. */
 const TASK_MS = 600_000;
@@ -233,5 +236,59 @@ async function withMirror(
     });
   } finally {
     contexts.close();
+  }
+}
+
+// Snapshots of the EBS volume whose writes an operator is about to give up. Without one, nobody can look at them later.
+
+type Context = PluginContext<MirrorDiskOptions>;
+
+/** A volume of the copy that loses its writes. */
+export interface Victim {
+  server: string;
+  partition: string;
+  /** The id of its EBS volume. Absent: it is none, or only its own server knows. */
+  volume?: string;
+}
+
+/** Returns the volumes of the copy of `server`. Its own server asks the disks; others know only what the file says. */
+export async function victimsOf(context: Context, server: string): Promise<Victim[]> {
+  const options = context.mirror!.servers.find(({ name }) => name === server)!.options as unknown as MirrorDiskOptions;
+  const victims: Victim[] = [];
+  for (const each of eachVolume({ ...context, options })) {
+    const partition = each.options.dataPartition;
+    const words = context.server === server ? await systemOf(context).identify(each) : [];
+    const [volume] = [...words, partition.split("_").at(-1)!].flatMap((word) => volumeIdOf(word) ?? []);
+    victims.push({ server, partition, ...(volume === undefined ? {} : { volume }) });
+  }
+  return victims;
+}
+
+/** Returns how to keep the writes of a copy, as a sentence. */
+export function snapshotAdvice({ server, partition, volume }: Victim): string {
+  return `To look at these writes later, first take a snapshot of the volume behind ${partition} of ${server} ` +
+    `(on EC2: aws ec2 create-snapshot --volume-id ${volume ?? "VOLUME"}).`;
+}
+
+/**
+ * Takes the snapshot and returns what was done. Throws a {@linkcode WorkError} if there is none: then nothing may be
+ * given up.
+ */
+export async function takeSnapshot(
+  { server, volume }: Required<Victim>,
+  name: string,
+  ec2: () => Promise<Pick<Ec2, "createSnapshot">>,
+  signal: AbortSignal,
+): Promise<string> {
+  try {
+    const about = `Baton: ${name} of ${server}, before its writes are given up`;
+    return `${await (await ec2()).createSnapshot(volume, about, { signal })} is a snapshot of ${volume}`;
+  } catch (thrown) {
+    const why = thrown instanceof Error ? thrown.message : String(thrown);
+    throw new WorkError(
+      `nothing is given up, because there is no snapshot of ${volume}: ${why}. Take it with an account that may do so ` +
+        `(aws ec2 create-snapshot --volume-id ${volume}), and repeat the command with --no-snapshot`,
+      FAULT_CODES.refused,
+    );
   }
 }

@@ -6,7 +6,7 @@
  */
 import { join } from "node:path";
 import { onAbort } from "../../base/callbacks.ts";
-import { elapsed } from "../../base/pause.ts";
+import { elapsed } from "../../base/deadline.ts";
 
 const ASKED = "asked.";
 const YES = "yes.";

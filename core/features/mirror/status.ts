@@ -9,11 +9,16 @@ import { judge } from "../../../plugins/mirror-disk/judgement.ts";
 import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
 import { follow } from "../../../plugins/mirror-disk/progress.ts";
 import { isCopying } from "../../../plugins/mirror-disk/state.ts";
-import type { PluginContext } from "../../plugin/contract.ts";
+import { localTime } from "../../base/local_time.ts";
+import type { AgentClient } from "../../cli/agent_client.ts";
+import { WorkError } from "../../cli/command.ts";
 import type { Options } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
-import { folded } from "../../cli/wrapped.ts";
-import { type Side, sideText } from "./sides.ts";
+import { folded } from "../../cli/style.ts";
+import type { PluginContext } from "../../plugin/contract.ts";
+import { askedHistory } from "../history/client.ts";
+import { MOST_RECORDS } from "../history/questions.ts";
+import { reasonIn } from "../history/story/serving.ts";
 
 type Context = PluginContext<MirrorDiskOptions>;
 
@@ -54,4 +59,55 @@ export async function showStatus(context: Context, options: Options, askSides: (
       ...(remainingKiB > 0 ? [`  ${remainingKiB} KiB differ, ${samePercent} % are the same`] : []),
       ...sides.map((side) => folded(`  ${sideText(side)}`)),
     ].join("\n"));
+}
+
+// The two sides of a mirror whose copies are apart: what an operator needs to know before giving one of them up.
+
+/** One copy. */
+export interface Side {
+  server: string;
+  /** How much it has changed since the copies were the same; null if its server does not say. */
+  changedKiB: number | null;
+  /**
+   * Since when the votes let it go on alone, in milliseconds since 1970, and under which epoch. Null if the latest
+   * records of its history don't show that.
+   */
+  alone: { sinceMs: number; epoch: number } | null;
+}
+
+/** Asks the agents for both sides of the mirror of `group`. `monitor` is its monitor. Empty if no agent answers. */
+export async function sidesOf(
+  agent: AgentClient,
+  { group, monitor, servers }: { group: string; monitor: string | undefined; servers: readonly string[] },
+): Promise<Side[]> {
+  try {
+    const { statuses } = await agent.statuses();
+    const { records } = await askedHistory(agent, { servers, limit: MOST_RECORDS });
+    const changes = records.flatMap((record) => {
+      const reason = reasonIn(record);
+      return reason?.kind === "data-current" && reason.group === group ? [{ ...reason, sinceMs: record.wallMs }] : [];
+    }).sort((a, b) => a.epoch - b.epoch || a.sinceMs - b.sinceMs);
+    const apart = changes.slice(changes.findLastIndex(({ current }) => current.length > 1) + 1);
+    return servers.map((server) => {
+      const first = apart.find(({ current }) => current.includes(server));
+      return {
+        server,
+        changedKiB: statuses[server]?.checks[monitor ?? ""]?.verdict.measurements?.remainingKiB ?? null,
+        alone: first ? { sinceMs: first.sinceMs, epoch: first.epoch } : null,
+      };
+    });
+  } catch (thrown) {
+    if (thrown instanceof WorkError) return [];
+    throw thrown;
+  }
+}
+
+/** Returns the sentences about one side. */
+export function sideText({ server, changedKiB, alone }: Side): string {
+  const changed = changedKiB === null
+    ? `${server} does not say how much it has changed.`
+    : `${server} has changed ${changedKiB} KiB.`;
+  return alone === null
+    ? `${changed} The history does not show that Baton let it go on alone.`
+    : `${changed} It went on alone at ${localTime(alone.sinceMs)}, under epoch ${alone.epoch}.`;
 }

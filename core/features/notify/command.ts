@@ -16,7 +16,7 @@ import { configPath, openConfig } from "../../cli/config_file.ts";
 import { CONFIG_HELP, JSON_HELP, readOptions } from "../../cli/options.ts";
 import { printResult, type Result } from "../../cli/result.ts";
 import { trustFile } from "../../cli/trust.ts";
-import { folded } from "../../cli/wrapped.ts";
+import { folded } from "../../cli/style.ts";
 
 /** The command. */
 export const notify: Command = {

@@ -11,7 +11,7 @@ import { handler } from "../../agent/channel/question.ts";
 import { faultText } from "../../agent/fault_text.ts";
 import { atMost } from "../../base/deadline.ts";
 import { info, warning } from "../../cluster/reasons.ts";
-import { KeptMemory, NO_MEMORY } from "./memory.ts";
+import { NO_MEMORY, StoredMemory } from "./memory.ts";
 import type { Notifier } from "./notifier.ts";
 import { receiverQuestion } from "./question.ts";
 
@@ -37,7 +37,7 @@ export function extend(agent: ExtensionHost): Extension {
     const { Notifier } = await import("./notifier.ts");
     const { openSender } = await import("./senders/mod.ts");
     const path = join(parts.config.stateDir, "notifications.json");
-    const kept = new KeptMemory({ read: () => textIn(path), replace: (text) => replaceSynced(path, text) });
+    const kept = new StoredMemory({ read: () => textIn(path), replace: (text) => replaceSynced(path, text) });
     const memory = await kept.recall().catch((thrown) => {
       agent.journal.warn({ kind: "notifications-forgotten", path, message: faultText(thrown) });
       return NO_MEMORY;

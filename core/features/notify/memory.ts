@@ -54,7 +54,7 @@ const schema: z.ZodMiniType<Memory> = z.object({
 export const NO_MEMORY: Memory = { arrivals: [], receivers: [] };
 
 /** Keeps the file as the memory is. */
-export class KeptMemory {
+export class StoredMemory {
   #written = "";
   #wanted = "";
   #writing: Promise<void> | null = null;

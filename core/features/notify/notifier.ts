@@ -6,8 +6,7 @@
  */
 import type { Ask } from "../../agent/channel/question.ts";
 import type { JournalLine } from "../../agent/journal.ts";
-import { withDeadline } from "../../base/deadline.ts";
-import { elapsed } from "../../base/pause.ts";
+import { elapsed, withDeadline } from "../../base/deadline.ts";
 import { plainValue } from "../../base/plain_text.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import type { ReceiverConfig } from "../../config/receiver.ts";

@@ -8,8 +8,7 @@
  *
  * @module
  */
-import { bounded } from "../../base/deadline.ts";
-import { elapsed, pause } from "../../base/pause.ts";
+import { bounded, elapsed, pause } from "../../base/deadline.ts";
 import type { ReceiverConfig } from "../../config/receiver.ts";
 import { type Alert, EVENT_MS, isFor, type Notification, notificationOf } from "./alert.ts";
 import { Ledger, type SharedLedger } from "./ledger.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { dirname, resolve } from "node:path";
 import { type ConformanceCase, lacking } from "../../plugin/conformance/case.ts";
 import {
@@ -61,7 +61,7 @@ export async function conformance(
   const check = (): CheckSubject => ({
     options,
     context,
-    ...given({ breakIt: hand("break"), hideIt: hand("hide"), hang: hand("hang") }),
+    ...defined({ breakIt: hand("break"), hideIt: hand("hide"), hang: hand("hang") }),
     [Symbol.asyncDispose]: dispose,
   });
   switch (plugin.kind) {
@@ -76,7 +76,7 @@ export async function conformance(
         options,
         context,
         localDeactivation: plugin.guard !== undefined,
-        ...given({
+        ...defined({
           isActive: hands.active === undefined ? undefined : () => isZero(hands.active!),
           hang: hand("hang"),
         }),
@@ -112,7 +112,7 @@ async function runAll<Subject extends AsyncDisposable>(
       results.push({
         title: one.title,
         status,
-        ...given({ why }),
+        ...defined({ why }),
         elapsedMs: performance.now() - startedMs,
       });
     try {

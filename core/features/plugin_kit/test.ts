@@ -3,18 +3,19 @@
  *
  * @module
  */
+import { resolve } from "node:path";
 import { measured } from "../../base/durations.ts";
-import type { Allow } from "../../plugin/settings.ts";
 import { UsageError } from "../../cli/command.ts";
 import { type Options, readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
-import { type Style, styleFor } from "../../cli/style.ts";
+import { folded, type Style, styleFor } from "../../cli/style.ts";
 import { Waiting } from "../../cli/waiting.ts";
-import { folded } from "../../cli/wrapped.ts";
 import { createOs } from "../../os/mod.ts";
+import { parseOptions } from "../../plugin/option_values.ts";
+import type { OptionSpec, OptionSpecs } from "../../plugin/options.ts";
+import type { Allow } from "../../plugin/settings.ts";
 import { PluginBench } from "./bench.ts";
 import { type CaseResult, conformance, type Hands } from "./conformance.ts";
-import { writtenOptions } from "./option_text.ts";
 import { type Tried, tryOut } from "./try.ts";
 
 const HANDS = ["active", "break", "restore", "hide", "hang"] as const;
@@ -105,4 +106,49 @@ function caseLine({ title, status, why, elapsedMs }: CaseResult, style: Style): 
 function summary(results: readonly CaseResult[]): string {
   const count = (status: CaseResult["status"]) => results.filter((each) => each.status === status).length;
   return `${count("held")} held, ${count("broken")} broken, ${count("left out")} left out`;
+}
+
+// Parses options on the command line: the same values as in `cluster.yaml`, written as text.
+
+/** Returns the values of `--option NAME=VALUE`, as they would be in the file. Throws a {@linkcode UsageError}. */
+export function writtenOptions(specs: OptionSpecs, given: readonly string[]): Record<string, unknown> {
+  const written: Record<string, unknown> = {};
+  for (const text of given) {
+    const [, name, value = ""] = /^([^=]+)=([\s\S]*)$/.exec(text) ?? [];
+    if (name === undefined) throw new UsageError(`--option ${text}: write it as NAME=VALUE`);
+    written[name] = fromText(specs[name], value);
+  }
+  const { problems } = parseOptions(specs, written, { baseDir: resolve(".") });
+  if (problems.length > 0) {
+    throw new UsageError(problems.map(({ option, problem }) => `option ${option} ${problem}`).join("\n"));
+  }
+  return written;
+}
+
+/**
+ * Parses a value as YAML would. Lists are separated by commas. An invalid value is left for the declaration to reject.
+ */
+function fromText(spec: OptionSpec | undefined, text: string): unknown {
+  switch (spec?.type) {
+    case "boolean":
+      return text === "true" ? true : text === "false" ? false : text;
+    case "integer":
+    case "number":
+      return text.trim() !== "" && Number.isFinite(Number(text)) ? Number(text) : text;
+    case "integers":
+      return text.split(",").map(Number);
+    case "strings":
+    case "addresses":
+    case "endpoints":
+      return text.split(",");
+    case "map":
+      return Object.fromEntries(
+        text.split(",").map((each) => {
+          const at = each.indexOf("=");
+          return at < 0 ? [each, ""] : [each.slice(0, at), each.slice(at + 1)];
+        }),
+      );
+    default:
+      return text;
+  }
 }

@@ -3,15 +3,13 @@
  *
  * @module
  */
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { bounded, isTimeout } from "../../base/deadline.ts";
 import { faultText } from "../../agent/fault_text.ts";
 import { activateContext, deactivateContext } from "../../plugin/context.ts";
 import type { ResourcePlugin } from "../../plugin/contract.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import { unknownVerdict } from "../../plugin/fault_verdict.ts";
-import { soundVerdict } from "../../plugin/sound_verdict.ts";
-import type { Verdict } from "../../plugin/verdict.ts";
+import { soundVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
 import type { PluginBench } from "./bench.ts";
 
 /** A call and its result. */
@@ -73,7 +71,7 @@ async function tryResource(
       failure = error instanceof Error ? faultText(error) : String(error);
     }
     const elapsedMs = performance.now() - startedMs;
-    tried.push({ call, elapsedMs, ...given({ failure }) });
+    tried.push({ call, elapsedMs, ...defined({ failure }) });
   };
   for (const round of ["", " again"]) {
     const up = (signal: AbortSignal) => activate(activateContext(bench.context(options, signal), "start", 1));

@@ -9,24 +9,23 @@
  *
  * @module
  */
+import { connect } from "node:net";
 import type { ReportedFinding } from "../../agent/reports.ts";
-import { measured } from "../../base/durations.ts";
-import { given } from "../../base/defined.ts";
-import { localTime } from "../../base/local_time.ts";
-import type { Ec2Inspection, InspectedInterface } from "../../aws/inspection.ts";
-import type { ServerConfig } from "../../config/config.ts";
-import { FAULT_CODES } from "../../base/fault.ts";
-import { isLoopback } from "../../base/loopback.ts";
-import { broken, doubtful, type Finding, findingOfThrown, fine, unclear } from "../../plugin/finding.ts";
-import { tryTunnel } from "../../aws/tunnel.ts";
-import { findWay, isDirect, shownProxy } from "../../aws/proxy_settings.ts";
 import { lacksRights } from "../../aws/failure.ts";
-import { boundConnect } from "./bound_connect.ts";
-import { type PathEnd, pathFindings } from "../../plugin/packet_filters.ts";
-import { mirrorPathFindings } from "./mirror_paths.ts";
-import { wayFindings } from "./proxy.ts";
-import { usesAws, usesEc2 } from "./plugins.ts";
+import type { Ec2Inspection, InspectedInterface } from "../../aws/inspection.ts";
+import { isDirect, proxySettings, shownProxy, trusted } from "../../aws/proxy_settings.ts";
+import { tryTunnel } from "../../aws/tunnel.ts";
+import { later, onAbort } from "../../base/callbacks.ts";
+import { defined } from "../../base/defined.ts";
+import { duration, measured } from "../../base/durations.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { isLoopback } from "../../base/ip_address.ts";
+import { localTime } from "../../base/local_time.ts";
+import type { AwsConfig, GroupConfig, ServerConfig } from "../../config/config.ts";
+import { broken, doubtful, type Finding, findingOfThrown, fine, unclear } from "../../plugin/finding.ts";
+import { type Filters, type PathEnd, pathFindings } from "../../plugin/packet_filters.ts";
 import type { PreflightParts } from "./parts.ts";
+import { usesAws, usesEc2 } from "./plugins.ts";
 
 /** The time limit of each of the three checks, in milliseconds. */
 const LOOK_MS = 20_000;
@@ -97,7 +96,7 @@ async function endpointFindings(
   signal: AbortSignal,
 ): Promise<Finding[]> {
   const { host, port, region } = await inspection.endpoint({ signal });
-  const { proxy, ...way } = findWay(config.aws.way);
+  const { proxy, ...way } = proxySettings(config.aws.way);
   if (proxy !== undefined && !isDirect(way, host, port)) return [await proxiedFinding({ ...way, proxy }, host, port)];
   const own = (await os.nics(signal)).flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
   const address = config.servers.find(({ name }) => name === server)?.interconnect.map((one) => one.host)
@@ -107,7 +106,7 @@ async function endpointFindings(
   const subject = "EC2 endpoint";
   try {
     const connectMs = await boundConnect(
-      { host, port, ...given({ address }) },
+      { host, port, ...defined({ address }) },
       CONNECT_MS,
       signal,
     );
@@ -179,4 +178,82 @@ function endsOf(server: ServerConfig, enis: readonly InspectedInterface[]): (Pat
     const eni = enis.find(({ privateIps }) => privateIps.includes(host));
     return eni === undefined ? [] : [{ server: server.name, ip: host, port, eni, path }];
   });
+}
+
+/** The address to connect to, and the address of this machine to connect from. */
+interface BoundTarget {
+  host: string;
+  port: number;
+  address?: string;
+}
+
+/** Opens a TCP connection and closes it at once. Returns the milliseconds that it took. */
+function boundConnect(
+  { host, port, address }: BoundTarget,
+  withinMs: number,
+  signal: AbortSignal,
+): Promise<number> {
+  signal.throwIfAborted();
+  return new Promise((resolve, reject) => {
+    const startedMs = performance.now();
+    const socket = connect({ host, port, ...defined({ localAddress: address }) });
+    const end = (settle: () => void) => {
+      clearTimeout(timer);
+      off();
+      socket.destroy();
+      settle();
+    };
+    const off = onAbort("the end of a connection", signal, () => end(() => reject(signal.reason)));
+    const timer = later("the deadline of a connection", withinMs, () => {
+      end(() => reject(new Error(`no answer within ${duration(withinMs)}`)));
+    });
+    socket.once("connect", () => end(() => resolve(performance.now() - startedMs)));
+    socket.on("error", (error) => end(() => reject(error)));
+  });
+}
+
+// Checks whether security groups and network ACLs let the copies of mirrored data reach each other. Pure.
+
+/** Returns the findings for the mirrors of `server`. `ends` are those of all paths of the interconnect. */
+export function mirrorPathFindings(
+  groups: readonly GroupConfig[],
+  server: string,
+  ends: readonly (PathEnd & { path: number })[],
+  filters: Filters,
+): Finding[] {
+  return groups.filter(({ servers }) => servers.includes(server)).flatMap(({ servers, resources }) =>
+    resources.flatMap(({ name, plugin: { mirrored }, options }) => {
+      if (mirrored === undefined) return [];
+      const copies = servers.flatMap((each) => {
+        const { path, port } = mirrored.listensAt(options.get(each)!);
+        return ends.filter((end) => end.server === each && end.path === path).map((end) => ({ ...end, port }));
+      });
+      // Each copy connects to the other one.
+      return copies.flatMap((from) =>
+        copies.filter((to) => to !== from).flatMap((to) => pathFindings(from, to, filters, ["TCP"]))
+      ).map((found) => ({ ...found, subject: `${name} ${found.subject}` }));
+    })
+  );
+}
+
+// Reports the configured route to AWS on this server: the proxy, the hosts that bypass it, and the trusted
+// certificates.
+
+const SUBJECT = "route to AWS";
+
+/** Returns a finding even for the default settings, so that nobody has to guess. */
+function wayFindings({ way }: Pick<AwsConfig, "way">): Finding[] {
+  try {
+    const found = proxySettings(way);
+    trusted(found);
+    const without = found.exceptions.length === 0 ? "" : `, but ${found.exceptions.join(", ")} directly (NO_PROXY)`;
+    const asked = found.proxy === undefined
+      ? "AWS is reached directly, without a proxy"
+      : `AWS is reached through the proxy ${shownProxy(found.proxy)}${without}`;
+    const bundles = found.bundles.map(({ file, source }) => `${file} (${source})`);
+    const also = bundles.length === 0 ? "" : ` and those of ${bundles.join(" and ")}`;
+    return [fine(SUBJECT, `${asked}; the well-known CAs${also} are trusted`)];
+  } catch (thrown) {
+    return [findingOfThrown(SUBJECT, thrown, true)];
+  }
 }

@@ -11,8 +11,7 @@ import type { ServerConfig } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../plugin/finding.ts";
-import { canonicalIp } from "../../base/ip_address.ts";
-import { isLoopback } from "../../base/loopback.ts";
+import { canonicalIp, isLoopback } from "../../base/ip_address.ts";
 import { programFinding } from "../../plugin/program_finding.ts";
 import type { PreflightParts } from "./parts.ts";
 

@@ -6,8 +6,7 @@
  */
 import { join } from "node:path";
 import { duration, measured } from "../../base/durations.ts";
-import { atMost } from "../../base/deadline.ts";
-import { elapsed } from "../../base/pause.ts";
+import { atMost, elapsed } from "../../base/deadline.ts";
 import { MIN_DETECTION_MS } from "../../cluster/timing.ts";
 
 /** The worst times that were seen, in milliseconds. */

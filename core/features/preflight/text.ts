@@ -6,11 +6,10 @@
 import type { PreflightReport, ReportedFinding } from "../../agent/reports.ts";
 import { measured } from "../../base/durations.ts";
 import { localTime } from "../../base/local_time.ts";
-import { numbered, shownCode } from "../../cluster/numbered.ts";
+import { numbered, shownCode } from "../../cluster/numbers.ts";
 import type { FindingStatus } from "../../plugin/finding.ts";
 import { worstOf } from "./report.ts";
-import type { Style } from "../../cli/style.ts";
-import { folded } from "../../cli/wrapped.ts";
+import { folded, type Style } from "../../cli/style.ts";
 
 /** A report that is older than this was not made for the current request. In milliseconds. */
 const CACHED_MS = 2_000;

@@ -4,26 +4,26 @@
  * @module
  */
 import { readFile } from "node:fs/promises";
-import type { JoinedHistory } from "../history/joined_history.ts";
-import type { AllStatuses } from "../../agent/statuses.ts";
-import { secretOptions } from "../../config/key_changes.ts";
-import { withoutSecrets } from "../../config/without_secrets.ts";
-import { createOs } from "../../os/mod.ts";
+import type { AllStatuses } from "../../agent/operations.ts";
+import { measured } from "../../base/durations.ts";
 import { AgentClient, type Status } from "../../cli/agent_client.ts";
 import { configPath, openConfig } from "../../cli/config_file.ts";
-import { ALL_RECORDS, historyOf } from "../history/client.ts";
-import { journalText } from "../history/journal_lines.ts";
-import { timeOption } from "../history/time_option.ts";
-import { renderTold, storyOf } from "../history/why_text.ts";
 import type { Options } from "../../cli/options.ts";
-import { networkText, pathsText } from "./network.ts";
-import { preflightAll } from "../preflight/command.ts";
-import { renderReport as renderPreflight } from "../preflight/text.ts";
 import { renderDetails, renderReadiness } from "../../cli/status/details.ts";
-import { reportOf } from "../../status/report.ts";
 import { renderReport } from "../../cli/status/text.ts";
 import { styleFor } from "../../cli/style.ts";
 import { versionText } from "../../cli/version.ts";
+import { secretOptions } from "../../config/change.ts";
+import { withoutSecrets } from "../../config/without_secrets.ts";
+import { createOs } from "../../os/mod.ts";
+import type { Os } from "../../os/os.ts";
+import { reportOf } from "../../status/report.ts";
+import { ALL_RECORDS, historyOf } from "../history/client.ts";
+import type { JoinedHistory } from "../history/joined_history.ts";
+import { journalText, timeOption } from "../history/journal_lines.ts";
+import { renderTold, storyOf } from "../history/why_text.ts";
+import { preflightAll } from "../preflight/command.ts";
+import { renderReport as renderPreflight } from "../preflight/text.ts";
 
 /** A part of the report. */
 export interface Section {
@@ -136,4 +136,32 @@ async function system(): Promise<string> {
   return `${name}, kernel ${Deno.osRelease()}, ${navigator.hardwareConcurrency} processors, load ${
     Deno.loadavg().map((load) => load.toFixed(1)).join(" ")
   }, ${gb(available)} of ${gb(total)} GB memory available, up ${Math.round(Deno.osUptime() / 3_600)} h`;
+}
+
+// The part of `baton report` about the network: that of this server, and the paths between the servers.
+
+/** The time limit, in milliseconds. */
+const LIMIT_MS = 5_000;
+
+/** Returns the interfaces and the routes of this server. */
+export async function networkText(os: Pick<Os, "nics" | "routes">): Promise<string> {
+  const signal = AbortSignal.timeout(LIMIT_MS);
+  const nics = await os.nics(signal);
+  const routes = await os.routes?.(signal).catch((error: Error) => `The routes are not available: ${error.message}`);
+  return [
+    ...nics.map(({ name, mac, addresses }) =>
+      [name, mac, ...addresses.map(({ ip, prefix }) => `${ip}/${prefix}`)].join(" ")
+    ),
+    ...(routes === undefined ? [] : ["", routes.trimEnd()]),
+  ].join("\n");
+}
+
+/** Returns the paths of the interconnect, as each server sees them. */
+export function pathsText({ statuses }: AllStatuses): string {
+  return Object.values(statuses).flatMap(({ server: me, paths }) =>
+    paths.map(({ server, path, address, silentMs, down }) => {
+      const heard = silentMs === null ? "nothing has come from there" : `heard ${measured(silentMs)} ago`;
+      return `${me} - ${server}, path ${path + 1}, ${address}: ${down ? "down, " : ""}${heard}`;
+    })
+  ).join("\n");
 }

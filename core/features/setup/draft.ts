@@ -6,7 +6,7 @@
 import { dirname, join } from "node:path";
 import { writePrivate } from "../../base/private_files.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import { keyChangeLine, keyChanges, secretOptions } from "../../config/key_changes.ts";
+import { keyChangeLine, keyChanges, secretOptions } from "../../config/change.ts";
 import { ConfigError } from "../../config/problem.ts";
 import type { Note, Review } from "./routes.ts";
 import { apply } from "../apply/command.ts";

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { readAccount } from "../../aws/account.ts";
 import { Ec2Sdk } from "../../aws/ec2_sdk.ts";
 import { createImds } from "../../aws/imds_client.ts";
 import { Fault } from "../../base/fault.ts";
 import { type Command, printMessage, UsageError } from "../../cli/command.ts";
-import { openConfig } from "../../cli/config_file.ts";
+import { openConfig, warningLines } from "../../cli/config_file.ts";
 import { fileText } from "./init/file_text.ts";
 import { LinePrompter, OptionPrompter, type Prompter } from "./init/prompter.ts";
 import { askPlan } from "./init/questions.ts";
@@ -19,9 +19,8 @@ import { refuseExisting, writeCluster, type Written } from "./init/write.ts";
 import { type Options, readOptions } from "../../cli/options.ts";
 import { printResult, printStep } from "../../cli/result.ts";
 import { Waiting } from "../../cli/waiting.ts";
-import { warningLines } from "../../cli/warning_lines.ts";
 import { scriptData, stackCommands } from "./witness_stack.ts";
-import { folded } from "../../cli/wrapped.ts";
+import { folded } from "../../cli/style.ts";
 
 /** Options that answer a question. */
 const ANSWERS = [
@@ -105,7 +104,7 @@ Exit status: 0 success, 1 failure, 2 an answer is missing or wrong.`,
 /** Reads the account, and finds out which of its instances this machine is. */
 async function look(options: Options): Promise<Survey> {
   const region = options.string("region");
-  const sdk = new Ec2Sdk({ callTimeoutMs: CALL_MS, ...given({ region }) });
+  const sdk = new Ec2Sdk({ callTimeoutMs: CALL_MS, ...defined({ region }) });
   try {
     const own = createImds().instanceId({ signal: AbortSignal.timeout(IMDS_MS) }).catch(() => undefined);
     const account = await readAccount(sdk, { signal: AbortSignal.timeout(ACCOUNT_MS) });

@@ -12,7 +12,7 @@ import { configPath } from "../../cli/config_file.ts";
 import { CONFIG_HELP, readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import { onSignals } from "../../cli/signals.ts";
-import { tellable } from "../../cli/failure.ts";
+import { describeFailure } from "../../cli/failure.ts";
 import { Draft } from "./draft.ts";
 import { valuesIn } from "../../config/edited_text.ts";
 
@@ -50,7 +50,7 @@ Exit status: 0 written or applied, 1 ended before that, 2 usage error.`,
       start: await startOf(draft),
       secret,
       finished: ended.resolve,
-      wordsOf: (thrown) => tellable(thrown).text,
+      wordsOf: (thrown) => describeFailure(thrown).text,
     });
     const server = listen(port, app.fetch);
     const ignore = onSignals(() => ended.resolve(undefined));

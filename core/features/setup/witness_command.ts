@@ -3,19 +3,19 @@
  *
  * @module
  */
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { dirname, join } from "node:path";
 import type { ClusterConfig } from "../../config/config.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { type Command, UsageError, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig } from "../../cli/config_file.ts";
-import { bucketNameProblem, newBucketName } from "./init/bucket_name.ts";
+import { bucketNameProblem, newBucketName } from "./init/plan.ts";
 import { refuseExisting } from "./init/write.ts";
 import { CONFIG_HELP, JSON_HELP, readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import { scriptData, stackCommands, type StackPlace } from "./witness_stack.ts";
-import { folded } from "../../cli/wrapped.ts";
-import { withVote, witnessLines } from "../../config/vote_text.ts";
+import { folded } from "../../cli/style.ts";
+import { withVote, witnessLines } from "../../config/quorum.ts";
 
 /** The command. */
 export const witness: Command = {
@@ -49,7 +49,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     if (wrong !== undefined) throw new UsageError(`--bucket ${bucket}: ${wrong}`);
     const text = await Deno.readTextFile(config.path);
     const { region } = config.aws;
-    const entry = { name: freeName(config), bucket, ...given({ region }) };
+    const entry = { name: freeName(config), bucket, ...defined({ region }) };
     const out = options.string("out") ?? besides(path, "witness");
     const lines = witnessLines(entry);
     await writeChecked(out, withVote(text, lines) ?? refuseForm(path, lines));

@@ -6,13 +6,13 @@
  */
 import { serialize } from "node:v8";
 import { duration } from "../../base/durations.ts";
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { ownCommand, WHAT_IF_COMMAND } from "../../base/own_command.ts";
 import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { toSpec } from "../../config/spec.ts";
 import { ownProgram } from "../../drop_ins/own_program.ts";
-import { may } from "../../http/caller.ts";
+import { may } from "../../http/access.ts";
 import type { ConsoleQuery } from "../feature.ts";
 import { faultsIn, type Foreseen, type WhatIf } from "./question.ts";
 import { Refused } from "../../http/refusal.ts";
@@ -61,7 +61,7 @@ export async function askWhatIf(config: ClusterConfig, view: View, { faults, gro
   const failed = (why: string) => new Refused(500, `the simulation ${why}; type baton simulate --running instead`);
   const { status, stdout, stderr, truncated } = await exec(ownCommand([WHAT_IF_COMMAND], ownProgram()), {
     stdin: serialize({ question, group }).toString("base64"),
-    env: given({ DENO_DIR: Deno.env.get("DENO_DIR") }),
+    env: defined({ DENO_DIR: Deno.env.get("DENO_DIR") }),
     signal,
     spared: true,
   }).catch((error: Error) => {

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { basename } from "node:path";
 import type { ClusterConfig } from "../../config/config.ts";
 import { describeRelease } from "../../config/group_times.ts";
 import { toSpec } from "../../config/spec.ts";
-import { zonesOf } from "../../config/zones.ts";
+import { zonesOf } from "../../config/servers.ts";
 import { type Present, presentOf } from "./model/present.ts";
 import type { Question } from "./model/question.ts";
 import { type Report, report } from "./model/report.ts";
@@ -20,9 +20,8 @@ import { openConfig } from "../../cli/config_file.ts";
 import { CONFIG_HELP, type Options, readOptions } from "../../cli/options.ts";
 import { FAULT_FLAGS, FAULT_OPTIONS, optionalDuration, readFaults, readTimes } from "./options.ts";
 import { renderList, renderReport, reportData, type SimulatedFile } from "./text.ts";
-import { type Style, styleFor } from "../../cli/style.ts";
+import { folded, type Style, styleFor } from "../../cli/style.ts";
 import { Waiting } from "../../cli/waiting.ts";
-import { folded } from "../../cli/wrapped.ts";
 
 /** Options with times that have no meaning without a fault. */
 const WITHOUT_FAULTS = ["at", "after", "heal", "for"] as const;
@@ -165,7 +164,7 @@ function ask(argv: readonly string[], options: Options, config: ClusterConfig, p
     seed,
     times: readTimes(options, config),
     monitorIntervals: new Map(config.monitors.map(({ name, intervalMs }) => [name, intervalMs])),
-    ...given({ present }),
+    ...defined({ present }),
   };
   const faults = readFaults(argv, config);
   if (faults.length === 0) {
@@ -189,7 +188,7 @@ function ask(argv: readonly string[], options: Options, config: ClusterConfig, p
   return [{
     ...base,
     faults,
-    ...given({ healMs, runMs }),
+    ...defined({ healMs, runMs }),
   }];
 }
 

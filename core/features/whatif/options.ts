@@ -4,12 +4,11 @@
  * @module
  */
 import type { ClusterConfig } from "../../config/config.ts";
-import { zonesOf } from "../../config/zones.ts";
+import { zonesOf } from "../../config/servers.ts";
 import { nearest } from "../../base/nearest.ts";
 import { DEFAULT_TIMES, type Fault, type TimedFault, type Times } from "./model/question.ts";
 import { UsageError } from "../../cli/command.ts";
-import { durationOf } from "../../cli/duration_option.ts";
-import type { Options } from "../../cli/options.ts";
+import { durationOf, type Options } from "../../cli/options.ts";
 
 /** Options that are faults, with their values. */
 export const FAULT_OPTIONS = [

@@ -4,7 +4,7 @@
  * @module
  */
 import { duration } from "../../base/durations.ts";
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { placeOf } from "../../config/places.ts";
 import type { Advice } from "./model/advice.ts";
 import { toldWhy } from "../../sentences/view.ts";
@@ -13,8 +13,7 @@ import { textOf } from "../../simulation/trace.ts";
 import type { Outcome } from "./model/outcome.ts";
 import { gather, type Report } from "./model/report.ts";
 import { adviceText, afterText, briefly, carriedByTwo, outageText, traceLines, twoText } from "./model/tell.ts";
-import type { Style } from "../../cli/style.ts";
-import { folded } from "../../cli/wrapped.ts";
+import { folded, type Style } from "../../cli/style.ts";
 
 /** The column after the time and the beginning of a server's name in a trace. */
 const TRACE_HANG = 14;
@@ -98,7 +97,7 @@ export function reportData(report: Report, file: SimulatedFile, trace: boolean):
     name,
     failed,
     faults: question.faults,
-    ...given({ healMs: question.healMs }),
+    ...defined({ healMs: question.healMs }),
     runMs: outcome.runMs,
     startedByHand: Object.fromEntries([...outcome.startedByHand].map(([group, why]) => [group, why && toldWhy(why)])),
     groups: outcome.groups.map((group) => ({

@@ -5,10 +5,10 @@
  * @module
  */
 import { Hono } from "hono";
-import type { Allowance } from "../../base/token_bucket.ts";
+import type { TokenBucket } from "../../base/token_bucket.ts";
 import { plainValue } from "../../base/plain_text.ts";
 import { FEATURES } from "../../features/registry.ts";
-import { type Caller, may } from "../caller.ts";
+import { type Caller, may } from "../access.ts";
 import { Refused } from "../refusal.ts";
 import type { StatusSource } from "../source.ts";
 import type { Sessions } from "./sessions.ts";
@@ -22,7 +22,7 @@ export interface ConsoleParts {
   agent: StatusSource;
   version: string;
   sessions: Sessions;
-  looks: Allowance;
+  looks: TokenBucket;
 }
 
 /** Returns the routes. They load their modules, so an agent that nobody looks at never has those in its memory. */

@@ -9,9 +9,8 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
-import type { CallerOf } from "../access.ts";
-import type { Caller } from "../caller.ts";
-import { authorized } from "../operator_token.ts";
+import type { Caller, CallerOf } from "../access.ts";
+import { authorized } from "../tokens.ts";
 import { Refused } from "../refusal.ts";
 
 /** The time after which somebody has to log in again, in milliseconds. */

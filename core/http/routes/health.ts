@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import { may } from "../caller.ts";
+import { may } from "../access.ts";
 import { Refused } from "../refusal.ts";
 import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { plainText } from "../../base/plain_text.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import { type Field, MAX_FOR_MS, type Values } from "../../operations/operation.ts";
@@ -48,7 +48,7 @@ export const OPERATION_ROUTES: readonly Route[] = Object.entries(OPERATIONS).map
   return route({
     id,
     summary,
-    ...given({ description }),
+    ...defined({ description }),
     method: "POST",
     path: `/api/v1/operations/${name}`,
     right: "operate",
@@ -59,7 +59,7 @@ export const OPERATION_ROUTES: readonly Route[] = Object.entries(OPERATIONS).map
       const asked = request({ ...body as Values, reason: plainText(reason).trim() || undefined }, by);
       if (body.dryRun === true) {
         const { refused, took } = await agent.operations.rehearse(asked);
-        return refusable(refused, { accepted: false, ...given({ took }) });
+        return refusable(refused, { accepted: false, ...defined({ took }) });
       }
       const operated = await agent.operations.carryOut(asked, on).catch((thrown: Error) => {
         throw new Refused(409, thrown.message);

@@ -9,7 +9,7 @@
  */
 import { Buffer } from "node:buffer";
 import { ipBytes } from "../../base/ip_address.ts";
-import { pause } from "../../base/pause.ts";
+import { pause } from "../../base/deadline.ts";
 import { PacketSocket, SENDER_IP_AT } from "./packet_socket.ts";
 
 const MAC_BYTES = 6;

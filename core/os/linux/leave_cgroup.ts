@@ -10,7 +10,7 @@
  */
 import type { ExecResult } from "../exec_result.ts";
 import { dirname, join } from "node:path";
-import { pause } from "../../base/pause.ts";
+import { pause } from "../../base/deadline.ts";
 import { exec } from "../exec.ts";
 import { SWITCH_NAME } from "../switch_lines.ts";
 

@@ -1,9 +1,8 @@
 import type { ExecResult } from "../exec_result.ts";
 import { isTimeout, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { checked, commandFault } from "../checked.ts";
+import { checked, commandFault, type CommandLine, exec, type ExecOptions } from "../exec.ts";
 import { startDeadMansSwitch } from "../dead_mans_switch.ts";
-import { type CommandLine, exec, type ExecOptions } from "../exec.ts";
 import { posixGuard } from "../guard_script.ts";
 import { unitOf } from "./leave_cgroup.ts";
 import * as commands from "./commands.ts";

@@ -5,11 +5,10 @@
  * @module
  */
 import { createSocket } from "node:dgram";
-import { pause } from "../../base/pause.ts";
+import { pause } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { sharedRead } from "../../base/shared_read.ts";
-import { checked } from "../checked.ts";
-import { exec } from "../exec.ts";
+import { checked, exec } from "../exec.ts";
 import * as commands from "./commands.ts";
 import { parseDetection, parseIpAddr, parseNeighbour } from "./ip_output.ts";
 import type { Nic } from "../machine_state.ts";

@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { checked } from "../checked.ts";
-import type { CommandLine } from "../exec.ts";
+import { checked, type CommandLine } from "../exec.ts";
 import type { PowerStep } from "../power.ts";
 
 /** Messages are parsed in some places, so they must not be translated. */

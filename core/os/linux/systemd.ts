@@ -4,22 +4,26 @@
  *
  * @module
  */
-import { remainingMs } from "../../base/deadline.ts";
+import { every } from "../../base/callbacks.ts";
+import { pause, remainingMs } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { pause } from "../../base/pause.ts";
-import { checked, commandFault } from "../checked.ts";
-import { type CommandLine, exec } from "../exec.ts";
-import { unitOf } from "./leave_cgroup.ts";
-import * as commands from "./commands.ts";
-import { parseServiceState } from "./ip_output.ts";
+import { checked, commandFault, type CommandLine, exec } from "../exec.ts";
 import type { SelfStarts, ServiceHealth, ServiceState } from "../machine_state.ts";
 import type { ServiceControl, StopOptions } from "../service_control.ts";
+import type { ServiceManager } from "../service_manager.ts";
+import * as commands from "./commands.ts";
+import { parseServiceState } from "./ip_output.ts";
+import { unitOf } from "./leave_cgroup.ts";
 import {
   healthOf,
   inStopOrder,
   isDown,
   isTrigger,
+  isUnchanged,
   kinOf,
+  mainProcessOf,
+  membersOf,
+  named,
   parseUnits,
   reached,
   type ShowUnits,
@@ -29,7 +33,6 @@ import {
   workingUnits,
 } from "./unit_family.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
-import { isUnchanged, mainProcessOf, membersOf, named } from "./unit_processes.ts";
 import { killCommand, stopCommand } from "./unit_scripts.ts";
 
 /** Its messages are parsed, so they must not be translated. */
@@ -192,4 +195,33 @@ async function endLeftovers(family: readonly Unit[], signal: AbortSignal): Promi
       }
     }
   }
+}
+
+// Tells systemd that the agent is ready, and that its loop still turns. The protocol is that of sd_notify(3).
+
+/** Returns systemd, or undefined if it waits for no message of this process. */
+export function joinSystemd(env: Readonly<Record<string, string>> = Deno.env.toObject()): ServiceManager | undefined {
+  const { NOTIFY_SOCKET: path, WATCHDOG_USEC: limit } = env;
+  if (!path || Deno.build.os !== "linux") return undefined;
+  // The kernel names a socket with an empty path. Without any path, Deno 2.7 leaves a file that blocks the next start.
+  const socket = Deno.listenDatagram({ transport: "unixpacket", path: "" });
+  let waiting = 0;
+  const send = async (text: string) => {
+    waiting++;
+    // If systemd hears nothing, it ends the agent, and says why.
+    await socket.send(new TextEncoder().encode(text), { transport: "unixpacket", path: path.replace(/^@/, "\0") })
+      .catch(() => {});
+    waiting--;
+  };
+  const timer = Number(limit) > 0
+    ? every("the watchdog of systemd", Number(limit) / 4_000, () => void (waiting === 0 && send("WATCHDOG=1")))
+    : undefined;
+  return {
+    ready: () => void send("READY=1"),
+    ended() {
+      clearInterval(timer);
+      socket.close();
+      return Promise.resolve();
+    },
+  };
 }

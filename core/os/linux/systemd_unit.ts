@@ -5,7 +5,7 @@
  */
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { rename } from "../../base/held_files.ts";
-import { checked } from "../checked.ts";
+import { checked } from "../exec.ts";
 import { readIfThere } from "../machine_files.ts";
 import { SERVICE_NAME, SERVICE_RESTART_MS, SERVICE_STOP_MS, type ServiceInstaller } from "../service_manager.ts";
 

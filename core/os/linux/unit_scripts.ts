@@ -8,7 +8,7 @@
 import type { CommandLine } from "../exec.ts";
 import { ENGINE_CLIENTS } from "../engine_clients.ts";
 import { holdOf, SHUTDOWN } from "./unit_order.ts";
-import { CGROUP_MOUNTS } from "./unit_processes.ts";
+import { CGROUP_MOUNTS } from "./unit_family.ts";
 
 /**
  * - `look NAME...` adds the units to `units`, triggers first, their cgroups to `cgroups`, and their kin to `kin`. It sets

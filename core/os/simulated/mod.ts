@@ -19,7 +19,7 @@
  */
 import type { ExecResult } from "../exec_result.ts";
 import { join } from "node:path";
-import { pause } from "../../base/pause.ts";
+import { pause } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { startDeadMansSwitch } from "../dead_mans_switch.ts";
 import { type CommandLine, exec } from "../exec.ts";

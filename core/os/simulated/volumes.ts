@@ -13,7 +13,7 @@
  */
 import { join } from "node:path";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { pause } from "../../base/pause.ts";
+import { pause } from "../../base/deadline.ts";
 import type { CommandLine } from "../exec.ts";
 import { entryNames, readIfThere, removeIfThere } from "../machine_files.ts";
 import { removeCommand } from "./commands.ts";

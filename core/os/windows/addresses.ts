@@ -3,17 +3,22 @@
  *
  * @module
  */
-import { atMost, until } from "../../base/deadline.ts";
+import { atMost, pause, until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { canonicalIp } from "../../base/ip_address.ts";
-import { pause } from "../../base/pause.ts";
-import { iphlpapi } from "./win32/iphlpapi.ts";
-import { bytesAt, fromWide } from "./win32/library.ts";
-import { type Layout, Struct } from "./win32/struct.ts";
-import { MIB_IF_ROW2, MIB_IPNET_ROW2, MIB_UNICASTIPADDRESS_ROW } from "./win32/structures.ts";
+import { canonicalIp, ipBytes } from "../../base/ip_address.ts";
 import type { Nic } from "../machine_state.ts";
 import { ERROR, windowsFault } from "./fault.ts";
-import { ipIn, socketAddress } from "./socket_address.ts";
+import { iphlpapi } from "./win32/iphlpapi.ts";
+import { bytesAt, fromWide, INVALID_HANDLE } from "./win32/library.ts";
+import { type Layout, Struct } from "./win32/struct.ts";
+import {
+  ICMP_ECHO_REPLY,
+  ICMPV6_ECHO_REPLY,
+  MIB_IF_ROW2,
+  MIB_IPNET_ROW2,
+  MIB_UNICASTIPADDRESS_ROW,
+  SOCKADDR_INET,
+} from "./win32/structures.ts";
 
 /** NL_DAD_STATE: the progress of duplicate address detection. */
 const DAD = { tentative: 1, duplicate: 2, preferred: 4 } as const;
@@ -144,4 +149,52 @@ function macText(bytes: Uint8Array, length: number): string {
 
 function hostPrefix(ip: string): number {
   return ip.includes(":") ? 128 : 32;
+}
+
+/** Each request keeps a thread. Deno has four for each processor, and writes the votes with them too. */
+const MOST_AT_ONCE = 2 * navigator.hardwareConcurrency;
+/** The pause between two looks for a free one, in milliseconds. */
+const PING_LOOK_MS = 10;
+let inFlight = 0;
+
+/** Sends one echo request. Returns the round trip in milliseconds, or null without an answer within `timeoutMs`. */
+export async function ping(ip: string, timeoutMs: number, signal: AbortSignal): Promise<number | null> {
+  while (inFlight >= MOST_AT_ONCE) await pause(PING_LOOK_MS, signal);
+  inFlight++;
+  return await until(echo(ip, Math.max(1, Math.ceil(timeoutMs))).finally(() => inFlight--), signal);
+}
+
+async function echo(ip: string, ms: number): Promise<number | null> {
+  const { IcmpCreateFile, Icmp6CreateFile, IcmpSendEcho, Icmp6SendEcho2, IcmpCloseHandle } = iphlpapi();
+  const isV6 = ip.includes(":");
+  const file = await (isV6 ? Icmp6CreateFile() : IcmpCreateFile());
+  if (file === INVALID_HANDLE) throw windowsFault(`ping ${ip}`, ERROR.unsupported);
+  const [data, answer] = [new Uint8Array(32), new Uint8Array(256)];
+  const rest = [data, data.length, null, answer, answer.length, ms] as const;
+  const replies = isV6
+    ? await Icmp6SendEcho2(file, 0n, null, null, socketAddress("::"), socketAddress(ip), ...rest)
+    : await IcmpSendEcho(file, new Uint32Array(ipBytes(ip).buffer)[0]!, ...rest);
+  IcmpCloseHandle(file);
+  const reply = new Struct(isV6 ? ICMPV6_ECHO_REPLY : ICMP_ECHO_REPLY, answer);
+  // A router's "unreachable" is a reply too.
+  return replies > 0 && reply.number("Status") === 0 ? reply.number("RoundTripTime") : null;
+}
+
+// IP addresses as `SOCKADDR_INET`. Pure.
+
+const [AF_INET, AF_INET6] = [2, 23];
+
+/** Returns the structure for an address. */
+export function socketAddress(ip: string): Uint8Array<ArrayBuffer> {
+  const isV6 = ip.includes(":");
+  const address = new Struct(SOCKADDR_INET).set({ si_family: isV6 ? AF_INET6 : AF_INET });
+  address.field(isV6 ? "Ipv6.sin6_addr" : "Ipv4.sin_addr").set(ipBytes(ip));
+  return address.bytes;
+}
+
+/** Returns the address in the structure. */
+export function ipIn(bytes: Uint8Array<ArrayBuffer>): string {
+  const address = new Struct(SOCKADDR_INET, bytes);
+  if (address.number("si_family") === AF_INET) return address.field("Ipv4.sin_addr").join(".");
+  return canonicalIp(address.field("Ipv6.sin6_addr").toHex().match(/.{4}/g)!.join(":"))!;
 }

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { elapsed } from "../../base/pause.ts";
+import { elapsed } from "../../base/deadline.ts";
 import { kernel32 } from "./win32/kernel32.ts";
 import { type Handle, wide } from "./win32/library.ts";
 import { isTrusted, ownerOf, shareWithAdministrators } from "./win32/security.ts";

@@ -3,12 +3,11 @@
  *
  * @module
  */
-import { atMost } from "../../base/deadline.ts";
-import { elapsed } from "../../base/pause.ts";
+import { atMost, elapsed } from "../../base/deadline.ts";
 import type { SwitchPlan } from "../os.ts";
 import { endMachine } from "../power.ts";
 import { TICK_MS } from "../switch_lines.ts";
-import { uptimeMs } from "../uptime.ts";
+import { uptimeMs } from "../machine_facts.ts";
 import { powerSteps } from "./power.ts";
 
 /** Ends the machine; the action follows. */

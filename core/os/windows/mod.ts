@@ -1,19 +1,23 @@
 import { until, withDeadline } from "../../base/deadline.ts";
-import { checked } from "../checked.ts";
-import { exec } from "../exec.ts";
+import { checked, exec } from "../exec.ts";
+import { fingerprint, isUuid } from "../machine_facts.ts";
 import { killMarked, marked } from "../marked_processes.ts";
 import type { MachineFacts, Os } from "../os.ts";
 import { endMachine } from "../power.ts";
 import type { StopOptions } from "../service_control.ts";
-import { addAddress, nics, removeAddress, whoHas } from "./addresses.ts";
+import { addAddress, nics, ping, removeAddress, whoHas } from "./addresses.ts";
 import type { BuiltIn } from "./built_in.ts";
 import { END_MACHINE } from "./last_resort.ts";
-import { bootId, machineFacts } from "./machine.ts";
-import { ping } from "./ping.ts";
 import { powerSteps } from "./power.ts";
 import { dependentServices, selfStarts, serviceHealth, serviceState, startService, stopService } from "./services.ts";
 import { armSwitch, prepareSwitches } from "./switch_start.ts";
 import { WindowsVolumes } from "./volumes.ts";
+import { kernel32 } from "./win32/kernel32.ts";
+import { fromWide, INVALID_HANDLE, longPath, wide } from "./win32/library.ts";
+import { ntdll } from "./win32/ntdll.ts";
+import { readValue } from "./win32/registry.ts";
+import { Struct } from "./win32/struct.ts";
+import { STORAGE_DEVICE_DESCRIPTOR } from "./win32/structures.ts";
 
 /** The time limit for reading the facts of this machine while it starts, in milliseconds. */
 const FACTS_MS = 20_000;
@@ -80,4 +84,60 @@ export class WindowsOs implements Os {
   async power(action: "shutdown" | "reboot", _reason: string, withinMs: number): Promise<void> {
     await endMachine(action, powerSteps(action), withinMs);
   }
+}
+
+// The facts that tell this machine from a copy of it, and one boot from the next.
+
+/** `RSMB`: the tables of SMBIOS. */
+const SMBIOS = 0x5253_4d42;
+const [SHARE_ALL, OPEN_EXISTING, IOCTL_STORAGE_QUERY_PROPERTY] = [7, 3, 0x2d_1400];
+const SYSTEM_TIME_OF_DAY = 3;
+
+/** Returns the facts of the machine, and of the disk under a folder: on EC2 its serial number names the volume. */
+export async function machineFacts(folder: string): Promise<MachineFacts> {
+  const tables = new Uint8Array(1 << 17);
+  const length = await kernel32().GetSystemFirmwareTable(SMBIOS, 0, tables, tables.length);
+  // Windows puts 8 bytes before them.
+  const uuid = uuidIn(tables.subarray(8, length));
+  const installation = await readValue("SOFTWARE\\Microsoft\\Cryptography", "MachineGuid");
+  const serial = await serialUnder(folder);
+  return {
+    ...(isUuid(uuid) ? { uuid: fingerprint(uuid) } : {}),
+    ...(installation ? { installation: fingerprint(fromWide(installation)) } : {}),
+    ...(serial === "" ? {} : { volumes: [fingerprint(serial)] }),
+  };
+}
+
+/** Returns the UUID in the tables of SMBIOS as hex, or nothing (DMTF DSP0134, "System Information"). */
+export function uuidIn(tables: Uint8Array): string {
+  for (let at = 0; at + 24 <= tables.length; at += 2) {
+    if (tables[at] === 1) return tables.subarray(at + 8, at + 24).toHex();
+    // Texts follow the fields, up to two zeros.
+    for (at += tables[at + 1]!; tables[at] || tables[at + 1];) at++;
+  }
+  return "";
+}
+
+/** Returns the time of this boot. Windows moves it when the clock is set, and notes by how much. */
+export function bootId(): string | undefined {
+  const times = new BigInt64Array(6);
+  if (ntdll().NtQuerySystemInformation(SYSTEM_TIME_OF_DAY, times, times.byteLength, null) !== 0) return undefined;
+  const { 0: bootTime = 0n, 4: bootTimeBias = 0n } = times;
+  return String(bootTime - bootTimeBias);
+}
+
+async function serialUnder(folder: string): Promise<string> {
+  const api = kernel32();
+  const [place, name, answer] = [new Uint8Array(4_096), new Uint8Array(256), new Uint8Array(4_096)];
+  if (!await api.GetVolumePathNameW(longPath(folder), place, place.length / 2)) return "";
+  if (!await api.GetVolumeNameForVolumeMountPointW(place, name, name.length / 2)) return "";
+  // With its last backslash, the name means the top folder.
+  const volume = await api.CreateFileW(wide(fromWide(name).slice(0, -1)), 0, SHARE_ALL, null, OPEN_EXISTING, 0, 0n);
+  if (volume === INVALID_HANDLE) return "";
+  // A STORAGE_PROPERTY_QUERY of zeros asks for the description of the device.
+  const [query, size] = [new Uint8Array(12), new Uint32Array(1)];
+  await api.DeviceIoControl(volume, IOCTL_STORAGE_QUERY_PROPERTY, query, 12, answer, answer.length, size, null);
+  api.CloseHandle(volume);
+  const at = new Struct(STORAGE_DEVICE_DESCRIPTOR, answer).number("SerialNumberOffset");
+  return at === 0 ? "" : new TextDecoder().decode(answer.subarray(at)).split("\0", 1)[0]!.trim();
 }

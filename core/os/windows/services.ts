@@ -3,9 +3,8 @@
  *
  * @module
  */
-import { remainingMs, until } from "../../base/deadline.ts";
+import { pause, remainingMs, until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { pause } from "../../base/pause.ts";
 import { advapi32 } from "./win32/advapi32.ts";
 import { fromWide, type Handle, wide } from "./win32/library.ts";
 import { readValue } from "./win32/registry.ts";

@@ -4,16 +4,15 @@
  *
  * @module
  */
-import { atMost, until } from "../../base/deadline.ts";
+import { atMost, elapsed, until } from "../../base/deadline.ts";
 import { ownCommand, SWITCH_COMMAND, SWITCH_LAUNCH } from "../../base/own_command.ts";
-import { elapsed } from "../../base/pause.ts";
 import { kernel32 } from "./win32/kernel32.ts";
 import { type CommandLine, exec } from "../exec.ts";
 import { MARK_VARIABLE } from "../marked_processes.ts";
 import type { SwitchPlan } from "../os.ts";
 import { goAhead } from "../priority.ts";
 import { DOWN, RELEASE_MS, TICK_MS } from "../switch_lines.ts";
-import { uptimeMs } from "../uptime.ts";
+import { uptimeMs } from "../machine_facts.ts";
 import { inJob, jobOfMark, killJob, killProgram } from "./jobs.ts";
 import { lastResortAt } from "./last_resort.ts";
 import { linesOf } from "./lines.ts";

@@ -12,7 +12,7 @@
  */
 import { until, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { given } from "../../base/defined.ts";
+import { defined } from "../../base/defined.ts";
 import { ownCommand, SWITCH_COMMAND, SWITCH_LAUNCH } from "../../base/own_command.ts";
 import { systemFile } from "./win32/library.ts";
 import { ArmedSwitch, reportedPid } from "../dead_mans_switch.ts";
@@ -55,7 +55,7 @@ export async function armSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
 }
 
 async function launch(): Promise<Pipes> {
-  const env = childEnvironment(given({ DENO_DIR: Deno.env.get("DENO_DIR") }));
+  const env = childEnvironment(defined({ DENO_DIR: Deno.env.get("DENO_DIR") }));
   // A process keeps its folder from being removed, and its volume busy.
   const child = await spawn(ownCommand([SWITCH_COMMAND, SWITCH_LAUNCH], program), {
     env,

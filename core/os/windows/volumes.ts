@@ -6,18 +6,16 @@
  *
  * @module
  */
-import { withDeadline } from "../../base/deadline.ts";
+import { pause, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { pause } from "../../base/pause.ts";
 import type { Symptom } from "../../base/symptom.ts";
-import { commandFault } from "../checked.ts";
-import { type CommandLine, exec } from "../exec.ts";
+import { commandFault, type CommandLine, exec } from "../exec.ts";
 import type { BlockDevice, Mount, MountPlan, Volumes } from "../volumes.ts";
-import { PowerShell } from "./powershell.ts";
 import {
   FIND_VOLUME,
   FORMAT_DISK,
   LIST_MOUNTS,
+  PowerShell,
   READ_FOLDER,
   REPAIR_VOLUME,
   SET_OFFLINE,

@@ -6,10 +6,9 @@
  */
 import assert from "node:assert/strict";
 import type { MonitorPlugin, PluginContext, TieBreakerPlugin } from "../contract.ts";
-import { unknownVerdict } from "../fault_verdict.ts";
+import { unknownVerdict, type Verdict } from "../verdict.ts";
 import { parseOptions } from "../option_values.ts";
 import type { OptionSpecs } from "../options.ts";
-import type { Verdict } from "../verdict.ts";
 import type { ConformanceCase } from "./case.ts";
 import { endsPromptly } from "./prompt.ts";
 

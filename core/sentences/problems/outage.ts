@@ -1,5 +1,5 @@
 /** The words for each reason why a group that should run is down. */
-import { lacksData } from "../../cluster/copies/lacks_data.ts";
+import { lacksData } from "../../cluster/copies/copy_fitness.ts";
 import type { Discard, MissingVotes, Outage, Unfenced } from "../../problems/problem.ts";
 import { asker, carriersText, clause, told } from "../why.ts";
 import { list } from "../words.ts";

@@ -5,11 +5,10 @@
  */
 import type { Problem, ProblemKind, Problems, Subject } from "../../problems/problem.ts";
 import { GROUP_WORDS } from "./groups.ts";
-import { INSTANCE_WORDS } from "./instances.ts";
-import { MAINTENANCE_WORDS } from "./maintenance.ts";
+import { INSTANCE_WORDS, SERVER_WORDS } from "./servers.ts";
+import { MAINTENANCE_WORDS } from "./away.ts";
 import { MONITOR_WORDS } from "./monitors.ts";
 import { OWN_WORDS } from "./own.ts";
-import { SERVER_WORDS } from "./servers.ts";
 import type { Told, Words } from "./told.ts";
 
 const WORDS: Words<keyof Problems> = {

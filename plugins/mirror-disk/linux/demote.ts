@@ -12,7 +12,7 @@
  */
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
 import type { MirrorHome } from "../../../core/plugin/mirrored.ts";
-import { LEAVING_FILE } from "../marks.ts";
+import { LEAVING_FILE } from "../metadata.ts";
 import type { VolumeOptions } from "../options.ts";
 import { leavingTimes } from "../times.ts";
 

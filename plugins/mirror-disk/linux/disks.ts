@@ -4,9 +4,11 @@
  * @module
  */
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import { minorOf } from "../options.ts";
+import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
+import { said } from "../commands.ts";
 import { type Metadata, metadataIn } from "../metadata.ts";
-import type { Partition, VolumeContext } from "../system.ts";
+import { minorOf } from "../options.ts";
+import { eachVolume, type MirrorContext, type Partition, type VolumeContext } from "../system.ts";
 
 /**
  * Prints the first bytes of DRBD's superblock: the first 4 KiB of a partition of its own, or the last whole ones of the
@@ -91,4 +93,105 @@ export function unreadable(path: string, said = ""): Fault {
 
 function wordsOf(text: string): string[] {
   return text.split(/\s+/).filter((word) => word !== "");
+}
+
+// The file system on the device of a mirror.
+
+/** Makes an empty one. */
+export async function format({ exec, options: { fileSystem, device } }: VolumeContext): Promise<void> {
+  const { status, stderr } = await exec([`mkfs.${fileSystem}`, "-q", device]);
+  if (status === 0) return;
+  throw new Fault(
+    FAULT_CODES.mirror,
+    `mkfs.${fileSystem} ended with status ${status}: ${stderr.trim().slice(0, 300)}`,
+    {
+      symptom: "command-failed",
+      remedy:
+        `the mirror is new and has no data: promote it with drbdadm primary, and make the file system on ${device}`,
+    },
+  );
+}
+
+/** Returns where the device is mounted, or undefined. */
+export async function mountedAt({ files, options }: VolumeContext): Promise<string | undefined> {
+  const mounts = await files.read("/proc/self/mounts") ?? "";
+  return mounts.split("\n").map((line) => line.split(" ")).find(([what]) => what === options.device)?.[1];
+}
+
+/** Checks it if that is wanted, and mounts it. */
+export async function mount(context: VolumeContext): Promise<void> {
+  const { options: { device, mountPoint, fileSystem, mountOptions, fsck, volume }, exec, files, log } = context;
+  if (await mountedAt(context) === mountPoint) return;
+  if (fsck) {
+    const { status, lastLines = [] } = await exec(["fsck", "-p", "-t", fileSystem, device]);
+    // 1: it has repaired something.
+    if (status > 1) {
+      throw new Fault(FAULT_CODES.mirror, `fsck of ${device} ended with status ${status}: ${lastLines.at(-1) ?? ""}`, {
+        symptom: "command-failed",
+        remedy: `repair the file system by hand: fsck ${device}`,
+      });
+    }
+  }
+  // Its folder may be on an earlier volume, which is empty when it is new.
+  if (volume > 0 && await files.stat(mountPoint) === null) await exec(["mkdir", "-p", mountPoint]);
+  const { stderr } = await exec(["mount", "-t", fileSystem, "-o", mountOptions, device, mountPoint]);
+  if (await mountedAt(context) !== mountPoint) {
+    throw new Fault(FAULT_CODES.mirror, `${device} can't be mounted on ${mountPoint}: ${stderr.trim().slice(0, 300)}`, {
+      symptom: "command-failed",
+      remedy: `see dmesg, and whether ${mountPoint} exists and fileSystem and mountOptions are right; fsck: true ` +
+        "repairs a damaged file system",
+    });
+  }
+  log.info(`${device} is mounted on ${mountPoint}`);
+}
+
+// Finds other users of a mirror's devices on this server: the boot, the service of DRBD, and multipathd. They keep DRBD
+// from its partition, or the other server from the data.
+
+/** Returns a warning for each of them. */
+export async function otherUsers(context: MirrorContext): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  for (const volume of eachVolume(context)) findings.push(...await mountedAtBoot(volume));
+  findings.push(...await startedAtBoot(context));
+  for (const volume of eachVolume(context)) findings.push(...await multipathed(volume));
+  return findings;
+}
+
+async function mountedAtBoot({ name, files, options }: VolumeContext): Promise<Finding[]> {
+  const { device, dataPartition, mountPoint } = options;
+  const table = (await files.read("/etc/fstab") ?? "").split("\n").map((line) => line.trim().split(/\s+/));
+  if (!table.some(([what, at]) => what === device || what === dataPartition || at === mountPoint)) return [];
+  const message = `/etc/fstab mounts ${mountPoint} at boot, also on a server that does not carry the group`;
+  return [doubtful(name, FAULT_CODES.autostart, message, "remove the line: Baton mounts it")];
+}
+
+async function startedAtBoot(context: MirrorContext): Promise<Finding[]> {
+  if ((await said(context, ["systemctl", "is-enabled", "drbd"]))?.stdout.trim() !== "enabled") return [];
+  return [doubtful(
+    context.name,
+    FAULT_CODES.autostart,
+    "the service drbd starts at boot by itself, and stops all mirrors when it ends",
+    // To stop it would take down the mirrors that run now.
+    "systemctl disable drbd (without --now): the agent brings the mirror up",
+  )];
+}
+
+async function multipathed(context: VolumeContext): Promise<Finding[]> {
+  const { name, options: { dataPartition, device } } = context;
+  const columns = ["--noheadings", "--inverse", "--list", "--paths", "--output", "NAME,TYPE"];
+  const rows = (await said(context, ["lsblk", ...columns, dataPartition]))?.stdout.split("\n") ?? [];
+  const below = rows.map((row) => row.trim().split(/\s+/));
+  // If DRBD was given the device of multipathd, somebody wants it so.
+  const disks = below.some(([, type]) => type === "mpath") ? [] : below.filter(([, type]) => type === "disk");
+  const findings: Finding[] = [];
+  for (const path of [...disks.map(([disk]) => disk!), device]) {
+    if ((await said(context, ["multipath", "-c", path]))?.status !== 0) continue;
+    findings.push(doubtful(
+      name,
+      FAULT_CODES.mirror,
+      `multipathd would take ${path} for itself, and DRBD could not use it or give it up`,
+      "name it in the section blacklist of /etc/multipath.conf, then: systemctl reload multipathd",
+    ));
+  }
+  return findings;
 }

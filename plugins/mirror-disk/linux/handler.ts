@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { DISK_FAILED_FILE, LEAVING_FILE, TWO_HISTORIES_FILE } from "../marks.ts";
+import { DISK_FAILED_FILE, LEAVING_FILE, TWO_HISTORIES_FILE } from "../metadata.ts";
 
 /** The name of the script in the folder of the mirror. */
 export const HANDLER_FILE = "handler";

@@ -4,10 +4,9 @@
  * @module
  */
 import { join } from "node:path";
-import { atMost } from "../../../core/base/deadline.ts";
-import { pause } from "../../../core/base/pause.ts";
+import { atMost, pause } from "../../../core/base/deadline.ts";
 import { readState, type Running } from "../commands.ts";
-import { LEAVING_FILE, volumeFile } from "../marks.ts";
+import { LEAVING_FILE, volumeFile } from "../metadata.ts";
 
 /** A mirror and its folder. */
 export interface Mirror extends Running {

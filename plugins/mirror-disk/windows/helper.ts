@@ -5,10 +5,10 @@
  * @module
  */
 import { dirname, join } from "node:path";
-import { pause } from "../../../core/base/pause.ts";
+import { pause } from "../../../core/base/deadline.ts";
 import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
 import { readState } from "../commands.ts";
-import { COPY_MARKS, DISK_FAILED_FILE, LEAVING_FILE, PARTITION_FILE, TWO_HISTORIES_FILE } from "../marks.ts";
+import { COPY_MARKS, DISK_FAILED_FILE, LEAVING_FILE, PARTITION_FILE, TWO_HISTORIES_FILE } from "../metadata.ts";
 import { isOurs } from "../resource_file.ts";
 import { GO_ON, HANDLER_BATCH } from "./batch.ts";
 import { leave, type Mirror } from "./demote.ts";

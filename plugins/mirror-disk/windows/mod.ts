@@ -8,18 +8,20 @@
  *
  * @module
  */
+import { pause } from "../../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { ownCommand, WINDRBD_COMMAND } from "../../../core/base/own_command.ts";
+import type { BlockDevice } from "../../../core/os/volumes.ts";
 import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
+import { mountAt } from "../../lib/mounted.ts";
 import { said } from "../commands.ts";
 import { homeOf, keepFile } from "../folder.ts";
-import { PARTITION_FILE } from "../marks.ts";
+import { PARTITION_FILE, volumeFile } from "../metadata.ts";
 import { minorOf, volumesIn } from "../options.ts";
-import type { DrbdSystem, Installation, MirrorContext, Partition } from "../system.ts";
+import type { DrbdSystem, Installation, MirrorContext, Partition, VolumeContext } from "../system.ts";
 import { leavingTimes } from "../times.ts";
 import { HANDLER_BATCH, handlerBatch, handlerIn, removalBatch } from "./batch.ts";
-import { format, mount, mountedAt, volumeNamed } from "./file_system.ts";
 
 const HELPER_SERVICE = "windrbdumhelper";
 const INSTALL = "install WinDRBD 1.1.4 or later, and start the agent again; see docs/mirror.md";
@@ -145,4 +147,74 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
     found.push([`there is no ${partition} on this server`, "correct dataPartition; mountvol lists the GUIDs"]);
   }
   return found;
+}
+
+// The volume on the disk that a promoted mirror is on Windows.
+
+/** Windows finds a new disk within so many looks, with this pause in milliseconds. */
+const APPEARS = { looks: 120, pauseMs: 250 } as const;
+
+/** Returns a volume by any of its names, or undefined if it is not here. */
+async function volumeNamed({ os, signal }: MirrorContext, name: string): Promise<BlockDevice | undefined> {
+  try {
+    return await os.volumes!.find(name, signal) ?? undefined;
+  } catch (thrown) {
+    if (isAbsent(thrown)) return undefined;
+    throw thrown;
+  }
+}
+
+/** Gives the disk one partition with an empty file system. */
+async function format(context: VolumeContext): Promise<void> {
+  const { os, options, signal } = context;
+  await onceThere(signal, () => os.volumes!.format!(diskOf(context), options.fileSystem, signal));
+}
+
+/** Returns where the volume is mounted, or undefined. */
+async function mountedAt(context: VolumeContext): Promise<string | undefined> {
+  const volume = await volumeNamed(context, diskOf(context));
+  const mounts = volume ? await context.os.volumes!.mountsOf(volume, context.signal) : [];
+  const { mountPoint } = context.options;
+  return mountAt(mounts, mountPoint) ? mountPoint : mounts[0]?.path;
+}
+
+/** Gives the volume its drive letter or folder. */
+async function mount(context: VolumeContext): Promise<void> {
+  const { options: { mountPoint, fsck, fileSystem }, signal, log } = context;
+  const volumes = context.os.volumes!;
+  const volume = (await onceThere(signal, async () => {
+    const found = await volumes.find(diskOf(context), signal);
+    if (!found?.offline) return found;
+    await volumes.online!(diskOf(context), signal);
+    return await volumes.find(diskOf(context), signal);
+  }))!;
+  await keepFile(context, volumeFile(context.options.volume), volume.name);
+  if (mountAt(await volumes.mountsOf(volume, signal), mountPoint)) return;
+  if (fsck) await volumes.repair(volume, fileSystem, signal);
+  await volumes.mount({ device: volume.name, path: mountPoint, options: [] }, signal);
+  if (await mountedAt(context) === mountPoint) return log.info(`${volume.name} is mounted on ${mountPoint}`);
+  throw new Fault(FAULT_CODES.mirror, `${volume.name} can't be mounted on ${mountPoint}`, {
+    symptom: "command-failed",
+    remedy: "see with mountvol whether another volume is there",
+  });
+}
+
+/** The driver names its disks by their minor numbers. */
+function diskOf({ options }: VolumeContext): string {
+  return `DISK=WinDRBD${minorOf(options)}`;
+}
+
+async function onceThere<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+  for (let looks = 1;; looks++) {
+    try {
+      return await work();
+    } catch (thrown) {
+      if (!isAbsent(thrown) || looks === APPEARS.looks) throw thrown;
+      await pause(APPEARS.pauseMs, signal);
+    }
+  }
+}
+
+function isAbsent(thrown: unknown): boolean {
+  return thrown instanceof Fault && thrown.symptom === "not-on-server";
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ec2Host, partitionOf } from "../../../core/aws/partition.ts";
+import { ec2Host, partitionOf } from "../../../core/aws/region.ts";
 import "../../../core/aws/sdk.ts";
 import { Ec2Sdk } from "../../../core/aws/ec2_sdk.ts";
 import { createInspection } from "../../../core/aws/inspection_client.ts";

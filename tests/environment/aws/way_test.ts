@@ -12,7 +12,7 @@ import { createImds } from "../../../core/aws/imds_client.ts";
 import { Route53Records } from "../../../core/aws/route53_client.ts";
 import { S3Objects } from "../../../core/aws/s3_client.ts";
 import { tryTunnel } from "../../../core/aws/tunnel.ts";
-import { type AwsWay, findWay, isDirect, proxyProblem, shownProxy } from "../../../core/aws/proxy_settings.ts";
+import { type AwsWay, isDirect, proxyProblem, proxySettings, shownProxy } from "../../../core/aws/proxy_settings.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { type Bench, faultOf, withBench } from "../../integration/aws/helpers.ts";
 import { certificates } from "../../integration/plugins/certificates.ts";
@@ -137,7 +137,7 @@ Deno.test("NO_PROXY is asked straight, and proxy: none asks everything straight"
 
 Deno.test("whether the proxy connects can be tried without a client", () =>
   withCompany(({ proxy }) => ({ HTTPS_PROXY: proxy }), async (network) => {
-    const { proxy, ...way } = findWay();
+    const { proxy, ...way } = proxySettings();
     assert.ok(await tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443) >= 0);
     assert.deepEqual(asked(network), ["ec2.aws.test:443"]);
     network.mood = "HTTP/1.1 403 Forbidden";
@@ -219,7 +219,7 @@ Deno.test("what is asked without a proxy: exceptions with and without port, and 
   ];
   for (const [NO_PROXY, host, port, direct] of table) {
     const env: Record<string, string> = { NO_PROXY, HTTPS_PROXY: "proxy:3128" };
-    const way = findWay({}, (name) => env[name]);
+    const way = proxySettings({}, (name) => env[name]);
     assert.equal(isDirect(way, host, port), direct, `${host}:${port} with ${NO_PROXY}`);
     assert.equal(shownProxy(way.proxy!), "http://proxy:3128 (HTTPS_PROXY)");
   }
@@ -227,5 +227,5 @@ Deno.test("what is asked without a proxy: exceptions with and without port, and 
   assert.equal(proxyProblem("https://proxy:3128"), undefined);
   assert.match(proxyProblem("http://proxy:3128/path") ?? "", /has a path/);
   assert.match(proxyProblem("http://user:50%@proxy:3128") ?? "", /write it as %25/);
-  assert.throws(() => findWay({ proxy: "nonsense://x" }, () => undefined), (error) => error instanceof Fault);
+  assert.throws(() => proxySettings({ proxy: "nonsense://x" }, () => undefined), (error) => error instanceof Fault);
 });

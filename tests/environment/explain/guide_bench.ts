@@ -10,7 +10,7 @@ import { join } from "node:path";
 import "../../../core/aws/sdk.ts";
 import { Agent } from "../../../core/agent/agent.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
-import { renderExplanation } from "../../../core/cli/explain_text.ts";
+import { renderExplanation } from "../../../core/cli/explain.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
 import { EXTENSIONS } from "../../../core/features/registry.ts";
 import { reportOf } from "../../../core/status/report.ts";

@@ -1,7 +1,7 @@
 /** An agent that starts finds out whether a frozen group runs, and does not guess. */
 import assert from "node:assert/strict";
 import { Contexts } from "../../../core/agent/contexts.ts";
-import { inspect } from "../../../core/agent/groups/adoption.ts";
+import { inspect } from "../../../core/agent/groups/group_startup.ts";
 import type { GroupConfig, MonitorConfig } from "../../../core/config/config.ts";
 import type { Os } from "../../../core/os/os.ts";
 import type { Verdict } from "../../../core/plugin/verdict.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CheckLeftovers } from "../../../core/agent/monitors/check_leftovers.ts";
+import { CheckLeftovers } from "../../../core/agent/monitors/monitor_runner.ts";
 import { type Reason, warning } from "../../../core/cluster/reasons.ts";
 import { createOs } from "../../../core/os/mod.ts";
 import { MARK_VARIABLE } from "../../../core/os/marked_processes.ts";

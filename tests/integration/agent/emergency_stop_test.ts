@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { GroupOrders, type GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
-import { markOf } from "../../../core/agent/groups/mark.ts";
+import { markOf } from "../../../core/agent/groups/leftover_processes.ts";
 import { EMERGENCY_STOP_SHARE } from "../../../core/cluster/stopping/emergency_stop.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import { emergencyStopMs } from "../../../core/cluster/stopping/stop_budget.ts";

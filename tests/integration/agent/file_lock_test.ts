@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { lockFile } from "../../../core/agent/state/file_lock.ts";
+import { lockFile } from "../../../core/agent/state/state_folder.ts";
 
 Deno.test("a lock that another lets go of in a moment is waited for, and one that it keeps is not granted", async () => {
   const path = await Deno.makeTempFile({ prefix: "baton-lock-" });

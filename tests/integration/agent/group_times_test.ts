@@ -1,6 +1,6 @@
 /** Emergency stops under the times of their group, and the ordinary stop that may take their place. */
 import assert from "node:assert/strict";
-import { pause } from "../../../core/base/pause.ts";
+import { pause } from "../../../core/base/deadline.ts";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { GroupSwitch } from "../../../core/agent/groups/dead_mans_switch.ts";
 import { startUpGroup } from "../../../core/agent/groups/group_startup.ts";

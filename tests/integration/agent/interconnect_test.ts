@@ -3,14 +3,14 @@ import type { Happening, Refusal } from "../../../core/cluster/reasons/happening
 import { createSocket } from "node:dgram";
 import * as z from "zod/mini";
 import { handler, type Question } from "../../../core/agent/channel/question.ts";
-import { Door } from "../../../core/agent/interconnect/packet_filter.ts";
+import { PacketFilter } from "../../../core/agent/interconnect/packet_filter.ts";
 import {
+  COPIES,
   Interconnect,
   InterconnectError,
   type InterconnectSettings,
 } from "../../../core/agent/interconnect/interconnect.ts";
 import { pack } from "../../../core/agent/interconnect/packet.ts";
-import { COPIES } from "../../../core/agent/interconnect/retransmission.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import type { Endpoint } from "../../../core/plugin/options.ts";
 import { eventually, freePorts, heartbeatOf, manyGroups, sleep } from "../../unit/agent/helpers.ts";
@@ -50,7 +50,7 @@ async function open(
 
 /** A packet with the head that another process of `from` would give it. */
 function headed(from: string, to: string, body: Uint8Array, key = KEY): Uint8Array {
-  return new Door("c", from, [to], new KeyRing([key])).wrap(to, body);
+  return new PacketFilter("c", from, [to], new KeyRing([key])).wrap(to, body);
 }
 
 const at = (port: number): Endpoint => ({ host: "127.0.0.1", port });

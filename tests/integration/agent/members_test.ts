@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { markOf } from "../../../core/agent/groups/mark.ts";
+import { markOf } from "../../../core/agent/groups/leftover_processes.ts";
 import type { Happening } from "../../../core/cluster/reasons/happening.ts";
 import { cgroupOf, logins, removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
 import { exec } from "../../../core/os/exec.ts";

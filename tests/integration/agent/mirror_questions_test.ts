@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Questions } from "../../../core/features/mirror/questions.ts";
 import { HANDLER } from "../../../plugins/mirror-disk/linux/handler.ts";
-import { LEAVING_FILE } from "../../../plugins/mirror-disk/marks.ts";
+import { LEAVING_FILE } from "../../../plugins/mirror-disk/metadata.ts";
 
 const { signal } = new AbortController();
 

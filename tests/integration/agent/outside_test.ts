@@ -1,7 +1,7 @@
 /** Requests of an agent to others than the servers, and what is left of them while a drill isolates the server. */
 import assert from "node:assert/strict";
 import { Isolation } from "../../../core/agent/interconnect/isolation.ts";
-import { Outside } from "../../../core/agent/arbiters.ts";
+import { Arbiters } from "../../../core/agent/arbiters.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
@@ -45,7 +45,7 @@ Deno.test("an isolated server reaches nothing, and stops no other server before 
       wait: "auto",
     },
   } as unknown as ClusterConfig;
-  const outside = new Outside({ config, server: "server1" }, {
+  const outside = new Arbiters({ config, server: "server1" }, {
     contexts,
     clock,
     isolation,

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { MachineEnd } from "../../../core/agent/power/machine_end.ts";
-import { POWER_WINDOW_MS, PowerLog } from "../../../core/agent/power/power_log.ts";
+import { MachineEnd, POWER_WINDOW_MS, PowerLog } from "../../../core/agent/power/machine_end.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { Interconnect } from "../../../core/agent/interconnect/interconnect.ts";
 import {
+  type BeaconPacket,
   isSign,
   momentOf,
   packSign,
-  type SignPacket,
   unpackSign,
 } from "../../../core/agent/interconnect/beacon_packet.ts";
 import type { Unclear } from "../../../core/agent/interconnect/beacons.ts";
@@ -203,7 +203,7 @@ Deno.test("a server that starts after the other one hears its heartbeats, and no
 
 Deno.test("a sign is for one server of one cluster with one key, and is small", () => {
   const moment = { incarnation: crypto.randomUUID(), sentMs: 1.5 };
-  const sign: SignPacket = {
+  const sign: BeaconPacket = {
     cluster: "c",
     from: "server1",
     to: "server2",

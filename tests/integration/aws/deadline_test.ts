@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { answeredWithin } from "../../../core/aws/deadline.ts";
-import { pause } from "../../../core/base/pause.ts";
+import { answeredWithin } from "../../../core/aws/aws_call.ts";
+import { pause } from "../../../core/base/deadline.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { type Bench, faultOf, withBench } from "./helpers.ts";

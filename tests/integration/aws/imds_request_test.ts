@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { createImds } from "../../../core/aws/imds_client.ts";
-import { askImds } from "../../../core/aws/imds_request.ts";
+import { askImds, createImds } from "../../../core/aws/imds_client.ts";
 
 Deno.test("a value of the metadata service is taken up to 1,024 characters; a longer answer is none of it", async () => {
   let length = 0;

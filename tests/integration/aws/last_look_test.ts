@@ -6,7 +6,7 @@ import "../../../core/aws/sdk_route53.ts";
 import { createEc2 } from "../../../core/aws/ec2_client.ts";
 import { Ec2Sdk } from "../../../core/aws/ec2_sdk.ts";
 import { createImds } from "../../../core/aws/imds_client.ts";
-import { lookedAt } from "../../../core/aws/lease_check.ts";
+import { lookedAt } from "../../../core/aws/lease.ts";
 import { Route53Records } from "../../../core/aws/route53_client.ts";
 import { connections } from "../../../core/aws/tunnel.ts";
 import type { AwsWay } from "../../../core/aws/proxy_settings.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { tryTunnel } from "../../../core/aws/tunnel.ts";
-import { findWay } from "../../../core/aws/proxy_settings.ts";
+import { proxySettings } from "../../../core/aws/proxy_settings.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { certificates } from "../plugins/certificates.ts";
 
@@ -30,7 +30,7 @@ async function asks(answer: string): Promise<{ told: string; asked: string; clos
       return { asked, closed: true };
     }
   })();
-  const { proxy, ...way } = findWay({ proxy: `http://127.0.0.1:${listener.addr.port}` }, () => undefined);
+  const { proxy, ...way } = proxySettings({ proxy: `http://127.0.0.1:${listener.addr.port}` }, () => undefined);
   const told = await tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443)
     .then(() => "connected", (error: Error) => error.message.replace(/:\d+ /, ":PORT "));
   return { told, ...await served };
@@ -70,7 +70,7 @@ Deno.test("a proxy that is asked by TLS is trusted with the company's certificat
       await connection.read(buffer).catch(() => {});
     })().catch(() => {});
     const named = { proxy: `https://localhost:${listener.addr.port}`, caBundle: join(folder, "ca.pem") };
-    const { proxy, ...way } = findWay(named, () => undefined);
+    const { proxy, ...way } = proxySettings(named, () => undefined);
     assert.ok(await tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443) >= 0);
     await served;
   }));

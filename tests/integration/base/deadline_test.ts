@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { atMost, bounded, GRACE_MS } from "../../../core/base/deadline.ts";
-import { elapsed } from "../../../core/base/pause.ts";
+import { atMost, bounded, elapsed, GRACE_MS } from "../../../core/base/deadline.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 const never = () => new Promise<never>(() => {});

@@ -1,12 +1,12 @@
 /**
  * Asks the URL of its argument in each way that Baton has, and prints what came; run with proxies in its environment.
  */
-import { askImds } from "../../../core/aws/imds_request.ts";
-import { directFetch } from "../../../core/base/direct_fetch.ts";
-import { askAgent } from "../../../core/cli/agent_request.ts";
+import { askImds } from "../../../core/aws/imds_client.ts";
+import { directFetch } from "../../../core/base/direct_request.ts";
+import { askAgent } from "../../../core/cli/agent_client.ts";
 import { requestHttp } from "../../../core/plugin/http.ts";
 import { postJson } from "../../../plugins/etcd/request.ts";
-import { askHttp } from "../../../plugins/http/request.ts";
+import { askHttp } from "../../../plugins/http/probe.ts";
 import { askDirectly } from "../../../sandbox/demo/ask_directly.ts";
 
 const [url = "", secure = ""] = Deno.args;

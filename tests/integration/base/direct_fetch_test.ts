@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
-import { directFetch, TooLarge } from "../../../core/base/direct_fetch.ts";
+import { directFetch, TooLarge } from "../../../core/base/direct_request.ts";
 
 const HOST = "127.0.0.1";
 
@@ -30,7 +30,7 @@ Deno.test("direct fetch: an answer ends at the limit, also one that is compresse
 });
 
 Deno.test("direct fetch: a missing file of certificates is blamed on this server", async () => {
-  const module = import.meta.resolve("../../../core/base/direct_fetch.ts");
+  const module = import.meta.resolve("../../../core/base/direct_request.ts");
   const code = `const { directFetch } = await import(${JSON.stringify(module)});
     await directFetch({ host: "${HOST}", port: 9 }, "/", {}).catch(({ message }) => console.log(message));`;
   const env = { DENO_CERT: "/no/such/file.pem", DENO_NO_UPDATE_CHECK: "1" };

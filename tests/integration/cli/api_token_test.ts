@@ -2,9 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { main } from "../../../core/cli/main.ts";
-import { writeToken } from "../../../core/http/operator_token.ts";
+import { hashesPath, hashOf, writeToken } from "../../../core/http/tokens.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
-import { hashesPath, hashOf } from "../../../core/http/tokens.ts";
 import { viewOf } from "../../unit/http/agent_view.ts";
 import { agentOf } from "../../unit/http/endpoint.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { ApplyOutcome } from "../../../core/features/apply/coordinator.ts";
 import { main } from "../../../core/cli/main.ts";
-import { writeToken } from "../../../core/http/operator_token.ts";
+import { writeToken } from "../../../core/http/tokens.ts";
 
 const EXAMPLE = await Deno.readTextFile(fileURLToPath(new URL("../../../examples/vip.yaml", import.meta.url)));
 const VIP = `state: state\n${EXAMPLE}`;

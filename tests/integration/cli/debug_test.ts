@@ -1,10 +1,10 @@
 /** `baton debug state` against the endpoint of an agent. */
 import assert from "node:assert/strict";
-import { stateNow } from "../../../core/cluster/state_lines.ts";
+import { stateNow } from "../../../core/cluster/state_text.ts";
 import { main } from "../../../core/cli/main.ts";
 import { endpointOf } from "../../unit/http/endpoint.ts";
 import { measuredView } from "../../unit/http/measured_view.ts";
-import { writeToken } from "../../../core/http/operator_token.ts";
+import { writeToken } from "../../../core/http/tokens.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { tooWide } from "../../unit/cli/too_wide.ts";

@@ -8,7 +8,7 @@ import { renderDetails } from "../../../core/cli/status/details.ts";
 import { styleFor } from "../../../core/cli/style.ts";
 import type { View } from "../../../core/cluster/view.ts";
 import { endpointOf, operationsOf } from "../../unit/http/endpoint.ts";
-import { writeToken } from "../../../core/http/operator_token.ts";
+import { writeToken } from "../../../core/http/tokens.ts";
 
 const target = (name: string, ready: FenceTarget["ready"], message: string, stopping = false): FenceTarget => ({
   target: name,

@@ -3,12 +3,12 @@ import type { Status } from "../../../core/cli/agent_client.ts";
 import { WorkError } from "../../../core/cli/command.ts";
 import { type Goal, reach } from "../../../core/cli/operations/goals.ts";
 import type { Result } from "../../../core/cli/result.ts";
-import type { Fate } from "../../../core/cli/operations/progress.ts";
+import type { Progress } from "../../../core/cli/operations/progress.ts";
 
 /** An agent whose answers mean nothing: the goals count how often they were asked. */
 const client = { status: () => Promise.resolve({ view: {} } as Status) };
 
-function goal(about: string, fates: readonly Fate[]): Goal & { looks: number } {
+function goal(about: string, fates: readonly Progress[]): Goal & { looks: number } {
   return {
     about,
     missing: `${about} is not online`,
@@ -23,8 +23,8 @@ function goal(about: string, fates: readonly Fate[]): Goal & { looks: number } {
 const PEOPLE = { boolean: () => false };
 const REFUSED: Result = { about: "b", state: "refused", text: "b: it is refused" };
 
-const under: Fate = { is: "in progress", text: "it waits" };
-const done = (text: string): Fate => ({ is: "done", text });
+const under: Progress = { is: "in progress", text: "it waits" };
+const done = (text: string): Progress => ({ is: "done", text });
 
 Deno.test("goals: all are waited for, and those that failed are named at the end", async () => {
   const slow = goal("a", [under, under, done("a is online")]);

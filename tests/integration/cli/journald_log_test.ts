@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import { entryOf, entrySink } from "../../../core/cli/journald_log.ts";
-import { Outlet } from "../../../core/cli/output_queue.ts";
+import { OutputQueue } from "../../../core/cli/output_queue.ts";
 import { logsToJournald, openJournald } from "../../../core/os/linux/journald.ts";
 
 const ignore = Deno.build.os !== "linux";
@@ -18,7 +18,7 @@ Deno.test("journald: a text can't forge a field, and without the journal no line
     const path = join(folder, "socket");
     using send = openJournald(path);
     const otherwise: string[] = [];
-    const outlet = new Outlet(entrySink(send, (text) => otherwise.push(text)));
+    const outlet = new OutputQueue(entrySink(send, (text) => otherwise.push(text)));
     const line = { code: "won", group: "g", epoch: 2 } as JournalLine;
     const log = () => outlet.put(JSON.stringify(entryOf({ level: "error", text: "a\nPRIORITY=7", line })));
     log();

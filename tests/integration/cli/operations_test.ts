@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { main } from "../../../core/cli/main.ts";
-import { writeToken } from "../../../core/http/operator_token.ts";
+import { writeToken } from "../../../core/http/tokens.ts";
 
 async function baton(...args: string[]): Promise<{ status: number; out: string; err: string }> {
   const [out, err]: [string[], string[]] = [[], []];

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Outlet } from "../../../core/cli/output_queue.ts";
+import { OutputQueue } from "../../../core/cli/output_queue.ts";
 
 const decode = (chunks: readonly Uint8Array[]) =>
   new TextDecoder().decode(Uint8Array.from(chunks.flatMap((chunk) => [...chunk])));
 
 Deno.test("outlet: lines come out whole and in order, however little the sink takes at once", async () => {
   const taken: Uint8Array[] = [];
-  const outlet = new Outlet((bytes) => {
+  const outlet = new OutputQueue((bytes) => {
     taken.push(bytes.slice(0, 7));
     return Promise.resolve(Math.min(7, bytes.length));
   });
@@ -24,7 +24,7 @@ Deno.test("outlet: while nobody reads a bounded number of lines waits, and who r
   const taken: Uint8Array[] = [];
   let open = () => {};
   const shut = new Promise<void>((resolve) => open = resolve);
-  const outlet = new Outlet(async (bytes) => {
+  const outlet = new OutputQueue(async (bytes) => {
     await shut;
     taken.push(bytes.slice());
     return bytes.length;
@@ -48,7 +48,7 @@ Deno.test("outlet: while nobody reads a bounded number of lines waits, and who r
 Deno.test("outlet: a full disk or a reader that is gone costs lines, which are counted, and throws nothing", async () => {
   const taken: Uint8Array[] = [];
   let full = true;
-  const outlet = new Outlet((bytes) => {
+  const outlet = new OutputQueue((bytes) => {
     if (full) return Promise.reject(new Error("No space left on device (os error 28)"));
     taken.push(bytes.slice());
     return Promise.resolve(bytes.length);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readOptions } from "../../../core/cli/options.ts";
 import { collect } from "../../../core/features/report/sections.ts";
-import { tokenPath } from "../../../core/http/operator_token.ts";
+import { tokenPath } from "../../../core/http/tokens.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 
 Deno.test("report: what there is to say about the way to the agent is said once", async () => {

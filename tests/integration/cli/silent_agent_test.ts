@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { silence } from "../../../core/cli/silent_agent.ts";
+import { silence } from "../../../core/cli/agent_client.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 
 /** The error when `url` is asked and nothing comes within `ms`. */

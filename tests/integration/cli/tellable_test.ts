@@ -6,20 +6,19 @@ import { fileURLToPath } from "node:url";
 import { IdentityError } from "../../../core/agent/identity.ts";
 import { InterconnectError } from "../../../core/agent/interconnect/interconnect.ts";
 import { KeyError } from "../../../core/agent/keys/key.ts";
-import { StateError } from "../../../core/agent/state/state_error.ts";
+import { StateError } from "../../../core/agent/state/state_folder.ts";
 import { WatchdogError } from "../../../core/agent/power/watchdog.ts";
 import { UsageError, WorkError } from "../../../core/cli/command.ts";
 import { journalText } from "../../../core/cli/logging.ts";
 import { COMMANDS } from "../../../core/cli/commands.ts";
 import { main } from "../../../core/cli/main.ts";
-import { tellable } from "../../../core/cli/failure.ts";
+import { describeFailure } from "../../../core/cli/failure.ts";
 import { ConfigError } from "../../../core/config/problem.ts";
 import { meaningOf } from "../../../core/explain/codes.ts";
 import { REASONS } from "../../../core/explain/reasons.ts";
-import { explained } from "../../../core/base/explained.ts";
-import { Fault } from "../../../core/base/fault.ts";
+import { explained, Fault } from "../../../core/base/fault.ts";
 import { StatusError } from "../../../core/http/refusal.ts";
-import { PluginError } from "../../../core/plugin/plugin_error.ts";
+import { PluginError } from "../../../core/plugin/loader.ts";
 import { sourcesBelow } from "../../unit/explain/given_codes.ts";
 
 /** One of each class that ends a command, with the number and the exit status it must have. */
@@ -72,7 +71,7 @@ Deno.test("errors: each class is known to end a command with a number, or to be 
 
 for (const [name, [error, code, status]] of Object.entries(ENDS)) {
   Deno.test(`errors: ${name} ends with ${code}, which explain knows`, () => {
-    const told = tellable(error);
+    const told = describeFailure(error);
     assert.match(told.text, new RegExp(`\\(explain ${code}\\)$`));
     assert.equal(told.status, status);
     assert.ok(meaningOf(code));
@@ -92,10 +91,10 @@ Deno.test("errors: the status endpoint refuses in one way only, which adds the n
 });
 
 Deno.test("errors: what nobody foresaw has the number of a fault in Baton, and says where it came from", () => {
-  const { text, status } = tellable(new TypeError("x is undefined"));
+  const { text, status } = describeFailure(new TypeError("x is undefined"));
   assert.match(text, /^TypeError: x is undefined\n +at [^]* \(explain 99\)$/);
   assert.equal(status, 1);
-  assert.match(tellable("only text").text, /^only text \(explain 99\)$/);
+  assert.match(describeFailure("only text").text, /^only text \(explain 99\)$/);
 });
 
 Deno.test("errors: a message that was passed on keeps its own number", () => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { main } from "../../../core/cli/main.ts";
-import { writeToken } from "../../../core/http/operator_token.ts";
+import { writeToken } from "../../../core/http/tokens.ts";
 import { RecordingProxy } from "../base/proxied_env.ts";
 
 interface Bench {

@@ -1,8 +1,8 @@
 /** A command in this process, and an agent that accepts all that it asks for. */
 import { join } from "node:path";
-import { given } from "../../../core/base/defined.ts";
+import { defined } from "../../../core/base/defined.ts";
 import { main } from "../../../core/cli/main.ts";
-import { writeToken } from "../../../core/http/operator_token.ts";
+import { writeToken } from "../../../core/http/tokens.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
@@ -81,7 +81,7 @@ export async function withAgent(work: (file: string, dir: string) => Promise<voi
         warnings: [],
         stops: [],
       }),
-    preflight: (all) => slowly({ own: report, peers: given({ server2: all ? report : undefined }), readiness: [] }),
+    preflight: (all) => slowly({ own: report, peers: defined({ server2: all ? report : undefined }), readiness: [] }),
   });
   const token = await writeToken(stateDir);
   const at = { host: "127.0.0.1", port: 0 };

@@ -1,7 +1,7 @@
 /** The rights of callers: every request of the API, with every kind of credentials, on this machine and from others. */
 import assert from "node:assert/strict";
 import { directRequest } from "../../../core/base/direct_request.ts";
-import type { Right } from "../../../core/http/caller.ts";
+import type { Right } from "../../../core/http/access.ts";
 import { MAX_BODY_BYTES } from "../../../core/http/exchange.ts";
 import type { Route } from "../../../core/http/route.ts";
 import { allRoutes } from "../../../core/http/routes.ts";

@@ -1,6 +1,6 @@
 /** Servers that send to one receiver: in turns, again after a failure, and never without a bound. */
 import assert from "node:assert/strict";
-import { elapsed } from "../../../core/base/pause.ts";
+import { elapsed } from "../../../core/base/deadline.ts";
 import type { ReceiverConfig } from "../../../core/config/receiver.ts";
 import type { Notification } from "../../../core/features/notify/alert.ts";
 import { Receiver } from "../../../core/features/notify/receiver.ts";

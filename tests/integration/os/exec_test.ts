@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { MAX_OUTPUT_BYTES } from "../../../core/os/bounded_output.ts";
-import { exec } from "../../../core/os/exec.ts";
+import { exec, MAX_OUTPUT_BYTES } from "../../../core/os/exec.ts";
 import { createOs } from "../../../core/os/mod.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { Fault } from "../../../core/base/fault.ts";

@@ -9,7 +9,7 @@ import { posixGuard } from "../../../core/os/guard_script.ts";
 import { knockCommand } from "../../../core/os/linux/power.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";
 import { LINES, ticks } from "../../../core/os/switch_lines.ts";
-import { uptimeMs } from "../../../core/os/uptime.ts";
+import { uptimeMs } from "../../../core/os/machine_facts.ts";
 import { lacks } from "../../needs.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 import { stops } from "./plan.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { joinSystemd } from "../../../core/os/linux/systemd_notify.ts";
+import { joinSystemd } from "../../../core/os/linux/systemd.ts";
 
 Deno.test("systemd hears that the agent is ready, and again and again that it lives", {
   ignore: Deno.build.os !== "linux",

@@ -1,6 +1,6 @@
 /** The texts for volumes in a real PowerShell. Linux has no storage module, so functions stand in for its commands. */
 import assert from "node:assert/strict";
-import { PowerShell } from "../../../core/os/windows/powershell.ts";
+import { PowerShell } from "../../../core/os/windows/volume_scripts.ts";
 import { WindowsVolumes } from "../../../core/os/windows/volumes.ts";
 import { lacks, succeeds } from "../../needs.ts";
 

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
-import { withDeadline } from "../../../core/base/deadline.ts";
-import { pause } from "../../../core/base/pause.ts";
+import { pause, withDeadline } from "../../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import { faultVerdict, unknownVerdict } from "../../../core/plugin/fault_verdict.ts";
+import { faultVerdict, unknownVerdict } from "../../../core/plugin/verdict.ts";
 import { createBench } from "../../conformance/bench.ts";
 import { untilClosed } from "../../until_closed.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import { pause } from "../../../core/base/pause.ts";
+import { pause } from "../../../core/base/deadline.ts";
 import type { Volumes } from "../../../core/os/volumes.ts";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { DeactivationReason, PreflightContext } from "../../../core/plugin/contract.ts";

@@ -4,7 +4,7 @@ import type { PluginContext } from "../../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
 import type { Verdict } from "../../../core/plugin/verdict.ts";
 import { parseOptions } from "../../../core/plugin/option_values.ts";
-import { MAX_BODY_BYTES } from "../../../plugins/http/request.ts";
+import { MAX_BODY_BYTES } from "../../../plugins/http/probe.ts";
 import monitorHttp from "../../../plugins/http/monitor.ts";
 import quorumHttp from "../../../plugins/http/tie_breaker.ts";
 import { createBench } from "../../conformance/bench.ts";

@@ -1,14 +1,14 @@
 /** The work of an agent for a mirror that its file does not name any more. DRBD and its folder are played. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type FormerMirrors, removeFormer } from "../../../core/features/mirror/removed_mirrors.ts";
+import { clearRemoved, type RemovedMirrors } from "../../../core/features/mirror/mirrors.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { createOs } from "../../../core/os/mod.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
 import { filesOf } from "../../../core/plugin/files.ts";
 import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
 import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts";
-import { REMOVAL, REMOVAL_FILE, RESOURCE_FOLDER, writeRemoval } from "../../../plugins/mirror-disk/linux/removal.ts";
+import { REMOVAL, REMOVAL_FILE, RESOURCE_FOLDER, writeRemoval } from "../../../plugins/mirror-disk/linux/mod.ts";
 
 /** A server with mirrors in its state folder, and what its DRBD was told. */
 class Server implements AsyncDisposable {
@@ -46,7 +46,7 @@ class Server implements AsyncDisposable {
 
   /** Removes all mirrors but `named`. */
   remove(...named: string[]): Promise<void> {
-    const parts: FormerMirrors = {
+    const parts: RemovedMirrors = {
       folder: join(this.folder, "mirrors"),
       isNamed: (name) => named.includes(name),
       exec: async (command, signal) => await (await createOs()).exec(command, { signal }),
@@ -56,7 +56,7 @@ class Server implements AsyncDisposable {
       },
       signal: this.#stop.signal,
     };
-    return removeFormer(parts);
+    return clearRemoved(parts);
   }
 
   async did(): Promise<string> {

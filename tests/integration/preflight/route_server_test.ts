@@ -1,7 +1,7 @@
 /** The checks of a VPC Route Server, through the real SDK against the sandbox. No BIRD runs here. */
 import assert from "node:assert/strict";
 import { iamPolicy } from "../../../core/features/cloudformation/iam_policy.ts";
-import { installedRoute } from "../../../plugins/bgp/route_server_routes.ts";
+import { installedRoute } from "../../../plugins/bgp/monitor.ts";
 import type { Region, RouteServer } from "../../../sandbox/ec2/model.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { createSandboxBench } from "../../conformance/sandbox_bench.ts";

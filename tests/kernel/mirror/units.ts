@@ -31,7 +31,7 @@ export function filesOf(name: string): Record<string, string> {
   const log = `StandardOutput=append:/host/${name}.log\n`;
   const socket = (rest: string) => `[Socket]\n${rest}\n[Install]\nWantedBy=sockets.target\n`;
   return {
-    // As disks without a write cache. With one, DRBD 8.4 can lose track of a flush (`stuck_write.ts`).
+    // As disks without a write cache. With one, DRBD 8.4 can lose track of a flush (`plugins/mirror-disk/monitor.ts`).
     "/etc/tmpfiles.d/disks.conf": "w /sys/block/ubd?/queue/write_cache - - - - write through\n",
     "/etc/db/start": DATABASE,
     "/etc/db/postgresql.conf": SETTINGS,

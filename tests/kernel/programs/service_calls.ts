@@ -2,8 +2,7 @@
  * Calls the service manager of a guest. Each argument is a call, "VERB NAME", and gets one line of output. One runtime
  * makes many calls, because it starts slowly in a guest.
  */
-import { withDeadline } from "../../../core/base/deadline.ts";
-import { pause } from "../../../core/base/pause.ts";
+import { pause, withDeadline } from "../../../core/base/deadline.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { Systemd } from "../../../core/os/linux/systemd.ts";
 

@@ -11,6 +11,7 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Etcd } from "../../independent/etcd.ts";
@@ -182,7 +183,10 @@ ${groups}`;
 function recordMirror(release: Release): Promise<void> {
   return inFolder(async (source) => {
     await unpack(release, source);
-    await Deno.copyFile(join(HERE, "mirror_stand_in.ts"), join(source, "plugins/mirror-disk/resource.ts"));
+    const types = ["plugins/mirror-disk/resource.ts", "plugins/resources/mirror-disk.ts"].map((file) =>
+      join(source, file)
+    );
+    await Deno.copyFile(join(HERE, "mirror_stand_in.ts"), types.find((file) => existsSync(file))!);
     const baton = [Deno.execPath(), "run", "-A", "--config", join(source, "deno.json"), join(source, "main.ts")];
     await record(`${release.name}-mirror`, baton, MIRROR, async (one) => {
       await one.stores("state.json", /"current":\{[^}]*volume-of-server2/);

@@ -9,11 +9,14 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { DeclaredTypes } from "./declared_types.ts";
 import { ANY, DEFAULT, Surface } from "./lines.ts";
+import { MOVED } from "./moved.ts";
 import { addSample, addSchema } from "./shapes.ts";
 
 const root = pathToFileURL(`${Deno.args[0]}/`);
-const has = (file: string) => existsSync(new URL(file, root));
-const load = (file: string) => import(new URL(file, root).href);
+/** Files have the paths that they had in 0.1.0. */
+const at = (file: string) => new URL(existsSync(new URL(file, root)) ? file : MOVED[file] ?? file, root);
+const has = (file: string) => existsSync(at(file));
+const load = (file: string) => import(at(file).href);
 const surface = new Surface();
 
 /** The preview declared neither options nor routes as data. */
@@ -29,27 +32,27 @@ const TYPED: readonly (readonly [string, string, string])[] = [
   // The preview's `status --json` printed the first, and its `POST /preflight` answered with the `preflight` in it.
   ...UNDECLARED
     ? [
-      ["answer GET /status 200", "core/agent/view.ts", "AgentView"],
-      ["answer POST /file 200.outcome", "core/features/apply/coordinator.ts", "ApplyOutcome"],
+      ["answer GET /status 200", "core/agent/agent_view.ts", "AgentView"],
+      ["answer POST /file 200.outcome", "core/agent/apply/coordinator.ts", "ApplyOutcome"],
     ] as const
     : [],
-  ["json status", "core/status/report.ts", "StatusReport"],
+  ["json status", "core/http/status_report.ts", "StatusReport"],
   ["json OPERATION.results[]", "core/cli/result.ts", "Result"],
   ["json FAILURE", "core/cli/result.ts", "Failure"],
   ["json explain NAME[]", "core/explain/explanation.ts", "Explanation"],
-  ["json check --here.reports[]", "core/features/preflight/report.ts", "PreflightReport"],
-  ["json check --here.readiness[]", "core/features/preflight/report.ts", "Readiness"],
+  ["json check --here.reports[]", "core/preflight/report.ts", "PreflightReport"],
+  ["json check --here.readiness[]", "core/preflight/report.ts", "Readiness"],
   ...UNDECLARED ? [] : [
     ["json health", "core/cli/health.ts", "Health"],
-    ["json drill", "core/features/drill/text.ts", "DrillVerdict"],
-    ["json drill", "core/features/drill/rehearsal.ts", "Rehearsed"],
+    ["json drill", "core/cli/drill/drill_text.ts", "DrillVerdict"],
+    ["json drill", "core/cli/drill/rehearsal.ts", "Rehearsed"],
     ["json debug.lateness", "core/agent/histogram.ts", "HistogramView"],
     ["json debug.lateBy[]", "core/agent/lateness.ts", "LateBy"],
-    ["json mirror status", "plugins/mirror-disk/judgement.ts", "Judgement"],
-    ["json mirror status.sides[]", "core/features/mirror/sides.ts", "Side"],
-    ["json mirror status.drbd", "plugins/mirror-disk/state.ts", "MirrorState"],
-    ["json plugin test.results[]", "core/features/plugin_kit/conformance.ts", "CaseResult"],
-    ["json plugin test.tried[]", "core/features/plugin_kit/try.ts", "Tried"],
+    ["json mirror status", "plugins/lib/drbd/judgement.ts", "Judgement"],
+    ["json mirror status.sides[]", "core/cli/mirror/sides.ts", "Side"],
+    ["json mirror status.drbd", "plugins/lib/drbd/state.ts", "MirrorState"],
+    ["json plugin test.results[]", "core/cli/plugin/conformance.ts", "CaseResult"],
+    ["json plugin test.tried[]", "core/cli/plugin/try.ts", "Tried"],
   ] as const,
   ...has("core/compat/status.ts")
     ? [
@@ -100,26 +103,26 @@ const SAMPLED: Readonly<Record<string, string>> = {
  * objects that they print; `TYPED` has the rest. `apply` also prints the fields of `diff` and of its route.
  */
 const PRINTING: Readonly<Record<string, string>> = UNDECLARED ? {} : {
-  "apply": "core/features/apply/command.ts",
+  "apply": "core/cli/apply.ts",
   "debug": "core/cli/debug.ts",
-  "drill": "core/features/drill/command.ts",
+  "drill": "core/cli/drill.ts",
   "health": "core/cli/health.ts",
-  "init": "core/features/setup/init_command.ts",
-  "mirror": "core/features/mirror/command.ts",
-  "mirror status": "core/features/mirror/status.ts",
-  "plugin test": "core/features/plugin_kit/test.ts",
-  "report": "core/features/report/command.ts",
+  "init": "core/cli/init.ts",
+  "mirror": "core/cli/mirror.ts",
+  "mirror status": "core/cli/mirror/status.ts",
+  "plugin test": "core/cli/plugin/test.ts",
+  "report": "core/cli/report/report.ts",
 };
 const PRINTED_OBJECT = /(?:print(?:Result|Whole)\(\s*options,\s*|\b(?:show|done)\(|const data = )\{([^{}]*)\}/g;
 
 /** The files that give variables to programs of users. */
 const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
-  resource: ["plugins/script/environment.ts"],
-  monitor: ["plugins/script/monitor.ts"],
-  exec: ["plugins/exec/program.ts", "plugins/exec_program.ts", "plugins/exec/monitor.ts"],
-  fence: ["plugins/script/fence.ts"],
+  resource: ["plugins/resources/script_events.ts"],
+  monitor: ["plugins/monitors/script.ts"],
+  exec: ["plugins/lib/exec_program.ts", "plugins/exec_program.ts", "plugins/monitors/exec.ts"],
+  fence: ["plugins/fence/script.ts"],
   recovery: ["core/agent/monitors/recovery_scripts.ts", "core/agent/recovery_scripts.ts"],
-  notify: ["core/features/notify/senders/command.ts"],
+  notify: ["core/notify/senders/command.ts"],
 };
 
 async function printed(command: string): Promise<unknown> {
@@ -227,7 +230,7 @@ async function addMetrics(): Promise<void> {
 async function addVariables(): Promise<void> {
   for (const [script, files] of Object.entries(SCRIPTS)) {
     for (const file of files.filter(has)) {
-      const source = await Deno.readTextFile(new URL(file, root));
+      const source = await Deno.readTextFile(at(file));
       for (const [, name] of source.matchAll(/\b((?:BATON|CLP)_[A-Z_]+)(?=: |\$\{)/g)) {
         surface.add(`variable ${script} ${name!.replace(/_$/, "_*")}`, "string");
       }
@@ -237,7 +240,7 @@ async function addVariables(): Promise<void> {
 
 async function addPrintedFields(): Promise<void> {
   for (const [command, file] of Object.entries(PRINTING)) {
-    const objects = [...(await Deno.readTextFile(new URL(file, root))).matchAll(PRINTED_OBJECT)];
+    const objects = [...(await Deno.readTextFile(at(file))).matchAll(PRINTED_OBJECT)];
     if (objects.length === 0) throw new Error(`${file} prints no object`);
     for (
       const [name] of objects.flatMap(([, fields]) => [...fields!.matchAll(/(?<=(?:^|,)\s*)\w+(?=\s*(?:[,:]|$))/g)])
@@ -252,7 +255,7 @@ function addTypes(types: DeclaredTypes): void {
   const names = types.exported(contract);
   const named = [...names.filter((name) => /Context$|Plugin$|Reason$|^Verdict$/.test(name)), ...Object.keys(SHARED)];
   for (const [name, file] of Object.entries(SHARED)) {
-    types.add(surface, `plugin ${name}`, new URL(file, root), name, named);
+    types.add(surface, `plugin ${name}`, at(file), name, named);
   }
   for (const name of names) types.add(surface, `plugin ${name}`, contract, name, named);
   // The other contexts extend this one, so its fields stand there once.
@@ -260,7 +263,7 @@ function addTypes(types: DeclaredTypes): void {
     const [, field] = /^plugin (?!Plugin)\w+Context(\.\w+)/.exec(path) ?? [];
     if (field !== undefined && surface.has(`plugin PluginContext${field}`)) surface.delete(path);
   }
-  for (const [path, file, name] of TYPED) if (has(file)) types.add(surface, path, new URL(file, root), name);
+  for (const [path, file, name] of TYPED) if (has(file)) types.add(surface, path, at(file), name);
 }
 
 const declared = DeclaredTypes.read(root, [

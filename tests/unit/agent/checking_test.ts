@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Checking } from "../../../core/features/history/checking.ts";
+import { Checking } from "../../../core/features/history/agent_history.ts";
 
 const NEVER = new AbortController().signal;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { CombinedAnswer, type TieBreakerAnswer, type Together } from "../../../core/agent/votes/combined_answer.ts";
+import { CombinedAnswer, type TieBreakerAnswer, type Together } from "../../../core/agent/votes/tie_breakers.ts";
 
 const answer = (name: string, startedMs: number, reached = true, tookMs = 1): TieBreakerAnswer => ({
   name,

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { type Ask, Declined } from "../../../core/agent/channel/question.ts";
 import { type DrillRequest, Drills } from "../../../core/features/drill/drills.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { hindranceText } from "../../../core/features/drill/refusal_text.ts";
+import { hindranceText } from "../../../core/features/drill/refusals.ts";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
 import { toldView } from "../../../core/sentences/view.ts";
 import { World } from "../../../core/simulation/world.ts";

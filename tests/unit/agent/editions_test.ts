@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Editions } from "../../../core/agent/interconnect/editions.ts";
+import { Editions } from "../../../core/agent/interconnect/news.ts";
 import { heartbeatOf, manyGroups } from "./helpers.ts";
 
 const INTERVAL_MS = 100;

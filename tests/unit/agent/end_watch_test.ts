@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { watchEnd } from "../../../core/features/history/end_watch.ts";
+import { watchEnd } from "../../../core/features/history/agent_history.ts";
 
 Deno.test("end watch: a server that can be reached again is watched soon, and its end is told once", async () => {
   const stopped = new AbortController();

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { goOn, type GoOnParts } from "../../../core/features/apply/reconfigure.ts";
+import { reconfigure, type ReconfigureParts } from "../../../core/features/apply/reconfigure.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { read, yaml } from "../config/fakes.ts";
 
@@ -11,12 +11,12 @@ const OLD = await read(yaml({ monitors: MONITORS, groups: `groups: { ${group("g"
 /** An agent goes on with `next`; what it did, in order. */
 async function goesOn(
   next: ClusterConfig,
-  more: Partial<GoOnParts> = {},
+  more: Partial<ReconfigureParts> = {},
   before = OLD,
 ): Promise<{ did: string[]; now?: ClusterConfig }> {
   const did: string[] = [];
   const said = <T>(text: string, value: T): T => (did.push(text), value);
-  const parts: GoOnParts = {
+  const parts: ReconfigureParts = {
     load: () => Promise.resolve(next),
     monitors: {
       add: ({ name }) => void did.push(`monitor ${name} added`),
@@ -45,7 +45,7 @@ async function goesOn(
     signal: new AbortController().signal,
     ...more,
   };
-  const now = await goOn(before, next, parts).catch((error: Error) => void did.push(error.message));
+  const now = await reconfigure(before, next, parts).catch((error: Error) => void did.push(error.message));
   return { did, ...(now ? { now } : {}) };
 }
 
@@ -84,11 +84,11 @@ Deno.test("go on: other tie-breakers count from the moment at which the engine k
     handle: () => note("handled"),
     changed: () => note("changed"),
     signal: new AbortController().signal,
-  } as unknown as GoOnParts;
-  await assert.rejects(goOn(before, next, parts), /they are not reached/);
+  } as unknown as ReconfigureParts;
+  await assert.rejects(reconfigure(before, next, parts), /they are not reached/);
   assert.deepEqual(did, []);
   const taken = { ...parts, tieBreakers: { others: () => Promise.resolve({ take: () => note("taken") }) } };
-  await goOn(before, next, taken as unknown as GoOnParts);
+  await reconfigure(before, next, taken as unknown as ReconfigureParts);
   assert.deepEqual(did, ["changed", "handled", "taken"]);
 });
 
@@ -112,8 +112,8 @@ Deno.test("go on: tie-breakers that were tried for a file that is not taken are 
     down: () => [],
     server: "server1",
     signal: new AbortController().signal,
-  } as unknown as GoOnParts;
-  await assert.rejects(goOn(await file("a", "10.0.0.9"), next, parts), /g came up here meanwhile/);
+  } as unknown as ReconfigureParts;
+  await assert.rejects(reconfigure(await file("a", "10.0.0.9"), next, parts), /g came up here meanwhile/);
   assert.deepEqual(did, ["dropped"]);
 });
 

@@ -1,6 +1,6 @@
 /** The orders of one group on a fake machine, for their tests. */
 import assert from "node:assert/strict";
-import type { CloudCalls } from "../../../core/agent/groups/cloud_calls.ts";
+import type { CloudCalls } from "../../../core/agent/contexts.ts";
 import { type GroupOrder, GroupOrders, type GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { GroupOrders } from "../../../core/agent/groups/group_orders.ts";
-import { hasBooted } from "../../../core/agent/groups/last_boot.ts";
+import { hasBooted } from "../../../core/agent/groups/group_startup.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { recording, withOrders } from "./group_orders_bench.ts";
 import { contextsOn, FakeOs, group, inFolder, resource } from "./helpers.ts";

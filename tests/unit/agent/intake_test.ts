@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readAll } from "../../../core/agent/interconnect/intake.ts";
+import { readAll } from "../../../core/agent/interconnect/interconnect.ts";
 
 const FROM: Deno.NetAddr = { transport: "udp", hostname: "127.0.0.1", port: 9 };
 

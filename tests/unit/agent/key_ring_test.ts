@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { newKey } from "../../../core/agent/keys/key.ts";
-import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
-import { watchKeys } from "../../../core/agent/keys/key_watch.ts";
+import { KeyRing, watchKeys } from "../../../core/agent/keys/key_ring.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { eventually, heartbeatOf, inFolder } from "./helpers.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/view.ts";
-import { Lasting } from "../../../core/agent/status_ages.ts";
+import { StatusAges } from "../../../core/agent/status_ages.ts";
 import { toldView } from "../../../core/sentences/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { Stage } from "../../scenarios/stage.ts";
@@ -11,7 +11,7 @@ Deno.test("lasting: problems, the verdict and the places of groups say how long 
   const perform = (...commands: string[]) => commands.forEach((command) => stage.perform(command));
   perform("cluster servers=server1,server2 witness", "group failover1", "start all", "run 5s");
   const agent = { view: () => ({ view: toldView(world!.machine("server2").engine!.view()) }) as unknown as AgentView };
-  const lasting = new Lasting(agent, () => world!.nowMs);
+  const lasting = new StatusAges(agent, () => world!.nowMs);
   const look = (seconds: number) => {
     for (let second = 0; second < seconds; second++) {
       perform("run 1s");

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { recordsIn } from "../../../core/features/history/record_schema.ts";
 import { commitFile, prepareFile } from "../../../core/features/apply/questions.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
-import { packSign, type SignPacket, unpackSign } from "../../../core/agent/interconnect/beacon_packet.ts";
+import { type BeaconPacket, packSign, unpackSign } from "../../../core/agent/interconnect/beacon_packet.ts";
 import { preflightAnswer, preflightQuestion } from "../../../core/features/preflight/question.ts";
 import { durableSchema } from "../../../core/agent/schemas.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
@@ -120,7 +120,7 @@ Deno.test("a number in a reason is only shown, and is cut to the bounds", () => 
 Deno.test("no number of a sign of life that can't be gets in, written by Baton's own packet writer", () => {
   const moment = { incarnation: "x", sentMs: 1.5 };
   const head = { cluster: "c", from: "server1", to: "server2" };
-  const refuses = (sign: SignPacket) => unpackSign(KEY, "c", "server2", packSign(KEY, sign)) === undefined;
+  const refuses = (sign: BeaconPacket) => unpackSign(KEY, "c", "server2", packSign(KEY, sign)) === undefined;
   assertRefused({ ...head, kind: "here", moment, echo: moment, bytes: 900 }, refuses, 3);
   assertRefused({ ...head, kind: "name", echo: moment, at: "10.0.0.9:7710" }, refuses, 1);
 });

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { operateQuestion, Operations } from "../../../core/agent/operations.ts";
+import { type AgentStatus, operateQuestion, Operations } from "../../../core/agent/operations.ts";
 import type { Ask } from "../../../core/agent/channel/question.ts";
-import type { AgentStatus } from "../../../core/agent/statuses.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
 import type { GroupNews } from "../../../core/cluster/protocol/message.ts";
 import { stateText } from "../../../core/cluster/state_text.ts";
@@ -60,7 +59,7 @@ Deno.test("operations: an operator names the server, which may refuse or not exi
   await new Promise((resolve) => setTimeout(resolve, 10));
   world.run(20);
   assert.deepEqual(await asked, { on: "server2" });
-  assert.equal(world.machine("server1").engine!.glance.drained("server3"), true, "the asked server knows of it");
+  assert.equal(world.machine("server1").engine!.queries.drained("server3"), true, "the asked server knows of it");
   const { on, refused } = await at("server1").carryOut({ ...drain, server: "server9" }, "server2");
   assert.deepEqual([on, refused?.kind], ["server2", "unknown-server"]);
   assert.equal((await at("server1").carryOut(drain, "server9")).refused?.kind, "unknown-server");

@@ -5,7 +5,7 @@ import { deflateSync } from "node:zlib";
 import fc from "fast-check";
 import { MAX_NEWS_BYTES, NewsReader, writeNews } from "../../../core/agent/interconnect/news.ts";
 import { MAX_PACKET_BYTES, pack, unpack } from "../../../core/agent/interconnect/packet.ts";
-import { MAX_REASON_LENGTH } from "../../../core/agent/reason_schema.ts";
+import { MAX_REASON_LENGTH } from "../../../core/agent/schemas.ts";
 import type { GroupNews, Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import { heartbeatOf, manyGroups } from "./helpers.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Allowance } from "../../../core/base/token_bucket.ts";
+import { TokenBucket } from "../../../core/base/token_bucket.ts";
 import { Refusals } from "../../../core/agent/interconnect/refusals.ts";
 import type { Happening, Trouble } from "../../../core/cluster/reasons/happening.ts";
 
@@ -38,7 +38,7 @@ Deno.test("refusals: who invents ever new kinds fills nothing: a million of them
 });
 
 Deno.test("an allowance is so many at once and so many a second, whatever was asked for meanwhile", () => {
-  const allowance = new Allowance(10, 5);
+  const allowance = new TokenBucket(10, 5);
   const taken = (nowMs: number) => Array.from({ length: 100 }, () => allowance.take(nowMs)).filter(Boolean).length;
   assert.deepEqual([0, 0, 100, 450, 60_000].map(taken), [5, 0, 1, 3, 5]);
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { COPIES, Repeats } from "../../../core/agent/interconnect/retransmission.ts";
+import { COPIES, Repeats } from "../../../core/agent/interconnect/interconnect.ts";
 
 const PACKET = new Uint8Array(1);
 

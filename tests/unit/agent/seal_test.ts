@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import fc from "fast-check";
-import { MAX_SEALED_BYTES, Seal, SEAL_BYTES } from "../../../core/agent/interconnect/seal.ts";
+import { MAX_SEALED_BYTES, Seal, SEAL_BYTES } from "../../../core/agent/interconnect/packet_filter.ts";
 
 const expected = (key: Uint8Array, message: Uint8Array) =>
   Uint8Array.from(createHmac("sha256", key).update(message).digest().subarray(0, SEAL_BYTES));

@@ -1,7 +1,7 @@
 /** When a sign of life goes with a heartbeat: it costs a packet, and is of use only where large ones get lost. */
 import assert from "node:assert/strict";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
-import { Signs } from "../../../core/agent/interconnect/beacons.ts";
+import { Beacons } from "../../../core/agent/interconnect/beacons.ts";
 import { heartbeatOf } from "./helpers.ts";
 
 const KEY = new TextEncoder().encode("k".repeat(64));
@@ -9,7 +9,7 @@ const PEER = { host: "10.0.0.2", port: 7001 };
 
 function signs() {
   const posted: string[] = [];
-  const one = new Signs({
+  const one = new Beacons({
     cluster: "c",
     me: "server1",
     keys: new KeyRing([KEY]),

@@ -1,6 +1,6 @@
 /** The agent's side of the release of a dead man's switch. */
 import assert from "node:assert/strict";
-import { CloudCalls } from "../../../core/agent/groups/cloud_calls.ts";
+import { CloudCalls } from "../../../core/agent/contexts.ts";
 import type { GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
 import { down, recording, up, withOrders } from "./group_orders_bench.ts";

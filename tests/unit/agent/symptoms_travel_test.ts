@@ -3,10 +3,10 @@
  */
 import assert from "node:assert/strict";
 import { saidOf, shownSaid } from "../../../core/agent/fault_text.ts";
-import { reasonSchema } from "../../../core/agent/reason_schema.ts";
+import { reasonSchema } from "../../../core/agent/schemas.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import { failuresIn } from "../../../core/explain/facts.ts";
-import { faultVerdict, unknownVerdict } from "../../../core/plugin/fault_verdict.ts";
+import { failuresIn } from "../../../core/explain/explanation.ts";
+import { faultVerdict, unknownVerdict } from "../../../core/plugin/verdict.ts";
 import { findingOfThrown, findingOfVerdict } from "../../../core/plugin/finding.ts";
 
 const fault = (uncertain: boolean) =>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Sealer } from "../../../core/agent/channel/sealer.ts";
-import { MAX_USED, TICKET_MS, Tickets } from "../../../core/agent/channel/tickets.ts";
+import { MAX_USED, TICKET_MS, Tickets } from "../../../core/agent/channel/app.ts";
 
 Deno.test("tickets: one is good for one question, for a time, and only where it comes from", async () => {
   let nowMs = 0;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { Door } from "../../../core/agent/interconnect/packet_filter.ts";
+import { PacketFilter } from "../../../core/agent/interconnect/packet_filter.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 import { Trials } from "../../../core/agent/interconnect/unproven_incarnations.ts";
 
@@ -120,7 +120,7 @@ Deno.test("trials: a life for each packet takes no more memory, and lets in no m
 
 Deno.test("trials: at the door a server that starts again proves itself while 12 of its earlier lives are sent again", () => {
   const ring = new KeyRing([new TextEncoder().encode("k".repeat(64))]);
-  const made = (me: string, peer: string) => new Door("c", me, [peer], ring);
+  const made = (me: string, peer: string) => new PacketFilter("c", me, [peer], ring);
   const body = new Uint8Array([1]);
   const at = made("server1", "server2");
   const earlier = Array.from({ length: 12 }, () => made("server2", "server1").wrap("server1", body));

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { awsSymptom } from "../../../core/aws/aws_symptom.ts";
+import { awsSymptom } from "../../../core/aws/aws_fault.ts";
 
 Deno.test("symptom: only a wrong parameter that was not found is a missing zone", () => {
   const of = (code: string) =>

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import assert from "node:assert/strict";
 import { awsFault } from "../../../core/aws/aws_fault.ts";
-import { DeadlineExceeded } from "../../../core/aws/deadline.ts";
+import { DeadlineExceeded } from "../../../core/aws/aws_call.ts";
 import { classify } from "../../../core/aws/failure.ts";
 import type { FailureKind } from "../../../core/aws/failure_kinds.ts";
 import { Fault } from "../../../core/base/fault.ts";

@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import { inspectedInterface } from "../../../core/aws/inspection_shapes.ts";
+import { inspectedInterface } from "../../../core/aws/inspection_client.ts";
 
 Deno.test("an interface belongs to an instance until it is detached", () => {
   const on = (Status: "attached" | "attaching" | "detached") =>

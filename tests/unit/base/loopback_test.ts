@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isLoopback } from "../../../core/base/loopback.ts";
+import { isLoopback } from "../../../core/base/ip_address.ts";
 
 Deno.test("loopback: addresses of this machine and localhost, but no name that begins or ends like them", () => {
   for (const host of ["127.0.0.1", "127.1.2.3", "::1", "localhost"]) assert.equal(isLoopback(host), true, host);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { Fault } from "../../../core/base/fault.ts";
-import { unknownVerdict } from "../../../core/plugin/fault_verdict.ts";
+import { unknownVerdict } from "../../../core/plugin/verdict.ts";
 import { plainLines, plainText, plainValue } from "../../../core/base/plain_text.ts";
 import { RAW } from "./raw_text.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
-import { placeIn } from "../../../core/cli/broken_file.ts";
+import { placeIn } from "../../../core/cli/agent_client.ts";
 
 Deno.test("the agent of a file that can't be read is where its lines say, or where agents are by default", () => {
   const path = resolve("/etc/baton/cluster.yaml");

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { drainFate } from "../../../core/cli/operations/progress.ts";
+import { drainProgress } from "../../../core/cli/operations/progress.ts";
 import { toldView } from "../../../core/sentences/view.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
@@ -11,7 +11,7 @@ function drained(before: (world: World) => void, force = false) {
   world.run(12_000);
   before(world);
   const server = world.machine("server1");
-  const fate = (patient = false) => drainFate(toldView(server.engine!.view()), "server1", patient);
+  const fate = (patient = false) => drainProgress(toldView(server.engine!.view()), "server1", patient);
   assert.match(fate().text, /somebody has ended the drain of server1 meanwhile/);
   server.deliver({ type: "operator", request: { op: "drain", server: "server1", force, by: "alice" } });
   return { world, fate };

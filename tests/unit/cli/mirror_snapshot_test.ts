@@ -1,6 +1,6 @@
 /** The snapshot of a volume before its writes are given up. */
 import assert from "node:assert/strict";
-import { snapshotAdvice, takeSnapshot, victimsOf } from "../../../core/features/mirror/snapshot.ts";
+import { snapshotAdvice, takeSnapshot, victimsOf } from "../../../core/features/mirror/command.ts";
 import { Played } from "../plugins/drbd/played.ts";
 
 const { signal } = new AbortController();

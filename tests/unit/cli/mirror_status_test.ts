@@ -1,8 +1,7 @@
 /** The progress of a mirror, and the two sides of one whose copies are apart. */
 import assert from "node:assert/strict";
 import { WorkError } from "../../../core/cli/command.ts";
-import { sidesOf, sideText } from "../../../core/features/mirror/sides.ts";
-import { showProgress } from "../../../core/features/mirror/status.ts";
+import { showProgress, sidesOf, sideText } from "../../../core/features/mirror/status.ts";
 import { Played } from "../plugins/drbd/played.ts";
 
 Deno.test("mirror --follow: it ends with the copy or the comparison, and does not wait for a suspended one", async () => {
@@ -35,7 +34,7 @@ Deno.test("mirror: each side has its own amount, and the first time alone since 
     },
   }));
   const statuses = { one: { checks: { mdw: { verdict: { measurements: { remainingKiB: 84 } } } } } };
-  const sides = await sidesOf({ statuses: () => ({ statuses }), history: () => ({ records }) } as never, mirror);
+  const sides = await sidesOf({ statuses: () => ({ statuses }), get: () => ({ records }) } as never, mirror);
   assert.deepEqual(sides, [
     { server: "one", changedKiB: 84, alone: { sinceMs: 2_000, epoch: 2 } },
     { server: "two", changedKiB: null, alone: null },

@@ -1,9 +1,9 @@
 /** A server that is there but not understood: each cause is named wherever somebody looks, and never as silence. */
 import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/agent.ts";
-import type { SignPacket } from "../../../core/agent/interconnect/beacon_packet.ts";
+import type { BeaconPacket } from "../../../core/agent/interconnect/beacon_packet.ts";
 import { packSign } from "../../../core/agent/interconnect/beacon_packet.ts";
-import { type Origin, Signs, type Unclear } from "../../../core/agent/interconnect/beacons.ts";
+import { Beacons, type Origin, type Unclear } from "../../../core/agent/interconnect/beacons.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/cli/status/text.ts";
@@ -17,10 +17,10 @@ const KEY = new TextEncoder().encode("k".repeat(64));
 const AT: Origin = { host: "10.0.0.2", port: 7710, path: 0 };
 
 /** The report of server1's interconnect on server2 after a packet that it can't read. */
-function saidOf(come: (signs: Signs) => void): Unclear {
+function saidOf(come: (signs: Beacons) => void): Unclear {
   const said: Unclear[] = [];
   come(
-    new Signs({
+    new Beacons({
       cluster: "c",
       me: "server1",
       keys: { for: () => KEY },
@@ -35,10 +35,10 @@ function saidOf(come: (signs: Signs) => void): Unclear {
 }
 
 /** Signs of heartbeats that don't come. */
-function smallOnly(signs: Signs): void {
+function smallOnly(signs: Beacons): void {
   for (const sentMs of [1, 2]) {
     const moment = { incarnation: "x", sentMs };
-    const sign: SignPacket = {
+    const sign: BeaconPacket = {
       cluster: "c",
       from: "server2",
       to: "server1",
@@ -52,7 +52,7 @@ function smallOnly(signs: Signs): void {
 }
 
 /** By cause: how it comes about, and what `baton explain` names. */
-const CAUSES: Record<string, [come: (signs: Signs) => void, explained: RegExp]> = {
+const CAUSES: Record<string, [come: (signs: Beacons) => void, explained: RegExp]> = {
   key: [(signs) => signs.unread("key", "", AT), /different keys/],
   name: [
     (signs) => void signs.elsewhere("server2", { incarnation: "x", sentMs: 1 }, { ...AT, host: "10.0.0.9" }),

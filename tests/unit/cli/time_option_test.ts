@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { UsageError } from "../../../core/cli/command.ts";
 import { localTime } from "../../../core/base/local_time.ts";
-import { durationOf, MAX_FOR_MS } from "../../../core/cli/duration_option.ts";
-import { timeOption, wholeTimeOption } from "../../../core/features/history/time_option.ts";
+import { durationOf } from "../../../core/cli/options.ts";
+import { timeOption, wholeTimeOption } from "../../../core/features/history/journal_lines.ts";
+import { MAX_FOR_MS } from "../../../core/operations/operation.ts";
 
 const NOW = new Date(2026, 0, 31, 14, 0).getTime();
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { warningLines } from "../../../core/cli/warning_lines.ts";
+import { warningLines } from "../../../core/cli/config_file.ts";
 
 const TEXT = `cluster: c
 servers:

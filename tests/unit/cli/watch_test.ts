@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { WorkError } from "../../../core/cli/command.ts";
 import { reportOf } from "../../../core/status/report.ts";
-import { picture } from "../../../core/cli/status/terminal.ts";
-import { type Look, repeat } from "../../../core/cli/status/watch.ts";
+import { type Look, picture, repeat } from "../../../core/cli/status/watch.ts";
 import { statusOf } from "./healthy_status.ts";
 
 /** Resolves with what was drawn: each text, and whether something had happened. */

@@ -1,6 +1,6 @@
 /** "What if this fails now?", as the console asks it. */
 import assert from "node:assert/strict";
-import { foresee } from "../../../core/features/whatif/foresee.ts";
+import { foresee } from "../../../core/features/whatif/hidden_command.ts";
 import { faultsIn, type Foreseen } from "../../../core/features/whatif/question.ts";
 import { DEFAULT_TIMES } from "../../../core/features/whatif/model/question.ts";
 import { Recorded } from "../history/recorded.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { localClock } from "../../../core/base/local_time.ts";
 import type { ToldGroup, ToldView } from "../../../core/sentences/view.ts";
-import { type Fate, fateOf, type Wish } from "../../../core/cli/operations/progress.ts";
+import { type GroupRequest, type Progress, progressOf } from "../../../core/cli/operations/progress.ts";
 
 const NOW = Date.parse("2026-01-01T14:15:05.000Z");
 
@@ -31,7 +31,7 @@ function viewOf(more: Partial<ToldGroup>, servers: Partial<Server>[] = []): Told
   return { groups: [group] } as unknown as ToldView;
 }
 
-const fate = (view: ToldView, wish: Wish): Fate => fateOf(view, "web", wish, NOW);
+const fate = (view: ToldView, wish: GroupRequest): Progress => progressOf(view, "web", wish, NOW);
 const toServer2 = { version: 3, run: true, to: "server2", by: "alice" };
 
 Deno.test("wish: done when the group is where it was wanted", () => {

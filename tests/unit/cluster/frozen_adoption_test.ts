@@ -34,13 +34,13 @@ function talk(one: Engine, two: Engine): Command[] {
 
 Deno.test("freeze: a group that may run here is stopped when somebody has ended its pin", () => {
   const one = engineOf("server1", 1);
-  assert.equal(one.glance.adopts(group), true);
+  assert.equal(one.queries.adopts(group), true);
   assert.ok(talk(one, engineOf("server2", 2)).some((command) => command.do === "emergency-stop"));
-  assert.equal(one.glance.adopts(group), false);
+  assert.equal(one.queries.adopts(group), false);
 });
 
 Deno.test("freeze: a group that may run here is left alone while its pin is in force", () => {
   const one = engineOf("server1", 1);
   assert.deepEqual(talk(one, engineOf("server2", 1)).filter((command) => "group" in command), []);
-  assert.equal(one.glance.adopts(group), true);
+  assert.equal(one.queries.adopts(group), true);
 });

@@ -17,7 +17,7 @@ Deno.test("freeze: it is confirmed when the disk has it, and not before the agen
   for (let step = 0; step < 100 && !confirmed; step++) {
     play("run 20ms");
     confirmed = engineOf("server1").view().groups[0]!.frozen!.confirmed;
-    assert.equal(engineOf("server1").glance.frozen("failover1"), confirmed);
+    assert.equal(engineOf("server1").queries.frozen("failover1"), confirmed);
   }
   assert.equal(confirmed, true);
 });

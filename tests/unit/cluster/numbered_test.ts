@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { numbered, shownCode } from "../../../core/cluster/numbered.ts";
+import { numbered, shownCode } from "../../../core/cluster/numbers.ts";
 
 Deno.test("a number stands before what was said; without one the brackets stay", () => {
   assert.equal(numbered(5, "no such VPC"), "(5 : no such VPC)");

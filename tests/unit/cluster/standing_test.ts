@@ -61,9 +61,9 @@ Deno.test("a suspension goes on after a restart, and at most a minute of it is c
   const { suspended } = next.view().monitors.find(({ name }) => name === "service1")!;
   assert.deepEqual(suspended, { by: "alice", reason: "patch", leftMs, unheard: ["server2", "server3"] });
   next.step({ type: "tick" }, 7 * HOUR_MS + leftMs - 1);
-  assert.ok(next.glance.suspended("service1"));
+  assert.ok(next.queries.suspended("service1"));
   const { reasons } = next.step({ type: "tick" }, 7 * HOUR_MS + leftMs);
-  assert.ok(!next.glance.suspended("service1"));
+  assert.ok(!next.queries.suspended("service1"));
   assert.deepEqual(reasons.filter(({ kind }) => kind === "monitor-resumed").map((reason) => reason.monitor), [
     "service1",
   ]);

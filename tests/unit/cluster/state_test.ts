@@ -54,7 +54,7 @@ for (const kind of KINDS) {
         engine.fork().step({ type: "operator", request: { op: "leave", by: "a fork" } }, nowMs + 500);
         engine.view();
         engine.leaseUntilMs("failover1");
-        assert.equal(typeof engine.glance.status("failover1"), "string");
+        assert.equal(typeof engine.queries.status("failover1"), "string");
         assert.equal(stateText(engine.state()), before, "a fork, or a look, has changed the engine");
         assert.equal(stateText(known.twin.state()), before);
       }

@@ -1,6 +1,6 @@
 /** The keys and values of the preview's `cluster.yaml` mean what they meant. */
 import assert from "node:assert/strict";
-import { warningLines } from "../../../core/cli/warning_lines.ts";
+import { warningLines } from "../../../core/cli/config_file.ts";
 import { problemsOf, read, yaml } from "../config/fakes.ts";
 
 Deno.test("preview: an old key is read as the new one, and a warning in its line names that", async () => {

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { builtIns } from "../../../plugins/mod.ts";
-import { changeOf } from "../../../core/config/change.ts";
+import { changeOf, keyChangeLine, keyChanges } from "../../../core/config/change.ts";
 import { readCluster } from "../../../core/config/cluster.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
-import { keyChangeLine, keyChanges } from "../../../core/config/key_changes.ts";
 import { RAW } from "../base/raw_text.ts";
 
 const VIP = await Deno.readTextFile(fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url)));

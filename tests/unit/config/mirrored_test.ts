@@ -5,7 +5,7 @@ import { pluginLoader } from "../../../core/config/context.ts";
 import { describeTiming } from "../../../core/config/describe_timing.ts";
 import { ConfigError } from "../../../core/config/problem.ts";
 import { toSpec } from "../../../core/config/spec.ts";
-import { mirrorPathFindings } from "../../../core/features/preflight/mirror_paths.ts";
+import { mirrorPathFindings } from "../../../core/features/preflight/cloud.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { yaml } from "./fakes.ts";
 import { fromText } from "./from_text.ts";

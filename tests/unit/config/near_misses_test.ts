@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { MAX_NEWS_BYTES, writeNews } from "../../../core/agent/interconnect/news.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { editedText, valuesIn } from "../../../core/config/edited_text.ts";
-import { GROUPS } from "../../../core/config/limits.ts";
+import { GROUPS } from "../../../core/config/cluster.ts";
 import { toSpec } from "../../../core/config/spec.ts";
 import { Random } from "../../../core/simulation/random.ts";
 import { World } from "../../../core/simulation/world.ts";

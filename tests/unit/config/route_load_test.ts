@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describeRouteLoad } from "../../../core/config/route_load.ts";
+import { describeRouteLoad } from "../../../core/config/describe_timing.ts";
 import awsVip from "../../../plugins/aws-vip/resource.ts";
 import script from "../../../plugins/script/resource.ts";
 

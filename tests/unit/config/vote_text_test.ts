@@ -1,6 +1,6 @@
 /** A file with another vote: everything else stays as it was written. */
 import assert from "node:assert/strict";
-import { withVote, witnessLines } from "../../../core/config/vote_text.ts";
+import { withVote, witnessLines } from "../../../core/config/quorum.ts";
 
 const VOTE = witnessLines({ name: "witness", bucket: "mine", region: "eu-west-1" });
 const ENTRY = "quorum:\n  witness: { type: s3, bucket: mine, region: eu-west-1 }\n";

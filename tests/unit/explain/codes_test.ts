@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { COMMANDS } from "../../../core/cli/commands.ts";
 import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
-import { GUIDE_ROWS } from "../../../core/explain/guide_rows.ts";
+import { GUIDE_ROWS } from "../../../core/explain/entry.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { named, reach, sourcesBelow, unnumbered, writtenOut } from "./given_codes.ts";
 
 const sources = await sourcesBelow("core", "plugins", "examples");
 /** The symptoms that real agents can't cause: the world of the simulator. */
-const given = [...sources].filter(([path]) => !/^core\/(?:simulation|whatif|explain)\//.test(path));
+const given = [...sources].filter(([path]) => !/^core\/(?:simulation|features\/whatif\/model|explain)\//.test(path));
 const numberOf = (name: string) => (FAULT_CODES as Record<string, number>)[name] ?? Number(name);
 
 Deno.test("catalogue: every number that a fault or a verdict is given has an entry", () => {
@@ -20,7 +20,7 @@ Deno.test("catalogue: every number that a fault or a verdict is given has an ent
 
 Deno.test("catalogue: no built-in type and no part of the agent writes a number out", () => {
   // A drop-in imports nothing, so it can't do otherwise.
-  const dropIn = /^(?:examples\/plugins\/|core\/cli\/plugin\/templates\.ts$)/;
+  const dropIn = /^(?:examples\/plugins\/|core\/features\/plugin_kit\/templates\.ts$)/;
   const bare = given.filter(([path]) => !dropIn.test(path)).flatMap((each) => writtenOut(...each));
   assert.deepEqual(bare, [], "use FAULT_CODES");
 });
@@ -53,10 +53,10 @@ Deno.test("catalogue: the source readers see what they are for", () => {
 /** A type and its module, as in `plugins/mod.ts`. */
 const TYPES = [
   ...Object.entries(builtIns).flatMap(([kind, table]) =>
-    Object.keys(table).map((type) => {
-      const folder = { resource: "resources", monitor: "monitors", quorum: "quorum", fence: "fence" }[kind];
-      return { id: `${kind} ${type}`, path: `plugins/${folder}/${type}.ts` };
-    })
+    Object.entries(table).map(([type, load]) => ({
+      id: `${kind} ${type}`,
+      path: `plugins/${/"\.\/(.*?)"/.exec(String(load))[1]}`,
+    }))
   ),
   { id: "resource ocf", path: "plugins/ocf/resource.ts" },
   { id: "monitor ocf", path: "plugins/ocf/monitor.ts" },

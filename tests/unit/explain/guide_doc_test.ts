@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { COMMANDS } from "../../../core/cli/commands.ts";
 import { jsonSchema } from "../../../core/config/json_schema.ts";
 import { meaningOf } from "../../../core/explain/codes.ts";
-import { GUIDE_ROWS } from "../../../core/explain/guide_rows.ts";
+import { GUIDE_ROWS } from "../../../core/explain/entry.ts";
 import type { PluginKind } from "../../../core/plugin/contract.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { sourcesBelow } from "./given_codes.ts";

@@ -13,7 +13,9 @@ const sources = await sourcesBelow("core", "plugins");
  * The symptoms that real agents can cause: not the world of the simulator, and not the examples for authors of
  * drop-ins.
  */
-const real = [...sources].filter(([path]) => !/^core\/(?:simulation|whatif|explain|cli)\//.test(path));
+const real = [...sources].filter(([path]) =>
+  !/^core\/(?:simulation|features\/(?:whatif\/model|plugin_kit)|explain|cli)\//.test(path)
+);
 const made = real.flatMap((each) => madeIn(...each));
 
 Deno.test("symptoms: every fault and every bad verdict of ours has one", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { PeerClocks } from "../../../core/features/history/peer_clocks.ts";
+import { PeerClocks } from "../../../core/features/history/recorder.ts";
 import { inTimeOf } from "../../../core/features/history/questions.ts";
 import type { HistoryEvent, HistoryRecord } from "../../../core/features/history/story/record.ts";
 import { timelineOf } from "../../../core/features/history/story/timeline.ts";

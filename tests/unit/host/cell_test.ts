@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { Cell } from "../../../core/drop_ins/host_supervisor.ts";
-import { Flow } from "../../../core/drop_ins/flow_limit.ts";
+import { HostSupervisor } from "../../../core/drop_ins/host_supervisor.ts";
+import { Flow } from "../../../core/drop_ins/frames.ts";
 import type { HostProcess } from "../../../core/drop_ins/host_process.ts";
 
 const fakeHost = () => ({ close: () => Promise.resolve() }) as unknown as HostProcess;
 
 Deno.test("cell: one host for all who ask at once, and another after it was dropped", async () => {
   let started = 0;
-  const cell = new Cell("key", () => {
+  const cell = new HostSupervisor("key", () => {
     started += 1;
     return Promise.resolve(fakeHost());
   });
@@ -21,7 +21,7 @@ Deno.test("cell: one host for all who ask at once, and another after it was drop
 });
 
 Deno.test("cell: the pause before a new host doubles with each failure in a row, up to the longest", () => {
-  const cell = new Cell("key", () => Promise.resolve(fakeHost()), 1_000);
+  const cell = new HostSupervisor("key", () => Promise.resolve(fakeHost()), 1_000);
   const pauses = Array.from({ length: 6 }, () => {
     cell.failed("it fell");
     return Math.ceil(cell.pauseMs / 10) * 10;
@@ -33,7 +33,7 @@ Deno.test("cell: the pause before a new host doubles with each failure in a row,
 });
 
 Deno.test("cell: while it pauses it says why and how long", async () => {
-  const cell = new Cell("key", () => Promise.resolve(fakeHost()));
+  const cell = new HostSupervisor("key", () => Promise.resolve(fakeHost()));
   cell.failed("it fell");
   cell.failed("it fell over");
   await assert.rejects(cell.host(), /was killed \(it fell over\) and restarts in \d+ ms/);

@@ -3,7 +3,7 @@ import type { Declaration } from "../../../core/drop_ins/declaration.ts";
 import { proxyOf } from "../../../core/drop_ins/proxy.ts";
 import { errorOf, failureOf } from "../../../core/drop_ins/failure.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import { PluginError } from "../../../core/plugin/plugin_error.ts";
+import { PluginError } from "../../../core/plugin/loader.ts";
 
 /** The result of a drop-in's function after this answer of its host. */
 async function answered(method: string, answer: unknown, ...args: unknown[]): Promise<unknown> {

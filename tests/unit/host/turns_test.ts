@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Turns } from "../../../core/drop_ins/spawn_queue.ts";
+import { SpawnQueue } from "../../../core/drop_ins/spawn_queue.ts";
 
 /** The effect of a program's start on the thread. */
 function holdUp(ms: number): void {
@@ -9,7 +9,7 @@ function holdUp(ms: number): void {
 const FOREVER = new AbortController().signal;
 
 Deno.test("turns: however much wants to begin at once, the event loop turns in between", async () => {
-  const turns = new Turns();
+  const turns = new SpawnQueue();
   const lane = {};
   let begun = 0;
   const seen: number[] = [];
@@ -27,7 +27,7 @@ Deno.test("turns: however much wants to begin at once, the event loop turns in b
 });
 
 Deno.test("turns: a lane that wants much does not make another wait for all of it", async () => {
-  const turns = new Turns();
+  const turns = new SpawnQueue();
   const [greedy, modest] = [{}, {}];
   const order: string[] = [];
   const begin = async (lane: object, name: string) => {
@@ -42,7 +42,7 @@ Deno.test("turns: a lane that wants much does not make another wait for all of i
 });
 
 Deno.test("turns: who is not wanted any more neither begins nor holds up the next", async () => {
-  const turns = new Turns();
+  const turns = new SpawnQueue();
   const abort = new AbortController();
   await turns.next({}, FOREVER);
   const called = turns.next({}, abort.signal);

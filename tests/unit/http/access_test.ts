@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { Access } from "../../../core/http/access.ts";
+import { Access, MAX_WRONG, WrongTokens } from "../../../core/http/access.ts";
 import { hashOf, newToken, rightOf } from "../../../core/http/tokens.ts";
-import { MAX_WRONG, WrongTokens } from "../../../core/http/wrong_tokens.ts";
 
 const [view, operate] = [newToken("view"), newToken("operate")];
 

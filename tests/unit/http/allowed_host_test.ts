@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { allowedHost, hostNames } from "../../../core/http/allowed_host.ts";
+import { allowedHost, hostNames } from "../../../core/http/exchange.ts";
 
 const NAMES = hostNames(["Server1", "db.example.internal."]);
 

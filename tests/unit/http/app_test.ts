@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { AgentView } from "../../../core/agent/agent.ts";
 import type { PassedRequest } from "../../../core/operations/operation.ts";
 import type { ToldProblem } from "../../../core/sentences/problems/tell.ts";
-import { authorized, tokenPath, writeToken } from "../../../core/http/operator_token.ts";
+import { authorized, tokenPath, writeToken } from "../../../core/http/tokens.ts";
 import { viewOf } from "./agent_view.ts";
 import { endpointOf, operationsOf, readFrom, TOKEN } from "./endpoint.ts";
 

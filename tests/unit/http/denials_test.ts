@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
-import { Denials, MAX_DENIALS } from "../../../core/http/denials.ts";
+import { Denials, MAX_DENIALS } from "../../../core/http/app.ts";
 
 Deno.test("refused operations: a stranger can't fill the journal, and the next line says how many are missing", () => {
   const reasons: Reason[] = [];

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import type { HttpRequest } from "../../../core/base/http_connection.ts";
-import { Access } from "../../../core/http/access.ts";
-import type { Caller } from "../../../core/http/caller.ts";
+import { Access, type Caller } from "../../../core/http/access.ts";
 import { exchange, type Exchanger } from "../../../core/http/exchange.ts";
 import { hashOf, newToken } from "../../../core/http/tokens.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { isToken, newToken } from "../../../core/http/tokens.ts";
-import { MAX_WRONG, WrongTokens } from "../../../core/http/wrong_tokens.ts";
+import { MAX_WRONG, WrongTokens } from "../../../core/http/access.ts";
 
 Deno.test("tokens: a token names its own right", () => {
   const texts = [newToken("view"), newToken("operate"), "baton-view-1"];

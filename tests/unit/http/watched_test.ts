@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { watch } from "../../../core/http/watched.ts";
+import { watch } from "../../../core/http/serve.ts";
 
 Deno.test("watched files: a change and a problem are told once, and a problem again after it was over", async () => {
   const reads = ["a", "gone", "gone", "b", "b", "gone", "b"];

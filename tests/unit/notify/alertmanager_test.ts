@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { FORMATS, REPEAT_MS } from "../../../core/features/notify/senders/webhook_formats.ts";
+import { FORMATS, REPEAT_MS } from "../../../core/features/notify/senders/webhook.ts";
 import { alert } from "./alerts.ts";
 
 const time = "2026-01-01T12:00:00.000Z";

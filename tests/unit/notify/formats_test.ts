@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
-import { isFor } from "../../../core/features/notify/alert.ts";
-import { standardHeaders } from "../../../core/features/notify/senders/webhook.ts";
-import { FORMATS } from "../../../core/features/notify/senders/webhook_formats.ts";
-import { subjectOf, textOf } from "../../../core/features/notify/text.ts";
+import { isFor, subjectOf, textOf } from "../../../core/features/notify/alert.ts";
+import { FORMATS, standardHeaders } from "../../../core/features/notify/senders/webhook.ts";
 import { alert, notification, receiverConfig } from "./alerts.ts";
 
 const TWO = notification(alert("h", { status: "resolved" }), alert("<g>", { since: "2026-01-02T03:04:05.678Z" }));

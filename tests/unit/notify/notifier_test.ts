@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { farewellMs } from "../../../core/agent/ending.ts";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import type { Notification } from "../../../core/features/notify/alert.ts";
-import { KeptMemory } from "../../../core/features/notify/memory.ts";
+import { StoredMemory } from "../../../core/features/notify/memory.ts";
 import { Notifier } from "../../../core/features/notify/notifier.ts";
 import { sleep } from "../agent/helpers.ts";
 import { timerTest } from "../fake_clock.ts";
@@ -23,7 +23,7 @@ class Server implements AsyncDisposable {
   async start(): Promise<void> {
     await this[Symbol.asyncDispose]();
     this.#stop = new AbortController();
-    const kept = new KeptMemory({
+    const kept = new StoredMemory({
       read: () => Promise.resolve(this.disk),
       replace: (text) => Promise.resolve(void (this.disk = text)),
     });
@@ -145,7 +145,7 @@ timerTest("notifier: a final action that could not be told is told after the reb
 
 Deno.test("notifier: a memory of another format or shape is refused with the reason", async () => {
   const recall = (text: string) =>
-    new KeptMemory({ read: () => Promise.resolve(text), replace: () => Promise.resolve() }).recall();
+    new StoredMemory({ read: () => Promise.resolve(text), replace: () => Promise.resolve() }).recall();
   await assert.rejects(recall('{"format":2}'), /its format is 2, and this version reads 1/);
   await assert.rejects(recall('{"format":1,"arrivals":[],"receivers":7}'), /receivers has another shape/);
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { BoundedOutput } from "../../../core/os/bounded_output.ts";
+import { BoundedOutput } from "../../../core/os/exec.ts";
 
 Deno.test("output that is in the pipe is read, also if this process stands still for the whole grace", async () => {
   const parts = ["all ", "of ", "it"];

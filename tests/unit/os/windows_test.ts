@@ -1,9 +1,8 @@
 /** The pure parts of Windows. `tests/windows` has the rest. */
 import assert from "node:assert/strict";
 import { readerIn, writerIn } from "../../../core/base/windows_rights.ts";
-import { newAddressRow } from "../../../core/os/windows/addresses.ts";
-import { uuidIn } from "../../../core/os/windows/machine.ts";
-import { ipIn, socketAddress } from "../../../core/os/windows/socket_address.ts";
+import { ipIn, newAddressRow, socketAddress } from "../../../core/os/windows/addresses.ts";
+import { uuidIn } from "../../../core/os/windows/mod.ts";
 import { commandLine } from "../../../core/os/windows/win32/command_line.ts";
 import { parseRights, type Rights } from "../../../core/os/windows/win32/security.ts";
 

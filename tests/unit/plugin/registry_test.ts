@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Plugin, PluginKind } from "../../../core/plugin/contract.ts";
-import { dropInDirs } from "../../../core/plugin/loader.ts";
-import { PluginError } from "../../../core/plugin/plugin_error.ts";
+import { dropInDirs, PluginError } from "../../../core/plugin/loader.ts";
 import { loadPlugin, type PluginTable } from "../../../core/plugin/registry.ts";
 
 const builtIns: PluginTable = {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { soundVerdict } from "../../../core/plugin/sound_verdict.ts";
+import { soundVerdict } from "../../../core/plugin/verdict.ts";
 
 const said = (value: unknown) => soundVerdict("mine", value);
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { without } from "../../../core/base/defined.ts";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -12,25 +13,19 @@ import { builtIns } from "../../../plugins/mod.ts";
 import { createBench, ZONE } from "../../conformance/bench.ts";
 
 const PLUGINS = fileURLToPath(new URL("../../../plugins/", import.meta.url));
-const FOLDERS: Record<PluginKind, string> = {
-  resource: "resources",
-  monitor: "monitors",
-  quorum: "quorum",
-  fence: "fence",
-};
+const KINDS: PluginKind[] = ["resource", "monitor", "quorum", "fence"];
 
-Deno.test("every file of the plugin folders that is named like a type is in the table, and the reverse", async () => {
-  for (const kind of Object.keys(FOLDERS) as PluginKind[]) {
-    const files: string[] = [];
-    for await (const { name } of Deno.readDir(join(PLUGINS, FOLDERS[kind]))) {
-      if (/^[a-z0-9-]+\.ts$/.test(name)) files.push(name.slice(0, -".ts".length));
-    }
-    assert.deepEqual(Object.keys(builtIns[kind]).sort(), files.sort());
-  }
+Deno.test("every file below plugins that exports a type is in the table, and the reverse", async () => {
+  const files = readdirSync(PLUGINS, { recursive: true }).map((file) => String(file).replaceAll("\\", "/"))
+    .filter((file) => file.endsWith(".ts") && /^export default /m.test(Deno.readTextFileSync(join(PLUGINS, file))));
+  const listed = [...(await Deno.readTextFile(join(PLUGINS, "mod.ts"))).matchAll(/import\("\.\/(.*?)"\)/g)];
+  assert.ok(files.length > 30);
+  assert.deepEqual(listed.map(([, file]) => file).filter((file) => files.includes(file)).sort(), files.sort());
+  assert.equal(KINDS.flatMap((kind) => Object.keys(builtIns[kind])).length, files.length);
 });
 
 Deno.test("every built-in passes the checks of a drop-in and describes itself and its options in sentences", async () => {
-  for (const kind of Object.keys(FOLDERS) as PluginKind[]) {
+  for (const kind of KINDS) {
     for (const [type, load] of Object.entries(builtIns[kind])) {
       const plugin = (await load()).default;
       // Drop-ins can't have mirrored data.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { GroupView } from "../../../core/cluster/view.ts";
-import { readyNow } from "../../../core/features/preflight/ready_now.ts";
+import { readyNow } from "../../../core/features/preflight/report.ts";
 
 type Server = Partial<GroupView["servers"][number]>;
 

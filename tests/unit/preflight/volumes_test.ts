@@ -1,10 +1,9 @@
 /** The partitions of a mirror, compared by the servers that have them. */
 import assert from "node:assert/strict";
 import type { PreflightReport, ReportedFinding } from "../../../core/agent/reports.ts";
-import type { VolumeSize } from "../../../core/plugin/finding.ts";
-import { fine } from "../../../core/plugin/finding.ts";
+import { fine, type VolumeSize } from "../../../core/plugin/finding.ts";
 import type { PeerAnswer } from "../../../core/features/preflight/peers.ts";
-import { volumeFindings } from "../../../core/features/preflight/volumes.ts";
+import { volumeFindings } from "../../../core/features/preflight/run.ts";
 
 const found = (volume: VolumeSize): ReportedFinding[] => [{ ...fine("md", "ok"), group: "failover1", volume }];
 

@@ -3,9 +3,8 @@ import type { PreflightContext, WitnessPlugin } from "../../../core/plugin/contr
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { readRecord, recordText } from "../../../core/agent/votes/witness_record.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
-import { pluginFindings } from "../../../core/features/preflight/plugins.ts";
+import { pluginFindings, recordFindings } from "../../../core/features/preflight/plugins.ts";
 import type { PreflightParts } from "../../../core/features/preflight/parts.ts";
-import { recordFindings } from "../../../core/features/preflight/witness_holder.ts";
 import { witnessPreflight } from "../../../plugins/lib/witness_preflight.ts";
 
 /** A store in memory; `deaf` takes conditions and ignores them. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Condition } from "../../../core/cluster/reasons/why.ts";
-import { discardsOf } from "../../../core/problems/discard.ts";
+import { discardsOf } from "../../../core/problems/outage.ts";
 import type { Away, Unready } from "../../../core/problems/problem.ts";
 import { outageWords } from "../../../core/sentences/problems/outage.ts";
 

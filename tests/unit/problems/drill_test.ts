@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import type { DrillHow } from "../../../core/cluster/reasons/drill.ts";
-import { type DrillHindrance, planDrill } from "../../../core/features/drill/refusals.ts";
+import { type DrillHindrance, hindranceText, planDrill } from "../../../core/features/drill/refusals.ts";
 import type { Seen } from "../../../core/problems/seen.ts";
-import { hindranceText } from "../../../core/features/drill/refusal_text.ts";
 import { healthy, viewAfter } from "./healthy.ts";
 
 function hindrance(seen: Seen, how: DrillHow = "move", group = "failover1"): DrillHindrance {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Output } from "../../../core/cluster/events.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
-import { SpinCheck } from "../../../core/simulation/spin_check.ts";
+import { SpinCheck } from "../../../core/simulation/machine.ts";
 
 const HEARTBEAT = {} as Heartbeat;
 

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { withDeadline } from "../../../core/base/deadline.ts";
-import { pause } from "../../../core/base/pause.ts";
+import { pause, withDeadline } from "../../../core/base/deadline.ts";
 import { programOf } from "../../../core/os/windows/processes.ts";
 import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
 import { MEMBERS_KEY, serviceMembers } from "../../../core/os/windows/service_members.ts";

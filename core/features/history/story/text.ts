@@ -8,7 +8,7 @@ import { storyTitle } from "../../../sentences/outage.ts";
 import type { Drill } from "./drill.ts";
 import type { Phase, Story } from "./story.ts";
 import type { Reason } from "../../../cluster/reasons.ts";
-import { numbered } from "../../../cluster/numbered.ts";
+import { numbered } from "../../../cluster/numbers.ts";
 import { sentenceOf } from "../../../sentences/reason.ts";
 import { measured } from "../../../base/durations.ts";
 import { list } from "../../../sentences/words.ts";

@@ -3,6 +3,12 @@
  *
  * @module
  */
+import { AwsSecret } from "../../../aws/secrets_client.ts";
+import type { StoreSettings } from "../../../aws/store_sdk.ts";
+import { Fault, FAULT_CODES } from "../../../base/fault.ts";
+import { exposed } from "../../../base/ownership.ts";
+import { hidingCommand } from "../../../base/private_files.ts";
+import { type Destination, secretsOf, type SecretSource } from "../../../config/receiver.ts";
 import type { Notification } from "../alert.ts";
 
 /** The way to one receiver. */
@@ -15,4 +21,64 @@ export interface Sender {
   prepare(): Promise<unknown>;
   /** Resolves when the receiver has accepted the notification. Rejects with an error that shows no secret. */
   send(notification: Notification, signal: AbortSignal): Promise<void>;
+}
+
+/** Returns the text of a receiver's `caFile`. Rejects with a `Fault`. */
+export function readCaFile(path: string): Promise<string> {
+  return Deno.readTextFile(path).catch((error: Error) => {
+    const is = error instanceof Deno.errors.NotFound ? "does not exist" : `can't be read (${error.message})`;
+    throw new Fault(FAULT_CODES.notification, `the caFile ${path} ${is}`, {
+      symptom: "file-unusable",
+      remedy: "copy it to every server",
+    });
+  });
+}
+
+// Secrets of receivers. Each attempt reads them again, so a new one needs no restart.
+
+/** The secrets of one destination. */
+export class Secrets {
+  readonly #inAws = new Map<string, AwsSecret>();
+  /** The latest text of each secret. */
+  readonly #texts = new Map<SecretSource, string>();
+
+  constructor(to: Destination, aws: StoreSettings) {
+    for (const one of secretsOf(to)) if ("aws" in one) this.#inAws.set(one.aws, new AwsSecret(one.aws, aws));
+  }
+
+  /** Loads the SDK, if a secret needs it. */
+  prepare(): Promise<unknown> {
+    return Promise.all([...this.#inAws.values()].map((secret) => secret.prepare()));
+  }
+
+  /** Returns a secret without the white space around it. Rejects with a `Fault`. */
+  async read(source: SecretSource, signal: AbortSignal): Promise<string> {
+    const read = "aws" in source ? this.#inAws.get(source.aws)!.read(signal) : readFile(source.file, signal);
+    const text = (await read).trim();
+    if (text === "") throw unusable(`the secret ${Object.values(source)[0]} is empty`, "write the secret into it");
+    this.#texts.set(source, text);
+    return text;
+  }
+
+  /** Returns words from outside without the secrets that were read. */
+  hideIn(words: string): string {
+    return [...this.#texts.values()].reduce((rest, secret) => rest.replaceAll(secret, "(secret)"), words);
+  }
+}
+
+async function readFile(path: string, signal: AbortSignal): Promise<string> {
+  const bytes = await Deno.readFile(path, { signal }).catch((error: Error) => {
+    const is = error instanceof Deno.errors.NotFound ? "does not exist" : `can't be read (${error.message})`;
+    throw unusable(`the secret ${path} ${is}`, "copy it to every server");
+  });
+  const open = await exposed(path);
+  if (open !== undefined) throw unusable(`the secret ${open.message}`, `run \`${open.remedy}\``);
+  const hiding = await hidingCommand(path);
+  if (hiding !== undefined) throw unusable(`the secret ${path} can be read by others`, `run \`${hiding}\``);
+  // Windows PowerShell writes UTF-16.
+  return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
+}
+
+function unusable(message: string, remedy: string): Fault {
+  return new Fault(FAULT_CODES.notification, message, { symptom: "file-unusable", remedy });
 }

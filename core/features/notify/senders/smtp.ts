@@ -8,10 +8,8 @@ import type { StoreSettings } from "../../../aws/store_sdk.ts";
 import { until } from "../../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../../base/fault.ts";
 import type { SmtpDestination } from "../../../config/receiver.ts";
-import { subjectOf, textOf } from "../text.ts";
-import { readCaFile } from "./ca_file.ts";
-import { Secrets } from "./secret.ts";
-import type { Sender } from "./sender.ts";
+import { subjectOf, textOf } from "../alert.ts";
+import { readCaFile, Secrets, type Sender } from "./sender.ts";
 
 const load = () => import("./smtp_library.ts");
 

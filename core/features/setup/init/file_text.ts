@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { witnessLines } from "../../../config/vote_text.ts";
+import { witnessLines } from "../../../config/quorum.ts";
 import { mirrorText } from "./mirror.ts";
 import type { InitPlan, PlannedServer } from "./plan.ts";
 

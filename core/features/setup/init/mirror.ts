@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { partitionOf } from "../../../aws/volume_path.ts";
+import { partitionOf } from "../../../aws/volumes.ts";
 import type { InitPlan, PlannedServer } from "./plan.ts";
 import type { Prompter } from "./prompter.ts";
 

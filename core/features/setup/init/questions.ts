@@ -4,17 +4,23 @@
  *
  * @module
  */
-import { given } from "../../../base/defined.ts";
+import { defined } from "../../../base/defined.ts";
 import { isIPv4 } from "node:net";
 import type { AccountInstance } from "../../../aws/account.ts";
-import { ec2Host } from "../../../aws/partition.ts";
+import { ec2Host } from "../../../aws/region.ts";
 import { NAME } from "../../../config/shape/shape.ts";
 import { canonicalIp, cidrContains, unusable } from "../../../base/ip_address.ts";
 import { UsageError } from "../../../cli/command.ts";
 import { FAULT_CODES } from "../../../base/fault.ts";
-import { bucketNameProblem, newBucketName } from "./bucket_name.ts";
+import {
+  bucketNameProblem,
+  type InitPlan,
+  newBucketName,
+  type PlannedQuorum,
+  type PlannedServer,
+  type Topology,
+} from "./plan.ts";
 import { askMirror, mirrorRemarks } from "./mirror.ts";
-import type { InitPlan, PlannedQuorum, PlannedServer, Topology } from "./plan.ts";
 import type { Prompter } from "./prompter.ts";
 import type { Survey } from "./survey.ts";
 
@@ -47,7 +53,7 @@ export async function askPlan(prompter: Prompter, survey: Survey, show: (text: s
     timing,
     quorum,
     group,
-    ...given({ mirror }),
+    ...defined({ mirror }),
   };
   const address = topology === "vip"
     ? { ip: await askVip(prompter, survey, vpc, show) }
@@ -89,7 +95,7 @@ async function askVpc(prompter: Prompter, survey: Survey): Promise<InitPlan["vpc
   const id = await prompter.ask({
     option: "vpc",
     text: `VPC of the servers (${vpcs.map(({ id, name }) => name === "" ? id : `${id} ${name}`).join(", ")})`,
-    ...given({ suggestion }),
+    ...defined({ suggestion }),
     problem: (answer) =>
       vpcs.some(({ id }) => id === answer)
         ? undefined

@@ -11,7 +11,7 @@ import type { ClusterSpec } from "../../../cluster/spec.ts";
 import { clause } from "../../../sentences/why.ts";
 import { sentence } from "../../../sentences/words.ts";
 import { SURE } from "../../../simulation/fence.ts";
-import { CALM, type Manners } from "../../../simulation/conditions.ts";
+import { CALM, type Conditions } from "../../../simulation/conditions.ts";
 import { World } from "../../../simulation/world.ts";
 import { Ledger } from "./ledger.ts";
 import type { Present } from "./present.ts";
@@ -239,7 +239,7 @@ export function settleMs({ spec, times }: Pick<Question, "spec" | "times">): num
 }
 
 /** Returns the duration of the work. All groups of a server have the same stop time, that of the largest. */
-function mannersOf({ spec, times }: Question): Manners {
+function mannersOf({ spec, times }: Question): Conditions {
   const manners = { ...CALM };
   if (times.activationMs !== null) manners.activateMs = [times.activationMs, times.activationMs];
   if (times.deactivationMs !== null) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { FileNewsBoard } from "../../../../core/features/apply/file_news.ts";
-import { READY_MS, takerOf, waitsFor } from "../../../../core/features/apply/restart_order.ts";
+import { READY_MS, takerOf, waitsFor } from "../../../../core/features/apply/take_up.ts";
 import type { FileWait } from "../../../../core/cluster/reasons/file.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 

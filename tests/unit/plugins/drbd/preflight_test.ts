@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { Fault, FAULT_CODES } from "../../../../core/base/fault.ts";
 import type { PreflightContext } from "../../../../core/plugin/contract.ts";
 import type { MirrorDiskOptions } from "../../../../plugins/mirror-disk/options.ts";
-import { mirrorPreflight } from "../../../../plugins/mirror-disk/preflight.ts";
-import { volumeOf } from "../../../../plugins/mirror-disk/copy_name.ts";
+import { mirrorPreflight } from "../../../../plugins/mirror-disk/resource.ts";
+import { volumeOf } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { Played } from "./played.ts";
 
 Deno.test("drbd: a module that does not start drbdadm is found before it is needed", async () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { stuckMs } from "../../../../plugins/mirror-disk/stuck_write.ts";
+import { stuckMs } from "../../../../plugins/mirror-disk/monitor.ts";
 import monitor from "../../../../plugins/mirror-disk/monitor.ts";
 import { Played } from "./played.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { CopyLook } from "../../../../core/plugin/mirrored.ts";
 import { look, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
-import { mount } from "../../../../plugins/mirror-disk/linux/file_system.ts";
+import { mount } from "../../../../plugins/mirror-disk/linux/disks.ts";
 import { discard, MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
 import { FOLDER, Played } from "./played.ts";
 

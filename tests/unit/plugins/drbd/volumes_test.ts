@@ -1,11 +1,10 @@
 /** A mirror of several volumes. The trial of the mirror has two on real kernels. */
 import assert from "node:assert/strict";
-import { look } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { look, volumeOf } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { isNew } from "../../../../plugins/mirror-disk/create.ts";
 import { guard } from "../../../../plugins/mirror-disk/guard.ts";
 import { optionProblems } from "../../../../plugins/mirror-disk/options.ts";
 import { isCopying, isTogether, parseState } from "../../../../plugins/mirror-disk/state.ts";
-import { volumeOf } from "../../../../plugins/mirror-disk/copy_name.ts";
 import { Played } from "./played.ts";
 
 const TWO = { dataPartition: ["/dev/vdb", "/dev/vdc"], mountPoint: ["/data", "/data/log"] };

@@ -6,7 +6,7 @@ import { activateContext } from "../../../../core/plugin/context.ts";
 import { look, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { guard } from "../../../../plugins/mirror-disk/guard.ts";
 import { optionProblems } from "../../../../plugins/mirror-disk/options.ts";
-import { mirrorPreflight } from "../../../../plugins/mirror-disk/preflight.ts";
+import { mirrorPreflight } from "../../../../plugins/mirror-disk/resource.ts";
 import { promote } from "../../../../plugins/mirror-disk/promote.ts";
 import type { MirrorContext } from "../../../../plugins/mirror-disk/system.ts";
 import { handlerIn } from "../../../../plugins/mirror-disk/windows/batch.ts";
