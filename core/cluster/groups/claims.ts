@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { assert } from "../assert.ts";
 import type { Discards } from "../copies/discards.ts";
 import type { CopyFitness } from "../copies/copy_fitness.ts";
 import type { Editions } from "../files/editions.ts";
@@ -95,6 +96,7 @@ export class Claims {
 
   /** Claims a group, because of `placement`. */
   claim(run: GroupRun, placement: Why): void {
+    assert(!run.spec.removed, "a group that the file has lost is not claimed to be started");
     const { epoch, before } = this.ballot.claim(run.name);
     this.state.before.set(run.name, before);
     this.state.clearing.delete(run.name);
@@ -137,8 +139,10 @@ export class Claims {
   }
 
   #win(run: GroupRun): void {
+    assert(run.phase === "claiming" && run.lease !== null, "only a claim is won");
+    assert(this.ballot.stands(run), "the own vote still names the winner");
     const before = this.state.before.get(run.name);
-    const votes = run.lease ? this.ballot.win(run.lease) : [];
+    const votes = this.ballot.win(run.lease);
     const moved = this.intents.wanted(run.name) === this.local.me && !this.intents.of(run.name).recovery;
     this.intents.serve(run.name);
     const { me, totalVotes: total } = this.local;

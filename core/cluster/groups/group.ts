@@ -8,7 +8,8 @@
  *
  * @module
  */
-import { type Lease, newLease, outdate } from "../votes/lease_record.ts";
+import { assert } from "../assert.ts";
+import { isWon, type Lease, newLease, outdate } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
 import type { Local } from "../local.ts";
 import { type GroupHooks, type Phase, STATUS } from "./phase.ts";
@@ -70,6 +71,9 @@ export class GroupRun extends GroupFacts {
 
   /** Begins to ask for votes. Others need not hear of this phase at once. */
   claim(epoch: number, why: Why): void {
+    assert(this.phase === "offline", "only a group that is offline here is claimed");
+    assert(this.raised === 0, "nothing of a group is up before its claim");
+    assert(this.voter.holds(this.name), "the own vote comes before a claim");
     this.state.phase = "claiming";
     this.state.sinceMs = this.local.nowMs;
     this.state.epoch = epoch;
@@ -78,7 +82,8 @@ export class GroupRun extends GroupFacts {
   }
 
   /** Carries the group under a later epoch from now on, by the same right. */
-  goOn(epoch: number): void {
+  continueUnder(epoch: number): void {
+    assert(epoch >= this.epoch, "the epoch of a carrier never goes back");
     this.state.epoch = epoch;
     if (this.state.lease) this.state.lease.epoch = epoch;
     delete this.state.lease?.next;
@@ -130,6 +135,8 @@ export class GroupRun extends GroupFacts {
    * the group. `discards`: the servers whose writes an operator has given up.
    */
   activate(cause: Cause, lost?: string, discards: readonly string[] = []): void {
+    assert(this.lease !== null, "a group starts only under a lease");
+    assert(!this.lost, "a group that could not be stopped does not start again");
     this.state.cause = cause;
     this.state.lostServer = lost;
     this.state.discards = discards;
@@ -339,6 +346,7 @@ export class GroupRun extends GroupFacts {
    * Goes on with a frozen group that an earlier agent has left running under `epoch`; or finds that it does not run.
    */
   adopt(epoch: number, failure?: Failure): void {
+    assert(this.raised === 0, "only a group that this agent has not started is adopted");
     if (failure) return this.#enter("sweeping", { kind: "not-adopted", failure });
     this.state.raised = this.spec.resources.length;
     this.state.epoch = epoch;
@@ -429,6 +437,10 @@ export class GroupRun extends GroupFacts {
   }
 
   #order(resource: ResourceSpec): void {
+    assert(this.phase === "activating", "resources start only while their group does");
+    assert(this.spec.resources[this.raised - 1]?.name === resource.name, "a resource counts as up before its start");
+    assert(this.lease?.epoch === this.epoch, "a start has the epoch of its lease");
+    assert(isWon(this.lease), "a start has a lease that was won");
     this.state.attempt += 1;
     this.local.order({
       do: "activate",

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { assert } from "../assert.ts";
 import type { GroupRun } from "../groups/group.ts";
 import { mayBeActive } from "../groups/status.ts";
 import type { Local } from "../local.ts";
@@ -42,6 +43,8 @@ export class Ballot {
   claim(group: string): { epoch: number; before: VoteRecord } {
     const before = this.voter.voteRecord(group);
     const epoch = this.#nextEpoch(group);
+    assert(epoch > before.epoch, "a claim has an epoch that this voter has not seen");
+    assert(epoch > this.witness.epoch(group), "a claim has an epoch that the witness has not shown");
     this.voter.write(group, { epoch, holder: this.local.me, won: false, released: false });
     return { epoch, before };
   }
@@ -78,6 +81,12 @@ export class Ballot {
 
   /** Wins the claim. Returns the votes that made the majority. */
   win(lease: Lease): string[] {
+    assert(!isWon(lease), "a lease is won once");
+    assert(this.isAgreed(lease), "a claim is won only while a majority confirms it");
+    assert(
+      isPromisedTo(this.disk.voteRecord(lease.group), this.local.me, lease.epoch),
+      "a claim is on the disk before it is won",
+    );
     const { votes } = this.leases.majority(lease);
     lease.wonMs = this.local.nowMs;
     this.voter.write(lease.group, { ...this.voter.voteRecord(lease.group), won: true });
@@ -104,7 +113,7 @@ export class Ballot {
     });
     if (challenger === undefined || !hasNext(this.latestEpoch(run.name))) return undefined;
     const epoch = this.#nextEpoch(run.name);
-    run.goOn(epoch);
+    run.continueUnder(epoch);
     this.voter.write(run.name, { epoch, holder: me, won: true, released: false });
     return challenger;
   }

@@ -36,6 +36,7 @@
  *
  * @module
  */
+import { assert } from "../assert.ts";
 import { markOf, NO_EDITION } from "../files/edition.ts";
 import { isOn } from "../freeze/pin.ts";
 import type { Local } from "../local.ts";
@@ -88,11 +89,9 @@ export class Voter {
   }
 
   write(group: string, voteRecord: VoteRecord): void {
-    if (voteRecord.epoch < this.voteRecord(group).epoch) {
-      throw new Error(
-        `the vote record of ${group} can't go back from ${this.voteRecord(group).epoch} to ${voteRecord.epoch}`,
-      );
-    }
+    assert(voteRecord.epoch >= this.voteRecord(group).epoch, "a vote record can't go back");
+    assert(voteRecord.holder !== null || voteRecord.released, "a promise has a holder");
+    assert((voteRecord.under ?? 0) <= voteRecord.epoch, "a record goes on only to later epochs");
     this.local.durable.voteRecords[group] = voteRecord;
     this.state.sinceMs.set(group, this.local.nowMs);
     this.local.remember();
@@ -193,6 +192,8 @@ export class Voter {
         this.local.say(info({ kind: "refused", group: name, peer: heartbeat.from, asked: epoch, why }));
         continue;
       }
+      assert(!this.holds(name), "a server that may be active gives its vote to no other one");
+      assert(heartbeat.from !== this.local.me, "a claim in a heartbeat is that of another server");
       this.write(name, { epoch, holder: heartbeat.from, won: false, released: false });
       this.local.say(info({ kind: "granted", group: name, peer: heartbeat.from, epoch }));
     }
