@@ -4,7 +4,9 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import { join, resolve } from "node:path";
+import { brotliCompressSync, constants } from "node:zlib";
 import { BuildError } from "./build_error.ts";
 import { lastWords, run } from "./program.ts";
 
@@ -46,7 +48,11 @@ export async function bundle(root: string, folder: string, env: Record<string, s
   const bundled = await run(Deno.execPath(), args, { cwd: root, env, timeoutMs: BUNDLE_MS });
   if (bundled.status !== 0) throw new BuildError(`main.ts can't be bundled:\n${lastWords(bundled)}`);
   const texts = new Map<string, string>();
-  for (const name of await scriptsIn(folder)) texts.set(name, await Deno.readTextFile(join(folder, name)));
+  for (const name of await scriptsIn(folder)) {
+    const text = withPackedWasm(await Deno.readTextFile(join(folder, name)));
+    await Deno.writeTextFile(join(folder, name), text);
+    texts.set(name, text);
+  }
   for (const name of [ENTRY, ...THREADS.map((thread) => `${thread}.js`)]) {
     if (!texts.has(name)) throw new BuildError(`the bundler did not write ${name} into ${folder}`);
   }
@@ -59,6 +65,17 @@ export async function bundle(root: string, folder: string, env: Record<string, s
     eagerBytes: bytes(eager),
     totalBytes: bytes(texts.keys()),
   };
+}
+
+/** Compresses the WebAssembly in a script. An executable has all of its scripts in memory, also those that it never loads. */
+function withPackedWasm(script: string): string {
+  const packed = script.replace(/"(AGFzbQ[\w+/=]+)"/g, (_, wasm: string) => {
+    const bytes = brotliCompressSync(Buffer.from(wasm, "base64"), { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } });
+    return `unpackWasm(WasmBuffer.from("${bytes.toString("base64")}", "base64")).toString("base64")`;
+  });
+  return packed === script ? script : `import { Buffer as WasmBuffer } from "node:buffer";
+import { brotliDecompressSync as unpackWasm } from "node:zlib";
+${packed}`;
 }
 
 /** Returns the paths of the scripts in a folder and its subfolders, with slashes. */

@@ -84,6 +84,8 @@ export class Agent {
   readonly #down = (): string[] => downGroups(this.engine.view());
   /** Returns everything that the engine remembers, for debugging. */
   readonly engineState = (): unknown => stateNow(this.engine.state());
+  /** Is called when the journal gets a line, or another server says something new. */
+  onChange = (): void => {};
   /** Asks another server. */
   readonly ask: Ask = (...question) => this.#interconnect!.ask(...question);
   /** Passes requests of operators on to other servers. */
@@ -124,6 +126,7 @@ export class Agent {
         this.#followTiming(cloudCalls);
         this.#services.stepped();
         this.#probe.stepped();
+        for (const one of this.#extensions) one.stepped?.();
       },
       dueMs: () => watchdog?.dueMs() ?? Infinity,
       onDiskFailure: (thrown) => this.#diskFailed(thrown),
@@ -162,6 +165,7 @@ export class Agent {
       view: () => engine.view(),
     });
     journal.onLine((line) => services.readLine(line));
+    journal.onLine(() => this.onChange());
     const checked = (event: Event) =>
       event.type === "verdict" ? services.verdict(event.monitor, event.verdict, () => handle(event)) : handle(event);
     const membersOf = (group: string, resource: string) =>
@@ -292,7 +296,7 @@ export class Agent {
       ...interconnectOf(config, server),
       keys,
       onHeartbeat: (heartbeat) => {
-        inbox.put(heartbeat);
+        if (inbox.put(heartbeat)) this.onChange();
         for (const one of extensions) one.receive?.(heartbeat);
         this.core.marks.keep(heartbeat.marks);
       },

@@ -70,6 +70,8 @@ export interface Extension {
   recorder?: StepRecorder & Pick<Contexts, "changing">;
   /** The interconnect is open, and the engine is about to make its first step. */
   start?(): void;
+  /** The engine has made a step. There is at least one in each interval, so this can save a timer. */
+  stepped?(): void;
   /** Returns its fields of the status. */
   view?(): Partial<AgentView>;
   /** Returns what the heartbeats say about the file. */

@@ -32,18 +32,23 @@ const MAX_SHARE = 0.003;
 /** The longest time between two looks, in milliseconds. */
 const MAX_LOOK_MS = 5_000;
 
+/** So long after the latest change only the passing of time can bring a problem. Then that is the pause too. */
+const REST_MS = 15_000;
+
 interface Since {
   ms: number;
   seen: boolean;
 }
 
-/** Looks at a running agent again and again. */
+/** Looks at a running agent again and again, and seldom while nothing changes. */
 export class StatusAges<View extends Seen> {
   #verdict: (Since & { is: Verdict }) | null = null;
   #problems = new Map<string, number>();
   readonly #groups = new Map<string, Since & { place: Place }>();
   /** The time of a look, in milliseconds. It grows slowly, because one look may have waited for a processor. */
   #costMs = 1;
+  #changedMs = performance.now();
+  #rests = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly agent: { view(): View }, private readonly nowMs = () => performance.now()) {}
@@ -54,11 +59,21 @@ export class StatusAges<View extends Seen> {
       const startedMs = performance.now();
       this.view();
       this.#costMs = Math.min(1.5 * this.#costMs, performance.now() - startedMs);
-      this.start(Math.min(MAX_LOOK_MS, Math.max(LOOK_MS, this.#costMs / MAX_SHARE)));
+      this.#rests = startedMs - this.#changedMs > REST_MS;
+      this.start(this.#rests ? REST_MS : Math.min(MAX_LOOK_MS, Math.max(LOOK_MS, this.#costMs / MAX_SHARE)));
     });
   }
 
+  /** Notes that something has happened, so that it looks often again. */
+  changed(): void {
+    this.#changedMs = performance.now();
+    if (!this.#rests) return;
+    this.close();
+    this.start(LOOK_MS / 2);
+  }
+
   close(): void {
+    this.#rests = false;
     clearTimeout(this.#timer);
   }
 

@@ -6,11 +6,11 @@
  */
 import { configure, type LogRecord } from "@logtape/logtape";
 import type { JournalLine } from "../agent/journal.ts";
-import { failuresIn } from "../explain/explanation.ts";
 import { explained } from "../base/fault.ts";
 import { defined } from "../base/defined.ts";
 import { bareClock } from "../base/local_time.ts";
 import { exportLine } from "../base/telemetry.ts";
+import { failuresIn } from "../explain/facts.ts";
 import { print } from "./command.ts";
 import { styleFor } from "./style.ts";
 import { printLog } from "./output_queue.ts";

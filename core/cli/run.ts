@@ -191,6 +191,7 @@ async function runAgent(
   const ages = new StatusAges(agent);
   const status = await openStatus(statusOption(options) ?? config.status, parts, agent, ages, os.hostname());
   ages.start();
+  agent.onChange = () => ages.changed();
   printLog("info", `${server} of ${config.cluster} runs, status at ${status.url}/api/v1/status`);
   stop.agent = agent;
   stop.manager?.ready();

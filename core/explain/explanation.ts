@@ -5,9 +5,6 @@
  */
 import type { AgentView } from "../agent/agent.ts";
 import type { JournalLine } from "../agent/journal.ts";
-import { defined } from "../base/defined.ts";
-import { localClock } from "../base/local_time.ts";
-import type { GroupView } from "../cluster/view.ts";
 import type { Problem, ProblemKind } from "../problems/problem.ts";
 import { problemsOf } from "../problems/problems.ts";
 import { tellProblem } from "../sentences/problems/tell.ts";
@@ -72,37 +69,4 @@ export function todoOf(failures: readonly Failed[], reasons: readonly JournalLin
   return [...new Set(said === undefined || failures.length > 0 ? todo : [...todo, said])];
 }
 
-/**
- * Returns where a group is, as the asked server knows it. In a minority the server can't know this, and says what it
- * last heard. `nowMs`: wall clock time of the view.
- */
-export function whereIs(group: GroupView, nowMs: number): string {
-  const { carrier, known, lastKnown, voteRecord } = group;
-  if (carrier !== null) return `on ${carrier}`;
-  if (known) return "nowhere";
-  if (lastKnown !== null) {
-    return `not known here; last known: ${lastKnown.server} until ${localClock(nowMs - lastKnown.agoMs)}`;
-  }
-  const { holder, won, released } = voteRecord;
-  return holder !== null && won && !released ? `not known here; ${holder} had it last` : "not known here";
-}
-
 // Finds facts in a reason at any depth, because reasons nest.
-
-/** Returns the failures with a number in a reason, in their order. */
-export function failuresIn(reason: unknown): Failed[] {
-  if (typeof reason !== "object" || reason === null) return [];
-  const { code, symptom, message } = reason as Partial<Failed>;
-  if (typeof code === "number" && typeof message === "string") return [{ code, ...defined({ symptom }), message }];
-  return Object.values(reason).flatMap(failuresIn);
-}
-
-/** Returns whether a line is about the server. That the server wrote the line is not enough. */
-export function isAbout({ server: _writer, text: _text, ...facts }: JournalLine, server: string): boolean {
-  return mentions(facts, server);
-}
-
-function mentions(fact: unknown, name: string): boolean {
-  if (typeof fact !== "object" || fact === null) return fact === name;
-  return Object.values(fact).some((each) => mentions(each, name));
-}

@@ -13,7 +13,9 @@ import { UNCLEAR_CODE } from "../cluster/protocol/presence.ts";
 import type { ServerView } from "../cluster/view.ts";
 import type { ToldGroup } from "../sentences/view.ts";
 import type { Failed } from "./entry.ts";
-import { type Explanation, failuresIn, isAbout, problemTodo, reasonsAbout, todoOf, whereIs } from "./explanation.ts";
+import { type Explanation, problemTodo, reasonsAbout, todoOf } from "./explanation.ts";
+import { failuresIn, isAbout } from "./facts.ts";
+import { whereIs } from "./where.ts";
 
 /** Explains a tie-breaker or a witness: whether it answers. */
 function explainVote(view: AgentView, module: ModuleView): Explanation {

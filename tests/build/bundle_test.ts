@@ -22,12 +22,12 @@ Deno.test("what every start loads holds neither the AWS SDK, nor the type stripp
       "the DynamoDB client": "PutItemCommand = class",
       "the Route 53 client": "ChangeResourceRecordSetsCommand = class",
       "the STS client": "AssumeRoleCommand = class",
-      "the etcd witness": "quorum/etcd.ts\n",
-      "the type stripper": "AGFzbQ",
-      "aws-vip": "resources/aws-vip.ts\n",
-      "the ip monitor": "monitors/ip.ts\n",
+      "the etcd witness": "etcd/witness.ts\n",
+      "the type stripper": "amaro/1.",
+      "aws-vip": "aws-vip/resource.ts\n",
+      "the ip monitor": "ping/monitor.ts\n",
       "Windows": "os/windows/mod.ts\n",
-      "the simulated machine": "os/simulated.ts\n",
+      "the simulated machine": "os/simulated/mod.ts\n",
     };
     for (const [what, text] of Object.entries(lazy)) {
       const holders = await holding(text);

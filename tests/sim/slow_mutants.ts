@@ -84,7 +84,7 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
     name: "a claim beside a tie-breaker does not wait for late answers",
     within: 500,
     kind: "two-and-tie-breaker",
-    file: "votes/answers.ts",
+    file: "votes/ballot.ts",
     from: "askedMs + timing.leaseMs + peers.extraLeaseMs(server)",
     to: "askedMs + timing.leaseMs",
   },

@@ -23,12 +23,14 @@ export class Inbox {
   /** The engine decides after a heartbeat that says nothing new only once in `decideMs`. */
   constructor(private readonly handle: (event: Event) => void, public decideMs = 0) {}
 
-  /** Hands `heartbeat` over once everything that has arrived at the sockets is read. */
-  put(heartbeat: Heartbeat): void {
+  /** Hands `heartbeat` over once everything that has arrived at the sockets is read. Returns whether it has news. */
+  put(heartbeat: Heartbeat): boolean {
     if (this.#waiting.length === 0) setImmediate(() => runNamed("heartbeats that waited", () => this.#flush()));
     const same = this.#waiting.findIndex((other) => ofOneLife(heartbeat, other));
     if (same === -1) this.#waiting.push(heartbeat);
     else if (heartbeat.sequence > this.#waiting[same]!.sequence) this.#waiting[same] = heartbeat;
+    const before = this.#latest.get(heartbeat.from);
+    return before === undefined || !isAlike(before, heartbeat);
   }
 
   /** Hands an event over after everything that already waits. */

@@ -11,6 +11,7 @@
  */
 import { createHmac } from "node:crypto";
 import { bounded, elapsed } from "../../base/deadline.ts";
+import { changeDetector } from "../../base/file_stamp.ts";
 import type { Heartbeat } from "../../cluster/protocol/message.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import { readKeys } from "./key.ts";
@@ -139,9 +140,13 @@ export async function watchKeys(
   const { path } = keys;
   if (path === undefined) return;
   let problem = "";
+  let read: Uint8Array[] = [];
+  const hasChanged = changeDetector(path);
   while (await elapsed(lookMs, signal)) {
     try {
-      const read = await bounded(signal, LOOK_MS, () => readKeys(path));
+      const look = async () => await hasChanged() || problem !== "" ? await readKeys(path) : read;
+      read = await bounded(signal, LOOK_MS, look);
+      // Also without a change: a former key goes when no server needs it.
       if (keys.replace(read)) {
         const { accepted, waiting } = keys.view;
         record([info({ kind: "key-changed", accepted, waiting })]);

@@ -5,10 +5,10 @@
  * @module
  */
 import { mayBeActive } from "../../cluster/groups/status.ts";
+import { whereIs } from "../../explain/where.ts";
 import { resetAfter } from "../../sentences/problems/away.ts";
 import { clause } from "../../sentences/why.ts";
 import type { ToldGroup, ToldView } from "../../sentences/view.ts";
-import { whereIs } from "../../explain/explanation.ts";
 import { list } from "../../sentences/words.ts";
 
 /** The requested operation. */

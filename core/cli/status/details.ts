@@ -11,9 +11,9 @@ import type { TieBreakerState } from "../../agent/votes/tie_breakers.ts";
 import type { FenceState } from "../../agent/power/fence_runner.ts";
 import type { WitnessState } from "../../agent/votes/witness_runner.ts";
 import { numbered } from "../../cluster/numbers.ts";
+import { whereIs } from "../../explain/where.ts";
 import type { ToldGroup, ToldView } from "../../sentences/view.ts";
 import type { Status } from "../agent_client.ts";
-import { whereIs } from "../../explain/explanation.ts";
 import { renderDropIns } from "../drop_in_text.ts";
 import { folded, type Style } from "../style.ts";
 

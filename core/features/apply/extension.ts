@@ -52,6 +52,7 @@ export async function extend(host: ExtensionHost): Promise<Extension> {
     api: { apply: (request) => files.apply(request) },
     handlers: files.handlers,
     start: () => files.start(),
+    stepped: () => files.look(),
     view: () => ({ file: files.view }),
     news: () => files.news,
     receive: (heartbeat) => files.receive(heartbeat),

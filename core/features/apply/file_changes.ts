@@ -73,10 +73,14 @@ export class FileChanges {
     return changes;
   }
 
-  /** Tells the engine which files there are, and begins to look for new ones. */
+  /** Tells the engine which files there are. */
   start(): void {
     this.applying.tell();
-    this.applying.start();
+  }
+
+  /** Looks for a new file. Each step of the engine may have brought news of one. */
+  look(): void {
+    this.applying.look();
   }
 
   /** Returns what the heartbeats say about the file. */

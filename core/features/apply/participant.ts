@@ -11,7 +11,7 @@
 import { type Ask, type Handler, handler } from "../../agent/channel/question.ts";
 import type { Rejected } from "../../agent/extension.ts";
 import type { FileView, PeerFile } from "../../agent/reports.ts";
-import { every } from "../../base/callbacks.ts";
+import { later } from "../../base/callbacks.ts";
 import { atMost, elapsed } from "../../base/deadline.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import type { Event } from "../../cluster/events.ts";
@@ -93,7 +93,9 @@ export class Applying {
   readonly #taking: TakeUp;
   #renewing: Promise<void> = Promise.resolve();
   #looking: Promise<void> = Promise.resolve();
-  #timer: ReturnType<typeof setInterval> | undefined;
+  #isLooking = false;
+  #lookedMs = -Infinity;
+  #timer: ReturnType<typeof setTimeout> | undefined;
   readonly #closed = new AbortController();
 
   private constructor(readonly host: ApplyingHost, readonly store: ConfigStore, applied: Applied) {
@@ -132,17 +134,27 @@ export class Applying {
     return applying;
   }
 
-  start(): void {
-    let busy = false;
-    this.#timer = every("the look at the files", LOOK_MS, () => {
-      if (busy) return;
-      busy = true;
-      this.#looking = this.#look().finally(() => busy = false);
+  /** Looks at the files if it is time. Only while a change is under way a timer does so too. */
+  look(): void {
+    if (this.#isLooking || this.#closed.signal.aborted || performance.now() < this.#lookedMs + LOOK_MS / 2) return;
+    clearTimeout(this.#timer);
+    this.#isLooking = true;
+    this.#lookedMs = performance.now();
+    this.#looking = Promise.resolve().then(() => this.#look()).finally(() => {
+      this.#isLooking = false;
+      if (this.#isAtRest || this.#closed.signal.aborted) return;
+      this.#timer = later("the look at the files", LOOK_MS, () => this.look());
     });
   }
 
+  get #isAtRest(): boolean {
+    const { generation } = this.#applied;
+    return this.#rejected === null && this.#diskDigest === this.host.running().digest &&
+      Math.max(this.board.generation, this.host.edition()?.generation ?? 0) <= generation;
+  }
+
   async close(): Promise<void> {
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
     this.#closed.abort(new DOMException("the agent stops", "AbortError"));
     await this.#looking;
   }

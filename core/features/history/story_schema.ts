@@ -1,6 +1,5 @@
 import * as z from "zod/mini";
-import { PROBLEM } from "../../http/schemas/status.ts";
-import { facts, FAILURE, ms, REASON, text } from "../../http/schemas/reason.ts";
+import { facts, FAILURE, ms, PROBLEM, REASON, text } from "../../http/schemas/reason.ts";
 
 const at = (description: string) => ms(`${description}, since 1970 by the clock of \`reference\``);
 const epoch = z.number().check(z.describe("the number of the claim by which it had the group"));

@@ -3,8 +3,7 @@ import { problemsOf, verdictOf } from "../../problems/problems.ts";
 import { tellProblem } from "../../sentences/problems/tell.ts";
 import { metrics, METRICS_TYPE } from "../metrics.ts";
 import { eventStream, json, reply, route } from "../route.ts";
-import { PROBLEM } from "../schemas/status.ts";
-import { text } from "../schemas/reason.ts";
+import { PROBLEM, text } from "../schemas/reason.ts";
 
 const statusSchema = async () => (await import("../schemas/status.ts")).STATUS;
 

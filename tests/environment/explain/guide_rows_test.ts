@@ -1,8 +1,8 @@
 /** Chapter 7 of the guide: each symptom is provoked, and read where an operator would read it. */
 import assert from "node:assert/strict";
-import { failuresIn } from "../../../core/explain/explanation.ts";
 import { meaningOf } from "../../../core/explain/codes.ts";
 import { GUIDE_ROWS } from "../../../core/explain/entry.ts";
+import { failuresIn } from "../../../core/explain/facts.ts";
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
 import { az, eip, type GuideBench, type GuideSetting, onGuide, vip } from "./guide_bench.ts";
 

@@ -269,7 +269,7 @@ function addTypes(types: DeclaredTypes): void {
 const declared = DeclaredTypes.read(root, [
   CONTRACT,
   ...Object.values(SHARED),
-  ...TYPED.map(([, file]) => file).filter(has),
+  ...TYPED.map(([, file]) => file).filter(has).map((file) => at(file).href),
 ]);
 const folder = await Deno.makeTempDir();
 try {

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { saidOf, shownSaid } from "../../../core/agent/fault_text.ts";
 import { reasonSchema } from "../../../core/agent/schemas.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import { failuresIn } from "../../../core/explain/explanation.ts";
+import { failuresIn } from "../../../core/explain/facts.ts";
 import { faultVerdict, unknownVerdict } from "../../../core/plugin/verdict.ts";
 import { findingOfThrown, findingOfVerdict } from "../../../core/plugin/finding.ts";
 

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { localClock } from "../../../core/base/local_time.ts";
 import type { AgentView } from "../../../core/agent/agent.ts";
 import { causesOf, meaningOf } from "../../../core/explain/codes.ts";
-import { type Explanation, failuresIn } from "../../../core/explain/explanation.ts";
+import type { Explanation } from "../../../core/explain/explanation.ts";
+import { failuresIn } from "../../../core/explain/facts.ts";
 import { explainName, knownNames } from "../../../core/explain/subject.ts";
 
 const at = "2026-01-01T00:00:00.000Z";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { localClock } from "../../../core/base/local_time.ts";
 import type { GroupView } from "../../../core/cluster/view.ts";
-import { whereIs } from "../../../core/explain/explanation.ts";
+import { whereIs } from "../../../core/explain/where.ts";
 
 const NOW = Date.parse("2026-01-01T14:15:05.000Z");
 

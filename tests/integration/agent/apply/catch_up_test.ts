@@ -12,7 +12,7 @@ Deno.test("a server that hears of a newer file fetches it, and says so in its jo
     assert.equal(await Deno.readTextFile(three!.path), fileWith(1));
     three!.away = false;
     three!.applying.board.receive("server1", one!.applying.news);
-    three!.applying.start();
+    three!.applying.look();
     try {
       await eventually("the newer file", () => three!.journal.length > 0);
     } finally {
@@ -29,7 +29,7 @@ Deno.test("a newer file that can't be fetched is in the journal with the reason,
     await one!.coordinator.apply(request, AbortSignal.timeout(20_000));
     await Deno.writeTextFile(one!.path, fileWith(3));
     three!.applying.board.receive("server1", one!.applying.news);
-    three!.applying.start();
+    three!.applying.look();
     try {
       await eventually("the complaint", () => three!.journal.length > 0);
     } finally {
@@ -49,7 +49,7 @@ Deno.test("the end of an agent waits for the file that is being fetched, so that
       return answer.promise;
     };
     board.receive("server2", { ...news, generation: 9 });
-    one!.applying.start();
+    one!.applying.look();
     await asked.promise;
     let closed = false;
     const closing = one!.applying.close().then(() => closed = true);

@@ -63,7 +63,7 @@ async function rejecting(
       move: () => undefined,
       restart: () => {},
     });
-    applying.start();
+    applying.look();
     try {
       const heard = () => silent !== undefined && void statuses.set(silent, "online");
       await work({ applying, asked, notes, heard, beforePath: store.beforePath });

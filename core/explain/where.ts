@@ -1,0 +1,17 @@
+import { localClock } from "../base/local_time.ts";
+import type { GroupView } from "../cluster/view.ts";
+
+/**
+ * Returns where a group is, as the asked server knows it. In a minority the server can't know this, and says what it
+ * last heard. `nowMs`: wall clock time of the view.
+ */
+export function whereIs(group: GroupView, nowMs: number): string {
+  const { carrier, known, lastKnown, voteRecord } = group;
+  if (carrier !== null) return `on ${carrier}`;
+  if (known) return "nowhere";
+  if (lastKnown !== null) {
+    return `not known here; last known: ${lastKnown.server} until ${localClock(nowMs - lastKnown.agoMs)}`;
+  }
+  const { holder, won, released } = voteRecord;
+  return holder !== null && won && !released ? `not known here; ${holder} had it last` : "not known here";
+}
