@@ -68,5 +68,3 @@ export function todoOf(failures: readonly Failed[], reasons: readonly JournalLin
   const said = bad && reasonOf(bad.code)?.todo;
   return [...new Set(said === undefined || failures.length > 0 ? todo : [...todo, said])];
 }
-
-// Finds facts in a reason at any depth, because reasons nest.

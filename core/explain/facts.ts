@@ -4,14 +4,14 @@
  * @module
  */
 import type { JournalLine } from "../agent/journal.ts";
-import { given } from "../base/given.ts";
+import { defined } from "../base/defined.ts";
 import type { Failed } from "./entry.ts";
 
 /** Returns the failures with a number in a reason, in their order. */
 export function failuresIn(reason: unknown): Failed[] {
   if (typeof reason !== "object" || reason === null) return [];
   const { code, symptom, message } = reason as Partial<Failed>;
-  if (typeof code === "number" && typeof message === "string") return [{ code, ...given({ symptom }), message }];
+  if (typeof code === "number" && typeof message === "string") return [{ code, ...defined({ symptom }), message }];
   return Object.values(reason).flatMap(failuresIn);
 }
 
