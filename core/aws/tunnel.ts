@@ -1,6 +1,6 @@
 /**
  * Connections to AWS: direct, or through an HTTP proxy that connects to the endpoint (CONNECT) and sees only its host
- * and port. Requests get their connections once they are up (`lease.ts`).
+ * and port. Requests get their connections once they are up (`lease.ts`), which no proxy agent of a library allows.
  *
  * @module
  */

@@ -3,6 +3,9 @@
  * each step of a request. When all places are taken, a new connection replaces the oldest idle one, so that idle
  * connections keep nobody out.
  *
+ * The endpoint and the channel need this because they share the thread that renews leases. `Deno.serve` has none of
+ * these limits, and `node:http` reads all that has arrived at once, so 20 connections can block it for seconds.
+ *
  * @module
  */
 import { setImmediate } from "node:timers";

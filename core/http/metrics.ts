@@ -10,7 +10,7 @@ import { SEVERITIES } from "../problems/problem.ts";
 import { problemsOf } from "../problems/problems.ts";
 import { serves } from "../problems/troubles.ts";
 
-// The text format of Prometheus.
+// The text format of Prometheus. A library would keep a registry between requests; this page is made from one view.
 
 /** The content type of a page in this format. */
 export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";

@@ -3,13 +3,14 @@
  * what CC names). A group is a file in the folder of its carrier.
  */
 import assert from "node:assert/strict";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Lateness } from "../../sandbox/demo/lateness.ts";
+import type { Machine } from "../../sandbox/demo/machine.ts";
+import { Cluster } from "../kit/cluster.ts";
+import { loopback } from "../kit/loopback.ts";
 import { freePorts } from "../unit/agent/helpers.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 
-const MAIN = fileURLToPath(new URL("../../main.ts", import.meta.url));
 const SOURCE = fileURLToPath(new URL("./slow_sync.c", import.meta.url));
 /** Between two looks at who carries, in milliseconds. */
 const LOOK_MS = 20;
@@ -30,13 +31,14 @@ export interface Seen {
 
 /** Some servers, each with an agent and a disk. */
 export class SlowCluster {
-  readonly #agents: Deno.ChildProcess[] = [];
-  /** The port of each agent's status. */
-  #ports: number[] = [];
   /** Looks that found it on two servers. */
   overlaps = 0;
 
-  private constructor(private readonly folder: string, readonly servers: readonly string[]) {}
+  private constructor(
+    private readonly kit: Cluster<Machine>,
+    readonly servers: readonly string[],
+    private readonly folder = kit.folder,
+  ) {}
 
   /** Starts them and waits until one carries. `tieBreaker`: the port of a tie-breaker that answers. */
   static async start(
@@ -44,9 +46,8 @@ export class SlowCluster {
     timing: "fast" | "standard",
     tieBreaker?: number,
   ): Promise<SlowCluster> {
-    const folder = await Deno.makeTempDir({ prefix: "baton-slow-" });
     const servers = Array.from({ length: count }, (_, index) => `server${index + 1}`);
-    const cluster = new SlowCluster(folder, servers);
+    const cluster = new SlowCluster(await Cluster.on(loopback), servers);
     try {
       await cluster.#compile();
       await cluster.#spawnAll(timing, tieBreaker);
@@ -72,7 +73,7 @@ export class SlowCluster {
 
   /** SIGSTOP, and SIGCONT after `ms`. */
   async pause(server: string, ms: number): Promise<void> {
-    const { pid } = this.#agents[this.servers.indexOf(server)]!;
+    const pid = this.kit.host(server).pid!;
     Deno.kill(pid, "SIGSTOP");
     await new Promise((resolve) => setTimeout(resolve, ms));
     Deno.kill(pid, "SIGCONT");
@@ -96,7 +97,7 @@ export class SlowCluster {
     const [from] = this.carriers();
     const seen = { movedAfterMs: null as number | null, carrier: null as string | null };
     const lateness = new Lateness();
-    const pids = this.#agents.map(({ pid }) => pid);
+    const pids = this.kit.hosts.flatMap(({ pids }) => pids);
     // The time that they have waited before does not count.
     lateness.look(pids);
     const beforeMs = lateness.totalMs;
@@ -122,8 +123,7 @@ export class SlowCluster {
    * histogram) since its start, and how often it was due.
    */
   async lateTurns(server: string, ms: number): Promise<{ late: number; all: number }> {
-    const port = this.#ports[this.servers.indexOf(server)];
-    const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+    const text = await (await fetch(`${this.kit.host(server).statusUrl}/metrics`)).text();
     const counted = (line: string) => Number(text.split("\n").find((each) => each.startsWith(line))!.split(" ").at(-1));
     const all = counted("baton_loop_lateness_seconds_count");
     return { late: all - counted(`baton_loop_lateness_seconds_bucket{le="${ms / 1_000}"}`), all };
@@ -138,16 +138,8 @@ export class SlowCluster {
     return texts.flat().join("\n");
   }
 
-  async close(): Promise<void> {
-    for (const agent of this.#agents) {
-      try {
-        agent.kill("SIGKILL");
-      } catch {
-        // It has ended.
-      }
-      await agent.status;
-    }
-    await removeFolder(this.folder);
+  close(): Promise<void> {
+    return this.kit.close();
   }
 
   async #compile(): Promise<void> {
@@ -159,43 +151,16 @@ export class SlowCluster {
 
   async #spawnAll(timing: string, tieBreaker: number | undefined): Promise<void> {
     const ports = freePorts(this.servers.length);
-    const listeners = this.servers.map(() => Deno.listen({ hostname: "127.0.0.1", port: 0 }));
-    const status = listeners.map(({ addr }) => addr.port);
-    for (const listener of listeners) listener.close();
-    this.#ports = status;
-    await Deno.writeTextFile(join(this.folder, "baton.key"), "0123456789abcdef".repeat(4), { mode: 0o600 });
-    for (const [index, server] of this.servers.entries()) {
+    for (const server of this.servers) {
       const home = join(this.folder, server);
-      for (const part of ["nics/eth0/addresses", "reach", "services"]) {
-        await Deno.mkdir(join(home, "machine", part), { recursive: true });
-      }
-      await Deno.writeTextFile(join(home, "machine/nics/eth0/mac"), "02:00:00:00:00:01");
-      await Deno.writeTextFile(join(home, "machine/hostname"), server);
-      await Deno.writeTextFile(
-        join(home, "cluster.yaml"),
-        `status: 127.0.0.1:${status[index]}\n${this.#file(home, timing, ports, tieBreaker)}`,
-      );
-      this.#agents.push(
-        new Deno.Command(Deno.execPath(), {
-          args: ["run", "-A", "--no-check", "-q", MAIN, "run", "-c", join(home, "cluster.yaml"), "--server", server],
-          env: {
-            BATON_SANDBOX: join(home, "machine"),
-            LD_PRELOAD: join(this.folder, "slow_sync.so"),
-            SLOW_SYNC: join(home, "sync-ms"),
-            NO_COLOR: "1",
-          },
-          stdin: "null",
-          stdout: "null",
-          stderr: "null",
-        }).spawn(),
-      );
+      const env = { LD_PRELOAD: join(this.folder, "slow_sync.so"), SLOW_SYNC: join(home, "sync-ms") };
+      (await this.kit.add(server, this.#file(home, timing, ports, tieBreaker), { env })).start();
     }
   }
 
   #file(home: string, timing: string, ports: readonly number[], tieBreaker: number | undefined): string {
     const shell = (line: string) => JSON.stringify(["sh", "-c", line, home]);
     return `cluster: slow
-key: ${join(dirname(home), "baton.key")}
 state: state
 timing: ${timing}
 emergencyStop: stop-service

@@ -3,8 +3,9 @@ import { join } from "node:path";
 import { Machine } from "../../sandbox/demo/machine.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
 import { type Sandbox, startSandbox, type Topology, vipTopology } from "../../sandbox/mod.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { SHORTEST } from "../../sandbox/demo/times.ts";
+import { Cluster } from "../kit/cluster.ts";
+import { loopback } from "../kit/loopback.ts";
 import { until as waitUntil } from "./waiting.ts";
 
 /** Nothing here takes that long; what does has failed. In milliseconds. */
@@ -56,27 +57,15 @@ export class ApplyCluster {
     private readonly ports: readonly number[],
   ) {}
 
-  static async make(folder: string, servers: 2 | 3): Promise<ApplyCluster> {
+  static async make(kit: Cluster<Machine>, servers: 2 | 3): Promise<ApplyCluster> {
     const topology = vipTopology({ servers: servers === 2 ? [NAMES[0], NAMES[1]] : [...NAMES] });
     const sandbox = await startSandbox(topology);
     const ports = [...NAMES, "server4"].map(() => freePort());
-    const key = crypto.getRandomValues(new Uint8Array(32)).toHex();
-    const machines = await Promise.all(topology.servers.map(async ({ name, mac }) => {
-      const statusPort = freePort();
-      const machine = await Machine.make({
-        name,
-        folder: join(folder, name),
-        mac,
-        reachable: TIE_BREAKERS,
-        statusPort,
-        env: sandbox.env(name),
-        runOptions: ["--status", `127.0.0.1:${statusPort}`],
-      });
-      await Deno.writeTextFile(join(machine.folder, "baton.key"), key, { mode: 0o600 });
-      return machine;
-    }));
-    const cluster = new ApplyCluster(folder, topology, sandbox, machines, ports);
-    for (const machine of machines) await cluster.write(machine, cluster.file());
+    for (const { name, mac } of topology.servers) {
+      await kit.add(name, "", { mac, reachable: TIE_BREAKERS, env: sandbox.env(name) });
+    }
+    const cluster = new ApplyCluster(kit.folder, topology, sandbox, kit.hosts, ports);
+    for (const machine of kit.hosts) await cluster.write(machine, cluster.file());
     return cluster;
   }
 
@@ -204,18 +193,7 @@ ${groups}monitors:
 
 /** A cluster in a folder of its own, gone afterwards. */
 export async function withCluster(work: (cluster: ApplyCluster) => Promise<void>, servers: 2 | 3 = 3): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const cluster = await ApplyCluster.make(folder, servers);
-  try {
-    await work(cluster);
-  } catch (error) {
-    for (const { name, folder } of cluster.machines) {
-      const log = await Deno.readTextFile(join(folder, "agent.log")).catch(() => "");
-      console.error(`--- ${name}\n${log.split("\n").slice(-25).join("\n")}`);
-    }
-    throw error;
-  } finally {
-    await cluster.close();
-    await removeFolder(folder);
-  }
+  const kit = await Cluster.on(loopback);
+  const cluster = await ApplyCluster.make(kit, servers);
+  await kit.run(() => work(cluster), () => cluster.close());
 }

@@ -1,19 +1,8 @@
 /** Everyday changes, on real agents. A client asks the service all the time, and loses no request. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import {
-  allRun,
-  answers,
-  apply,
-  command,
-  failsOver,
-  fileOf,
-  freeAddress,
-  logOf,
-  newKey,
-  seenBy,
-  withFleet,
-} from "./fleet.ts";
+import { newKey } from "../kit/cluster.ts";
+import { allRun, answers, apply, command, failsOver, fileOf, freeAddress, logOf, seenBy, withFleet } from "./fleet.ts";
 import { allReady, answerOf, until } from "./waiting.ts";
 
 const statusText = async (machine) => (await machine.baton("status", "--url", machine.statusUrl)).text;

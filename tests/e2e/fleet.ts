@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Machine } from "../../sandbox/demo/machine.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { type Sandbox, startSandbox, vipTopology } from "../../sandbox/mod.ts";
+import { Cluster } from "../kit/cluster.ts";
+import { loopback } from "../kit/loopback.ts";
 import type { Seen } from "./apply_cluster.ts";
 import { request } from "./counted_requests.ts";
 import { allReady, carriesFirst, until } from "./waiting.ts";
@@ -41,33 +42,20 @@ ${more}`;
 }
 
 export class Fleet {
-  readonly machines: Machine[] = [];
-  readonly key = newKey();
   readonly #clients: (() => Promise<unknown>)[] = [];
 
-  constructor(readonly folder: string, readonly sandbox: Sandbox) {}
+  constructor(private readonly kit: Cluster<Machine>, readonly sandbox: Sandbox) {}
 
   /** Makes a new machine for a server. Its agent does not run yet. */
-  async add(name: string, text: string, { key = this.key, ip = "" } = {}): Promise<Machine> {
-    const statusPort = freePort();
-    const machine = await Machine.make({
-      name,
-      folder: join(this.folder, `${name}-${this.machines.length}`),
-      mac: `02:00:00:00:00:0${this.machines.length}`,
-      reachable: [],
-      statusPort,
-      env: this.sandbox.env(name),
-      runOptions: ["--status", `127.0.0.1:${statusPort}`],
-    });
-    await Deno.writeTextFile(join(machine.folder, "baton.key"), key, { mode: 0o600 });
-    await Deno.writeTextFile(join(machine.folder, "cluster.yaml"), text);
+  async add(name: string, text: string, { key = this.kit.key, ip = "" } = {}): Promise<Machine> {
+    const mac = `02:00:00:00:00:0${this.kit.hosts.length}`;
+    const machine = await this.kit.add(name, text, { key, mac, env: this.sandbox.env(name) });
     if (ip) await Deno.writeTextFile(join(machine.folder, "machine", "nics", "eth0", "addresses", ip), "");
-    this.machines.push(machine);
     return machine;
   }
 
   /** Starts a cluster. Resolves when its first server answers clients and the others are ready. */
-  async start(servers: Servers, text = fileOf(servers), key = this.key): Promise<Machine[]> {
+  async start(servers: Servers, text = fileOf(servers), key = this.kit.key): Promise<Machine[]> {
     const machines: Machine[] = [];
     for (const [name, address] of Object.entries(servers)) {
       machines.push(await this.add(name, text, { key, ip: address.split(":")[0] }));
@@ -100,13 +88,9 @@ export class Fleet {
 
   async close(): Promise<void> {
     await Promise.all(this.#clients.map((end) => end()));
-    await Promise.all(this.machines.map((machine) => machine.stop()));
+    await Promise.all(this.kit.hosts.map((machine) => machine.stop()));
     await this.sandbox.close();
   }
-}
-
-export function newKey(): string {
-  return crypto.getRandomValues(new Uint8Array(32)).toHex();
 }
 
 export async function answers({ folder }: Machine): Promise<boolean> {
@@ -150,17 +134,7 @@ export async function failsOver(carrier: Machine, heir: Machine): Promise<void> 
 }
 
 export async function withFleet(work: (fleet: Fleet) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const fleet = new Fleet(folder, await startSandbox(vipTopology({ servers: NAMES }), { buckets: [BUCKET] }));
-  try {
-    await work(fleet);
-  } catch (error) {
-    for (const machine of fleet.machines) {
-      console.error(`--- ${machine.folder}\n${(await logOf(machine)).split("\n").slice(-25).join("\n")}`);
-    }
-    throw error;
-  } finally {
-    await fleet.close();
-    await removeFolder(folder);
-  }
+  const kit = await Cluster.on(loopback);
+  const fleet = new Fleet(kit, await startSandbox(vipTopology({ servers: NAMES }), { buckets: [BUCKET] }));
+  await kit.run(() => work(fleet), () => fleet.close());
 }

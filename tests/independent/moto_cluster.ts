@@ -5,9 +5,10 @@
  * @module
  */
 import { EC2Client } from "@aws-sdk/client-ec2";
-import { join } from "node:path";
 import { Machine } from "../../sandbox/demo/machine.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
+import { Cluster } from "../kit/cluster.ts";
+import { loopback } from "../kit/loopback.ts";
 import { type Moto, REGION } from "./moto.ts";
 import { buildNetwork, type Network } from "./network.ts";
 
@@ -24,7 +25,12 @@ export class MotoCluster implements AsyncDisposable {
   looks = 0;
   readonly #timer: ReturnType<typeof setInterval>;
 
-  private constructor(readonly net: Network, readonly machines: readonly [Machine, Machine], readonly folder: string) {
+  private constructor(
+    readonly net: Network,
+    private readonly kit: Cluster<Machine>,
+    readonly machines = kit.hosts,
+    readonly folder = kit.folder,
+  ) {
     this.#timer = setInterval(() => {
       this.looks += 1;
       if (this.carriers().length > 1) this.overlaps += 1;
@@ -39,25 +45,16 @@ export class MotoCluster implements AsyncDisposable {
       credentials: { accessKeyId: moto.env.AWS_ACCESS_KEY_ID!, secretAccessKey: moto.env.AWS_SECRET_ACCESS_KEY! },
     });
     const net = await buildNetwork(client, `${VIP}/32`).finally(() => client.destroy());
-    const folder = await Deno.makeTempDir({ prefix: "baton-moto-" });
-    await Deno.writeTextFile(join(folder, "baton.key"), crypto.getRandomValues(new Uint8Array(32)).toHex(), {
-      mode: 0o600,
-    });
+    const kit = await Cluster.on(loopback);
     const ports = [freePort(), freePort()];
-    const make = async (index: 0 | 1) => {
-      const name = `server${index + 1}`;
-      const machine = await Machine.make({
-        name,
-        folder: join(folder, name),
-        mac: net.servers[index].mac,
+    for (const [index, { mac }] of net.servers.slice(0, 2).entries()) {
+      await kit.add(`server${index + 1}`, (machine) => clusterFile(kind, net, machine, ports), {
+        mac,
         reachable: [NAT],
-        statusPort: freePort(),
         env: moto.env,
       });
-      await Deno.writeTextFile(join(machine.folder, "cluster.yaml"), clusterFile(kind, net, machine, ports));
-      return machine;
-    };
-    return new MotoCluster(net, [await make(0), await make(1)], folder);
+    }
+    return new MotoCluster(net, kit);
   }
 
   /** Servers with anything of the group on them. */
@@ -67,19 +64,15 @@ export class MotoCluster implements AsyncDisposable {
   }
 
   /** The latest log lines of the agents. */
-  async logs(): Promise<string> {
-    const texts = await Promise.all(this.machines.map(async ({ name, folder }) => {
-      const text = await Deno.readTextFile(join(folder, "agent.log")).catch(() => "");
-      return `--- ${name}\n${text.split("\n").slice(-25).join("\n")}`;
-    }));
-    return texts.join("\n");
+  logs(): Promise<string> {
+    return this.kit.logs();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.#timer);
     await Promise.all(this.machines.map((machine) => machine.stop()));
     for (const machine of this.machines) machine.endApp();
-    await Deno.remove(this.folder, { recursive: true });
+    await this.kit.close();
   }
 }
 
@@ -95,7 +88,6 @@ function clusterFile(kind: "vip" | "eip", net: Network, machine: Machine, ports:
     monitor: { interval: "2s", timeout: "2s" },
   };
   return `cluster: moto-${kind}
-key: ../baton.key
 state: state
 status: ${new URL(machine.statusUrl).host}
 timing: fast

@@ -5,6 +5,7 @@
  */
 import { join } from "node:path";
 import { type Sandbox, startSandbox, type Topology } from "../../sandbox/mod.ts";
+import { Cluster } from "../kit/cluster.ts";
 import { AgentApi } from "./agent_api.ts";
 import { Client } from "./client.ts";
 import { clusterFile, GROUP, VIP } from "./cluster_file.ts";
@@ -58,16 +59,18 @@ export class LabCluster {
     const topology = topologyOf(kind);
     const sandbox = await startSandbox(topology, { host: AWS.ip });
     sandbox.faults.add({ kind: "latency", ms: EC2_LATENCY_MS });
-    const key = crypto.getRandomValues(new Uint8Array(32)).toHex();
-    await Deno.writeTextFile(join(folder, "baton.key"), key, { mode: 0o600 });
     const api = await AgentApi.make(folder, topology.servers);
-    const servers: LabServer[] = [];
-    for (const { name, privateIp } of topology.servers) {
-      const parts = { name, ip: privateIp, folder: join(folder, name), env: sandbox.env(name), api };
-      const yaml = clusterFile(kind, topology, name, parts.folder);
-      servers.push(await LabServer.make(executable === undefined ? parts : { ...parts, executable }, network, yaml));
+    const kit = new Cluster(folder, (name, folder) => {
+      const ip = topology.servers.find((server) => server.name === name)!.privateIp;
+      return LabServer.make(
+        { name, ip, folder, env: sandbox.env(name), api, ...executable && { executable } },
+        network,
+      );
+    });
+    for (const { name } of topology.servers) {
+      await kit.add(name, ({ folder }) => clusterFile(kind, topology, name, folder));
     }
-    return new LabCluster(kind, network, topology, sandbox, servers, folder);
+    return new LabCluster(kind, network, topology, sandbox, kit.hosts, folder);
   }
 
   server(name: string): LabServer {

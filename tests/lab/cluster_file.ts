@@ -21,7 +21,6 @@ export function clusterFile(kind: Kind, topology: Topology, me: string, folder: 
   const [first, ...others] = topology.servers;
   const enis = others.map(({ name, eniId }) => `${name}: { eni: ${eniId} }`).join(", ");
   return `cluster: lab
-key: ${join(folder, "..", "baton.key")}
 state: ${join(folder, "state")}
 https: { listen: "${own.privateIp}:${API_PORT}", certificate: ${folder}/../server.pem, key: ${folder}/../server.key }
 timing: fast

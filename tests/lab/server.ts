@@ -63,15 +63,18 @@ export class LabServer {
     this.ip = parts.ip;
   }
 
-  static async make(parts: ServerParts, network: Network, yaml: string): Promise<LabServer> {
+  static async make(parts: ServerParts, network: Network): Promise<LabServer> {
     const { folder } = parts;
     await Deno.mkdir(join(folder, "bin"), { recursive: true });
-    await Deno.writeTextFile(join(folder, "cluster.yaml"), yaml);
     for (const program of POWER_PROGRAMS) {
       const text = `#!/bin/sh\necho "${program} $*" >>${folder}/power\n`;
       await Deno.writeTextFile(join(folder, "bin", program), text, { mode: 0o755 });
     }
     return new LabServer(parts, network);
+  }
+
+  get folder(): string {
+    return this.parts.folder;
   }
 
   /** The process id of its agent. */

@@ -1,0 +1,25 @@
+/**
+ * `deno task generate`: renews the files that are made from the source, and committed.
+ *
+ * @module
+ */
+import { fileURLToPath } from "node:url";
+import { BuildError } from "./build_error.ts";
+import { lastWords, run } from "./program.ts";
+
+const ROOT = fileURLToPath(new URL("..", import.meta.url));
+const STEP_MS = 5 * 60_000;
+
+async function deno(args: string[], env: Record<string, string> = {}): Promise<string> {
+  const ran = await run(Deno.execPath(), args, { cwd: ROOT, env, timeoutMs: STEP_MS });
+  if (ran.status !== 0) throw new BuildError(`deno ${args.join(" ")} has failed:\n${lastWords(ran)}`);
+  return ran.stdout;
+}
+
+await deno(["run", "-A", "packaging/console.ts"]);
+await deno(["run", "-A", "packaging/plugin_types.ts"]);
+await Deno.writeTextFile(`${ROOT}/docs/openapi.json`, await deno(["run", "-A", "main.ts", "schema", "--api"]));
+await Deno.writeTextFile(`${ROOT}/examples/cluster.schema.json`, await deno(["run", "-A", "main.ts", "schema"]));
+// The tests that compare the reference pages also write them.
+await deno(["test", "-A", "--no-check", "tests/unit/plugins/types_doc_test.ts"], { BATON_WRITE_TYPES: "1" });
+await deno(["fmt", "--quiet"]);

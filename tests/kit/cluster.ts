@@ -1,0 +1,85 @@
+/**
+ * Starts a cluster of whole agents for a test or a lab. The ground says what a server is: a folder on loopback
+ * (`loopback.ts`), or a network namespace (`tests/lab/server.ts`).
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+
+/** A server with an agent. */
+export interface Host {
+  name: string;
+  /** The folder with `cluster.yaml`, `baton.key` and `agent.log`. */
+  folder: string;
+  start(): void;
+  kill(): Promise<void>;
+}
+
+/** Makes a server in a new folder. `more` is what is special about this one. */
+export type Ground<One extends Host, More = object> = (name: string, folder: string, more?: More) => Promise<One>;
+
+/** Returns a new key of a cluster. */
+export function newKey(): string {
+  return crypto.getRandomValues(new Uint8Array(32)).toHex();
+}
+
+/** The servers of one test. */
+export class Cluster<One extends Host, More = object> {
+  readonly hosts: One[] = [];
+  readonly key = newKey();
+
+  constructor(readonly folder: string, private readonly ground: Ground<One, More>) {}
+
+  /** Makes a cluster without servers in a new folder. */
+  static async on<One extends Host, More>(ground: Ground<One, More>): Promise<Cluster<One, More>> {
+    return new Cluster(await Deno.makeTempDir({ prefix: "baton-test-" }), ground);
+  }
+
+  /** Adds a server with its files. Its agent does not run yet. A second one with a name is a new machine. */
+  async add(name: string, file: string | ((host: One) => string), more?: More & { key?: string }): Promise<One> {
+    const folder = join(
+      this.folder,
+      this.hosts.some((one) => one.name === name) ? `${name}-${this.hosts.length}` : name,
+    );
+    await Deno.mkdir(folder, { recursive: true });
+    const host = await this.ground(name, folder, more);
+    this.hosts.push(host);
+    await Deno.writeTextFile(join(folder, "baton.key"), more?.key ?? this.key, { mode: 0o600 });
+    await Deno.writeTextFile(join(folder, "cluster.yaml"), typeof file === "string" ? file : file(host));
+    return host;
+  }
+
+  /** Returns the latest machine of a server. */
+  host(name: string): One {
+    return this.hosts.findLast((one) => one.name === name)!;
+  }
+
+  /** Returns the last lines of all agents, for a failure. */
+  async logs(lines = 25): Promise<string> {
+    const texts = await Promise.all(this.hosts.map(async ({ name, folder }) => {
+      const text = await Deno.readTextFile(join(folder, "agent.log")).catch(() => "no log");
+      return `--- ${name}\n${text.trim().split("\n").slice(-lines).join("\n")}`;
+    }));
+    return texts.join("\n");
+  }
+
+  /** Does the work, and prints the logs if it fails. Then it calls `end`, and closes. */
+  async run(work: () => Promise<void>, end: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      console.error(await this.logs());
+      throw error;
+    } finally {
+      await end();
+      await this.close();
+    }
+  }
+
+  /** Kills the agents that still run, and removes the folder. */
+  async close(): Promise<void> {
+    await Promise.all(this.hosts.map((host) => host.kill()));
+    await removeFolder(this.folder);
+  }
+}
