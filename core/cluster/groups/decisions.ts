@@ -215,7 +215,8 @@ export class Decisions {
     const chosenMs = this.state.chosenMs.get(run.name) ?? this.local.nowMs;
     this.state.chosenMs.delete(run.name);
     const intent = this.intents.of(run.name);
-    if (!intent.run) {
+    // A wish for a group outlives the group, which is then only cleared.
+    if (!intent.run || run.spec.removed) {
       return intent.version === 0 ? { kind: "manual-startup" } : { kind: "stopped", by: intent.by };
     }
     const { me } = this.local;
