@@ -1,7 +1,7 @@
 /**
  * Passes requests of operators to the server to which they belong. Most are known to all servers as soon as one has
  * them. A forced failure of a monitor belongs to the server on which the monitor runs, and an operator may name any
- * server. Some questions of operators are for all servers (`operations.ts`).
+ * server. Some questions of operators are for all servers.
  *
  * @module
  */

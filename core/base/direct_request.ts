@@ -1,8 +1,8 @@
 /**
  * HTTP requests that never use a proxy. `fetch` obeys `HTTP_PROXY`, and so does `node:http` with `NODE_USE_ENV_PROXY`.
  * A proxy would read the token for this server's own agent, would ask the metadata service of its own machine, and
- * could reach a tie-breaker from the other side of a partition. The house test finds requests that go neither through
- * this module nor through `direct_request.ts`.
+ * could reach a tie-breaker from the other side of a partition. The house test finds requests that don't go through
+ * this module.
  *
  * @module
  */
@@ -48,8 +48,8 @@ export function directRequest(
 }
 
 // A plain HTTP request to an address, without a proxy and without `node:net`. Deno 2.7 never frees a socket of
-// `node:net`, and agents ask each other all day. `direct_request.ts` says why a proxy is wrong, and has the requests
-// that need names, TLS or the moment of the connection.
+// `node:net`, and agents ask each other all day. Above are the requests that need names, TLS or the moment of the
+// connection.
 
 /** A request. */
 interface Fetched extends Pick<RequestInit, "method" | "headers" | "body"> {

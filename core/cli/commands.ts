@@ -100,8 +100,12 @@ const OWN: Readonly<Record<TaskName, Task>> = {
 /** All commands, in the order of `baton help`. */
 export const TASKS: readonly Task[] = Object.entries(OWN).map(([name, { title, commands }]) => {
   const brought = FEATURES.flatMap(({ commands = [] }) => commands).filter(({ task }) => task === name);
-  const before = (next?: string) => brought.filter(({ before }) => before === next);
-  return { title, commands: [...commands.flatMap((one) => [...before(one.name), one]), ...before()] };
+  const placed = (one: ListedCommand): ListedCommand[] => [
+    ...brought.filter(({ before }) => before === one.name).flatMap(placed),
+    one,
+  ];
+  const last = brought.filter(({ before }) => ![...commands, ...brought].some(({ name }) => name === before));
+  return { title, commands: [...commands, ...last].flatMap(placed) };
 });
 
 /** All commands without their tasks. */

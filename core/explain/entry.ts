@@ -50,7 +50,7 @@ export interface CodeEntry {
   causes: readonly Cause[];
   /** Commands that help. */
   commands: readonly string[];
-  /** Rows of chapter 7 of the guide, by their id in `entry.ts`. */
+  /** Rows of chapter 7 of the guide, by their id. */
   guide: readonly string[];
 }
 

@@ -88,7 +88,7 @@ function tooLarge(): ReadableStream {
 // Checks that a request was meant for this endpoint. A web page can let its own name point to this machine (DNS
 // rebinding), and so make a browser here read the status, even from behind a firewall. The browser then sends the
 // page's name in `Host`. So the endpoint answers only to names that nobody else can own: addresses, `localhost`, and
-// the names in the file. Only health checks are answered by any name (`exchange.ts`).
+// the names in the file. Only health checks are answered by any name.
 
 /** The longest possible host name, in characters. */
 const MAX_HOST = 255;

@@ -6,8 +6,6 @@
  *   start, or their time is over.
  * - A service that is only slow to start is not recovered.
  *
- * `services.ts` has those that are judged by the verdicts.
- *
  * @module
  */
 import type { Command, EngineVerdict, Event, Output } from "../cluster/events.ts";

@@ -100,7 +100,7 @@ export class NewsReader {
   }
 }
 
-// Decides which servers get only the digest of the news (`news.ts`): those that have just acknowledged a heartbeat with
+// Decides which servers get only the digest of the news: those that have just acknowledged a heartbeat with
 // the same news. All others get it whole. So a server that has restarted, or can't be heard, has everything again after
 // a few heartbeats, and a digest that it can't read is no worse than a packet that is lost.
 //

@@ -1,6 +1,6 @@
 /**
  * Asks the tie-breakers all the time, not only when they are needed, so that a dead one is noticed in advance. Their
- * answers are combined into one, because together they have one vote (`tie_breakers.ts`). The answer of each is in
+ * answers are combined into one, because together they have one vote (the engine has the rule). The answer of each is in
  * the status, and in the journal when it changes.
  *
  * @module

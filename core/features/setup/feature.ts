@@ -20,6 +20,7 @@ export default {
     {
       name: "witness",
       task: "set up",
+      before: "cloudformation",
       summary: "add a witness in an S3 bucket to cluster.yaml",
       load: async () => (await import("./witness_command.ts")).witness,
     },

@@ -1,6 +1,7 @@
 /** The answers that commands get about the history of an agent. */
 import assert from "node:assert/strict";
 import { AgentHistory } from "../../../core/features/history/agent_history.ts";
+import { history as route } from "../../../core/features/history/history_route.ts";
 import { Store } from "../../../core/features/history/store.ts";
 import type { AgentClient } from "../../../core/cli/agent_client.ts";
 import { ALL_RECORDS, askedHistory } from "../../../core/features/history/client.ts";
@@ -27,7 +28,11 @@ async function withHistory(records: readonly HistoryRecord[], work: (client: Age
     view: () => healthy().view,
   });
   try {
-    await work({ history: (wish) => history.read(wish) } as AgentClient);
+    const get = (path: string) => {
+      const query = Object.fromEntries(new URL(path, "http://agent").searchParams);
+      return route.handle({ agent: { history }, query } as never).then(({ body }) => body);
+    };
+    await work({ get } as unknown as AgentClient);
   } finally {
     await history.close();
     await Deno.remove(stateDir, { recursive: true });
