@@ -141,6 +141,7 @@ function metadata(settings: ImdsSettings, region: Region, instance: Instance): M
     const vpc = region.vpcs.find((one) => one.id === eni.vpcId);
     values.set(`${folder}/device-number`, () => String(eni.attachment!.deviceIndex));
     values.set(`${folder}/interface-id`, () => eni.id);
+    if (eni.ipv6Addresses?.length) values.set(`${folder}/ipv6s`, () => eni.ipv6Addresses!.join("\n"));
     values.set(`${folder}/local-ipv4s`, () => eni.privateIps.join("\n"));
     values.set(`${folder}/mac`, () => eni.mac);
     values.set(`${folder}/owner-id`, () => region.accountId);

@@ -289,6 +289,7 @@ export class Agent {
 
   async #begin(): Promise<void> {
     const { config, server, keys } = this.parts;
+    await this.#contexts.discovery.find(config, true);
     await this.#extend();
     const extensions = this.#extensions;
     const inbox = this.#inbox = new Inbox((event) => void this.#driver.handle(event), config.timing.intervalMs / 4);

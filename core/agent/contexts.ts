@@ -18,6 +18,7 @@ import type { FenceContext, PluginContext, PluginLog, PreflightContext } from ".
 import type { PluginMemory, PluginState } from "../plugin/helpers.ts";
 import type { MirrorHome } from "../plugin/mirrored.ts";
 import { memoryState } from "../plugin/state.ts";
+import { Discovery } from "./discovery.ts";
 import { StartOutputs } from "./groups/start_output.ts";
 
 /** The subject of a context. */
@@ -39,6 +40,7 @@ export class Contexts {
   readonly mirrors = new Map<string, MirrorHome>();
   /** The output of the programs of activations. */
   readonly starts = new StartOutputs();
+  readonly discovery: Discovery;
 
   constructor(
     readonly server: string,
@@ -52,6 +54,7 @@ export class Contexts {
     readonly cloudCalls = new CloudCalls(Infinity),
   ) {
     this.#imds = createImds({ endpoint: aws.way?.instead?.imds });
+    this.discovery = new Discovery(server, this.#imds);
     this.#sdk = new Ec2Sdk({
       callTimeoutMs: aws.callTimeoutMs,
       imds: this.#imds,
@@ -68,7 +71,7 @@ export class Contexts {
       sending: group === undefined ? undefined : () => this.cloudCalls.sent(group),
     });
     return createContext({
-      options: { ...subject.options.get(this.server) },
+      options: { ...this.discovery.fill(subject.options, this.server) },
       name,
       server: this.server,
       ...defined({ group, servers: subject.servers }),
@@ -107,7 +110,7 @@ export class Contexts {
       ...this.of(subject, signal),
       ec2: () => this.#ec2({ leaseRemainingMs: () => 0 }),
       leaseRemainingMs: () => 0,
-      everywhere: subject.options,
+      everywhere: new Map([...subject.options.keys()].map((one) => [one, this.discovery.fill(subject.options, one)])),
       ...defined({ below: subject.below, above: subject.above }),
       thorough,
       inspect: () => this.inspection(),

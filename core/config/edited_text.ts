@@ -7,11 +7,15 @@ import { isDeepStrictEqual } from "node:util";
 import { type Document, isMap, parseDocument, stringify, visit } from "yaml";
 import { withLineFeeds } from "./document.ts";
 
-/** Returns the values of a text; none for an empty one. Throws if it is not YAML. */
+/** Returns the values of a text, with servers in their long form; none for an empty one. Throws if it is not YAML. */
 export function valuesIn(text: string): unknown {
   const document = parsed(text);
   if (document.errors.length > 0) throw document.errors[0];
-  return document.toJS() ?? {};
+  const values = document.toJS() ?? {};
+  if (!isRecord(values.servers)) return values;
+  const long = (one: unknown) => typeof one === "string" || Array.isArray(one) ? { interconnect: one } : one;
+  const servers = Object.entries(values.servers).map(([name, one]) => [name, long(one)]);
+  return { ...values, servers: Object.fromEntries(servers) };
 }
 
 /** Returns `text` with these values. */

@@ -54,7 +54,7 @@ function shapeSchema(shape: Shape, catalogue: Catalogue): JsonSchema {
         description: shape.description,
         minProperties: shape.required ? 1 : 0,
         propertyNames: { pattern: NAME.test.source },
-        additionalProperties: sectionSchema(shape.of, catalogue),
+        additionalProperties: entrySchema(shape.of, catalogue),
       };
     case "word-or-section": {
       const { description: _, ...word } = valueSchema(shape.word);
@@ -71,6 +71,11 @@ function shapeSchema(shape: Shape, catalogue: Catalogue): JsonSchema {
     case "individually":
       return { type: "object", description: shape.description, additionalProperties: { type: "object" } };
   }
+}
+
+function entrySchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {
+  const section = sectionSchema(shape, catalogue);
+  return shape.short === undefined ? section : { anyOf: [section, shapeSchema(shape.keys[shape.short]!, catalogue)] };
 }
 
 function sectionSchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {

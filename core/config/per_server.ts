@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { AUTO_ENI } from "../aws/own_interfaces.ts";
 import type { PluginKind } from "../plugin/contract.ts";
 import type { OptionSpecs } from "../plugin/options.ts";
 import { parseOption } from "../plugin/option_values.ts";
@@ -167,6 +168,7 @@ function reportSharedValues({ at, specs }: PerServerRequest, values: PerServer, 
     let shared = false;
     for (const [server, options] of values) {
       const value = options[name];
+      if (value === AUTO_ENI) continue;
       const owner = owners.get(value);
       if (value !== undefined && owner !== undefined) {
         shared = true;

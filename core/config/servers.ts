@@ -36,11 +36,16 @@ const KEYS = {
   },
 } as const satisfies ShapeKeys;
 
-const SERVER: SectionShape<typeof KEYS> = { form: "section", description: "a server", keys: KEYS };
+const SERVER: SectionShape<typeof KEYS> = {
+  form: "section",
+  description: "a server",
+  keys: KEYS,
+  short: "interconnect",
+};
 
 export const SERVERS_SHAPE = {
   form: "table",
-  description: `the servers, 1 to ${MAX_SERVERS}, by name`,
+  description: `the servers, 1 to ${MAX_SERVERS}, by name; \`a: 10.0.1.10\` is short for its interconnect`,
   required: true,
   of: SERVER,
 } as const satisfies TableShape;

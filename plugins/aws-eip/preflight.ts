@@ -12,6 +12,7 @@ import { canonicalIp, cidrContains } from "../../core/base/ip_address.ts";
 import { broken, type Finding, fine } from "../../core/plugin/finding.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
 import { attemptFinding, inspectEni, look, ownershipFinding, tableOf, wayOutFinding } from "../lib/aws_findings.ts";
+import { isStranger } from "../lib/own_eni.ts";
 import { targetOf } from "./plan.ts";
 
 /** The private addresses of RFC 1918, and the shared ones of RFC 6598, which a VPC may have too. */
@@ -95,9 +96,10 @@ function comesWithGroup({ options: { privateIp }, below = [] }: PreflightContext
 }
 
 function holderFinding({ name, options, everywhere }: PreflightContext<AwsEipOptions>, eip: ElasticIp): Finding {
-  const own = [...everywhere.values()].some(({ eni }) => eni === eip.eniId);
   if (eip.eniId === undefined) return fine(name, `${options.allocation} (${eip.publicIp}) is free`);
-  if (own) return fine(name, `${options.allocation} (${eip.publicIp}) is on ${eip.eniId}`);
+  if (!isStranger(eip.eniId, { everywhere })) {
+    return fine(name, `${options.allocation} (${eip.publicIp}) is on ${eip.eniId}`);
+  }
   return broken(
     name,
     FAULT_CODES.foreign,

@@ -10,6 +10,7 @@ import { broken, type Finding, fine } from "../../core/plugin/finding.ts";
 import { cidrContains } from "../../core/base/ip_address.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
 import { inspectEni, look, ownershipAndNicFinding } from "../lib/aws_findings.ts";
+import { isStranger } from "../lib/own_eni.ts";
 
 /**
  * For the resource and for a monitor. The permission to move the address is not checked: EC2 has no dry run for that,
@@ -47,7 +48,7 @@ async function holderFinding(
 ): Promise<Finding> {
   const holder = await (await context.ec2()).interfaceWithAddress({ vpcId, ip }, { signal });
   if (holder === null) return fine(name, `${ip} is on no network interface`);
-  if ([...all.values()].some(({ eni }) => eni === holder.id)) return fine(name, `${ip} is on ${holder.id}`);
+  if (!isStranger(holder.id, { everywhere: all })) return fine(name, `${ip} is on ${holder.id}`);
   return broken(
     name,
     FAULT_CODES.foreign,

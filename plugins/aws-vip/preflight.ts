@@ -12,6 +12,7 @@ import { cidrContains, hostBlock } from "../../core/base/ip_address.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
 import { attemptFinding, inspectEni, look, ownershipAndNicFinding, wayOutFinding } from "../lib/aws_findings.ts";
 import { together } from "../../core/base/deadline.ts";
+import { isStranger } from "../lib/own_eni.ts";
 import { hasRoute, stepOf, type TableStep } from "./plan.ts";
 import { noTableFault, readVipTables, tableSets, targetOf, type VipTable } from "./tables.ts";
 
@@ -107,7 +108,6 @@ function routeFindings(
 ): Finding[] {
   const { name, options } = context;
   const block = hostBlock(options.ip);
-  const own = new Set([...context.everywhere.values()].map((each) => each.eni));
   const rows = tables.flatMap((table) => {
     const route = table.routes.find(({ destination }) => destination === block);
     return route === undefined ? [] : [{ table, route }];
@@ -118,7 +118,7 @@ function routeFindings(
   }
   const findings: Finding[] = [];
   for (const { table, route } of rows) {
-    if (route.state === "active" && !own.has(route.target)) {
+    if (route.state === "active" && isStranger(route.target, context)) {
       findings.push(broken(
         name,
         FAULT_CODES.foreign,

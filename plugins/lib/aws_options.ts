@@ -1,3 +1,4 @@
+import { AUTO_ENI, AUTO_VPC } from "../../core/aws/own_interfaces.ts";
 import type { OptionSpec, OptionSpecs } from "../../core/plugin/options.ts";
 import type { VipRoute } from "../aws-vip/plan.ts";
 
@@ -33,16 +34,17 @@ export interface AwsEbsOptions {
 /** The id of a VPC. */
 const VPC: OptionSpec = {
   type: "string",
-  required: true,
-  description: "id of the VPC, such as vpc-0a1b2c3d",
+  default: AUTO_VPC,
+  description: "id of the VPC, such as vpc-0a1b2c3d; by default that of eni",
   pattern: { test: /^vpc-[0-9a-z]+$/, expected: "the id of a VPC, such as vpc-0a1b2c3d" },
 };
 
-/** The id of this server's ENI; usually set for each server. */
+/** The id of this server's ENI. */
 export const ENI: OptionSpec = {
   type: "string",
-  required: true,
-  description: "id of the elastic network interface of this server, such as eni-0a1b2c3d",
+  default: AUTO_ENI,
+  description: "id of the elastic network interface of this server, such as eni-0a1b2c3d; by default the one with " +
+    "its interconnect address",
   pattern: { test: /^eni-[0-9a-z]+$/, expected: "the id of a network interface, such as eni-0a1b2c3d" },
   distinct: "network interface",
 };

@@ -5,8 +5,9 @@
  * @module
  */
 import type { Ec2, NetworkInterface } from "../../core/aws/ec2.ts";
+import { AUTO_ENI } from "../../core/aws/own_interfaces.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
-import type { PluginContext } from "../../core/plugin/contract.ts";
+import type { PluginContext, PreflightContext } from "../../core/plugin/contract.ts";
 import { together, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { faultVerdict, normal, type Verdict } from "../../core/plugin/verdict.ts";
@@ -134,4 +135,12 @@ function compare(eni: Located, instance: { id: string } | { thrown: unknown }, s
     said: `${eni.id} is ${attached}, but ${server} runs on ${instance.id}`,
     remedy: `set eni of ${server} to the network interface of ${instance.id}, under individually`,
   };
+}
+
+/** Returns whether an ENI is known to belong to no server of the cluster. */
+export function isStranger(
+  eni: string,
+  { everywhere }: Pick<PreflightContext<{ eni: string }>, "everywhere">,
+): boolean {
+  return [...everywhere.values()].every((own) => own.eni !== eni && own.eni !== AUTO_ENI);
 }

@@ -126,7 +126,9 @@ export function readSection<const Keys extends ShapeKeys>(
 ): Section<Keys> {
   const written = new Map<string, Cursor>();
   const known = [...Object.keys(shape.keys), ...(beside === "any" ? [] : beside)];
-  for (const entry of readEntries(at, `a map of keys: ${shape.description}`, context)) {
+  const isShort = shape.short !== undefined && (at.form === "scalar" || at.form === "list");
+  if (isShort) written.set(shape.short!, at);
+  for (const entry of isShort ? [] : readEntries(at, `a map of keys: ${shape.description}`, context)) {
     if (known.includes(entry.key)) written.set(entry.key, entry.value);
     else if (beside !== "any") unknownKey(entry, known, context);
   }

@@ -19,6 +19,8 @@ export interface SectionShape<Keys extends ShapeKeys = ShapeKeys> {
   description: string;
   required?: boolean;
   keys: Keys;
+  /** The value of this key may be written in place of the whole section. */
+  short?: string;
   /** The key `type` names a plugin of this kind, whose options are written beside the other keys. */
   plugin?: PluginKind;
   /** The options of a plugin that is named elsewhere are written beside the other keys. */

@@ -1,4 +1,4 @@
-import type { Extension, ExtensionHost } from "../../agent/extension.ts";
+import type { Extension, ExtensionHost, LoadConfig } from "../../agent/extension.ts";
 import { interconnectOf } from "../../agent/interconnect/interconnect.ts";
 import { downGroups } from "../../agent/view.ts";
 import type { ApplyRequest } from "./apply_request.ts";
@@ -15,8 +15,13 @@ declare module "../../agent/extension.ts" {
 /** Lets an agent take up new versions of its `cluster.yaml`, if it was told how to read them. */
 export async function extend(host: ExtensionHost): Promise<Extension> {
   const { parts, engine, handle } = host;
-  const { load, config, server, rejected } = parts;
-  if (load === undefined) return { api: { apply: () => Promise.reject(new ApplyRefused({ kind: "no-new-files" })) } };
+  const { load: read, config, server, rejected } = parts;
+  if (read === undefined) return { api: { apply: () => Promise.reject(new ApplyRefused({ kind: "no-new-files" })) } };
+  const load: LoadConfig = async (path, what) => {
+    const next = await read(path, what);
+    if (what !== undefined) await host.contexts.discovery.find(next, true);
+    return next;
+  };
   const files = await FileChanges.open({
     config,
     server,

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { AUTO_ENI, AUTO_VPC } from "../../aws/own_interfaces.ts";
 import { partitionOf } from "../../aws/region.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { secretsOf } from "../../config/receiver.ts";
@@ -140,6 +141,9 @@ function filledCondition(condition: NonNullable<Permission["condition"]>, place:
 /** An unknown value stays a placeholder that IAM rejects, so that nobody uses an unfinished policy. */
 function filled(arn: string, { region, account }: PolicyPlace): string {
   return arn
+    // IAM knows the VPC of the instance that calls, but not its interfaces.
+    .replace(`/${AUTO_VPC}`, () => "/${aws:Ec2InstanceSourceVpc}")
+    .replace(new RegExp(`/${AUTO_ENI}$`), "/*")
     .replaceAll("{partition}", partitionOf(region ?? ""))
     .replaceAll("{region}", region ?? "REGION")
     .replaceAll("{account}", account ?? "ACCOUNT");

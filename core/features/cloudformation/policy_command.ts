@@ -47,6 +47,9 @@ Exit status: 0 success, 2 usage error.`,
     else if (account === undefined) {
       printToStderr("replace ACCOUNT by the number of the account, or give it with --account");
     }
+    if (JSON.stringify(document).includes("network-interface/*")) {
+      printToStderr("the policy allows all network interfaces; to narrow it, give eni in the file");
+    }
     for (const { action, purposes, resourceLevel } of actions) {
       printToStderr(
         `${action.padEnd(36)} ${purposes.join("; ")}${resourceLevel ? "" : " (AWS allows it for all or nothing)"}`,

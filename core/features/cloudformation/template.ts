@@ -3,8 +3,9 @@
  *
  * @module
  */
+import { withIds } from "../../aws/own_interfaces.ts";
 import { VOLUMES_BY_ID } from "../../aws/volumes.ts";
-import type { ClusterConfig } from "../../config/config.ts";
+import type { ClusterConfig, PerServer } from "../../config/config.ts";
 import { iamPolicy } from "./iam_policy.ts";
 import { attribute, ref, type Section, type Template, type Value } from "./yaml.ts";
 import { type Layout, layoutOf, refuseImpossible } from "./layout.ts";
@@ -35,7 +36,8 @@ export interface TemplateOptions {
 }
 
 /** Returns the template. Throws a `WorkError` when the file does not describe a network. */
-export function networkTemplate(config: ClusterConfig, options: TemplateOptions): Template {
+export function networkTemplate(file: ClusterConfig, options: TemplateOptions): Template {
+  const config = withInventedIds(file);
   const layout = layoutOf(config);
   const ours = options.newNetwork;
   if (ours) refuseImpossible(layout);
@@ -64,6 +66,19 @@ export function networkTemplate(config: ClusterConfig, options: TemplateOptions)
     Resources: resources,
     Outputs: [{ comment: "Values for cluster.yaml", entries: outputs(layout, options, tables) }],
   };
+}
+
+/** Invents the ids that the file leaves out, so that the role gets those of the stack in their place. */
+function withInventedIds(config: ClusterConfig): ClusterConfig {
+  const filled = <Thing extends { options: PerServer }>(thing: Thing): Thing => ({
+    ...thing,
+    options: new Map([...thing.options].map(([server, own]) => {
+      const id = `eni-of${config.servers.findIndex(({ name }) => name === server)}`;
+      return [server, withIds(own, [{ id, vpcId: "vpc-ofstack", privateIps: [] }], [])];
+    })),
+  });
+  const groups = config.groups.map((group) => ({ ...group, resources: group.resources.map(filled) }));
+  return { ...config, groups, monitors: config.monitors.map(filled) };
 }
 
 /** Returns the resources for the vote. A new network already has the endpoint. */

@@ -181,6 +181,7 @@ async function lookAround<Result>(
       context: (subject, within) => contexts.preflight(subject, true, within),
       fenceContext: (subject, target, within) => contexts.fence(subject, target, within),
       inspection: () => contexts.inspection(),
+      discovery: contexts.discovery,
       readRecord,
       isOwnMark: (mark) => marks.isOwn(mark),
       bounded: (ms, look) => bounded(signal, ms, look),

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Discovery } from "../../agent/discovery.ts";
 import type { Ec2Inspection } from "../../aws/inspection.ts";
 import type { WitnessRecord } from "../../cluster/events.ts";
 import type { ClusterConfig, PerServer } from "../../config/config.ts";
@@ -29,6 +30,8 @@ export interface PreflightParts {
   context(subject: PreflightSubject, signal: AbortSignal): PreflightContext;
   fenceContext(subject: PreflightSubject, target: string, signal: AbortSignal): FenceContext;
   inspection(): Promise<Ec2Inspection>;
+  /** Finds the ids that the file leaves out. */
+  discovery?: Discovery;
   /** Reads the text of a witness record as an agent of this version does. */
   readRecord(text: string): { record: WitnessRecord; mark?: string } | { problem: string };
   /** Returns whether the mark of a record is that of this cluster; undefined if this server is too new to know. */

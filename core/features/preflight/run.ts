@@ -7,7 +7,7 @@
  */
 import type { PreflightReport, ReportedFinding } from "../../agent/reports.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import { broken, doubtful, type Finding, fine, type VolumeSize } from "../../plugin/finding.ts";
+import { broken, doubtful, type Finding, findingOfThrown, fine, type VolumeSize } from "../../plugin/finding.ts";
 import { bootFindings } from "./boot.ts";
 import { cloudFindings } from "./cloud.ts";
 import { machineFindings } from "./machine.ts";
@@ -24,6 +24,7 @@ export async function runPreflight(parts: PreflightParts): Promise<PreflightRepo
   const { config, server } = parts;
   const of = (group: string | null, findings: readonly Finding[]): ReportedFinding[] =>
     findings.map((finding) => ({ ...finding, group }));
+  const ids = await idFindings(parts);
   const [plugins, machine, unit, own, cloud] = await Promise.all([
     pluginFindings(parts),
     machineFindings(config, parts.slowDiskMs, parts.peers !== undefined),
@@ -32,6 +33,7 @@ export async function runPreflight(parts: PreflightParts): Promise<PreflightRepo
     cloudFindings(parts),
   ]);
   const findings = [
+    ...of("*", ids),
     ...plugins,
     ...of("*", machine),
     ...of("*", unit),
@@ -50,6 +52,22 @@ export async function runPreflight(parts: PreflightParts): Promise<PreflightRepo
     elapsedMs: Math.round(performance.now() - startedMs),
     findings: sorted(findings),
   };
+}
+
+/** The time for finding the interfaces of the other servers, in milliseconds. */
+const OTHERS_MS = 10_000;
+
+/** Says which ids this server has found for those that the file leaves out. */
+async function idFindings({ config, discovery, inspection, bounded }: PreflightParts): Promise<Finding[]> {
+  try {
+    const ids = await discovery?.find(config, false) ?? [];
+    if (ids.length === 0) return [];
+    // Without them, a preflight takes no interface for that of a stranger.
+    await bounded(OTHERS_MS, (signal) => discovery!.findOthers(config, inspection, signal)).catch(() => {});
+    return [fine("found", `this server has ${ids.join(" in ")}`)];
+  } catch (thrown) {
+    return [{ ...findingOfThrown("found", thrown), status: "error" }];
+  }
 }
 
 // Compares the partitions of mirrored data. A mirror has the size of its smaller copy, and a copy can't be made on a

@@ -181,6 +181,7 @@ export class PreflightRunner {
       context: (subject, within) => contexts.preflight(subject, thorough, within),
       fenceContext: (subject, target, within) => contexts.fence(subject, target, within),
       inspection: () => contexts.inspection(),
+      discovery: contexts.discovery,
       bounded: (ms, work) => bounded(signal, ms, work),
     });
   }

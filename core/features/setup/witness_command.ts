@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { AUTO_VPC } from "../../aws/own_interfaces.ts";
 import { defined } from "../../base/defined.ts";
 import { dirname, join } from "node:path";
 import type { ClusterConfig } from "../../config/config.ts";
@@ -128,7 +129,8 @@ async function writeChecked(path: string, text: string): Promise<void> {
 /** Returns what the file says about the place of the witness in AWS. */
 function placeOf({ groups }: ClusterConfig): StackPlace {
   const vip = groups.flatMap(({ resources }) => resources).find(({ type }) => type === "aws-vip");
-  return vip === undefined ? {} : { vpc: String([...vip.options.values()][0]?.vpc) };
+  const vpc = String([...vip?.options.values() ?? []][0]?.vpc ?? AUTO_VPC);
+  return vpc === AUTO_VPC ? {} : { vpc };
 }
 
 function nextSteps(

@@ -1,0 +1,104 @@
+/**
+ * Fills in the ids of AWS that `cluster.yaml` leaves out. They are found before a file is used, and kept in the state
+ * folder. So no failover needs the metadata service, and only the first start does.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import * as z from "zod/mini";
+import type { Imds } from "../aws/imds.ts";
+import type { Ec2Inspection } from "../aws/inspection.ts";
+import { lacksIds, type OwnInterface, readInterfaces, withIds } from "../aws/own_interfaces.ts";
+import { Fault } from "../base/fault.ts";
+import { replaceSynced } from "../base/synced_files.ts";
+import type { ClusterConfig, PerServer } from "../config/config.ts";
+
+const FILE = "interfaces.json";
+/** The time limit for all questions to the metadata service, in milliseconds. */
+const FIND_MS = 5_000;
+
+/** The disk may become that of another server, so the file has the addresses for which it holds. */
+const STORED = z.object({
+  format: z.literal(1),
+  addresses: z.array(z.string()),
+  interfaces: z.array(z.object({ id: z.string(), vpcId: z.string(), privateIps: z.array(z.string()) })),
+});
+
+interface Known {
+  addresses: readonly string[];
+  interfaces: readonly OwnInterface[];
+}
+
+type Options = Readonly<Record<string, unknown>>;
+
+/** The interfaces of the servers, as one of them knows them. */
+export class Discovery {
+  readonly #known = new Map<string, Known>();
+
+  constructor(private readonly server: string, private readonly imds: Imds) {}
+
+  /**
+   * Finds what the file leaves out for this server, and returns it. Throws a {@linkcode Fault} if it can't. `keeps`:
+   * the caller owns the state folder.
+   */
+  async find(config: ClusterConfig, keeps: boolean): Promise<string[]> {
+    const wanted = lacking(config, this.server);
+    if (wanted.length === 0) return [];
+    const known = this.#known.get(this.server) ?? await this.#ask(config, keeps);
+    const filled = wanted.map((options) => withIds(options, known.interfaces, known.addresses));
+    this.#known.set(this.server, known);
+    return [...new Set(filled.flatMap(({ eni, vpc }) => [eni, vpc]))].filter((id) => typeof id === "string");
+  }
+
+  /** Asks EC2 for the interfaces of the other servers, so that a preflight can tell them from those of strangers. */
+  async findOthers(config: ClusterConfig, ec2: () => Promise<Ec2Inspection>, signal: AbortSignal): Promise<void> {
+    const others = config.servers.filter(({ name }) => name !== this.server && lacking(config, name).length > 0);
+    const vpcs = this.#known.get(this.server)?.interfaces.map(({ vpcId }) => vpcId);
+    if (others.length === 0 || vpcs === undefined) return;
+    const privateIps = others.flatMap(({ name }) => addressesOf(config, name));
+    const found = await (await ec2()).interfaces({ privateIps }, { signal });
+    for (const { name } of others) {
+      const addresses = addressesOf(config, name);
+      const interfaces = found.filter((one) =>
+        vpcs.includes(one.vpcId) && one.privateIps.some((ip) => addresses.includes(ip))
+      );
+      if (interfaces.length === 1) this.#known.set(name, { addresses, interfaces });
+      else this.#known.delete(name);
+    }
+  }
+
+  /** Returns the options of a server with the ids that are known. */
+  fill(options: PerServer, server: string): Options {
+    const [own = {}, known] = [options.get(server), this.#known.get(server)];
+    return known !== undefined && lacksIds(own) ? withIds(own, known.interfaces, known.addresses) : own;
+  }
+
+  /** The service comes first, because the instance may have been replaced. */
+  async #ask(config: ClusterConfig, keeps: boolean): Promise<Known> {
+    const [path, addresses] = [join(config.stateDir, FILE), addressesOf(config, this.server)];
+    let interfaces: OwnInterface[];
+    try {
+      interfaces = await readInterfaces(this.imds, AbortSignal.timeout(FIND_MS));
+    } catch (thrown) {
+      const stored = STORED.safeParse(await Deno.readTextFile(path).then(JSON.parse).catch(() => undefined)).data;
+      if (stored?.addresses.join() === addresses.join()) return stored;
+      if (!(thrown instanceof Fault)) throw thrown;
+      throw new Fault(thrown.code, `eni is not in the file, and can't be found: ${thrown.message}`, {
+        symptom: "metadata-silent",
+        remedy: `${thrown.remedy}; or give eni and vpc in the file`,
+      });
+    }
+    if (keeps) await replaceSynced(path, JSON.stringify({ format: 1, addresses, interfaces }));
+    return { addresses, interfaces };
+  }
+}
+
+function addressesOf({ servers }: ClusterConfig, server: string): string[] {
+  return servers.find(({ name }) => name === server)?.interconnect.map(({ host }) => host) ?? [];
+}
+
+/** Returns the options of a server that leave an id out. */
+function lacking({ groups, monitors }: ClusterConfig, server: string): Options[] {
+  return [...groups.flatMap(({ resources }) => resources), ...monitors]
+    .map(({ options }) => options.get(server) ?? {}).filter(lacksIds);
+}

@@ -1,0 +1,64 @@
+/**
+ * Finds the network interface and the VPC of this server, for a file that leaves their ids out.
+ *
+ * @module
+ */
+import { Fault, FAULT_CODES } from "../base/fault.ts";
+import { canonicalIp } from "../base/ip_address.ts";
+import type { Imds } from "./imds.ts";
+
+/** In place of an id: the network interface that has the interconnect address of the server. */
+export const AUTO_ENI = "eni-auto";
+/** In place of an id: the VPC of that interface. */
+export const AUTO_VPC = "vpc-auto";
+
+/** A network interface of an instance. */
+export interface OwnInterface {
+  id: string;
+  vpcId: string;
+  privateIps: readonly string[];
+}
+
+type Options = Readonly<Record<string, unknown>>;
+
+/** Returns whether the options of a type leave an id to be found. */
+export function lacksIds({ eni, vpc }: Options): boolean {
+  return eni === AUTO_ENI || vpc === AUTO_VPC;
+}
+
+/** Asks the metadata service for the interfaces of this instance. Throws a {@linkcode Fault}. */
+export async function readInterfaces(imds: Imds, signal: AbortSignal): Promise<OwnInterface[]> {
+  const lines = async (path: string) =>
+    (await imds.optional?.(`network/interfaces/macs/${path}`, { signal }))?.split("\n") ?? [];
+  const found = await Promise.all((await lines("")).map(async (folder) => {
+    const values = ["interface-id", "vpc-id", "local-ipv4s", "ipv6s"].map((name) => lines(`${folder}${name}`));
+    const [[id] = [], [vpcId] = [], ...ips] = await Promise.all(values);
+    return id && vpcId ? [{ id, vpcId, privateIps: ips.flat().flatMap((ip) => canonicalIp(ip) ?? []) }] : [];
+  }));
+  return found.flat();
+}
+
+/**
+ * Returns the options with their ids. `addresses` are those of the server's interconnect. Throws a {@linkcode Fault}
+ * that lists the choices if they don't point to one interface.
+ */
+export function withIds(options: Options, all: readonly OwnInterface[], addresses: readonly string[]): Options {
+  const named = all.filter(({ id }) => id === options.eni);
+  const matching = all.filter(({ privateIps }) => privateIps.some((ip) => addresses.includes(ip)));
+  const choices = [named, matching, all].find((list) => list.length > 0) ?? [];
+  const theOnly = (option: string, key: "id" | "vpcId") => {
+    const [first, ...others] = new Set(choices.map((one) => one[key]));
+    if (first !== undefined && others.length === 0) return first;
+    const listed = choices.map((one) => `${one[key]} (${one.privateIps[0]})`).join(" or ");
+    throw new Fault(
+      FAULT_CODES.requestFailed,
+      `${option} is not in the file, and ${listed ? `can be ${listed}` : "this machine has no interface of EC2"}`,
+      { symptom: "interface-elsewhere", remedy: `give ${option} of this server under individually` },
+    );
+  };
+  return {
+    ...options,
+    ...options.eni === AUTO_ENI && { eni: theOnly("eni", "id") },
+    ...options.vpc === AUTO_VPC && { vpc: theOnly("vpc", "vpcId") },
+  };
+}
