@@ -324,6 +324,7 @@ export const BEYOND: Readonly<Record<string, string>> = {
   resource_that_is_dropped_and_given_to_another_group: "no file changes there",
   unseen_service_starts_during_a_cut: "it was found by the simulator, and nobody has looked for it there yet",
   vote_handed_back_to_a_server_without_memory: "a lost disk after a vote has moved takes more than two faults",
+  a_group_is_renamed_while_it_moves: "no file changes there",
   two_files_while_a_partition_heals: "no file changes there",
   two_files_with_the_same_edition: "no file changes there",
   voter_without_memory_hears_of_a_claim_that_was_never_won: "no file changes there",

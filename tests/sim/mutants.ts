@@ -349,6 +349,11 @@ export const HARMLESS: readonly { name: string; why: string }[] = [
       "tests/unit/cluster/vote_transfer_test.ts and tests/unit/cluster/disk_test.ts",
   },
   {
+    name: "groups are claimed while servers ask different witnesses",
+    why: "not in 3,000 histories, nor with a cut right after the apply: something else holds the claim back too. The " +
+      "law itself is in tests/unit/cluster/regrouping_test.ts",
+  },
+  {
     name: "a voter without memory does not abstain",
     why: "its vote counts for nobody anyway before everybody was heard. The law itself is in " +
       "tests/unit/cluster/memory_test.ts",

@@ -53,15 +53,6 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     to: ': "done";',
   },
   {
-    name: "groups are claimed while servers ask different witnesses",
-    within: 400,
-    changes: true,
-    kind: "two-and-witness",
-    file: "files/regrouping.ts",
-    from: "if (met >= witness) return [];",
-    to: "if (met >= 0) return [];",
-  },
-  {
     name: "a lease takes longer times before a majority has promised them",
     within: 1,
     history: "longer_stop_time_on_a_server_that_is_cut_off.txt",

@@ -105,6 +105,7 @@ export class Decisions {
     this.state.unclearedMs.set(run.name, sinceMs);
     // The claim would make this server the last carrier, which starts such a group by itself.
     if (why.kind !== "stopped" && this.candidates.needsOperator(run)) return false;
+    if (this.#leavesToOthers(run)) return false;
     const stays = !this.intents.of(run.name).run;
     const last = stays ? this.candidates.of(run).find(({ last, alive, ready }) => last && alive && ready) : undefined;
     const server = last?.server ?? this.candidates.place(run).server;
@@ -112,6 +113,14 @@ export class Decisions {
     const isAnybodys = server === undefined || nowMs - sinceMs >= timing.detectionMs;
     const isMine = server === me || (isAnybodys && !this.copies.isBehind(run));
     return isMine && this.claims.waitsFor(run) === undefined;
+  }
+
+  /** A drained server may start what it had last, so it clears the group of another one only if nobody else is there. */
+  #leavesToOthers(run: GroupRun): boolean {
+    const { me } = this.local;
+    const all = this.candidates.of(run);
+    return all.some(({ server, crowded, last }) => server === me && crowded?.kind === "drained" && !last) &&
+      all.some(({ alive, crowded }) => alive && crowded?.kind !== "drained");
   }
 
   /** Gives up a claim that hangs at the disk here if another server could make it. Nobody has been asked yet. */

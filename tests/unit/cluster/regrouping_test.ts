@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { Regrouping } from "../../../core/cluster/files/regrouping.ts";
+
+/** Generation 3 has brought another witness. `runs`: the generations of server1, and of server2 if it is heard. */
+function waiting(...runs: [own: number, other?: number]) {
+  const local = { me: "server1", spec: { servers: ["server1", "server2"] } };
+  const peers = { heartbeat: () => runs[1] === undefined ? undefined : { editions: { runs: runs[1] } } };
+  const editions = { runs: runs[0], record: { edition: { witness: 3, heirs: [] }, met: 0 } };
+  return new Regrouping(...[local, peers, editions] as never as ConstructorParameters<typeof Regrouping>).waitsFor(
+    "web",
+  );
+}
+
+Deno.test("regrouping: no group starts before every server is known to ask the new witness", () => {
+  assert.deepEqual(waiting(3, 2), { kind: "other-witness", servers: ["server2"] });
+  assert.deepEqual(waiting(3), { kind: "other-witness", servers: ["server2"] });
+  assert.deepEqual(waiting(2, 3), { kind: "other-witness", servers: ["server1"] });
+  assert.equal(waiting(3, 4), undefined);
+});
