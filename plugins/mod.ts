@@ -38,6 +38,7 @@ export const builtIns: PluginTable = {
     "http": () => import("./http/monitor.ts"),
     "ip": () => import("./ping/monitor.ts"),
     "mirror-disk": () => import("./mirror-disk/monitor.ts"),
+    "nagios": () => import("./nagios.ts"),
     "script": () => import("./script/monitor.ts"),
     "service": () => import("./service/monitor.ts"),
     "tcp": () => import("./tcp/monitor.ts"),

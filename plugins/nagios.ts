@@ -1,0 +1,79 @@
+/**
+ * Runs a plugin of Nagios, as the development guidelines of the Monitoring Plugins describe it.
+ *
+ * @module
+ */
+import { FAULT_CODES } from "../core/base/fault.ts";
+import { isRelativePath } from "../core/base/relative_path.ts";
+import type { ExecResult } from "../core/os/exec_result.ts";
+import type { MonitorPlugin } from "../core/plugin/contract.ts";
+import { programFinding } from "../core/plugin/program_finding.ts";
+import { unknownVerdict, type Verdict } from "../core/plugin/verdict.ts";
+import { lastLine, symptomOfStatus } from "./lib/program_verdict.ts";
+
+/** The verdicts by exit status. Any other status means that the plugin could not check. */
+const STATUSES = ["normal", "warning", "error"] as const;
+
+/** A label, which may be quoted, its value and its unit; the thresholds follow. */
+const DATUM = /(?:^|\s)(?:'((?:[^']|'')+)'|([^\s'=]+))=([-+]?[\d.]+(?:e[-+]?\d+)?)([^\s;]*)/gi;
+
+/** Units that become those of the metrics: the end of the name, and the factor. */
+const UNITS = new Map<string, readonly [string, number]>([
+  ["s", ["Ms", 1_000]],
+  ["ms", ["Ms", 1]],
+  ["us", ["Ms", 0.001]],
+  ["%", ["_percent", 1]],
+  ...["B", "KB", "MB", "GB", "TB"].flatMap((unit, power) =>
+    [unit, unit.replace(/.(?=B)/, "$&i")].map((one) => [one, ["_bytes", 1_024 ** power]] as const)
+  ),
+]);
+
+const nagios: MonitorPlugin<{ command: [string, ...string[]] }> = {
+  kind: "monitor",
+  description: "Runs a plugin of Nagios. Exit status 0 is normal, 1 a warning, 2 an error, and any other unknown. " +
+    "Its performance data becomes measurements.",
+  options: {
+    command: { type: "strings", command: true, required: true, description: "the plugin and its arguments" },
+  },
+  defaults: { intervalMs: 60_000, timeoutMs: 60_000, retries: 1, startDelayMs: 0, timing: "always" },
+
+  preflight: async ({ name, options: { command } }) => [await programFinding(name, "command", command)],
+
+  validate: ({ command: [program] }) =>
+    isRelativePath(program)
+      ? [`command begins with the relative path ${program}: write the absolute path, or a name that is in PATH`]
+      : [],
+
+  async check({ options: { command }, signal, exec }) {
+    try {
+      // Other locales write numbers with a comma.
+      return verdictOf(command[0], await exec(command, { env: { LC_NUMERIC: "C" } }));
+    } catch (error) {
+      signal.throwIfAborted();
+      return unknownVerdict(error);
+    }
+  },
+};
+
+export default nagios;
+
+function verdictOf(program: string, result: ExecResult): Verdict {
+  // Data follows a bar in the first line, and the first bar of all later lines.
+  const [first = "", ...later] = result.stdout.trim().split("\n");
+  const measurements = measurementsIn([first, later.join("\n")].map((part) => part.split("|")[1] ?? "").join(" "));
+  const status = STATUSES[result.status] ?? "unknown";
+  return {
+    status,
+    message: first.split("|")[0]!.trim() || (lastLine(result) ?? `${program} ended with status ${result.status}`),
+    ...status !== "normal" && { code: FAULT_CODES.program, symptom: symptomOfStatus(result.status) },
+    ...Object.keys(measurements).length > 0 && { measurements },
+  };
+}
+
+function measurementsIn(data: string): Record<string, number> {
+  const all = [...data.matchAll(DATUM)].map(([, quoted, plain, value, unit]) => {
+    const [suffix, factor] = UNITS.get(unit!) ?? ["", 1];
+    return [`${plain ?? quoted!.replaceAll("''", "'")}${suffix}`, Number(value) * factor] as const;
+  });
+  return Object.fromEntries(all.filter(([, value]) => Number.isFinite(value)));
+}
