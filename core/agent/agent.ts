@@ -276,6 +276,7 @@ export class Agent {
         (peer) => this.engine.state().peers.get(peer)?.heartbeat?.troubles,
       ),
       starts: this.#contexts.starts.view,
+      took: this.#contexts.times.view,
       modules: modulesOf(this.parts.config),
       dropIns: this.parts.dropIns?.states() ?? [],
       file: null,

@@ -19,6 +19,7 @@ import type { PluginMemory, PluginState } from "../plugin/helpers.ts";
 import type { MirrorHome } from "../plugin/mirrored.ts";
 import { memoryState } from "../plugin/state.ts";
 import { Discovery } from "./discovery.ts";
+import { ResourceTimes } from "./groups/resource_times.ts";
 import { StartOutputs } from "./groups/start_output.ts";
 
 /** The subject of a context. */
@@ -40,6 +41,7 @@ export class Contexts {
   readonly mirrors = new Map<string, MirrorHome>();
   /** The output of the programs of activations. */
   readonly starts = new StartOutputs();
+  readonly times = new ResourceTimes();
   readonly discovery: Discovery;
 
   constructor(

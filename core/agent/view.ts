@@ -6,6 +6,7 @@ import type { ClusterConfig } from "../config/config.ts";
 import type { DropInState } from "../drop_ins/drop_in.ts";
 import type { PluginKind } from "../plugin/contract.ts";
 import type { ToldView } from "../sentences/view.ts";
+import type { Took } from "./groups/resource_times.ts";
 import type { StartOutput } from "./groups/start_output.ts";
 import type { PathState } from "./interconnect/interconnect.ts";
 import type { JournalLine } from "./journal.ts";
@@ -42,6 +43,8 @@ export interface AgentView {
   troubles?: (Trouble & { server: string })[];
   /** The last output of the programs of each resource's latest activation, by the name of the resource. */
   starts?: Record<string, StartOutput>;
+  /** How long each resource's latest start and stop took here, by its name. */
+  took?: Record<string, Took>;
   /** The activity and the resource use of each drop-in. */
   dropIns?: DropInState[];
   modules: ModuleView[];

@@ -14,12 +14,18 @@ export function layoutOf(config: ClusterConfig): Layout {
       console: port === undefined ? null : `https://${endpointText({ host, port })}/console`,
     };
   });
-  return { servers, statusPort: config.status.port };
+  const checks = config.monitors.flatMap(({ name, checks, watches, recovery: { target } }) => {
+    const { resource } = checks ?? watches ?? (target.kind === "resource" ? target : { resource: undefined });
+    return resource === undefined ? [] : [{ monitor: name, resource }];
+  });
+  return { servers, checks, statusPort: config.status.port };
 }
 
 /** The places of the servers, as `cluster.yaml` has them. */
 export interface Layout {
   /** `host`: its first address. `console`: the URL for other machines; null if there is none. */
   servers: { name: string; host: string; zone: string | null; console: string | null }[];
+  /** The monitors whose target is a resource. */
+  checks: { monitor: string; resource: string }[];
   statusPort: number;
 }

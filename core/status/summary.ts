@@ -5,12 +5,14 @@
  * @module
  */
 import type { AgentView } from "../agent/agent.ts";
+import type { Took } from "../agent/groups/resource_times.ts";
 import type { Layout } from "./layout.ts";
 import { reportOf, type StatusReport } from "./report.ts";
 
 /** The cluster as one server sees it. */
 export interface Summary extends Omit<StatusReport, "groups" | "servers" | "monitors" | "problems"> {
   groups: GroupSummary[];
+  resources: ResourceSummary[];
   servers: ServerSummary[];
   monitors: MonitorSummary[];
   problems: Omit<StatusReport["problems"][number], "facts">[];
@@ -27,6 +29,18 @@ export type GroupSummary = StatusReport["groups"][number] & {
   /** The text of what it waits for here; null if it waits for nothing. */
   waiting: string | null;
 };
+
+/** A resource on the server that is asked. */
+export interface ResourceSummary extends Took {
+  name: string;
+  group: string;
+  type: string;
+  status: string;
+  /** The other server that has its group; null if there is none. */
+  elsewhere: string | null;
+  /** The names of its monitors. */
+  checks: string[];
+}
 
 export type ServerSummary = StatusReport["servers"][number] & Layout["servers"][number] & {
   /** Null: it has not said so yet. */
@@ -54,6 +68,8 @@ export function summaryOf(status: AgentView, version: string, layout: Layout, no
   const report = reportOf({ ...status, version }, nowMs);
   const { view, checks, file, preflight, modules } = status;
   const mirrors = new Set(modules.filter(({ type }) => type === "mirror-disk").map(({ name }) => name));
+  const types = new Map(modules.filter(({ kind }) => kind === "resource").map(({ name, type }) => [name, type]));
+  const checksOf = Map.groupBy(layout.checks, ({ resource }) => resource);
   return {
     ...report,
     statusPort: layout.statusPort,
@@ -68,6 +84,17 @@ export function summaryOf(status: AgentView, version: string, layout: Layout, no
         waiting: waiting?.text ?? null,
       };
     }),
+    resources: view.groups.flatMap(({ name: group, carrier, resources }) =>
+      resources.map(({ name, status: state }) => ({
+        name,
+        group,
+        type: types.get(name) ?? "",
+        status: state,
+        elsewhere: carrier === view.me ? null : carrier,
+        checks: checksOf.get(name)?.map(({ monitor }) => monitor) ?? [],
+        ...status.took?.[name] ?? { startMs: null, stopMs: null },
+      }))
+    ),
     servers: report.servers.map((server) => {
       const { name } = server;
       const isMe = name === view.me;

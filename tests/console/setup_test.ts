@@ -107,7 +107,7 @@ browserTest("setup: from nothing to a running cluster, and then a change of it",
 
     const status = await withWizard(open, one, async (page) => {
       const { field, step, more } = formsOf(page);
-      assert.equal(await field("cluster").inputValue(), "shop");
+      await until("the form has the values of the file", async () => await field("cluster").inputValue() === "shop");
       await step("Groups");
       await more("groups.orders");
       await field("groups.orders.failback").selectOption("auto");

@@ -34,7 +34,7 @@
  *
  * A pause of the whole machine stops the switch too; it fires when the machine goes on. Until then nothing runs here,
  * but the address is still on the NIC and the service's connections still open: for the moment between the end of the
- * pause and the end of the commands. No program on a machine can do better; see `docs/lab.md`.
+ * pause and the end of the commands. No program on a machine can do better; see `tests/lab/README.md`.
  *
  * @module
  */

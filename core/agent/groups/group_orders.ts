@@ -343,6 +343,7 @@ export class GroupOrders {
     { cause, epoch, lost, discards }: Extract<GroupOrder, { do: "activate" }>,
     signal: AbortSignal,
   ): Promise<Failure | undefined> {
+    const took = this.contexts.times.measure(resource.name, "startMs");
     try {
       const look = await bounded(signal, resource.activateTimeoutMs, async (within) => {
         await this.#inFlight.ended(resource.name, within);
@@ -362,6 +363,7 @@ export class GroupOrders {
         await work;
         return look;
       });
+      took();
       await look();
       return undefined;
     } catch (error) {
@@ -461,10 +463,12 @@ export class GroupOrders {
     timeoutMs: number,
   ): Promise<void> {
     const untilMs = performance.now() + timeoutMs;
+    const took = this.contexts.times.measure(resource.name, "stopMs");
     await bounded(signal, timeoutMs, async (within) => {
       if (!await this.#stops.succeeds(resource.name, within)) await this.#stop(resource, reason, within);
       await this.#members.end(resource, untilMs, within);
     });
+    if (reason !== "sweep") took();
     await this.#guard.note(resource.name, true);
   }
 

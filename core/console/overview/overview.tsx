@@ -2,6 +2,7 @@ import type { Summary } from "../../status/summary.ts";
 import type { Offer } from "./table.tsx";
 import { Groups } from "./groups.tsx";
 import { Mirrors, Monitors } from "./monitors.tsx";
+import { Resources } from "./resources.tsx";
 import { Servers, Votes } from "./servers.tsx";
 import { Verdict } from "./verdict.tsx";
 
@@ -11,6 +12,7 @@ export function Overview({ summary, act }: { summary: Summary; act: Offer }) {
     <div>
       <Verdict summary={summary} />
       <Groups summary={summary} act={act} />
+      <Resources summary={summary} />
       <Servers summary={summary} act={act} />
       <Votes summary={summary} />
       <Mirrors summary={summary} act={act} />

@@ -155,6 +155,13 @@ export const STATUS = z.object({
     is: z.optional(z.object({ kind: text("unit, service, address or mount"), name: text("its name there") })),
   }))),
   starts: z.optional(z.record(z.string(), START_OUTPUT)),
+  took: z.optional(z.record(
+    z.string(),
+    z.object({
+      startMs: z.nullable(ms("how long the latest start of this resource took here")),
+      stopMs: z.nullable(ms("how long its latest stop took")),
+    }),
+  )),
   dropIns: z.optional(z.array(DROP_IN)),
   modules: z.array(z.object({
     name: text("the name in cluster.yaml"),
