@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { RUNTIME_FLAGS } from "../core/base/own_command.ts";
 import { BuildError } from "./build_error.ts";
 import { lastWords, run } from "./program.ts";
 import type { Target } from "./targets.ts";
@@ -16,16 +17,6 @@ export interface Compiler {
 
 /** The runtime takes these from the compiler. Its traces would have the URLs of webhooks, with their secrets. */
 const EXPORTED = { OTEL_DENO_CONSOLE: "replace", OTEL_DENO_TRACING: "false", OTEL_DENO_METRICS: "false" };
-
-/** The flags with which the program runs. */
-export const RUNTIME_FLAGS: readonly string[] = [
-  // The thread that runs drop-ins gets fewer permissions than the program.
-  "--unstable-worker-options",
-  // For the sockets of the interconnect.
-  "--unstable-net",
-  // By default V8 lets the heap grow to several times what is in use (docs/performance.md).
-  "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=25",
-];
 
 const COMPILE_MS = 10 * 60_000;
 

@@ -6,8 +6,8 @@
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { RUNTIME_FLAGS } from "../../core/base/own_command.ts";
 import { bundle } from "../../packaging/bundle.ts";
-import { RUNTIME_FLAGS } from "../../packaging/compile.ts";
 
 /** On this signal the program writes `agent.heapsnapshot` into its working folder. */
 export const SNAPSHOT_SIGNAL = "SIGURG";

@@ -98,3 +98,15 @@ function lineOf(text: string, warning: string): number | undefined {
   const { line, keyPath: found } = placeOf(text, keyPath, keyPath[0] === "quorum" ? ["servers"] : []);
   return found === "" ? undefined : line;
 }
+
+/** Returns something else in its folder that a file uses, besides its key. */
+export async function neighbourOf({ path, groups, monitors, https }: ClusterConfig): Promise<string | undefined> {
+  const folder = dirname(path);
+  const dropIns = join(folder, "plugins");
+  if (await Deno.stat(dropIns).then(() => true, () => false)) return dropIns;
+  const options = [...groups.flatMap(({ resources }) => resources), ...monitors].flatMap((
+    one,
+  ) => [...one.options.values()]);
+  return [...options, https ?? {}].flatMap(Object.values).flat()
+    .find((value) => typeof value === "string" && dirname(value) === folder);
+}

@@ -1,4 +1,5 @@
 import manifest from "../../deno.json" with { type: "json" };
+import { FORM } from "../base/own_command.ts";
 import type { Command } from "./command.ts";
 import { JSON_HELP, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
@@ -39,7 +40,7 @@ export function versionText(): string {
 
 /** Returns the origin of the runtime in this executable, if it is an unusual one. The build adds the note. */
 function origin(): string {
-  if (!Deno.build.standalone) return "";
+  if (FORM !== "executable") return FORM === "package" ? " from npm" : "";
   const note: unknown = JSON.parse(Deno.readTextFileSync(new URL("./build.json", import.meta.url)));
   const { runtime } = note as { runtime: string };
   return runtime === "official" ? "" : ` ${runtime}`;

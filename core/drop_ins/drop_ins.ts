@@ -13,6 +13,7 @@ import { fileURLToPath } from "node:url";
 import { every } from "../base/callbacks.ts";
 import { pause, until } from "../base/deadline.ts";
 import { Fault } from "../base/fault.ts";
+import { FORM, ownCommand } from "../base/own_command.ts";
 import type { Happening } from "../cluster/reasons/happening.ts";
 import type { Plugin, PluginContext, PluginKind, PluginLog } from "../plugin/contract.ts";
 import { DEFAULT_SETTINGS, NOTHING_ALLOWED, type PluginSettings } from "../plugin/settings.ts";
@@ -382,7 +383,7 @@ export async function hostParts(
 
 /** Returns the command that starts this program as a host. */
 function hostCommand(): [string, ...string[]] {
-  if (Deno.build.standalone) return [ownProgram(), HOST_COMMAND];
+  if (FORM !== "source") return ownCommand([HOST_COMMAND], ownProgram());
   const main = fileURLToPath(new URL("./main.ts", import.meta.url));
   return [
     ownProgram(),

@@ -1,5 +1,7 @@
+import { fileURLToPath } from "node:url";
 import { measured } from "../base/durations.ts";
 import os from "node:os";
+import { FORM, ownScript } from "../base/own_command.ts";
 import { SANDBOX_VARIABLE } from "../os/mod.ts";
 import type { Os } from "../os/os.ts";
 import { watchPrograms } from "../os/programs.ts";
@@ -104,12 +106,15 @@ export class HostMain {
     } catch {
       // Not required for the host to work.
     }
+    // The thread loads parts of the package when it needs them.
+    const own = FORM === "package" ? [fileURLToPath(new URL(".", Deno.mainModule))] : [];
+    const read = typeof permissions.read === "boolean" ? permissions.read : [...permissions.read, ...own];
     const options = {
       type: "module",
       name: "plugins",
-      deno: { permissions: { ...permissions, sys: false, ffi: false, import: false } },
+      deno: { permissions: { ...permissions, read, sys: false, ffi: false, import: false } },
     };
-    const thread = this.#thread = new Worker(threadUrl(), options as WorkerOptions);
+    const thread = this.#thread = new Worker(ownScript("core/drop_ins/worker"), options as WorkerOptions);
     thread.addEventListener("error", (raised) => {
       raised.preventDefault();
       this.fell(`its thread ended: ${raised.message}`);
@@ -250,10 +255,4 @@ export class HostMain {
       () => void (this.#unsent -= 1),
     );
   }
-}
-
-function threadUrl(): URL {
-  // The bundler keeps the folders of its entries.
-  if (Deno.build.standalone) return new URL("./core/drop_ins/worker.js", Deno.mainModule);
-  return new URL("./worker.ts", import.meta.url);
 }

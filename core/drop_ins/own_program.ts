@@ -4,21 +4,28 @@
  *
  * `/proc/PID/exe` is always the running program, and is enough for the runtime alone. A compiled executable also reads
  * the rest of itself from the path that it was started from. So the running file gets an additional name: a hard link,
- * or a copy when the folder is on another file system. On Windows an update renames the running file.
+ * or a copy when the folder is on another file system. On Windows an update renames the running file. Of the
+ * package of npm, the scripts are copied.
  *
  * @module
  */
 import { constants } from "node:fs";
-import { access } from "node:fs/promises";
+import { access, cp, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { FORM, useScriptsIn } from "../base/own_command.ts";
 import { secondName } from "../os/windows/second_name.ts";
 
 /** The prefix of the names; a fingerprint of the file follows. */
 const PREFIX = "running-";
+/** The folder with the scripts of the package. */
+const SCRIPTS = "scripts";
 /** The running program, whatever has happened to its path. Not `self`: another program starts it (`os/session.ts`). */
 const EXE = `/proc/${Deno.pid}/exe`;
 
 let kept: string | undefined;
+/** An agent that starts again within its process must not copy the scripts of a later version. */
+let hasScripts = false;
 
 /** Returns the program to start. */
 export function ownProgram(): string {
@@ -34,8 +41,9 @@ export async function keepOwnProgram(
   folder: string,
   { exe = EXE, needed = Deno.build.standalone } = {},
 ): Promise<string | undefined> {
-  if (kept !== undefined || !needed) return undefined;
   try {
+    if (FORM === "package") await keepScripts(join(folder, SCRIPTS));
+    if (kept !== undefined || !needed) return undefined;
     if (Deno.build.os === "windows") return void (kept = await secondName(folder, "running"));
     const { dev, ino } = await Deno.stat(exe);
     const name = `${PREFIX}${dev}-${ino}`;
@@ -58,6 +66,15 @@ export async function keepOwnProgram(
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
+}
+
+/** They stay after the end of the agent: a dead man's switch may still need them. */
+async function keepScripts(copy: string): Promise<void> {
+  if (hasScripts) return;
+  await rm(copy, { recursive: true, force: true });
+  await cp(dirname(fileURLToPath(Deno.mainModule)), copy, { recursive: true });
+  useScriptsIn(copy);
+  hasScripts = true;
 }
 
 /** Removes the name. */

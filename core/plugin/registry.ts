@@ -55,7 +55,7 @@ export type DropInLoader = (
 export const TYPE_NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
 /** Built-in types that came after the first release. A drop-in that had such a name before keeps it. */
-const LATER_TYPES: readonly string[] = ["monitor service"];
+const LATER_TYPES: readonly string[] = ["monitor service", "monitor nagios"];
 
 /** Returns whether a drop-in may have the name of this built-in type, and is then used in its place. */
 export function yieldsToDropIn(kind: PluginKind, type: string): boolean {

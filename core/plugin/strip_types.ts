@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { FORM } from "../base/own_command.ts";
 
 /** The first version of Deno whose compiled programs import TypeScript from disk. */
 const IMPORTS_TYPESCRIPT = [2, 8, 2] as const;
@@ -13,7 +14,8 @@ export function importsTypeScript(
   standalone: boolean = Deno.build.standalone,
   version: string = Deno.version.deno,
 ): boolean {
-  if (!standalone) return true;
+  // The runtime of the package would keep the result in a cache, which may belong to another account.
+  if (!standalone) return FORM !== "package";
   const parts = version.split(/[.+-]/).map(Number);
   for (const [index, least] of IMPORTS_TYPESCRIPT.entries()) {
     const part = parts[index] ?? 0;

@@ -5,7 +5,8 @@
 import type { Kind } from "./kind.ts";
 import { join } from "node:path";
 import { eipTopology, type Sandbox, startSandbox, type Topology, vipTopology } from "../mod.ts";
-import { APP } from "./app.ts";
+import PORT443 from "../../examples/plugins/port443.ts" with { type: "text" };
+import APP from "./app.sh" with { type: "text" };
 import { eipFile, type FileParts, threeFile, vipFile, witnessFile } from "./cluster_file.ts";
 import { RegionalEndpoint } from "./endpoint.ts";
 import { Machine } from "./machine.ts";
@@ -69,9 +70,12 @@ export class DemoCluster {
     });
     const machines = await Promise.all(topology.servers.map(async (server, me) => {
       const home = join(folder, server.name);
+      await Deno.mkdir(home, { recursive: true });
+      await Deno.writeTextFile(join(home, "app.sh"), APP);
       const machine = await Machine.make({
         name: server.name,
         folder: home,
+        app: join(home, "app.sh"),
         ...(executable === undefined ? {} : await install(executable, home, join(folder, "baton.key"))),
         mac: server.mac,
         reachable: NATS,
@@ -216,11 +220,9 @@ function addLatency({ faults }: Sandbox, kind: Kind): void {
 }
 
 /** Copies the files that a compiled Baton needs to a server. */
-async function install(executable: string, home: string, key: string): Promise<{ executable: string; app: string }> {
-  const installed = { executable: join(home, "baton"), app: join(home, "app.sh") };
-  await Deno.mkdir(home, { recursive: true });
+async function install(executable: string, home: string, key: string): Promise<{ executable: string }> {
+  const installed = { executable: join(home, "baton") };
   await Deno.copyFile(executable, installed.executable);
-  await Deno.copyFile(APP, installed.app);
   await Deno.copyFile(key, join(home, "baton.key"));
   return installed;
 }
@@ -228,6 +230,5 @@ async function install(executable: string, home: string, key: string): Promise<{
 /** Puts the guide's custom monitor beside the `cluster.yaml`, as an operator would. */
 async function dropIn(folder: string): Promise<void> {
   await Deno.mkdir(join(folder, "plugins"), { recursive: true });
-  const source = await Deno.readTextFile(new URL("../../examples/plugins/port443.ts", import.meta.url));
-  await Deno.writeTextFile(join(folder, "plugins", "port443.ts"), source);
+  await Deno.writeTextFile(join(folder, "plugins", "port443.ts"), PORT443);
 }

@@ -61,8 +61,17 @@ export interface SeenStatus {
 }
 
 const MAIN = fromFileUrl(new URL("../../main.ts", import.meta.url));
-/** An executable that runs in place of the source, on machines that have none of their own. */
-const PROGRAM = Deno.env.get("BATON_DEMO_EXECUTABLE") || undefined;
+/** Returns the command line of `baton`, for machines that have no executable of their own. */
+let commandOf = (args: readonly string[]): readonly [string, ...string[]] => {
+  const executable = Deno.env.get("BATON_DEMO_EXECUTABLE");
+  return executable ? [executable, ...args] : [Deno.execPath(), "run", "-A", "-q", MAIN, ...args];
+};
+
+/** Lets the machines run another Baton than that of the source. */
+export function runMachinesWith(command: typeof commandOf): void {
+  commandOf = command;
+}
+
 /** Longer than any agent needs to leave, also on a very busy machine. In milliseconds. */
 const STOP_MS = 120_000;
 
@@ -219,9 +228,7 @@ export class Machine {
     const own = { ...this.parts.env, BATON_SANDBOX: join(folder, "machine"), NO_COLOR: "1" };
     // An executable has to work with the environment of a bare server.
     if (executable) return { program: executable, args, env: { ...own, PATH: "/usr/bin:/bin", HOME: "" }, cwd: folder };
-    const env = { ...Deno.env.toObject(), ...own };
-    return PROGRAM
-      ? { program: PROGRAM, args, env }
-      : { program: Deno.execPath(), args: ["run", "-A", "-q", MAIN, ...args], env };
+    const [program, ...all] = commandOf(args);
+    return { program, args: all, env: { ...Deno.env.toObject(), ...own } };
   }
 }

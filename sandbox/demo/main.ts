@@ -42,14 +42,17 @@ BATON_DEMO_EXECUTABLE names an executable that runs in place of the source.
 
 Exit status: 0 each step was in time, 1 not so, 2 usage error.`;
 
-async function main(): Promise<number> {
-  const values = taskOptions(USAGE, {
-    exit: { type: "boolean" },
-    play: { type: "boolean" },
-    json: { type: "string" },
-    keep: { type: "boolean" },
-    only: { type: "string" },
-  });
+/** The choices of a user; {@linkcode USAGE} explains them. */
+export interface DemoOptions {
+  exit?: boolean | undefined;
+  play?: boolean | undefined;
+  json?: string | undefined;
+  keep?: boolean | undefined;
+  only?: string | undefined;
+}
+
+/** Runs the demo, and returns the exit status. */
+export async function demo(values: DemoOptions): Promise<number> {
   const kinds = (["vip", "witness", "eip"] as const).filter((kind) =>
     values.only === undefined || values.only === kind
   );
@@ -159,4 +162,7 @@ async function tail(path: string): Promise<string> {
   return `the end of ${path}\n${text.split("\n").slice(-25).join("\n")}`;
 }
 
-Deno.exit(await main());
+if (import.meta.main) {
+  const [flag, text] = [{ type: "boolean" }, { type: "string" }] as const;
+  Deno.exit(await demo(taskOptions(USAGE, { exit: flag, play: flag, json: text, keep: flag, only: text })));
+}

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { signalTo } from "../lab/commands.ts";
 import { EXE, HOME, HOME_HERE, Pair } from "./lab/pair.ts";
 import { WORK } from "./lab/root.ts";
-import { boot, built, processes, succeed } from "./lab/windows.ts";
+import { boot, built, launch, processes, succeed } from "./lab/windows.ts";
 
 /** A drop-in that spins on Windows if its option says so. */
 const PROBE = `export default {
@@ -37,6 +37,14 @@ Deno.test("the executable needs nothing beside it", async () => {
   console.log(`figure: baton.exe version takes ${Math.round(Math.min(...times))} ms`);
 });
 
+Deno.test("the selftest passes but for the address, which Wine can't add", async () => {
+  const { text } = await launch([built("baton-windows-x64.exe"), "selftest"]).ended;
+  for (const trial of ["service", "processes", "switch", "pace"]) {
+    assert.match(text, new RegExp(`\\| ${trial} +\\| ok `));
+  }
+  assert.deepEqual(processes(/__selftest/), []);
+});
+
 Deno.test("the service", async (test) => {
   await using pair = await Pair.make("standard", MONITORS, { "plugins/probe.ts": PROBE });
   const step = async (name: string, body: () => Promise<void>) => assert.ok(await test.step(name, body));
@@ -58,7 +66,7 @@ Deno.test("the service", async (test) => {
     for (const server of ["linux", "windows"]) {
       assert.match(await succeed(EXE, "install", "--server", server, "--json"), /"state": ?"done"/);
     }
-    await succeed("net.exe", "start", "baton");
+    assert.match(await succeed(EXE, "install", "--server", "windows", "--now"), /now and after each boot/);
     await pair.moveToWindows();
     await probeIs("normal");
     assert.match(await succeed(EXE, "status"), /shop +online +windows/);

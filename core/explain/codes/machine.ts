@@ -45,6 +45,7 @@ export const PROGRAM: CodeEntry = {
     "fence script",
     "monitor script",
     "monitor exec",
+    "monitor nagios",
     "monitor ocf",
   ],
   causes: [

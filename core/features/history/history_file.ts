@@ -6,6 +6,7 @@
  */
 import { later, onAbort, soon } from "../../base/callbacks.ts";
 import { atMost } from "../../base/deadline.ts";
+import { ownScript } from "../../base/own_command.ts";
 import type { HistoryTrouble } from "../../cluster/reasons/happening.ts";
 import { type HistoryRecord, recordKey } from "./story/record.ts";
 import type { Change, Told } from "./story/story.ts";
@@ -140,7 +141,7 @@ export class HistoryFile {
 
   #start(): Worker {
     const { parts } = this;
-    const thread = new Worker(threadUrl(), { type: "module", name: "history" });
+    const thread = new Worker(ownScript("core/features/history/store_thread"), { type: "module", name: "history" });
     thread.onmessage = ({ data }: MessageEvent<FromStore>) => {
       this.#answered = true;
       if (data.setAside !== undefined) parts.onSetAside(data.setAside);
@@ -221,10 +222,4 @@ export class HistoryFile {
     // The report makes a record, which must not change the queue that is being written.
     soon("a report about the history", () => this.parts.onProblem(problem));
   }
-}
-
-function threadUrl(): URL {
-  // The bundler keeps the folders of its entries.
-  if (Deno.build.standalone) return new URL("./core/features/history/store_thread.js", Deno.mainModule);
-  return new URL("./store_thread.ts", import.meta.url);
 }

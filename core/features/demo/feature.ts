@@ -1,0 +1,14 @@
+import type { Feature } from "../feature.ts";
+
+/** Runs the demo of the sandbox with this very program. */
+export default {
+  commands: [
+    {
+      name: "demo",
+      task: "extend",
+      before: "version",
+      summary: "watch clusters fail over on this machine",
+      load: async () => (await import("./command.ts")).demo,
+    },
+  ],
+} satisfies Feature;

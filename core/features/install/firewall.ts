@@ -1,0 +1,33 @@
+/**
+ * The rules of Baton in the firewall of Windows, which drops all that comes in by default.
+ *
+ * @module
+ */
+import { type ClusterConfig, volumesOn } from "../../config/config.ts";
+import { checked, exec } from "../../os/exec.ts";
+
+const FIREWALL = ["netsh.exe", "advfirewall", "firewall"] as const;
+const RULE = "name=baton-install";
+
+/** Lets heartbeats, questions and the writes of mirrors in. Replaces the rules of an earlier call. */
+export async function openFirewall({ servers, groups }: ClusterConfig, signal: AbortSignal): Promise<void> {
+  const interconnect = servers.flatMap((server) => server.interconnect.map(({ port }) => port));
+  const mirrors = groups.flatMap(({ resources }) => resources).flatMap((resource) =>
+    servers.flatMap(({ name }) => volumesOn(resource, name))
+      .flatMap((options) => resource.plugin.mirrored?.listensAt(options).port ?? [])
+  );
+  await closeFirewall(signal);
+  const allow = (protocol: string, ports: readonly number[], ...more: string[]) => {
+    const what = [`protocol=${protocol}`, `localport=${[...new Set(ports)]}`, ...more];
+    return checked([...FIREWALL, "add", "rule", RULE, "dir=in", "action=allow", ...what], { signal });
+  };
+  // The interconnect is sealed, and a server that joins has a new address. A mirror is not sealed.
+  for (const protocol of ["UDP", "TCP"]) await allow(protocol, interconnect);
+  const hosts = servers.flatMap((server) => server.interconnect.map(({ host }) => host));
+  if (mirrors.length > 0) await allow("TCP", mirrors, `remoteip=${hosts}`);
+}
+
+/** Removes the rules. It is no failure if there are none. */
+export async function closeFirewall(signal: AbortSignal): Promise<void> {
+  await exec([...FIREWALL, "delete", "rule", RULE], { signal });
+}

@@ -1,0 +1,71 @@
+/**
+ * Copies a file, its key and the executable to where the service finds them, and nobody else can change them.
+ *
+ * @module
+ */
+import { dirname, join, relative, sep } from "node:path";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { rename } from "../../base/held_files.ts";
+import { writePrivate } from "../../base/private_files.ts";
+import { UsageError, WorkError } from "../../cli/command.ts";
+import { neighbourOf, openConfig } from "../../cli/config_file.ts";
+import { SYSTEM_FILE } from "../../cli/options.ts";
+import { readIfThere } from "../../os/machine_files.ts";
+
+const HOME = dirname(SYSTEM_FILE);
+/** The places of the executable; the first is for one that no package has brought. */
+const EXECUTABLES = Deno.build.os === "windows"
+  ? [join(HOME, "baton.exe")]
+  : ["/usr/local/bin/baton", "/usr/bin/baton"];
+
+/** Copies the file at `path` and its key. Returns the originals. Replaces nothing. */
+export async function placeFile(path: string): Promise<string[]> {
+  const from = dirname(path);
+  if (await isSame(path, SYSTEM_FILE)) return [];
+  const config = await openConfig(path);
+  const other = await neighbourOf(config);
+  if (other !== undefined && from !== HOME) {
+    throw new UsageError(`${path} needs ${other}: copy the whole folder to ${HOME}, and type the command there`);
+  }
+  const key = relative(from, config.keyFile);
+  const files: [source: string, target: string][] = [[path, SYSTEM_FILE]];
+  if (!key.includes(sep)) files.push([config.keyFile, join(HOME, key)]);
+  const missing: [path: string, text: string][] = [];
+  for (const [source, target] of files) {
+    const [text, there] = await Promise.all([readIfThere(source), readIfThere(target).catch(notAllowed)]);
+    if (text === undefined) throw new UsageError(`${source} is missing; copy it from where baton init has written it`);
+    if (there === undefined) missing.push([target, text]);
+    else if (there !== text) {
+      throw new WorkError(
+        `${target} is another one than ${source}. To change a cluster, type baton apply; to begin anew, remove it`,
+        FAULT_CODES.output,
+      );
+    }
+  }
+  await Deno.mkdir(HOME, { recursive: true, mode: 0o755 }).catch(notAllowed);
+  for (const [target, text] of missing) await writePrivate(target, text, { createNew: true }).catch(notAllowed);
+  const apart = await Promise.all(files.map(async ([source, target]) => await isSame(source, target) ? [] : [source]));
+  return apart.flat();
+}
+
+/** Returns whether two paths lead to one file, also through links. */
+async function isSame(one: string, other: string): Promise<boolean> {
+  const [a, b] = await Promise.all([one, other].map((path) => Deno.realPath(path).catch(() => path)));
+  return relative(a!, b!) === "";
+}
+
+/** Copies this executable, unless it is in its place. Returns the place. */
+export async function placeExecutable(): Promise<string> {
+  const [own, place] = [Deno.execPath(), EXECUTABLES[0]!];
+  if (EXECUTABLES.some((one) => relative(one, own) === "")) return own;
+  await Deno.mkdir(dirname(place), { recursive: true }).catch(notAllowed);
+  // Written anew, because a copy on Windows would bring the rights of the original.
+  await Deno.writeFile(`${place}.new`, (await Deno.open(own)).readable, { mode: 0o755 }).catch(notAllowed);
+  await rename(`${place}.new`, place);
+  return place;
+}
+
+function notAllowed(thrown: unknown): never {
+  if (!(thrown instanceof Deno.errors.PermissionDenied)) throw thrown;
+  throw new WorkError(`${thrown.message}; type the command as root or an administrator`, FAULT_CODES.output);
+}

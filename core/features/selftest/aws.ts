@@ -1,0 +1,54 @@
+/**
+ * The trials of AWS. They only read, or make dry runs.
+ *
+ * @module
+ */
+import { Ec2Sdk } from "../../aws/ec2_sdk.ts";
+import { createImds } from "../../aws/imds_client.ts";
+import { createInspection } from "../../aws/inspection_client.ts";
+import { readInterfaces } from "../../aws/own_interfaces.ts";
+import { Fault } from "../../base/fault.ts";
+import type { Trial } from "./machine.ts";
+
+/** The time limit of one call, in milliseconds. */
+const CALL_MS = 10_000;
+
+/** Returns the trials by their names, and what ends their connections. */
+export function awsTrials(): { trials: Record<string, Trial>; close(): void } {
+  const imds = createImds();
+  const sdk = new Ec2Sdk({ callTimeoutMs: CALL_MS, imds });
+  const ec2 = createInspection(sdk);
+
+  const metadata: Trial = async ({ signal }) => {
+    const [zone, own] = await Promise.all([imds.availabilityZone({ signal }), readInterfaces(imds, signal)]);
+    return `this is an instance in ${zone} with ${own.map(({ id, vpcId }) => `${id} in ${vpcId}`).join(", ")}`;
+  };
+
+  const reading: Trial = async ({ signal }) => {
+    const { kind } = await ec2.credentials({ signal });
+    const own = await ec2.interfaces({ ids: (await readInterfaces(imds, signal)).map(({ id }) => id) }, { signal });
+    const checks = own.map(({ id, sourceDestCheck }) => `${sourceDestCheck ? "on" : "off"} for ${id}`);
+    return `EC2 answers to credentials of the kind ${kind}; the source/destination check is ${checks.join(", ")}`;
+  };
+
+  /** A role may be meant for other types, so a denial is a result and no failure. */
+  const dryRuns: Trial = async ({ signal }) => {
+    const [own] = await readInterfaces(imds, signal);
+    if (own === undefined) throw new Error("this machine has no interface of EC2");
+    const tables = await ec2.tables(own.vpcId, { signal });
+    const answers = await Promise.all(tables.map(async ({ id: tableId, routes }) => {
+      const destination = routes.find((route) => route.destination.endsWith("/32"))?.destination;
+      const action = destination === undefined ? "CreateRoute" : "ReplaceRoute";
+      try {
+        await ec2.attempt({ action, tableId, destination: destination ?? "192.0.2.200/32", eniId: own.id }, { signal });
+        return `${action} is allowed in ${tableId}`;
+      } catch (thrown) {
+        if (thrown instanceof Fault && thrown.symptom === "access-denied") return `${action} is denied in ${tableId}`;
+        throw thrown;
+      }
+    }));
+    return `${answers.join(", ")}; baton check --here tries all that a file needs`;
+  };
+
+  return { trials: { metadata, "ec2": reading, "dry runs": dryRuns }, close: () => sdk.close() };
+}

@@ -1,0 +1,98 @@
+/**
+ * `baton selftest`: runs the trials, and prints their table.
+ *
+ * @module
+ */
+import { bounded } from "../../base/deadline.ts";
+import { measured } from "../../base/durations.ts";
+import { Fault } from "../../base/fault.ts";
+import { plainText } from "../../base/plain_text.ts";
+import { makePrivateFolder } from "../../base/private_files.ts";
+import { type Command, print } from "../../cli/command.ts";
+import { JSON_HELP, readOptions } from "../../cli/options.ts";
+import { printWhole } from "../../cli/result.ts";
+import { versionText } from "../../cli/version.ts";
+import { createOs } from "../../os/mod.ts";
+import { MACHINE_TRIALS, type Place, type Trial } from "./machine.ts";
+
+/** The time limit of one trial, in milliseconds. */
+const TRIAL_MS = 60_000;
+
+/** The result of a trial. */
+interface Row {
+  name: string;
+  ok: boolean;
+  ms: number;
+  message: string;
+}
+
+/** The command. */
+export const selftest: Command = {
+  help: `baton selftest [--aws] [--dir FOLDER] [--json]
+
+Tries on this machine what Baton asks of the system, and undoes it: an address,
+a service, a tree of processes, the dead man's switch, the disk and the clock.
+It needs no cluster.yaml, and takes no power action. Type it as root or an
+administrator. Its table is made for pasting into a bug report.
+
+The address is one of 192.0.2.0/24, which is reserved for documentation. The
+service is named baton-selftest-..., and only waits.
+
+  --aws          also ask the metadata service and EC2, with dry runs only
+  --dir FOLDER   a folder on the disk that will have the state; default: the
+                 one for temporary files
+${JSON_HELP}
+
+Exit status: 0 all is well, 1 a trial has failed, 2 usage error.`,
+  options: { string: ["dir"], boolean: ["aws"] },
+
+  async run(argv) {
+    const options = readOptions("selftest", argv, selftest.options);
+    const say = (line: string) => options.boolean("json") || print(line);
+    const os = await createOs();
+    const dir = options.string("dir");
+    const scratch = await Deno.makeTempDir({ prefix: "baton-selftest-", ...dir !== undefined && { dir } });
+    const place = { os, folder: `${scratch}/work`, name: `baton-selftest-${crypto.randomUUID().slice(0, 8)}` };
+    const aws = options.boolean("aws") ? (await import("./aws.ts")).awsTrials() : undefined;
+    // Ctrl-C ends the present trial, which then undoes its work.
+    const interrupt = new AbortController();
+    const stop = () => interrupt.abort(new Error("interrupted"));
+    Deno.addSignalListener("SIGINT", stop);
+    const system = `${versionText()} on ${os.name} ${Deno.osRelease()}`;
+    say(`${system}\n\n| trial | result | time | what was seen |\n| --- | --- | --- | --- |`);
+    const rows: Row[] = [];
+    try {
+      await makePrivateFolder(place.folder);
+      for (const [name, trial] of Object.entries({ ...MACHINE_TRIALS, ...aws?.trials })) {
+        const row = await attempt(name, trial, place, interrupt.signal);
+        rows.push(row);
+        const cells = [name.padEnd(9), (row.ok ? "ok" : "FAILED").padEnd(6), measured(row.ms).padStart(6), row.message];
+        say(`| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`);
+      }
+    } finally {
+      Deno.removeSignalListener("SIGINT", stop);
+      aws?.close();
+      // On Windows the program of a switch may not have ended yet.
+      await Deno.remove(scratch, { recursive: true }).catch(() => say(`\n${scratch} is left; remove it.`));
+    }
+    printWhole(options, { system, trials: rows });
+    return rows.every(({ ok }) => ok) ? 0 : 1;
+  },
+};
+
+async function attempt(name: string, trial: Trial, place: Place, signal: AbortSignal): Promise<Row> {
+  const begunMs = performance.now();
+  const undo: ((signal: AbortSignal) => Promise<unknown>)[] = [];
+  const [said, failed]: [string[], string[]] = [[], []];
+  const fail = (before: string) => (thrown: unknown) => {
+    const remedy = thrown instanceof Fault && thrown.remedy ? `; ${thrown.remedy}` : "";
+    failed.push(`${before}${thrown instanceof Error ? thrown.message : String(thrown)}${remedy}`);
+  };
+  await bounded(signal, TRIAL_MS, async (within) => said.push(await trial({ ...place, signal: within, undo })))
+    .catch(fail(""));
+  const ms = Math.round(performance.now() - begunMs);
+  for (const step of undo.reverse()) {
+    await bounded(new AbortController().signal, TRIAL_MS, step).catch(fail("not undone: "));
+  }
+  return { name, ok: failed.length === 0, ms, message: plainText([...said, ...failed].join(". "), 1_000) };
+}

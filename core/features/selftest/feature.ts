@@ -1,0 +1,16 @@
+import { SELFTEST_COMMAND } from "../../base/own_command.ts";
+import type { Feature } from "../feature.ts";
+
+/** Tries what Baton asks of the system, without a cluster. */
+export default {
+  commands: [
+    {
+      name: "selftest",
+      task: "set up",
+      before: "init",
+      summary: "try what Baton needs of this machine",
+      load: async () => (await import("./command.ts")).selftest,
+    },
+  ],
+  hidden: { [SELFTEST_COMMAND]: async (args) => await (await import("./helper.ts")).main(args) },
+} satisfies Feature;

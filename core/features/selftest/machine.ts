@@ -1,0 +1,129 @@
+/**
+ * The trials of this machine. Each uses the very functions that an agent uses.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { pause } from "../../base/deadline.ts";
+import { duration, measured } from "../../base/durations.ts";
+import { ownCommand, SELFTEST_COMMAND } from "../../base/own_command.ts";
+import { checked } from "../../os/exec.ts";
+import { readIfThere } from "../../os/machine_files.ts";
+import { MARK_VARIABLE, RESOURCE_VARIABLE } from "../../os/marked_processes.ts";
+import { SANDBOX_VARIABLE } from "../../os/mod.ts";
+import type { Os } from "../../os/os.ts";
+import { commandLine } from "../../os/windows/win32/command_line.ts";
+import { bornMs, measurePace } from "../preflight/pace.ts";
+
+/** The things that all trials share. `name` is unique. */
+export interface Place {
+  os: Os;
+  folder: string;
+  name: string;
+}
+
+interface Context extends Place {
+  signal: AbortSignal;
+  /** Steps that run after the trial in any case, the latest first. */
+  undo: ((signal: AbortSignal) => Promise<unknown>)[];
+}
+
+/** Returns what it has seen. Throws if that is not right. */
+export type Trial = (context: Context) => Promise<string>;
+
+/** The pause between two looks, in milliseconds. */
+const LOOK_MS = 20;
+/** The detection time of `timing: standard`, in milliseconds. */
+const STANDARD_MS = 10_000;
+
+/** The trials by their names, in their order. */
+export const MACHINE_TRIALS: Readonly<Record<string, Trial>> = { address, service, processes, switch: deadMan, pace };
+
+function expect(holds: boolean, otherwise: string): asserts holds {
+  if (!holds) throw new Error(otherwise);
+}
+
+function helper(...args: string[]): [string, ...string[]] {
+  return ownCommand([SELFTEST_COMMAND, ...args]);
+}
+
+async function address({ os, signal, undo }: Context): Promise<string> {
+  const nics = await os.nics(signal);
+  const used = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+  const ip = Array.from({ length: 50 }, (_, index) => `192.0.2.${200 + index}`).find((one) => !used.includes(one))!;
+  const isReal = ({ ip }: { ip: string }) => !/^(?:127|169\.254)\.|:/.test(ip);
+  const nic = nics.find(({ addresses }) => addresses.some(isReal)) ?? nics[0];
+  expect(nic !== undefined, "this machine has no network interface");
+  const isThere = async () => (await os.nics(signal)).some(({ addresses }) => addresses.some((one) => one.ip === ip));
+  undo.push((within) => os.removeAddress(ip, within));
+  await os.addAddress(nic.name, ip, signal);
+  expect(await isThere(), `${ip} was added, but is not on ${nic.name}`);
+  await os.removeAddress(ip, signal);
+  expect(!await isThere(), `${ip} was removed, but is still on ${nic.name}`);
+  return `${ip} came onto ${nic.name}, and went again`;
+}
+
+async function service(context: Context): Promise<string> {
+  const { os, name, signal, undo } = context;
+  await makeService(context);
+  undo.push((within) => os.stopService(name, within));
+  await os.startService(name, signal);
+  const started = await os.serviceState(name, signal);
+  expect(started === "running", `${name} was started, but is ${started}`);
+  await os.stopService(name, signal);
+  const stopped = await os.serviceState(name, signal);
+  expect(stopped === "stopped", `${name} was stopped, but is ${stopped}`);
+  return `${name} was created, ran, and stopped`;
+}
+
+async function makeService({ os, name, signal, undo }: Context): Promise<void> {
+  if (os.name === "windows") {
+    const [program, ...args] = helper("service");
+    await checked(["sc.exe", "create", name, "binPath=", commandLine(program, args).line], { signal });
+    undo.push((within) => checked(["sc.exe", "delete", name], { signal: within }));
+  } else if (os.name === "simulated") {
+    const path = join(Deno.env.get(SANDBOX_VARIABLE)!, "services", name);
+    await Deno.mkdir(join(path, ".."), { recursive: true });
+    await Deno.writeTextFile(path, "stopped");
+    undo.push(() => Deno.remove(path));
+  } else {
+    const path = `/run/systemd/system/${name}.service`;
+    expect(await Deno.stat(join(path, "..")).then(() => true, () => false), "systemd does not manage this machine");
+    await Deno.writeTextFile(path, "[Service]\nExecStart=/bin/sleep 600\n");
+    undo.push((within) => Deno.remove(path).then(() => checked(["systemctl", "daemon-reload"], { signal: within })));
+    await checked(["systemctl", "daemon-reload"], { signal });
+  }
+}
+
+async function processes({ os, signal, undo }: Context): Promise<string> {
+  const mark = `:${crypto.randomUUID().replaceAll("-", "")}:`;
+  undo.push((within) => os.killMarked(mark, within));
+  const env = { [MARK_VARIABLE]: mark, [RESOURCE_VARIABLE]: "selftest" };
+  const { status, stderr } = await os.exec(helper("fork"), { env, signal });
+  expect(status === 0, `a program ended with status ${status}: ${stderr}`);
+  expect((await os.marked(mark, signal)).length > 0, "a process that has left its parent is not seen");
+  const left = await os.killMarked(mark, signal);
+  expect(left.length === 0 && (await os.marked(mark, signal)).length === 0, `a kill has left ${left.join(", ")}`);
+  const by = os.cgroups ? "its cgroup" : Deno.build.os === "windows" ? "its job" : "its environment, without a cgroup";
+  return `a process that had left its parent was found by ${by}, and ended`;
+}
+
+async function deadMan({ os, folder, signal }: Context): Promise<string> {
+  const sandbox = Deno.env.get(SANDBOX_VARIABLE);
+  const env: Record<string, string> = sandbox === undefined ? {} : { [SANDBOX_VARIABLE]: sandbox };
+  const { stdout, stderr } = await os.exec(helper("die", folder), { env, signal });
+  expect(stdout.startsWith("armed"), `no switch was armed: ${stderr}`);
+  const diedMs = performance.now();
+  while (await readIfThere(join(folder, "fired")) === undefined) await pause(LOOK_MS, signal);
+  const tied = stdout.slice("armed".length).trim();
+  return `it ran its stop command ${measured(performance.now() - diedMs)} after the death of its process` +
+    (tied && `; but it would die with a service that is killed: ${tied}`);
+}
+
+async function pace({ folder }: Context): Promise<string> {
+  const found = await measurePace([folder]);
+  const seen = `a synced write took up to ${measured(found.writeMs)}, timers were up to ${measured(found.lateMs)} ` +
+    `late; that bears a detection time of ${duration(bornMs(found))}`;
+  expect(bornMs(found) <= STANDARD_MS, `${seen}, which is more than that of timing: standard`);
+  return seen;
+}

@@ -1,0 +1,28 @@
+/**
+ * Writes `dist/npm`, the content of the package of npm: the bundle, and a launcher for it. Deno runs no TypeScript below
+ * `node_modules`.
+ *
+ * @module
+ */
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { LAZY_IMPORTS, PACKAGE_FLAGS, RUNTIME_VARIABLES } from "../../core/base/own_command.ts";
+import { bundle } from "../bundle.ts";
+import { componentIn, licencesText } from "../release.ts";
+
+const root = fileURLToPath(new URL("../..", import.meta.url));
+const folder = join(root, "dist", "npm");
+const write = (name: string, text: string, mode = 0o644) => Deno.writeTextFile(join(folder, name), text, { mode });
+
+await rm(folder, { recursive: true, force: true });
+await Deno.mkdir(folder, { recursive: true });
+const { packages } = await bundle(root, folder, { DENO_TLS_CA_STORE: "mozilla,system" });
+await write("baton.cjs", await Deno.readTextFile(new URL("./launcher.cjs", import.meta.url)), 0o755);
+await write(
+  "launcher.json",
+  JSON.stringify({ flags: PACKAGE_FLAGS, lazy: LAZY_IMPORTS, variables: RUNTIME_VARIABLES }),
+);
+await write("package.json", JSON.stringify({ type: "module" }));
+await write(RUNTIME_VARIABLES, "DENO_NO_UPDATE_CHECK=1\n");
+await write("THIRD-PARTY-LICENSES.md", licencesText(await Promise.all(packages.map(componentIn))));
