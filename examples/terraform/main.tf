@@ -1,5 +1,5 @@
 # The network and the servers of a cluster.yaml, as one stack that Terraform creates, updates and destroys.
-# docs/quick-start.md has the steps. First type: baton cloudformation -c cluster.yaml --instances > stack.yaml
+# docs/setup.md says what it has. First type: baton cloudformation -c cluster.yaml --instances > stack.yaml
 
 terraform {
   required_providers {

@@ -57,12 +57,10 @@ Deno.test("init: without a terminal the account's suggestions make the guide's V
     const text = await Deno.readTextFile(join(folder, "cluster.yaml"));
     for (
       const line of [
-        /^ {2}server1: \{ interconnect: 10\.0\.110\.100 \} # i-\w+, ap-northeast-1a$/m,
-        /^ {2}server2: \{ interconnect: 10\.0\.120\.100 \} # i-\w+, ap-northeast-1b$/m,
+        /^ {2}server1: 10\.0\.110\.100 # i-\w+, ap-northeast-1a$/m,
+        /^ {2}server2: 10\.0\.120\.100 # i-\w+, ap-northeast-1b$/m,
         /^ {2}witness: \{ type: s3, bucket: votes-of-mine, region: ap-northeast-1 \}$/m,
         /^ {8}ip: 10\.1\.0\.20 # outside 10\.0\.0\.0\/16/m,
-        /^ {8}eni: eni-4bc00502 # of server1/m,
-        /^ {10}server2: \{ eni: eni-5a3a7902 \}$/m,
         /^ {6}server2: \{ zone: ap-northeast-1b \}$/m,
       ]
     ) assert.match(text, line);
@@ -139,7 +137,7 @@ Deno.test("init: the guide's EIP cluster, with names of one's own, and what the 
     assert.match(text, /endpoint: \{ type: tcp, host: ec2\.ap-northeast-1\.amazonaws\.com, port: 443 \}/);
     assert.match(
       text,
-      /allocation: eipalloc-1234abcd # 203\.0\.113\.10\n {8}eni: eni-249f6c6d # of a\n {8}individually:\n {10}b: \{ eni: eni-3c8a1e5f \}/,
+      /allocation: eipalloc-1234abcd # 203\.0\.113\.10\n\n/,
     );
     assert.match(err, /warning: b \(i-\w+\) is stopped; start it\./);
 
@@ -206,7 +204,7 @@ Deno.test({
       }
       const text = await Deno.readTextFile(join(folder, "cluster.yaml"));
       assert.match(text, /^cluster: my-cluster$[^]*^timing: fast$[^]*^ {2}server2: [^]*^ {2}server1: [^]*^ {2}web:/m);
-      assert.match(text, /eni: eni-5a3a7902 # of server2/);
+      assert.doesNotMatch(text, /eni:/);
       assert.match(text, /bucket: baton-my-cluster-[0-9a-f]{10},/);
     }),
 });

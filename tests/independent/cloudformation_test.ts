@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { RECIPES } from "../../core/features/setup/init/recipes.ts";
 import { eipFile, FENCED, HOOK, TOPIC } from "../unit/cli/stack_files.ts";
 import type { AwsCli } from "./aws_cli.ts";
 import { REGION } from "./moto.ts";
@@ -26,6 +27,8 @@ const MIRRORED = VIP.replace(
   /^ {4}resources:.*\n/m,
   "$&      md1: { type: mirror-disk, dataPartition: /dev/vdb, mountPoint: /data }\n",
 );
+
+const INSTALL = ["--install", "https://example.com/baton", "--sha256", "ab".repeat(32)];
 
 /** The time limit of cfn-lint. In milliseconds. */
 const LINT_MS = 120_000;
@@ -73,6 +76,8 @@ Deno.test("cloudformation: cfn-lint has nothing to say about any of the template
       template(folder, "routed", ROUTED, "--instances"),
       template(folder, "routed-existing", ROUTED, "--network", "existing", "--tables", "2"),
       template(folder, "fenced", FENCED, "--instances"),
+      template(folder, "installing", RECIPES.nginx!, ...INSTALL),
+      template(folder, "installing-existing", RECIPES.nginx!, "--network", "existing", ...INSTALL),
       template(folder, "fenced-existing", FENCED, "--network", "existing"),
       template(folder, "eip-topic", eipFile(TOPIC)),
       template(folder, "eip-hook", eipFile(HOOK, true), "--instances"),
@@ -233,3 +238,13 @@ for (const isThere of [false, true]) {
       });
     }));
 }
+
+Deno.test("cloudformation: moto deploys a recipe whose instances install it, with a key that only AWS knows", () =>
+  inFolder(async (folder) => {
+    await deployed(await template(folder, "nginx", RECIPES.nginx!, ...INSTALL), {}, async (outputs, cli, id) => {
+      const asked = ["--instance-id", outputs.Server2Instance!, "--attribute", "userData"];
+      assert.ok((await cli.ec2("describe-instance-attribute", ...asked)).UserData.Value.length > 1_000);
+      assert.match(await policy(cli, id("ServerRole")), new RegExp(`ec2:ReplaceRoute.*vpc/${outputs.Vpc}`));
+      assert.match(outputs.Status!, new RegExp(`--target ${outputs.Server1Instance} .*baton status`));
+    });
+  }));

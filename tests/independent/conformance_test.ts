@@ -154,7 +154,7 @@ Deno.test("conformance: both endpoints were sent the same requests", () => {
 });
 
 Deno.test("conformance: every difference is written down, and nothing else is", async () => {
-  const text = await Deno.readTextFile(new URL("../../docs/ec2-differences.md", import.meta.url));
+  const text = await Deno.readTextFile(new URL("../../sandbox/differences.md", import.meta.url));
   const [, list = ""] = /\n## EC2: differences of moto\n(.*?)\n## /s.exec(text) ?? [];
   const written = [...list.matchAll(/^- `([a-z-]+)`/gm)].map((match) => match[1]!);
   assert.deepEqual(written.toSorted(), [...told.get("moto")?.differences ?? []].sort());

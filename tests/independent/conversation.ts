@@ -1,7 +1,7 @@
 /**
  * One conversation with an EC2 endpoint: requests, and what must come back. The same script is played to every
  * endpoint, and the expected answers are written once, as the AWS API reference has them. Where moto is known to answer
- * otherwise, its answer is written too, under the name that `docs/ec2-differences.md` explains; so a moto that changes
+ * otherwise, its answer is written too, under the name that `sandbox/differences.md` explains; so a moto that changes
  * is noticed.
  *
  * @module
@@ -20,7 +20,7 @@ export type EndpointName = "sandbox" | "moto";
 
 /** The different answers of moto. */
 export interface Difference {
-  /** Its name in `docs/ec2-differences.md`. */
+  /** Its name in `sandbox/differences.md`. */
   name: string;
   moto: unknown;
 }

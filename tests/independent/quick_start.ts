@@ -1,5 +1,5 @@
 /**
- * The steps of docs/quick-start.md for `vip` or `eip`, with moto as AWS. Runs in a network namespace of its own, where
+ * The stack of the example `vip` or `eip`, with moto as AWS. Runs in a network namespace of its own, where
  * the servers have the addresses of the example.
  */
 import assert from "node:assert/strict";

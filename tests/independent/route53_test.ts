@@ -1,6 +1,6 @@
 /**
  * The sandbox's Route 53 and moto's, asked the same by our client: one list of answers, and by name what moto says
- * otherwise, which `docs/ec2-differences.md` explains.
+ * otherwise, which `sandbox/differences.md` explains.
  */
 import { CreateHostedZoneCommand, ListHostedZonesByNameCommand, Route53Client } from "@aws-sdk/client-route-53";
 import assert from "node:assert/strict";
@@ -81,7 +81,7 @@ const EXPECTED: Record<string, unknown> = {
   "the zone by name": [[true, "example.com."]],
 };
 
-/** The different answers of moto, under the names of `docs/ec2-differences.md`. */
+/** The different answers of moto, under the names of `sandbox/differences.md`. */
 const MOTO = [
   { name: "record-delete-code", answers: { "removal by a TTL that it never had": "certain InvalidInput" } },
 ];
@@ -113,6 +113,6 @@ Deno.test("Route 53: moto answers the same, but for what is written down", async
     const expected = MOTO.reduce((all, { answers }) => ({ ...all, ...answers }), EXPECTED);
     assert.deepEqual(await conversation(HostedZone!.Id!.replace("/hostedzone/", "")), expected);
   });
-  const text = await Deno.readTextFile(new URL("../../docs/ec2-differences.md", import.meta.url));
+  const text = await Deno.readTextFile(new URL("../../sandbox/differences.md", import.meta.url));
   for (const { name } of MOTO) assert.ok(text.includes(`- \`${name}\``), name);
 });

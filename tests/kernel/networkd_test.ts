@@ -29,7 +29,7 @@ Deno.test("systemd-networkd: takes a floating address away, which is soon back, 
       }));
   }
 
-  await test.step("with KeepConfiguration=static (docs/types.md) a restart leaves it alone", () =>
+  await test.step("with KeepConfiguration=static (docs/resources.md) a restart leaves it alone", () =>
     withJournal(guest, async () => {
       await guest.write("/run/systemd/network/10-vec0.network.d/baton.conf", "[Network]\nKeepConfiguration=static\n");
       await guest.run(": >/run/changes; networkctl reload; systemctl restart systemd-networkd");

@@ -81,6 +81,8 @@ export interface Layout {
   mirrorPorts: number[];
   /** The TCP ports that servers connect to, besides 443. */
   askedPorts: number[];
+  /** The port of the first check of a resource, which is probably that of the service. */
+  checkedPort: number | undefined;
   /** True if a tie-breaker or a monitor pings. */
   isPinging: boolean;
   /** The services of AWS that servers without a public address can reach only through an endpoint in the VPC. */
@@ -192,6 +194,8 @@ export function layoutOf(config: ClusterConfig): Layout {
     interconnectPorts: [...new Set(config.servers.flatMap(({ interconnect }) => interconnect.map(({ port }) => port)))],
     ...mirrorsOf(config, servers),
     askedPorts: askedPorts(config),
+    checkedPort: config.monitors.filter(({ checks }) => checks).map(({ options }) => first(options).port)
+      .find((port) => typeof port === "number"),
     isPinging: pingers.length > 0,
     gatewayEndpoints: config.witness?.type === "s3" || config.witness?.type === "dynamodb" ? [config.witness.type] : [],
     ...defined({ bucket, table: witnessTable(config) }),

@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { type Bootstrap, userData } from "./bootstrap.ts";
 import type { PolicyStatement } from "./iam_policy.ts";
 import { attribute, literal, ref, type Section, sub, type Value } from "./yaml.ts";
-import type { Layout } from "./layout.ts";
+import type { Layout, Subnet } from "./layout.ts";
 import { tags } from "./network.ts";
 
 /** Returns the network interfaces. For a virtual address they have to accept packets that are not addressed to them. */
@@ -153,9 +154,17 @@ function idsOf(layout: Layout, ours: boolean): [id: string, now: string][] {
 }
 
 /** Returns the instances, for users who want the template to create them. */
-export function instances(layout: Layout): Section {
-  const entries = Object.fromEntries(layout.servers.map(({ name, id, paths }) => [id, {
+export function instances(layout: Layout, ours: boolean, bootstrap?: Bootstrap): Section {
+  const wayOut = ({ id, number }: Subnet) => [
+    `${id}Routes`,
+    layout.allocations.length > 0 ? "PublicDefaultRoute" : `PrivateRoutes${number + 1}Default`,
+  ];
+  const entries = Object.fromEntries(layout.servers.map(({ name, id, paths, subnet }) => [id, {
     Type: "AWS::EC2::Instance",
+    ...bootstrap && {
+      DependsOn: ["KeyPolicy", ...ours ? wayOut(subnet) : []],
+      CreationPolicy: { ResourceSignal: { Timeout: "PT15M" } },
+    },
     Properties: {
       ImageId: ref("ImageId"),
       InstanceType: ref("InstanceType"),
@@ -164,6 +173,7 @@ export function instances(layout: Layout): Section {
         DeviceIndex: String(index),
         NetworkInterfaceId: ref(`${id}Interface${path}`),
       })),
+      ...bootstrap && { UserData: { "Fn::Base64": sub(userData(bootstrap, { name, id }, layout.allocations)) } },
       Tags: [{ Key: "Name", Value: name }],
     },
   }]));

@@ -6,6 +6,7 @@
 import { withIds } from "../../aws/own_interfaces.ts";
 import { VOLUMES_BY_ID } from "../../aws/volumes.ts";
 import type { ClusterConfig, PerServer } from "../../config/config.ts";
+import { type Bootstrap, KEY_SECTION, PACKAGES, statusCommand } from "./bootstrap.ts";
 import { iamPolicy } from "./iam_policy.ts";
 import { attribute, ref, type Section, type Template, type Value } from "./yaml.ts";
 import { type Layout, layoutOf, refuseImpossible } from "./layout.ts";
@@ -33,6 +34,8 @@ export interface TemplateOptions {
   instances: boolean;
   /** The number of existing route tables that get routes; only without a new network. */
   tables: number;
+  /** Set if the instances install Baton by themselves. */
+  bootstrap?: Bootstrap;
 }
 
 /** Returns the template. Throws a `WorkError` when the file does not describe a network. */
@@ -56,7 +59,8 @@ export function networkTemplate(file: ClusterConfig, options: TemplateOptions): 
     elasticIps(layout, ours),
     ...witness(layout, ours),
     role(layout, document.Statement, { ours, tables, instances: options.instances }),
-    ...(options.instances ? [instances(layout)] : []),
+    ...(options.instances ? [instances(layout, ours, options.bootstrap)] : []),
+    ...(options.bootstrap ? [KEY_SECTION] : []),
     volumes(layout, ours, options.instances),
   ];
   return {
@@ -114,7 +118,7 @@ function parameters(layout: Layout, options: TemplateOptions): Section[] {
   const service: Section["entries"] = {
     ServicePort: {
       Type: "Number",
-      Default: 443,
+      Default: options.bootstrap && layout.checkedPort || 443,
       MinValue: 1,
       MaxValue: 65_535,
       Description: "TCP port of the service",
@@ -124,6 +128,7 @@ function parameters(layout: Layout, options: TemplateOptions): Section[] {
       Default: layout.allocations.length > 0 ? "0.0.0.0/0" : layout.block,
       Description: "Clients of the service, as a CIDR block",
     },
+    ...options.bootstrap && PACKAGES,
     ...(image
       ? {
         ImageId: {
@@ -212,6 +217,7 @@ function outputs(layout: Layout, options: TemplateOptions, tables: readonly stri
   for (const { id, mirror, server } of layout.dataVolumes) {
     put(`${id}Partition`, `dataPartition of ${mirror} on ${server.name}`, partitionName(id));
   }
+  if (options.bootstrap) put("Status", "Shows the cluster", statusCommand(layout.servers[0]!.id));
   put("Profile", "Instance profile of the servers", ref("ServerProfile"));
   return entries;
 }

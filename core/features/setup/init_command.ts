@@ -10,9 +10,12 @@ import { createImds } from "../../aws/imds_client.ts";
 import { Fault } from "../../base/fault.ts";
 import { type Command, printMessage, UsageError } from "../../cli/command.ts";
 import { openConfig, warningLines } from "../../cli/config_file.ts";
+import { usesAws } from "../preflight/plugins.ts";
 import { fileText } from "./init/file_text.ts";
 import { LinePrompter, OptionPrompter, type Prompter } from "./init/prompter.ts";
 import { askPlan } from "./init/questions.ts";
+import { askIngredients } from "./init/recipe_questions.ts";
+import { cooked, RECIPES } from "./init/recipes.ts";
 import { Survey } from "./init/survey.ts";
 import type { InitPlan } from "./init/plan.ts";
 import { refuseExisting, writeCluster, type Written } from "./init/write.ts";
@@ -48,6 +51,7 @@ const IMDS_MS = 3_000;
 /** The command. */
 export const init: Command = {
   help: `baton init [--topology vip|eip] [--out FILE] [--yes] [...] [--json]
+baton init --recipe NAME [--servers a=IP,b=IP] [--ip ADDRESS] [...] [--json]
 
 Reads your AWS account (VPCs, subnets, route tables, instances, Elastic IPs) and
 changes nothing there. It asks for what it can't find, and writes a commented
@@ -55,6 +59,13 @@ cluster.yaml with the key of the cluster, baton.key, beside it. With --yes, or
 without a terminal, it asks nothing: it takes the options and its own
 suggestions, and names the first option that is missing.
 
+With --recipe it needs no account. The file runs a service, and its first lines
+say what that service needs. Of the options below, it takes --name, --servers,
+--ip, --quorum (also etcd:URL), --bucket, --mirror (one device), and --topology
+(also lan, for a subnet outside of EC2).
+
+  --recipe NAME           postgresql, patroni, nginx, samba, container or
+                          windows-service
   --topology vip|eip      clients in the VPC (vip), or on the Internet (eip)
   --name NAME             name of the cluster
   --vpc VPC               VPC of the servers
@@ -80,26 +91,57 @@ suggestions, and names the first option that is missing.
   --json                  print the result as JSON
 
 Exit status: 0 success, 1 failure, 2 an answer is missing or wrong.`,
-  options: { string: [...ANSWERS, "region", "out"], boolean: ["yes"] },
+  options: { string: [...ANSWERS, "recipe", "region", "out"], boolean: ["yes"] },
 
   async run(argv) {
     const options = readOptions("init", argv, init.options);
     const path = options.string("out") ?? "cluster.yaml";
     await refuseExisting(path);
+    const recipe = options.string("recipe");
+    if (recipe !== undefined) return await fromRecipe(recipe, path, options);
     const waiting = new Waiting(options.boolean("json"));
     const survey = await waiting.for("your AWS account", () => look(options));
-    const option = (name: string) => options.string(name);
-    const lines = Deno.stdin.isTerminal() && !options.boolean("yes")
-      ? new LinePrompter(option, Deno.stdin.readable)
-      : undefined;
-    const prompter: Prompter = lines ?? new OptionPrompter(option);
-    const plan = await askPlan(prompter, survey, lines ? printMessage : () => {}).finally(() => lines?.close());
+    const plan = await asking(options, (prompter, show) => askPlan(prompter, survey, show));
     const text = fileText(plan);
     const written = await writeCluster(path, text, openConfig);
     tellResult(options, written, text, plan);
     return 0;
   },
 };
+
+/** Gets answers from a person at a terminal, or else from the options. */
+function asking<Answers>(
+  options: Options,
+  ask: (prompter: Prompter, show: (text: string) => void) => Promise<Answers>,
+): Promise<Answers> {
+  const option = (name: string) => options.string(name);
+  if (!Deno.stdin.isTerminal() || options.boolean("yes")) return ask(new OptionPrompter(option), () => {});
+  const lines = new LinePrompter(option, Deno.stdin.readable);
+  return ask(lines, printMessage).finally(() => lines.close());
+}
+
+async function fromRecipe(name: string, path: string, options: Options): Promise<number> {
+  if (!Object.hasOwn(RECIPES, name)) {
+    throw new UsageError(`there is no recipe ${name}; name one of ${Object.keys(RECIPES).join(", ")}`);
+  }
+  const odd = ["vpc", "timing", "interconnect", "group", "final-action", "region"].find((one) => options.string(one));
+  if (odd !== undefined) throw new UsageError(`--${odd} can't be used with --recipe; edit the file afterwards`);
+  const text = cooked(RECIPES[name]!, await asking(options, (prompter) => askIngredients(prompter, RECIPES[name]!)));
+  const { file, key, keptKey, config } = await writeCluster(path, text, openConfig);
+  const warnings = warningLines(file, text, config.warnings);
+  printStep(options, `${file} is written; ${keptKey ? `the existing key ${key} was kept` : `its new key is ${key}`}.`);
+  for (const line of warnings) printMessage(`warning: ${line}`);
+  const onAws = step(`baton cloudformation -c ${file}`, "prints a stack with all that it needs in AWS");
+  printResult(options, { file, key, keptKey, warnings }, () =>
+    [
+      `\n${text}\nNext:`,
+      ...usesAws(config) ? onAws : [],
+      folded(`  copy ${file} and ${key} to the other servers, and do what the comments above say`),
+      ...step(`baton install --now -c ${file}`, "on each server, as root"),
+      ...step("baton status", "shows the cluster"),
+    ].join("\n"));
+  return 0;
+}
 
 /** Reads the account, and finds out which of its instances this machine is. */
 async function look(options: Options): Promise<Survey> {
@@ -146,7 +188,7 @@ function tellResult(
       ...step(`baton iam-policy -c ${file}`, "prints the policy for the servers' role"),
       folded(`  copy ${file} and ${key} to ${names}; chmod 600 the key`),
       ...step("baton check --here", "on each server: is it ready for a failover?"),
-      ...step("baton run", "on each server, started by its service manager"),
+      ...step("baton install --now", "on each server, as root"),
     ].join("\n"));
 }
 

@@ -19,7 +19,7 @@ statusNames: [a.example.internal]
 statusNeedsToken: true
 https: { listen: 0.0.0.0:7712, certificate: /etc/baton/tls.crt, key: /etc/baton/tls.key }
 timing: { detection: 20s, interval: 500ms, lease: 6s, pause: 1s, stop: 4s }
-aws: { region: ap-northeast-1, timeout: 5s, watchInstances: true, proxy: "http://proxy.example.com:3128", caBundle: /etc/ca.pem }
+aws: { region: ap-northeast-1, timeout: 5s, watchInstances: true, kmsKeys: ["arn:aws:kms:ap-northeast-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab"], proxy: "http://proxy.example.com:3128", caBundle: /etc/ca.pem }
 preflight: { interval: 10m }
 emergencyStop: shutdown
 lastServer: { monitor: act, activation: act, deactivation: act }
@@ -120,7 +120,7 @@ notify:
     timeout: 10s
     link: https://a.example.com/
   b: { command: [page] }
-  c: { sns: { topic: "arn:aws:sns:ap-northeast-1:123456789012:ops" } }
+  c: { sns: { topic: "arn:aws:sns:ap-northeast-1:123456789012:ops", attributes: true } }
   d:
     smtp:
       { server: "10.0.0.9:587", from: a@b, to: [c@d], tls: starttls, user: u, password: "file:p", caFile: /ca.pem }

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
-import { Fault } from "../../../core/base/fault.ts";
 import awsEip from "../../../plugins/aws-eip/resource.ts";
 import awsVip from "../../../plugins/aws-vip/resource.ts";
 import { createBench, EIP, ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
@@ -36,7 +35,7 @@ Deno.test("aws-vip takes over in three round trips even when it was not prepared
   assert.ok(watch.ownMs < 4 * 150);
 });
 
-Deno.test("aws-eip without network: an operator's stop fails, a fence ends within its short time with a warning", async () => {
+Deno.test("aws-eip without network: a stop ends with a warning, that of an emergency within its short time", async () => {
   await using bench = await createBench();
   await takeEip(bench);
   bench.ec2.hanging.add("elasticIp");
@@ -46,12 +45,9 @@ Deno.test("aws-eip without network: an operator's stop fails, a fence ends withi
   assert.match(bench.warnings.join(), /the next carrier will take it/);
   bench.ec2.hanging.clear();
   bench.ec2.cutOff();
-  await assert.rejects(dropEip(bench, "stop", { signal: AbortSignal.timeout(600) }), (error) => {
-    assert.ok(error instanceof Fault && error.uncertain);
-    assert.match(
-      error.message,
-      /the EC2 endpoint did not answer \(eipalloc-1 off eni-a: retried until the deadline\)/,
-    );
-    return true;
-  });
+  await dropEip(bench, "stop");
+  assert.match(
+    bench.warnings.at(-1)!,
+    /the EC2 endpoint did not answer \(eipalloc-1 off eni-a: retried until the deadline\)/,
+  );
 });

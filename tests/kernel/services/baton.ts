@@ -5,11 +5,13 @@
  */
 import type { GroupView } from "../../../core/cluster/view.ts";
 import type { WhyAnswer } from "../../../core/features/history/why_route.ts";
+import { cooked } from "../../../core/features/setup/init/recipes.ts";
 import type { Etcd } from "../../independent/etcd.ts";
 import { clusterFile, install } from "../lab/baton.ts";
 import type { Guest } from "../lab/guest.ts";
 import type { Guests } from "../lab/guests.ts";
 import { addressOf } from "../lab/network.ts";
+import { follow } from "../lab/recipe.ts";
 import { DETECTION_MS, logToHost, type Manager } from "./manager.ts";
 import { ADDRESS, type Service } from "./services.ts";
 
@@ -18,16 +20,20 @@ const STATUS_PORT = 2224;
 const UNITS = "/etc/systemd/system";
 
 /** The probe for the address is the shortest, because its time is neither that of Baton nor of the service. */
-function restOfFile({ resource, group = "", file = "" }: Service, etcd: Etcd): string {
-  return `quorum: { third: { type: etcd, endpoints: ["${etcd.url}"] } }
+function fileOf({ recipe, resource, group = "" }: Service, guests: readonly Guest[], etcd: Etcd): string {
+  const quorum = `{ third: { type: etcd, endpoints: ["${etcd.url}"] } }`;
+  const vip = `{ type: floating-ip, ip: ${ADDRESS}, nic: vec0, probe: 50ms }`;
+  const servers = `{ ${guests.map(({ name, ip }) => `${name}: ${ip}`).join(", ")} }`;
+  if (recipe !== undefined) return cooked(recipe, { cluster: "lab", servers, quorum, vip });
+  const rest = `quorum: ${quorum}
 groups:
   main:
     ${group}
     resources:
-      ${resource === undefined ? "" : `app: { ${resource} }`}
-      vip: { type: floating-ip, ip: ${ADDRESS}, nic: vec0, probe: 50ms }
-${file}
+      app: { ${resource} }
+      vip: ${vip}
 `;
+  return clusterFile(guests, rest, `${DETECTION_MS}ms`);
 }
 
 /** Returns the answer of an agent to `GET /api/v1/PATH`. The command line would take seconds of the guest. */
@@ -40,7 +46,7 @@ async function read<Answer>({ number }: Guest, path: string): Promise<Answer> {
 
 /** Installs and starts Baton. */
 export async function startBaton(guests: Guests, service: Service, etcd: Etcd): Promise<Manager> {
-  const yaml = clusterFile(guests.all, restOfFile(service, etcd), `${DETECTION_MS}ms`);
+  const yaml = fileOf(service, guests.all, etcd);
   await Promise.all(guests.all.map(async (guest) => {
     await guest.write(`${UNITS}/baton.service.d/log.conf`, logToHost(guest));
     await guest.write(`${UNITS}/status.socket`, `[Socket]\nListenStream=${STATUS_PORT}\n`);
@@ -48,6 +54,7 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
       `${UNITS}/status.service`,
       "[Service]\nExecStart=/lib/systemd/systemd-socket-proxyd 127.0.0.1:7711\n",
     );
+    await follow(yaml, "On all servers", guest);
     await install(guests, guest, yaml);
     await guest.enable("status.socket baton");
   }));

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { RECIPES } from "../../../core/features/setup/init/recipes.ts";
 import type { Guest } from "../lab/guest.ts";
 import type { Recipe } from "../lab/image.ts";
 import { addressOf } from "../lab/network.ts";
@@ -32,11 +33,12 @@ export interface Service {
   processes: RegExp;
   /** Sets a server up. `etcd` is the host and port of a store. */
   prepare?(guest: Guest, etcd: string): Promise<unknown>;
-  /** The keys of its resource, which comes before the address. */
+  /** The recipe that is its file. */
+  recipe?: string | undefined;
+  /** Without one: the keys of its resource, which comes before the address. */
   resource?: string;
-  /** Further keys of the group, and of the file. */
+  /** Further keys of the group. */
   group?: string;
-  file?: string;
   /** True if the group has the long lease, and so has to run through every blip. */
   ridesOutBlips: boolean;
   /** If Baton sees all of it: the commands that take the service's own times. */
@@ -154,13 +156,7 @@ export const SERVICES: Readonly<Record<string, Service>> = {
     protocol: SQL,
     processes: postgresql.processes,
     prepare: startPatroni,
-    group: "healthy: { monitors: [leader] }",
-    file: `monitors:
-  leader:
-    type: http
-    url: http://127.0.0.1:8008/primary
-    interval: ${CHECK_MS}ms
-    recovery: { target: main, reactivations: 0 }`,
+    recipe: RECIPES.patroni,
     ridesOutBlips: true,
     elects: {
       isReady: `${patroniSays("replica")} && pgrep -f "^postgres: .*walreceiver"`,
@@ -177,7 +173,8 @@ export const SERVICES: Readonly<Record<string, Service>> = {
       await guest.write(`${UNITS}/postgresql@.service.d/slow.conf`, slow);
     },
   },
-  postgresql,
+  // The times are compared with Pacemaker's, which has no mirror here. `start_test.ts` runs the recipe with it.
+  "postgresql": { ...postgresql, recipe: RECIPES.postgresql!.replaceAll(/^(?:#| +data:).*\n/gm, "") },
   "postgresql-su": {
     ...script(
       asPostgres("pg_ctl -l /var/log/postgresql/su.log start"),
@@ -191,7 +188,7 @@ export const SERVICES: Readonly<Record<string, Service>> = {
   "container": {
     ...unit("web", HTTP),
     byHand: undefined,
-    group: "stopTime: 10s",
+    recipe: RECIPES.container,
     processes: IN_CONTAINER,
     async prepare(guest) {
       await makeContainer(guest);
@@ -200,6 +197,6 @@ export const SERVICES: Readonly<Record<string, Service>> = {
       await guest.write(`${UNITS}/web.service`, `[Service]\n${commands}\n`);
     },
   },
-  "samba": { ...unit("smbd", SMB), processes: /^(\/usr\/sbin\/smbd|smbd: )/ },
-  "nginx": { ...unit("nginx", HTTP), processes: /^nginx: / },
+  "samba": { ...unit("smbd", SMB), recipe: RECIPES.samba, processes: /^(\/usr\/sbin\/smbd|smbd: )/ },
+  "nginx": { ...unit("nginx", HTTP), recipe: RECIPES.nginx, processes: /^nginx: / },
 };

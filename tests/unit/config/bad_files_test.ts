@@ -38,7 +38,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   "everything missing": [
     "key: k",
     "1:1: cluster: is missing: the name of the cluster",
-    "1:1: servers: is missing: the servers, 1 to 32, by name",
+    "1:1: servers: is missing: the servers, 1 to 32, by name; `a: 10.0.1.10` is short for its interconnect",
     "1:1: groups: is missing: the failover groups, by name",
   ],
   "unknown keys": [
@@ -105,7 +105,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     "port 10.0.110.10:7710 or [fd00::1]:7710",
     "5:22: servers.b.interconnect: 10.0.0.1:7710 is already an address of a; each server has its own",
     "6:3: servers.c.interconnect: is missing: IP addresses for heartbeats, preferred one first; with :port if it is not 7710",
-    "7:6: servers.d: is a single value; it must be a map of keys: a server",
+    "7:6: servers.d: value 1 of the list must be text: put quotes around it (it is 5)",
     "8:22: servers.e.interconnect: port 70000 does not exist; give 1 to 65535",
     "9:22: servers.f.interconnect: other servers can't send to 0.0.0.0; write an IP address like 10.0.110.10, with a port 10.0.110.10:7710 " +
     "or [fd00::1]:7710",

@@ -72,7 +72,7 @@ Deno.test("examples: the guide's own votes are the same clusters, with the weake
   }
 });
 
-Deno.test("examples: the file in docs/configuration.md is sound and names every key", async () => {
+Deno.test("examples: the file in docs/configuration.md is sound, and the reference names every key", async () => {
   const page = await Deno.readTextFile(fileURLToPath(new URL("../../../docs/configuration.md", import.meta.url)));
   const text = /```yaml\n([\s\S]*?)```/.exec(page)?.[1] ?? assert.fail("the page has no YAML");
   const config = await fromText(text, exampleLoader, { label: "configuration.md" });
@@ -89,7 +89,8 @@ Deno.test("examples: the file in docs/configuration.md is sound and names every 
     }
   };
   collect(CLUSTER_SHAPE);
-  const missing = [...keys].filter((key) => !new RegExp(`\\b${key}\\b`).test(page));
+  const reference = await Deno.readTextFile(new URL("../../../docs/reference/file.md", import.meta.url));
+  const missing = [...keys].filter((key) => !reference.includes(`**\`${key}\`**`));
   assert.deepEqual(missing, [], `not on the page: ${missing.join(", ")}`);
   assert.ok(keys.size > 30, `only ${keys.size} keys`);
 });

@@ -25,23 +25,22 @@ ${mirrorText(plan)}${plan.topology === "vip" ? vip(plan) : eip(plan)}`,
 function head(plan: InitPlan): string {
   const width = Math.max(...plan.servers.map(({ name }) => name.length));
   const lines = plan.servers.map(({ name, interconnect, instance }) =>
-    `  ${`${name}:`.padEnd(width + 1)} { interconnect: ${interconnect} } # ${instance.id}, ${instance.zone}`
+    `  ${`${name}:`.padEnd(width + 1)} ${interconnect} # ${instance.id}, ${instance.zone}`
   );
   const clients = plan.topology === "vip"
     ? `Clients in ${plan.vpc.id} reach it through the virtual address ${plan.ip}.`
     : `Clients on the Internet reach it through the Elastic IP ${plan.allocation!.publicIp}.`;
   return `# ${clients}
-# The same file lies on every server, with the key beside it. Made by baton init.
+# The same file lies on every server, with baton.key beside it, which belongs in no version control. Made by baton init.
 
 cluster: ${plan.cluster}
-key: baton.key # what all servers share; never put it under version control
 
 # How fast a failure is noticed: fast 3 s, standard 10 s, relaxed 30 s, or { detection: 8s }.
 timing: ${plan.timing}
 
 aws: { region: ${plan.region} }
 
-servers: # the order is the order of preference
+servers: # their addresses for heartbeats, in the order of preference
 ${lines.join("\n")}
 `;
 }
@@ -64,26 +63,24 @@ ${entry}
 }
 
 function vip({ ip, vpc, servers }: InitPlan): string {
-  const [first, ...others] = servers as [PlannedServer, ...PlannedServer[]];
   return `      awsvip1: # its monitor awsvipw1 comes by itself
         type: aws-vip
         ip: ${ip} # outside ${vpc.blocks.join(", ")}; each route table of the clients has a row ${ip}/32
-        vpc: ${vpc.id}
-        eni: ${first.instance.eniId} # of ${first.name}; source/destination check off
-        individually:
-${others.map(({ name, instance }) => `          ${name}: { eni: ${instance.eniId} }`).join("\n")}
-`;
+${interfaces(servers)}`;
 }
 
 function eip({ allocation, servers }: InitPlan): string {
-  const [first, ...others] = servers as [PlannedServer, ...PlannedServer[]];
   return `      awseip1: # its monitor awseipw1 comes by itself
         type: aws-eip
         allocation: ${allocation!.id} # ${allocation!.publicIp}
-        eni: ${first.instance.eniId} # of ${first.name}
-        individually:
-${others.map(({ name, instance }) => `          ${name}: { eni: ${instance.eniId} }`).join("\n")}
-`;
+${interfaces(servers)}`;
+}
+
+/** Names the network interfaces that their servers would not find by their interconnect addresses. */
+function interfaces(servers: readonly PlannedServer[]): string {
+  const lines = servers.filter(({ interconnect, instance }) => interconnect !== instance.privateIp)
+    .map(({ name, instance }) => `          ${name}: { eni: ${instance.eniId} }\n`);
+  return lines.length === 0 ? "" : `        individually:\n${lines.join("")}`;
 }
 
 function monitors({ servers, quorum, finalAction }: InitPlan): string {

@@ -1,0 +1,12 @@
+# A container behind an address that moves. Give it a unit of systemd, web.service, on all servers,
+# and don't enable that. The unit must remove the container when it stops (ExecStopPost), and the
+# engine must not restart it by itself. Baton can't see into a container, so it gets its stopTime.
+cluster: web
+servers: { a: 10.0.1.10, b: 10.0.2.10 }
+quorum: { witness: { type: s3, bucket: my-votes } }
+groups:
+  main:
+    stopTime: 10s
+    resources:
+      app: { type: service, service: web, check: { type: tcp, port: 80, interval: 1s } }
+      vip: { type: aws-vip, ip: 10.1.0.20 }

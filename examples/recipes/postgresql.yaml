@@ -1,0 +1,21 @@
+# PostgreSQL on a mirror disk, behind an address that moves. Each of the two servers needs an empty
+# volume of the same size, and the kernel module of DRBD. Admit your clients in pg_hba.conf.
+# On all servers, as root:
+#   apt-get install -y postgresql drbd-utils psmisc
+#   systemctl disable --now postgresql
+#   cd /etc/postgresql/*/main && echo "listen_addresses = '*'" >conf.d/baton.conf && cd -
+#   mv /var/lib/postgresql /var/lib/postgresql.old && mkdir /var/lib/postgresql
+# On the first server, whose database is kept; DRBD needs the end of the volume:
+#   mkfs.ext4 -d /var/lib/postgresql.old /dev/sdf $(($(blockdev --getsz /dev/sdf) * 49 / 100))k
+#   baton mirror create --keep-data --yes
+# On the second server:
+#   baton mirror create --yes
+cluster: db
+servers: { a: 10.0.1.10, b: 10.0.2.10 }
+quorum: { witness: { type: s3, bucket: my-votes } }
+groups:
+  main:
+    resources:
+      data: { type: mirror-disk, dataPartition: /dev/sdf, mountPoint: /var/lib/postgresql }
+      app: { type: service, service: postgresql, check: { type: tcp, port: 5432, interval: 1s } }
+      vip: { type: aws-vip, ip: 10.1.0.20 }

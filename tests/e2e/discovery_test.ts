@@ -1,0 +1,57 @@
+/** Agents whose file has no id of AWS. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { DemoCluster } from "../../sandbox/demo/cluster.ts";
+import type { Machine } from "../../sandbox/demo/machine.ts";
+import { batonCommand } from "../baton.ts";
+import { inFolder } from "../unit/agent/helpers.ts";
+import { STANDARD } from "./times.ts";
+import { carriesFirst, online, until } from "./waiting.ts";
+
+Deno.test("discovery: each server finds its interface, shows it, and leads the routes there", () =>
+  inFolder(async (folder) => {
+    const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
+    const [one, two] = cluster.machines as [Machine, Machine];
+    const { eniId } = cluster.topology.servers[1]!;
+    const edit = async ({ folder }: Machine, change: (text: string) => string) =>
+      await Deno.writeTextFile(
+        join(folder, "cluster.yaml"),
+        change(await Deno.readTextFile(join(folder, "cluster.yaml"))),
+      );
+    try {
+      for (const machine of cluster.machines) {
+        await edit(machine, (text) => text.replaceAll(/(?:eni|vpc)-(?!auto)\w+/g, (id) => `${id.slice(0, 3)}-auto`));
+        machine.start();
+      }
+      cluster.observer.start();
+      await carriesFirst(one, [two], cluster.observer);
+      assert.match((await two.baton("check", "--here", "--server", two.name)).text, new RegExp(`has ${eniId} in vpc-`));
+      assert.equal((await one.baton("move", "failover1", two.name)).status, 0);
+      assert.equal(cluster.target(), two.name);
+      await two.kill();
+      await until("the first one is back", async () => await online(one) && cluster.target() === one.name);
+      assert.equal(cluster.observer.overlaps, 0);
+    } finally {
+      await cluster.close();
+    }
+  }));
+
+Deno.test("selftest: tries the machine and AWS, and leaves nothing", () =>
+  inFolder(async (folder) => {
+    const cluster = await DemoCluster.make("vip", folder);
+    const [machine] = cluster.machines as [Machine];
+    const env = { ...cluster.sandbox.env(machine.name), BATON_SANDBOX: join(machine.folder, "machine") };
+    const target = cluster.target();
+    try {
+      const { code, stdout } = await batonCommand(["selftest", "--aws", "--json", "--dir", folder], { env }).output();
+      const { trials } = JSON.parse(new TextDecoder().decode(stdout));
+      const names = ["address", "service", "processes", "switch", "pace", "metadata", "ec2", "dry runs"];
+      assert.deepEqual(trials.map(({ name, ok, message }: Record<string, unknown>) => ok ? name : message), names);
+      assert.match(trials.at(-1).message, /ReplaceRoute is allowed in rtb-/);
+      assert.deepEqual([code, machine.addresses(), cluster.target()], [0, [], target]);
+      const left = [folder, join(machine.folder, "machine", "services")].flatMap((one) => [...Deno.readDirSync(one)]);
+      assert.deepEqual(left.filter(({ name }) => name.includes("selftest")), []);
+    } finally {
+      await cluster.close();
+    }
+  }));
