@@ -19,7 +19,7 @@ place_of() {
     # These take long for what they show, or need a large tool.
     integration/cli/@(endless|output_width|progress) | integration/cluster/adopt_chain | integration/config/every_key | \
       integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|windows_volumes) | \
-      integration/plugins/mirror_way_out | integration/task_help) echo integration ;;
+      integration/plugins/@(mirror_way_out|nagios) | integration/task_help) echo integration ;;
     integration/agent/members | integration/os/switch_last_resort) echo integration ;;
     integration/*) echo gate-integration ;;
 
@@ -48,6 +48,8 @@ labs_for() {
   case $1 in
     tests/*_test.ts) place_of "$1" | grep -v ^gate- || true ;;
     README.md) echo agents independent ;;
+    examples/recipes/*) echo agents independent kernel services ;;
+    package.json | .github/* | .ci/@(release|windows)) echo build ;;
     docs/* | examples/*) echo agents console integration independent ;;
     *.md | LICENSE | .editorconfig | .gitignore | .ci/run | tests/scenarios/*.txt) ;;
     bench/* | tests/@(overload|quick|releases)/*) ;;

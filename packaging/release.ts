@@ -41,9 +41,6 @@ interface Component {
 export async function packRelease(release: Release): Promise<string> {
   const { root, out, targets, version } = release;
   const components = [runtimeOf(release), ...await Promise.all(release.packages.map(componentIn))];
-  const licences = components.map(({ name, version, license, text }) =>
-    `## ${name} ${version} (${license})\n\n${text}\n`
-  );
   const scratch = await Deno.makeTempDir({ prefix: "baton-release-" });
   let sums = "";
   try {
@@ -52,7 +49,7 @@ export async function packRelease(release: Release): Promise<string> {
       const [folder, executable] = [join(scratch, name), join(out, fileName(target))];
       await cp(executable, join(folder, `baton${target.extension}`));
       for (const file of ["LICENSE", "README.md"]) await cp(join(root, file), join(folder, file));
-      await Deno.writeTextFile(join(folder, "THIRD-PARTY-LICENSES.md"), licences.join("\n"));
+      await Deno.writeTextFile(join(folder, "THIRD-PARTY-LICENSES.md"), licencesText(components));
       await Deno.writeTextFile(join(folder, "sbom.cdx.json"), billOf(version, await sha256Of(executable), components));
       const zips = target.extension === ".exe";
       if (!zips) await cp(join(out, "man"), join(folder, "man"), { recursive: true });
@@ -87,7 +84,14 @@ licence: https://github.com/denoland/deno/tree/v${version}`;
   return { name: "deno", version, license: "MIT", purl: `pkg:github/denoland/deno@v${version}`, text };
 }
 
-async function componentIn(folder: string): Promise<Component> {
+/** Returns the licences as one document. */
+export function licencesText(components: readonly Component[]): string {
+  return components.map(({ name, version, license, text }) => `## ${name} ${version} (${license})\n\n${text}\n`)
+    .join("\n");
+}
+
+/** Reads the package of npm in `folder`. */
+export async function componentIn(folder: string): Promise<Component> {
   const { name, version, license } = JSON.parse(await Deno.readTextFile(join(folder, "package.json")));
   if (typeof license !== "string") {
     throw new BuildError(`the package ${name} names no licence, so it can't be released`);

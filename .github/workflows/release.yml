@@ -1,0 +1,49 @@
+# The gate and a real Windows for every change; for a tag also the release. The logic is in .ci.
+name: release
+
+on:
+  push:
+    branches: [main]
+    tags: ["v*"]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  gate:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+        with: { fetch-depth: 0, persist-credentials: false }
+      - run: sudo --preserve-env=PATH env "PATH=$PATH" bash -c 'chown -R root . && bash .ci/run'
+
+  windows:
+    runs-on: windows-2025
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+        with: { persist-credentials: false }
+      - run: bash .ci/windows
+        shell: bash
+
+  release:
+    if: startsWith(github.ref, 'refs/tags/')
+    needs: [gate, windows]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: write
+      id-token: write
+      attestations: write
+    steps:
+      - uses: actions/checkout@v4
+        with: { persist-credentials: false }
+      - run: sudo apt-get update && sudo apt-get install -y rpm wixl
+      - run: bash .ci/release "$GITHUB_REF_NAME" dist/release
+      - uses: actions/attest-build-provenance@v2
+        with: { subject-checksums: dist/release/SHA256SUMS }
+      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file CHANGELOG.md dist/release/*
+        env:
+          GH_TOKEN: ${{ github.token }}
