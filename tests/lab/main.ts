@@ -1,5 +1,5 @@
 /**
- * `deno task lab`: network namespaces as servers, real agents, real addresses, real ping, real cuts; see `docs/lab.md`.
+ * `deno task lab`: network namespaces as servers, real agents, real addresses, real ping, real cuts; see `tests/lab/README.md`.
  * Linux, root.
  */
 import { join } from "node:path";
@@ -32,7 +32,7 @@ const USAGE = `deno task lab [--only FAULT] [--runs N] [--seed N] [--json FILE]
 deno task lab --faults N [--from N] [--networks N] [--seed N] ...
 
 Runs real agents in network namespaces, with real addresses, pings and cuts
-(docs/lab.md). Needs Linux and root.
+(tests/lab/README.md). Needs Linux and root.
 
   --only FAULT       only faults with this text in their name
   --runs N           how often; default 1

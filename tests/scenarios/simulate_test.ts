@@ -11,7 +11,10 @@ const root = new URL("../../", import.meta.url);
 const update = Deno.env.get("UPDATE") === "1";
 
 /** Files with such blocks: the page, and what would be too long for it. */
-const FILES = ["docs/simulate.md", ...["vip", "eip", "witness"].map((name) => `tests/scenarios/simulate/${name}.txt`)];
+const FILES = [
+  "docs/simulate.md",
+  ...["vip", "eip", "witness", "faults"].map((name) => `tests/scenarios/simulate/${name}.txt`),
+];
 const BLOCK = /^(```console\n\$ baton simulate (.*)\n)[^]*?^```$/gm;
 
 /** The files are named as in the text, from the root of the repository: where long lines are broken depends on it. */

@@ -22,7 +22,8 @@ async function wrongWith({ text, words: [name = "", ...rest], named }: Call): Pr
 Deno.test("docs: every command of baton that a page shows exists, with its options and arguments", async () => {
   const wrong: string[] = [];
   let count = 0;
-  for (const page of await pages(ROOT)) {
+  // That page is the help itself, with its lines of usage.
+  for (const page of (await pages(ROOT)).filter((one) => !one.endsWith("reference/commands.md"))) {
     for (const call of callsIn(await Deno.readTextFile(page))) {
       count += 1;
       const problem = await wrongWith(call);

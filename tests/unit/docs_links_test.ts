@@ -42,9 +42,9 @@ Deno.test("docs: every task that a page names is one", async () => {
   assert.deepEqual(wrong, []);
 });
 
-Deno.test("docs: README leads to every page, by itself or by the page of decisions", async () => {
+Deno.test("docs: README leads to every page, by itself or by the contents of the manual", async () => {
   const linked = new Set<string>();
-  for (const from of ["README.md", "docs/decisions/README.md"]) {
+  for (const from of ["README.md", "docs/README.md"]) {
     for (const { target } of linksOf(await Deno.readTextFile(join(ROOT, from)))) {
       linked.add(join(dirname(from), target.split("#")[0]!));
     }
@@ -73,4 +73,14 @@ Deno.test("docs: links and headings are read as a renderer reads them", () => {
     { target: "#b", line: 4 },
   ]);
   assert.deepEqual([...anchorsOf(page)], ["a-b-and-c-d", "a-b-and-c-d-1", "with---no-power"]);
+});
+
+Deno.test("docs: the manual can be read in an evening, and README in minutes", async () => {
+  const wordsIn = async (page: string) => (await Deno.readTextFile(page)).split(/\s+/).filter(Boolean).length;
+  const written = (await pages(join(ROOT, "docs"))).filter((page) =>
+    !/reference|types\.md$/.test(relative(ROOT, page))
+  );
+  const words = (await Promise.all(written.map(wordsIn))).reduce((sum, count) => sum + count);
+  assert.ok(words <= 35_000, `the manual has ${words} words`);
+  assert.ok(await wordsIn(join(ROOT, "README.md")) <= 900);
 });

@@ -28,6 +28,7 @@ const NEEDS: Readonly<Record<string, readonly string[]>> = {
   mirror: ["history"],
   preflight: ["history"],
   report: ["history", "preflight"],
+  selftest: ["preflight"],
   setup: ["apply", "preflight"],
   whatif: ["history"],
 };
@@ -66,6 +67,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/aws": "types",
   },
   "core/config": {
+    "core/aws": ["core/aws/own_interfaces.ts"],
     "core/compat": "all",
     "core/base": "all",
     "core/plugin": "all",
@@ -143,7 +145,12 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     packaging: "all",
     plugins: "all",
   },
-  packaging: { "core/cli": ["core/cli/command.ts", "core/cli/commands.ts", "core/cli/version.ts"] },
+  packaging: {
+    "core/base": ["core/base/own_command.ts"],
+    "core/config": ["core/config/cluster.ts", "core/config/shape/shape.ts"],
+    "core/explain": ["core/explain/codes.ts"],
+    "core/cli": ["core/cli/command.ts", "core/cli/commands.ts", "core/cli/version.ts"],
+  },
 };
 
 /** The folders of the repository that the rules are about. */
@@ -362,7 +369,7 @@ export function violations(path: string, source: string): string[] {
 
 function importProblem(path: string, room: string, { specifier, typeOnly }: Import): string | undefined {
   if (specifier.startsWith(".")) {
-    if (!/\.(?:tsx?|js|mjs|json)$/.test(specifier)) return `${specifier} has no extension`;
+    if (!/\.(?:tsx?|js|mjs|json|yaml|sh)$/.test(specifier)) return `${specifier} has no extension`;
     const target = posix.normalize(posix.join(posix.dirname(path), specifier));
     return arrowProblem(path, room, target, typeOnly);
   }
@@ -386,6 +393,9 @@ function arrowProblem(path: string, room: string, target: string, typeOnly: bool
   if (targetRoom === room) return undefined;
   const [feature, other] = [FEATURE.exec(path)?.[1], FEATURE.exec(target)?.[1]];
   if (path === "core/features/mod.ts" && target.endsWith("/feature.ts")) return undefined;
+  // These take files of the examples as text, and the demo is that of the sandbox.
+  if (targetRoom === "examples" && (feature === "setup" || path === "sandbox/demo/cluster.ts")) return undefined;
+  if (feature === "demo" && targetRoom === "sandbox") return undefined;
   if (feature !== undefined && !PURE_ROOMS.includes(room)) {
     const allowed = other === undefined
       ? targetRoom === "plugins" || (CORE.includes(targetRoom) && (targetRoom !== "core/features" || typeOnly))

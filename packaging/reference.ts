@@ -1,0 +1,60 @@
+/**
+ * The pages of `docs/reference`, made from the tables that the product itself uses.
+ *
+ * @module
+ */
+import { TASKS } from "../core/cli/commands.ts";
+import { CLUSTER_SHAPE } from "../core/config/cluster.ts";
+import { isValueShape, type Shape } from "../core/config/shape/shape.ts";
+import { CODES } from "../core/explain/codes.ts";
+
+const NOTE = "<!-- Made by deno task generate. -->";
+
+/** The part of an OpenAPI document that the page has. */
+interface Api {
+  paths: Record<string, Record<string, { summary: string; description?: string }>>;
+}
+
+/** Returns the pages by their file names, before they are formatted. */
+export async function referencePages(api: Api): Promise<Record<string, string>> {
+  const page = (title: string, ...parts: string[]) => `${[`# ${title}`, NOTE, ...parts].join("\n\n")}\n`;
+  const commands = await Promise.all(TASKS.map(async ({ title, commands }) => [
+    `## ${title}`,
+    ...await Promise.all(
+      commands.map(async ({ name, load }) => `### baton ${name}\n\n\`\`\`text\n${(await load()).help}\n\`\`\``),
+    ),
+  ]));
+  const requests = Object.entries(api.paths).flatMap(([path, methods]) =>
+    Object.entries(methods).map(([method, { summary, description = "" }]) =>
+      `- **\`${method.toUpperCase()} ${path}\`**: ${summary}. ${description.replaceAll(/\s+/g, " ")}`.trimEnd()
+    )
+  );
+  const codes = CODES.map(({ code, title, meaning }) => `- **${code}**: ${title}. ${meaning}`);
+  return {
+    "file.md": page(
+      "The keys of cluster.yaml",
+      "[Configuration](../configuration.md) explains them. The options of a [type](../types.md) stand beside `type`.",
+      keyLines(CLUSTER_SHAPE, "").join("\n"),
+    ),
+    "commands.md": page("Commands", ...commands.flat()),
+    "api.md": page("Requests", "[The OpenAPI document](../openapi.json) has their fields.", requests.join("\n")),
+    "codes.md": page("Codes", "`baton explain` has the causes of each, and what to do.", codes.join("\n")),
+  };
+}
+
+function keyLines(shape: Shape, indent: string): string[] {
+  if (isValueShape(shape) || shape.form === "individually") return [];
+  const { keys } = shape.form === "section" ? shape : shape.form === "table" ? shape.of : shape.section;
+  return Object.entries(keys).flatMap(([key, child]) => {
+    const value = isValueShape(child) ? child : "word" in child ? child.word : undefined;
+    const facts = [
+      child.required && "required",
+      value?.oneOf && `one of ${value.oneOf.map((one) => `\`${one}\``).join(", ")}`,
+      value?.default !== undefined && `default \`${value.default}\``,
+    ].filter(Boolean).join("; ");
+    return [
+      `${indent}- **\`${key}\`**${facts && ` (${facts})`}: ${child.description}`,
+      ...keyLines(child, `${indent}  `),
+    ];
+  });
+}
