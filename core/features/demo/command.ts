@@ -1,5 +1,3 @@
-import { runMachinesWith } from "../../../sandbox/demo/machine.ts";
-import { demo as runDemo } from "../../../sandbox/demo/main.ts";
 import { ownCommand } from "../../base/own_command.ts";
 import { type Command, UsageError } from "../../cli/command.ts";
 import { readOptions } from "../../cli/options.ts";
@@ -23,15 +21,18 @@ root, no AWS account and no configuration, and changes nothing on this machine.
 Exit status: 0 each step was in time, 1 not so, 2 usage error.`,
   options: { string: ["only"], boolean: ["exit", "play", "keep"] },
 
-  run(argv) {
+  async run(argv) {
     const options = readOptions("demo", argv, demo.options);
     if (options.boolean("json")) throw new UsageError("the demo is for people, so it has no --json");
     const only = options.string("only");
     if (only !== undefined && !CLUSTERS.includes(only)) {
       throw new UsageError(`--only ${only}: give ${CLUSTERS.join(", ")}`);
     }
+    // Only now, because these reserve ports when they are loaded, and the help loads every command.
+    const { runMachinesWith } = await import("../../../sandbox/demo/machine.ts");
+    const { demo: runDemo } = await import("../../../sandbox/demo/main.ts");
     runMachinesWith((args) => ownCommand(args));
     const [exit, play, keep] = ["exit", "play", "keep"].map((name) => options.boolean(name));
-    return runDemo({ exit, play, keep, only });
+    return await runDemo({ exit, play, keep, only });
   },
 };
