@@ -22,6 +22,10 @@ browserTest(
       const row = page.getByRole("row", { name: /^orders/ });
       const carried = (server: string) => row.locator('[data-head="Server"]', { hasText: server }).waitFor();
       await carried(first);
+      const app = (head: string) => page.getByRole("row", { name: /^app / }).locator(`[data-head="${head}"]`);
+      assert.match((await app("Check").textContent())!, /answers.*normal/);
+      assert.match((await app("Last start").textContent())!, /\d m?s$/);
+      assert.equal(await app("Last stop").textContent(), "");
       assert.equal(await page.getByRole("button", { name: /^Act/ }).count(), 0, "a reader is offered nothing");
 
       await page.getByRole("button", { name: "Log in to act" }).click();
@@ -43,6 +47,8 @@ browserTest(
       await page.getByRole("dialog").getByText("done").waitFor();
       await page.keyboard.press("Escape");
       await carried(other);
+      await app("State").getByText(`on ${other}`).waitFor();
+      assert.match((await app("Last stop").textContent())!, /\d m?s$/);
       assert.equal(await page.evaluate("document.cookie"), "", "no script can read the session");
 
       await page.getByRole("link", { name: "What if" }).click();

@@ -27,10 +27,15 @@ const UP = [
   "verdict server1 dbw normal",
   "verdict server1 mdw normal",
 ];
+const TYPES = { vip: "aws-vip", db: "service", ip: "aws-eip", web: "service" };
 const recentMs = [12, 14, 11, 12, 19, 13, 12, 12, 31, 16, 12, 11, 13, 12, 14, 12, 11, 15, 12, 13];
 const checked = (message: string, measurements = {}) => ({ time: null, recentMs, verdict: { message, measurements } });
 const withMirror = (here: number, there: number, message: string) => ({
-  modules: [{ name: "mdw", type: "mirror-disk" }],
+  modules: [
+    { name: "mdw", type: "mirror-disk" },
+    ...Object.entries(TYPES).map(([name, type]) => ({ kind: "resource", name, type })),
+  ],
+  took: { vip: { startMs: 620, stopMs: null }, db: { startMs: 2_400, stopMs: null } },
   checks: {
     dbw: checked("port 5432 accepts connections"),
     mdw: { ...checked(message, { here, there, samePercent: 100 }), recentMs: recentMs.map((ms) => ms % 2 + 1) },
@@ -128,7 +133,7 @@ browserTest("console: 32 servers and 100 groups fit, and the first problems stay
   });
   const page = await open(server.url);
   await page.getByRole("rowheader", { name: "g99" }).waitFor();
-  assert.deepEqual([await page.locator("tbody tr").count(), await page.locator(".cards li").count()], [100, 32]);
+  assert.deepEqual([await page.locator("tbody tr").count(), await page.locator(".cards li").count()], [100 + 200, 32]);
   assert.equal(await page.locator(".problems li:visible").count(), 4);
   const paintMs = await page.evaluate(`performance.getEntriesByName("first-contentful-paint")[0]?.startTime`);
   const bytes = (await (await fetch(`${server.url}/console/summary`)).bytes()).length;

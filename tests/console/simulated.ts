@@ -58,6 +58,7 @@ export async function serveSimulated(
     view: () => status,
     layout: () => ({
       statusPort: 7711,
+      checks: [{ monitor: "dbw", resource: "db" }],
       servers: servers.map((name, at) => ({
         name,
         host: `10.0.${at + 1}.10`,

@@ -101,7 +101,9 @@ function Named({ form, path, schema, value }: FieldProps) {
     event.preventDefault();
     const adding = event.target as HTMLFormElement;
     const name = String(new FormData(adding).get("name")).trim();
-    if (!Object.hasOwn(values, name)) form.set([...path, name], schema.type === "object" ? {} : "");
+    if (!Object.hasOwn(values, name)) {
+      form.set([...path, name], (schema.anyOf?.[0] ?? schema).type === "object" ? {} : "");
+    }
     adding.reset();
   };
   return (

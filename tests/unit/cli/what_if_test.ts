@@ -45,7 +45,11 @@ Deno.test("what if: a group that stays down, or has two carriers, is critical", 
 Deno.test("what if: the endpoint refuses unknown faults, and a second simulation beside the first", async () => {
   const [begun, running] = [Promise.withResolvers<void>(), Promise.withResolvers<Foreseen>()];
   const endpoint = endpointOf({
-    layout: () => ({ statusPort: 1, servers: SERVERS.map((name) => ({ name, host: "", zone: null, console: null })) }),
+    layout: () => ({
+      statusPort: 1,
+      checks: [],
+      servers: SERVERS.map((name) => ({ name, host: "", zone: null, console: null })),
+    }),
     whatIf: () => {
       begun.resolve();
       return running.promise;

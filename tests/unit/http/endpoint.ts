@@ -36,7 +36,7 @@ export function agentOf(agent: Partial<StatusSource>): StatusSource {
   return {
     journal,
     view: never,
-    layout: () => ({ servers: [], statusPort: 7711 }),
+    layout: () => ({ servers: [], checks: [], statusPort: 7711 }),
     operations: { carryOut: never, rehearse: never, statuses: { read: never } },
     drills: { begin: never, end: never },
     engineState: never,
