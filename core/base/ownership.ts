@@ -82,6 +82,13 @@ export async function exposed(path: string, self: Account = SELF): Promise<Expos
   return undefined;
 }
 
+/** Returns what to do about an exposed `cluster.yaml` or key. Nobody should be told to give a user's home to root. */
+export function adviceFor({ message, remedy }: Exposed): string {
+  return /^chown root \/home\/[^/]+$/.test(remedy)
+    ? `${message}; move cluster.yaml and its key to /etc/baton, and give them to root; \`baton install --now\` does that`
+    : `${message}; run \`${remedy}\``;
+}
+
 /** Checks one file or folder on Windows, without its parents. */
 export async function exposedOnWindows(path: string, place: Place, self?: string): Promise<Exposed | undefined> {
   const rights = await rightsOf(path);

@@ -4,7 +4,7 @@
  * @module
  */
 import { FAULT_CODES } from "../base/fault.ts";
-import { type Account, exposed } from "../base/ownership.ts";
+import { type Account, adviceFor, exposed } from "../base/ownership.ts";
 import { PluginError } from "../plugin/loader.ts";
 import type { DropInLoader } from "../plugin/registry.ts";
 import { NOTHING_ALLOWED } from "../plugin/settings.ts";
@@ -17,7 +17,7 @@ import { UsageError } from "./command.ts";
  */
 export async function trustFile(path: string, account?: Account): Promise<void> {
   const open = await exposed(path, account);
-  if (open !== undefined) throw new UsageError(`${open.message}; run \`${open.remedy}\``, FAULT_CODES.fileText);
+  if (open !== undefined) throw new UsageError(adviceFor(open), FAULT_CODES.fileText);
 }
 
 /** Checks the files of a drop-in in the same way; throws a {@linkcode PluginError}. For `DropIns`. */

@@ -5,6 +5,8 @@
 #   systemctl disable --now postgresql
 #   cd /etc/postgresql/*/main && echo "listen_addresses = '*'" >conf.d/baton.conf && cd -
 #   mv /var/lib/postgresql /var/lib/postgresql.old && mkdir /var/lib/postgresql
+# On both, beside this file and its key, because root trusts no user's folder:
+#   install -D -m 600 -t /etc/baton cluster.yaml baton.key && rm cluster.yaml baton.key
 # On the first server, whose database is kept; DRBD needs the end of the volume:
 #   mkfs.ext4 -d /var/lib/postgresql.old /dev/sdf $(($(blockdev --getsz /dev/sdf) * 49 / 100))k
 #   baton mirror create --keep-data --yes

@@ -87,7 +87,7 @@ Deno.test("postgresql: the recipe as written keeps a row through a loss of power
     const file = await init("--recipe postgresql --mirror /dev/ubdb");
     await Promise.all([a, b].map(async (guest) => {
       await guest.run("ln -s /host/baton /usr/bin/baton; systemctl unmask postgresql postgresql@");
-      await follow(file, "On all servers", guest, HOME);
+      for (const heading of ["On all servers", "On both"]) await follow(file, heading, guest, HOME);
       await guest.run("echo 'host all all 10.77.0.0/24 trust' >>/etc/postgresql/15/main/pg_hba.conf");
     }));
     await follow(file, "On the first server", a, HOME);

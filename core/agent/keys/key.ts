@@ -4,7 +4,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { type Account, exposed } from "../../base/ownership.ts";
+import { type Account, adviceFor, exposed } from "../../base/ownership.ts";
 import { hidingCommand } from "../../base/private_files.ts";
 import { previewKeys } from "../../compat/preview_key_file.ts";
 
@@ -37,7 +37,7 @@ export async function readKeys(path: string, account?: Account): Promise<Uint8Ar
     );
   }
   const open = await exposed(path, account);
-  if (open !== undefined) throw new KeyError(`the key file ${open.message}; run \`${open.remedy}\``);
+  if (open !== undefined) throw new KeyError(`the key file ${adviceFor(open)}`);
   const hiding = await hidingCommand(path, account?.sid);
   if (hiding !== undefined) throw new KeyError(`the key file ${path} can be read by others; run \`${hiding}\``);
   const lines = previewKeys(text, isList) ?? linesOf(text);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type Account, exposed, exposedAs } from "../../../core/base/ownership.ts";
+import { type Account, adviceFor, exposed, exposedAs } from "../../../core/base/ownership.ts";
 
 const SELF: Account = { uid: Deno.uid(), gid: Deno.gid() };
 const ROOT: Account = { uid: 0, gid: 0 };
@@ -70,3 +70,9 @@ Deno.test("ownership: links that go round in circles end", () =>
     // Both were looked at, and there is no file.
     assert.equal(await exposed(join(folder, "a"), SELF), undefined);
   }));
+
+Deno.test("ownership: the advice for a file in a user's home is to move it, and not to take the home away", () => {
+  const info = { uid: 4242, gid: 4242, mode: 0o40755, isDirectory: true, isSymlink: false };
+  assert.match(adviceFor(exposedAs("/home/admin", info, ROOT)!), /move cluster.yaml and its key to \/etc\/baton/);
+  assert.match(adviceFor(exposedAs("/srv/baton", info, ROOT)!), /run `chown root \/srv\/baton`/);
+});
