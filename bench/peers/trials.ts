@@ -74,6 +74,9 @@ export class Trials implements AsyncDisposable {
     const all = await Promise.all(this.contender.servers.map(async (server) => {
       const pids = await this.ground.network.processes(server);
       const isDaemon = (pid: number) => /^(?:baton|deadmans|keepalived|corosync|pacemaker)/.test(nameOf(pid));
+      if (this.contender.name.startsWith("Baton") && !pids.some((pid) => nameOf(pid).startsWith("baton"))) {
+        throw new Error(`no agent is found for ${this.contender.name}; the name of its file must begin with "baton"`);
+      }
       return await usageDuring(pids.filter(isDaemon), ms);
     }));
     const most = (of: "cpuPercent" | "residentMb") => Math.max(...all.map((usage) => usage[of]));
