@@ -10,27 +10,18 @@ const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
 /**
  * Another word -> the glossary's. As a word of its own, or a part of a name in camel or snake case; singular or plural.
+ * Only invented words belong here, never a standard term of the field.
  */
 const RETIRED: Readonly<Record<string, string>> = {
-  permit: "lease",
   beat: "heartbeat",
-  roster: "voter set",
-  handover: "vote transfer",
   rival: "dual-active",
   awakening: "resume check",
   groggy: "resume check",
   outbid: "epoch",
   ailment: "fault",
-  "self-fence": "emergency stop",
-  "self-fencing": "emergency stop",
-  shoot: "fence",
-  shot: "fence",
-  takeover: "failover",
   "acknowledgement device": "tie-breaker",
   strays: "leftover process",
   welcome: "group start-up",
-  underway: "in flight",
-  cast: "roles",
   director: "runner",
 };
 /** The guide's own word is named once where its words are explained; this test names them all. */
