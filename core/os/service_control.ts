@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Fencing } from "./fencing.ts";
 import type { SelfStarts, ServiceHealth, ServiceState } from "./machine_state.ts";
 
 /** How a service is stopped. */
@@ -12,7 +13,7 @@ export interface StopOptions {
 }
 
 /** The services of a machine. */
-export interface ServiceControl {
+export interface ServiceControl extends Fencing {
   serviceState(service: string, signal: AbortSignal): Promise<ServiceState>;
   /**
    * Returns how a service and its parts are. It is cheap while nothing changes. Absent: the state is all that is known.

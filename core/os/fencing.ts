@@ -1,0 +1,45 @@
+/**
+ * The operating system's part of self-fencing. The synchronous methods run when the lease expires: they start no
+ * program and don't scan the machine's processes.
+ *
+ * @module
+ */
+
+/** An address that self-fencing has removed. */
+export interface DroppedAddress {
+  /** The interfaces that had it. */
+  readonly nics: readonly string[];
+  /** Puts it back as it was, without announcing it. Throws if that fails. */
+  restore(): void;
+}
+
+/** Pauses, resumes or kills the processes of one service. The *bar* keeps the service manager from starting it. */
+export interface ServiceFence {
+  /**
+   * The path of a file in memory for the dead man's switch. It has lines `bar PATH` (create that file), and then lines
+   * `cgroup PATH` (write 1 to PATH/cgroup.kill; the folder may be missing). It exists only while that fences the service.
+   */
+  readonly file: string | undefined;
+  /** The reason why the service can't be paused safely; undefined if it can. */
+  readonly unpausable: string | undefined;
+  /** Resolves the cgroups and prepares the bar: before a start ("starting"), and after a start or an adoption. */
+  refresh(stage: "starting" | "running", signal: AbortSignal): Promise<void>;
+  /** Sets the bar and requests the freeze. Idempotent. Throws if that fails. */
+  freeze(): void;
+  /** Resolves once no process of the service can run. If this rejects or is late, the caller must kill. */
+  confirm(signal: AbortSignal): Promise<void>;
+  /** Secures and watches the pause. Resolves with the reason why it must end, and rejects when aborted. */
+  hold(signal: AbortSignal): Promise<string>;
+  /** Resumes the service and lifts the bar. May directly follow the abort of `hold`. Throws if that fails. */
+  thaw(): void;
+  /** Sets the bar and kills the processes, without thawing them. Returns true if that fences the service. */
+  kill(): boolean;
+}
+
+/** The fast ways to fence. Where one is absent, only a confirmed stop fences. */
+export interface Fencing {
+  /** Returns the fence of a service of the group with this mark: cheaply, and the same one for the same arguments. */
+  serviceFence?(service: string, mark: string): ServiceFence;
+  /** Removes a host address (/32, /128) from all interfaces. Succeeds if none has it, and throws if it stays. */
+  dropAddress?(ip: string): DroppedAddress;
+}
