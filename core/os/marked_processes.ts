@@ -16,7 +16,7 @@
 import { join } from "node:path";
 import { pause } from "../base/deadline.ts";
 import { sharedRead } from "../base/shared_read.ts";
-import { cgroupOf, type Cgroups, inCgroup, logins, removeEmptyCgroups } from "./linux/cgroups.ts";
+import { cgroupOf, type Cgroups, inCgroup, killCgroup, logins, removeEmptyCgroups } from "./linux/cgroups.ts";
 import { SWITCH_NAME } from "./switch_lines.ts";
 import { inJob, killJob } from "./windows/jobs.ts";
 
@@ -124,6 +124,7 @@ export const CGROUPS: Cgroups = {
     const outside = await Promise.all(missing.map(({ pid }) => row(pid, "/proc")));
     return { all, outside: missing.filter((_, at) => outside[at]).map(called) };
   },
+  kill: killCgroup,
   async terminate(mark) {
     for (const { pid } of belonging(await processes(mark, "/proc"), Deno.pid)) kill(pid, "SIGTERM");
   },

@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { accessSync, constants } from "node:fs";
+import { accessSync, constants, existsSync } from "node:fs";
 import { join } from "node:path";
 
 const TOP = "baton-groups";
@@ -68,6 +68,24 @@ async function processesIn(cgroup: string): Promise<number[]> {
   return [...listed.split("\n").map(Number).filter((pid) => pid > 0), ...below.flat()];
 }
 
+/**
+ * Sends SIGKILL to all processes in the cgroup of a mark and below it. Returns false if it can't: there are no cgroups,
+ * or the kernel has no `cgroup.kill` (before Linux 5.14). A cgroup that does not exist has nothing to kill.
+ */
+export function killCgroup(mark: string): boolean {
+  const cgroup = cgroupOf(mark);
+  return cgroup !== undefined && killAll(cgroup);
+}
+
+function killAll(cgroup: string): boolean {
+  try {
+    Deno.writeTextFileSync(join(cgroup, "cgroup.kill"), "1", { create: false });
+    return true;
+  } catch {
+    return !existsSync(cgroup);
+  }
+}
+
 /** Removes the cgroups of a mark that are empty. Without a mark: those of all agents of this machine. Never throws. */
 export async function removeEmptyCgroups(mark?: string): Promise<void> {
   const mount = mountPoint();
@@ -122,6 +140,8 @@ function attempt<T>(work: () => T): T | undefined {
 export interface Cgroups {
   /** Returns the processes of a mark, and those of them that are outside its cgroup: undefined if it can have none. */
   members(mark: string): Promise<{ all: string[]; outside: string[] | undefined }>;
+  /** Sends SIGKILL to the cgroups of a mark, without a scan and without waiting. Returns false if it can't. */
+  kill(mark: string): boolean;
   /** Asks the processes of a mark to end. */
   terminate(mark: string): Promise<void>;
   /** Returns the names of the logins in which something runs. */
