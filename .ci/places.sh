@@ -51,7 +51,7 @@ labs_for() {
     examples/recipes/*) echo agents independent kernel services ;;
     package.json | .github/* | .ci/@(release|windows)) echo build ;;
     docs/* | examples/*) echo agents console integration independent ;;
-    *.md | LICENSE | .editorconfig | .gitignore | .ci/run | tests/scenarios/*.txt) ;;
+    *.md | LICENSE | .editorconfig | .git@(attributes|ignore) | .ci/run | tests/scenarios/*.txt) ;;
     bench/* | tests/@(overload|quick|releases)/*) ;;
 
     core/cluster/*) echo simulator explorer integration agents disk mirror namespaces demo services ;;

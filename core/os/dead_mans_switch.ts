@@ -145,8 +145,12 @@ export class ArmedSwitch implements DeadMansSwitch {
     this.#say(LINES.hurry());
   }
 
+  fenced(): void {
+    void this.#insist(LINES.fenced());
+  }
+
   calm(): void {
-    this.#say(LINES.calm());
+    void this.#insist(LINES.calm());
   }
 
   settle(settled: boolean): Promise<void> {

@@ -71,7 +71,7 @@ while [ "$words" -gt 0 ]; do
   set -- "$@" "$word"
   words=$((words - 1))
 done
-mark=$1 off=$2 stop=$3 kill=$4 again=$5 hurried=$6 overtime=$7 sealed=$8 hurry= settled=
+mark=$1 off=$2 stop=$3 kill=$4 again=$5 hurried=$6 overtime=$7 sealed=$8 hurry= fenced= settled=
 shift 8
 cgroup=$1 share=$2 pool=$3 shares=$4 first=$5 way=$6 later=$7 own=$8 by= excused=0 timer= left= ways=power
 shift 8
@@ -107,7 +107,8 @@ while :; do
     by) by=$value ;;
     excuse) excused=$value ;;
     hurry) hurry=1 ;;
-    calm) hurry= ;;
+    fenced) fenced=1 ;;
+    calm) hurry= fenced= ;;
     other) ways=other ;;
     settled) settled=1 ;;
     unsettled) settled= ;;
@@ -295,7 +296,7 @@ if clock; then
   [ "$pool" -lt 10 ] || polite=1
 fi
 each off "$off" "$@"
-if [ "$way" -gt 0 ] && clock; then
+if [ -z "$fenced" ] && [ "$way" -gt 0 ] && clock; then
   timer "$@" </dev/null 3>&- &
   timer=$!
 fi

@@ -176,7 +176,9 @@ export interface DeadMansSwitch {
   excuse?(count: number): Promise<void>;
   /** Lets the last resort take the `otherWays`: the agent has begun that end of the machine itself. */
   yieldWays?(): Promise<void>;
-  /** Takes {@linkcode DeadMansSwitch.hurry} back. */
+  /** Reports that nothing of the group can act any more, so the switch needs no last resort. */
+  fenced?(): void;
+  /** Takes {@linkcode DeadMansSwitch.hurry} and {@linkcode DeadMansSwitch.fenced} back. */
   calm?(): void;
   /**
    * Reports that the stop time is running and the agent is using it. If the switch fires now, it removes the addresses

@@ -23,7 +23,8 @@ const MAX_WAIT_MS = 99_999_999;
  *     begun 12345      a program of the agent runs, as leader of that process group
  *     ended 12345      it has ended
  *     hurry            the stop time runs already: kill before asking to stop
- *     calm             not any more
+ *     fenced           the agent has fenced the group: no last resort is needed
+ *     calm             takes both back
  *     by 123456        the deadline, in ticks since the boot: the group is down by then, or the last resort follows
  *     excuse 2         so many of the first stop commands belong to resources that are down
  *     other            the last resort takes its other ways
@@ -43,6 +44,7 @@ export const LINES = {
   begun: (pid: number) => line(`begun ${pid}`),
   ended: (pid: number) => line(`ended ${pid}`),
   hurry: () => line("hurry"),
+  fenced: () => line("fenced"),
   calm: () => line("calm"),
   by: (uptimeMs: number) => line(`by ${ticks(uptimeMs)}`),
   excuse: (count: number) => line(`excuse ${count}`),

@@ -294,6 +294,22 @@ export class GroupSwitch {
     return () => clearInterval(timer);
   }
 
+  /** Reports that the group is fenced, addresses included. If the switch fires now, it only kills and cleans up. */
+  fenced(): void {
+    this.#armed?.fenced?.();
+  }
+
+  /**
+   * Takes back the hurry of {@linkcode hold} and {@linkcode fenced}, and lets the switch go by the lease again. Returns
+   * false if it has fired or is due: the group must not be thawed then.
+   */
+  resume(): boolean {
+    if (this.hasFired || (Number.isFinite(this.#firesMs) && performance.now() >= this.#firesMs)) return false;
+    this.live();
+    this.#armed?.calm?.();
+    return true;
+  }
+
   /** Disarms the switch if it is armed, also by an order that is still in flight. */
   disarm(): Promise<void> {
     return this.#next(async () => {
