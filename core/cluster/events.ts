@@ -99,7 +99,21 @@ export type Event =
   | { type: "guarded"; group: string; failure?: Failure }
   | { type: "activated"; group: string; resource: string; epoch: number; failure?: Failure }
   | { type: "deactivated"; group: string; resource: string; epoch: number; failure?: Failure }
-  /** The answer to `emergency-stop`: everything of the group is down, or something is left. */
+  /** Nothing of the group can act any more. For each `emergency-stop` it precedes `paused` or `emergency-stopped`. */
+  | { type: "self-fenced"; group: string; epoch: number }
+  /** The answer to `emergency-stop` with `pause`: the freeze is confirmed, and the agent holds it. */
+  | { type: "paused"; group: string; epoch: number }
+  /**
+   * The group can't be paused, or can't be held paused any longer. The agent already kills it and cleans up under the
+   * same order, and `emergency-stopped` follows.
+   */
+  | { type: "pause-failed"; group: string; epoch: number; message: string }
+  /** The answer to `resume`. After a failure the engine orders an emergency stop. */
+  | { type: "resumed"; group: string; epoch: number; failure?: Failure }
+  /**
+   * The answer to `emergency-stop`: everything of the group is down, or something is left. A failure after
+   * `self-fenced` means that the clean-up has used up its normal timeouts.
+   */
   | { type: "emergency-stopped"; group: string; epoch: number; failure?: Failure }
   /** The answer to the latest `witness-read` or `witness-write` of the group. */
   | { type: "witness"; group: string; request: number; outcome: WitnessOutcome }
@@ -200,11 +214,14 @@ export type Command =
     confirmed?: true;
   }
   /**
-   * Cancels what is in flight and takes everything of the group down within `budgetMs`, addresses first. `again`: the
+   * Cancels what is in flight and fences the group within `budgetMs`; the clean-up follows. `again`: the
    * emergency stop before has failed, and a majority has confirmed since it began, so the lease is what the engine says
-   * once more.
+   * once more. `pause`: the group is frozen instead of killed, if possible. An order without it ends a pause: the
+   * processes are killed without being thawed.
    */
-  | { do: "emergency-stop"; group: string; epoch: number; budgetMs: number; again?: true }
+  | { do: "emergency-stop"; group: string; epoch: number; budgetMs: number; again?: true; pause?: true }
+  /** Thaws a paused group and restores its addresses, if its lease is valid at that moment. The answer is `resumed`. */
+  | { do: "resume"; group: string; epoch: number }
   /**
    * Arms or disarms the dead man's switch and the watchdog of a group that is up. The answer to arming is `guarded`.
    */

@@ -79,8 +79,10 @@ export interface GroupSpec extends Omit<GroupValues, "policy">, Partial<Pick<Gro
   unseen?: string;
   /** The time that its stop commands get in an emergency, in milliseconds. Left out: their share of `timing.stop`. */
   stopTimeMs?: number;
-  /** True if it has only addresses, and processes that Baton sees and can kill. */
+  /** True if it has only addresses, processes that Baton sees and can kill, and storage that excludes a second writer. */
   endsAtOnce?: true;
+  /** The longest pause after its lease has expired, in milliseconds (`stopping/pauses.ts`). Left out: it never pauses. */
+  maxPauseMs?: number;
   /** True if the file does not have it any more. The engine only makes sure that it is down (`files/regrouping.ts`). */
   removed?: true;
 }
