@@ -10,6 +10,7 @@ import { fileURLToPath } from "node:url";
 /** The files with the declarations. If several declare a name, the first one counts. */
 const SOURCES = [
   "core/plugin/contract.ts",
+  "core/cluster/stopping/stop_plan.ts",
   "core/plugin/helpers.ts",
   "core/plugin/verdict.ts",
   "core/plugin/finding.ts",

@@ -47,7 +47,7 @@ export class Contexts {
   constructor(
     readonly server: string,
     readonly os: Os,
-    private readonly aws: AwsConfig,
+    readonly aws: AwsConfig,
     private readonly logs: (name: string) => PluginLog,
     /** Returns how long the lease of a group still lasts, in milliseconds. */
     readonly leaseLeftMs: (group: string) => number,

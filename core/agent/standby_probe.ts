@@ -17,6 +17,7 @@ import { error, type Reason } from "../cluster/reasons.ts";
 import type { ClusterConfig, MonitorConfig, ResourceConfig } from "../config/config.ts";
 import { lookersOf } from "../config/lookers.ts";
 import type { Contexts } from "./contexts.ts";
+import { traitsOf } from "../plugin/stop_plan.ts";
 
 /** The pause between two rounds, and the time for which a group must have been offline. In milliseconds. */
 const ROUND_MS = 5_000;
@@ -131,26 +132,21 @@ export class StandbyProbe {
       const verdict = await subject.plugin.check?.(contexts.of({ ...subject, group }, signal));
       return verdict === undefined || verdict.status === "unknown" ? undefined : verdict.status !== "error";
     };
-    const is = (kind: Stray["kind"], name: unknown) => ({ kind, name: String(name) });
-    switch (type) {
+    const { occupies: { kind, name = "" } = {}, monitorsItself } = traitsOf(resource, contexts.server);
+    switch (kind) {
       case "service": {
-        const kind = Deno.build.os === "windows" ? "service" : "unit";
-        return { is: is(kind, options.service), rounds: SYSTEM_ROUNDS, runs: asked(resource) };
+        const is: Stray = { kind: Deno.build.os === "windows" ? "service" : "unit", name };
+        return { is, rounds: SYSTEM_ROUNDS, runs: asked(resource) };
       }
-      case "filesystem":
-        return { is: is("mount", options.path), rounds: SYSTEM_ROUNDS, runs: asked(resource) };
-      case "mirror-disk":
-        return { is: is("mount", [options.mountPoint].flat()[0]), rounds: PROGRAM_ROUNDS, runs: asked(resource) };
-      case "aws-vip":
-      case "aws-secondary-ip":
-      case "bgp":
-      case "floating-ip": {
+      case "mount":
+        return { is: { kind, name }, rounds: plugin.mirrored ? PROGRAM_ROUNDS : SYSTEM_ROUNDS, runs: asked(resource) };
+      case "address": {
         const runs = async (signal: AbortSignal) =>
-          (await contexts.os.nics(signal)).some(({ addresses }) => addresses.some(({ ip }) => ip === options.ip));
-        return { is: is("address", options.ip), rounds: SYSTEM_ROUNDS, runs };
+          (await contexts.os.nics(signal)).some(({ addresses }) => addresses.some(({ ip }) => ip === name));
+        return { is: { kind, name }, rounds: SYSTEM_ROUNDS, runs };
       }
     }
-    if (plugin.remote !== undefined || (type !== "exec" && !type.startsWith("ocf:"))) return undefined;
+    if (!monitorsItself) return undefined;
     const own = lookersOf(resource, this.parts.config().monitors).find((monitor) => {
       const theirs = monitor.options.get(contexts.server) ?? {};
       return monitor.type === type && !this.parts.suspended(monitor.name) &&

@@ -14,6 +14,7 @@ import { readRecovery, serversOfTarget, type TargetGroup } from "./recovery.ts";
 import { COMPANION, COMPANION_SHAPE, type ReadResource } from "./resources.ts";
 import { readValue } from "./shape/read.ts";
 import { loadReported, readBeside } from "./typed.ts";
+import { traitsOf } from "../plugin/stop_plan.ts";
 
 /**
  * Returns the name of the companion: the resource's name with a `w` before the final digits (`awsvip1`: `awsvipw1`).
@@ -65,8 +66,8 @@ function replaces(monitor: MonitorConfig, { type, options, yieldsBy }: Asked): b
 }
 
 /** Returns whether the companion of a resource runs the action `monitor` of the resource's own program. */
-function asksProgram({ type, plugin }: ResourceConfig): boolean {
-  return plugin.remote === undefined && (type === "exec" || type.startsWith("ocf:"));
+function asksProgram(resource: ResourceConfig): boolean {
+  return [...resource.options.keys()].some((server) => traitsOf(resource, server).monitorsItself);
 }
 
 /** Returns whether a monitor runs the program of a resource with the same options, on all its servers. */

@@ -19,6 +19,7 @@ import type { Ec2 } from "../aws/ec2.ts";
 import type { Imds } from "../aws/imds.ts";
 import type { AwsWay } from "../aws/proxy_settings.ts";
 import type { Ec2Inspection } from "../aws/inspection.ts";
+import type { StopTraits } from "../cluster/stopping/stop_plan.ts";
 import type { Os } from "../os/os.ts";
 import type { Finding } from "./finding.ts";
 import type { MirroredData, MirrorHome } from "./mirrored.ts";
@@ -162,6 +163,23 @@ export interface DeactivateContext<Options = Record<string, unknown>> extends Pl
  */
 export type GuardCommands = readonly (readonly [string, ...string[]])[];
 
+/** How a resource of a built-in type stops. */
+export interface ResourceTraits extends StopTraits {
+  /** What it occupies on its server: an IP address, a service, a mount point or an attached volume. */
+  occupies?: { kind: "address" | "service" | "mount" | "volume"; name: string };
+  /** Its companion monitor asks the resource's own program whether it runs. */
+  monitorsItself?: true;
+}
+
+/** The commands that stop a resource of a built-in type without the agent. */
+export interface StopCommands {
+  stop?: GuardCommands;
+  /** Uses force after `stop` has failed, or where there is no time for it. */
+  kill?: GuardCommands;
+  /** Succeeds only if nothing of the resource runs. The dead man's switch then needs to see none of its processes. */
+  probe?: GuardCommands;
+}
+
 /** Timing and recovery of a monitor when `cluster.yaml` does not set them. Times in milliseconds. */
 export interface MonitorDefaults {
   intervalMs?: number;
@@ -262,11 +280,15 @@ export interface ResourcePlugin<Options = Record<string, unknown>> extends Prefl
    * failed. Programs that the agent has started for the group are killed anyway.
    */
   kill?(context: PluginContext<Options>): Promise<GuardCommands>;
+  /** Only for built-in types. `below`: the resources that start before this one in its group. */
+  stopTraits?(options: Options, below: readonly ResourceTraits[]): ResourceTraits;
+  /** Only for built-in types, in place of `guard` and `kill`. */
+  stopPlan?(context: PluginContext<Options>): Promise<StopCommands>;
   /**
-   * Only for built-in types. Returns commands that succeed only if nothing of the resource runs. The dead man's switch
-   * releases the group only then, and needs to see no process of the resource.
+   * Only for built-in types. Is called repeatedly while the group is paused. Returns why the resource would delay a
+   * takeover; that, or an error, ends the pause.
    */
-  isDown?(context: PluginContext<Options>): Promise<GuardCommands>;
+  obstruction?(context: PluginContext<Options>): Promise<string | undefined>;
   /** Returns the monitor that is added for a resource called `name`. */
   companion?(options: Options, name: string): CompanionMonitor;
   /** Only for built-in types whose data has a copy on each server. */

@@ -130,8 +130,7 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
     }
   },
 
-  /** No commands: the next carrier changes the record. */
-  guard: () => Promise.resolve([]),
+  stopTraits: () => ({ fencedBy: "cloud", needsAgent: true }),
 
   companion: ({ sync: _, delete: __, ...options }) => ({ type: "aws-dns", options }),
 };

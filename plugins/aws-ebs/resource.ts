@@ -73,8 +73,12 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
       : normal(`${context.options.volume} is ${disk.name}`);
   },
 
-  /** No commands: without the agent there is no EC2 client, and the next carrier takes the volume from here. */
-  guard: () => Promise.resolve([]),
+  stopTraits: ({ volume }) => ({
+    fencedBy: "exclusive-storage",
+    storage: true,
+    needsAgent: true,
+    occupies: { kind: "volume", name: volume },
+  }),
 
   preflight: (context) => ebsPreflight(context, true),
 

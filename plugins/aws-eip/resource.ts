@@ -75,11 +75,7 @@ const awsEip: ResourcePlugin<AwsEipOptions> = {
     await releaseInCloud(allocation, eni, context, (signal) => release(context, signal), true);
   },
 
-  /**
-   * No commands: without the agent there is no EC2 client, and the next carrier's association takes the address from
-   * here.
-   */
-  guard: () => Promise.resolve([]),
+  stopTraits: () => ({ fencedBy: "cloud", needsAgent: true }),
 
   preflight: (context) => eipPreflight(context, true),
 

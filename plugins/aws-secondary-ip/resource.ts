@@ -63,9 +63,11 @@ const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
     await releaseInCloud(options.ip, options.eni, context, (within) => unassign(context, within), true);
   },
 
-  async guard(context) {
+  stopTraits: ({ ip }) => ({ fencedBy: "routed-address", occupies: { kind: "address", name: ip } }),
+
+  async stopPlan(context) {
     const nics = await candidateNics(context);
-    return nics.map((nic) => context.os.removeAddressCommand(nic, context.options.ip));
+    return { stop: nics.map((nic) => context.os.removeAddressCommand(nic, context.options.ip)) };
   },
 
   preflight: (context) => secondaryIpPreflight(context),

@@ -62,9 +62,11 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
     log.info(`${options.ip} is off this server`);
   },
 
-  async guard(context) {
+  stopTraits: ({ ip }) => ({ fencedBy: "routed-address", occupies: { kind: "address", name: ip } }),
+
+  async stopPlan(context) {
     const nics = await candidateNics(context);
-    return nics.map((nic) => context.os.removeAddressCommand(nic, context.options.ip));
+    return { stop: nics.map((nic) => context.os.removeAddressCommand(nic, context.options.ip)) };
   },
 
   preflight: (context) => vipPreflight(context, true),

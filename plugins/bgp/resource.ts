@@ -42,7 +42,10 @@ const bgp: ResourcePlugin<BgpOptions> = {
     log.info(`${options.ip} is off this server`);
   },
 
-  guard: ({ options, os }) => Promise.resolve([os.removeAddressCommand(LOOPBACK, options.ip)]),
+  // BIRD announces the address only while the machine has it.
+  stopTraits: ({ ip }) => ({ fencedBy: "address", occupies: { kind: "address", name: ip } }),
+
+  stopPlan: ({ options, os }) => Promise.resolve({ stop: [os.removeAddressCommand(LOOPBACK, options.ip)] }),
 
   async preflight(context) {
     const { name, options: { routeServer }, signal } = context;

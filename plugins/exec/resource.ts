@@ -8,9 +8,9 @@ import { defined } from "../../core/base/defined.ts";
 import type {
   ActivationReason,
   DeactivationReason,
-  GuardCommands,
   PluginContext,
   ResourcePlugin,
+  StopCommands,
 } from "../../core/plugin/contract.ts";
 import { EXEC_OPTIONS, execEnvironment, type ExecFacts, type ExecOptions, execProblems, runExec } from "./program.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
@@ -28,11 +28,15 @@ const exec: ResourcePlugin<ExecOptions> = {
   activate: (context) => run(context, "start", context.reason, context),
   deactivate: (context) => run(context, "stop", context.reason),
 
-  guard(context): Promise<GuardCommands> {
+  stopTraits: () => ({ fencedBy: "stop", programs: true, monitorsItself: true }),
+
+  stopPlan(context): Promise<StopCommands> {
     const stop: [string, ...string[]] = [...context.options.command, "stop"] as unknown as [string, ...string[]];
     // The switch can't set variables, but env(1) can. For the program, the death of the agent is a failover.
     const env = execEnvironment(context, "stop", scriptEnvironment(context, "emergency-stop"));
-    return Promise.resolve([["env", ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...stop]]);
+    return Promise.resolve({
+      stop: [["env", ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...stop]],
+    });
   },
 };
 

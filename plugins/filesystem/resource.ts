@@ -128,9 +128,16 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
     return mount === undefined ? faultVerdict(absent(context.options)) : normal(`${mount.path} is mounted`);
   },
 
-  guard: (context) => Promise.resolve([volumesOf(context).unmountCommand(context.options.path)]),
+  stopTraits: ({ device, path }, below) => ({
+    fencedBy: below.find(({ occupies }) => occupies?.kind === "volume" && occupies.name === device)?.fencedBy ?? "stop",
+    storage: true,
+    occupies: { kind: "mount", name: path },
+  }),
 
-  kill: (context) => endCommands(volumesOf(context), context, "force"),
+  stopPlan: async (context) => ({
+    stop: [volumesOf(context).unmountCommand(context.options.path)],
+    kill: await endCommands(volumesOf(context), context, "force"),
+  }),
 
   preflight: (context) => filesystemPreflight(context),
 

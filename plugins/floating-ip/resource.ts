@@ -94,9 +94,11 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
     log.info(`${options.ip} is off this server`);
   },
 
-  async guard({ options, os, signal }: PluginContext<FloatingIpOptions>) {
+  stopTraits: ({ ip }) => ({ fencedBy: "address", occupies: { kind: "address", name: ip } }),
+
+  async stopPlan({ options, os, signal }: PluginContext<FloatingIpOptions>) {
     const nic = chosenNic(await os.nics(signal), options);
-    return [os.removeAddressCommand(nic.name, options.ip)];
+    return { stop: [os.removeAddressCommand(nic.name, options.ip)] };
   },
 
   preflight: async ({ name, options, os, signal }) => {

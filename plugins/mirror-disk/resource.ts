@@ -54,9 +54,16 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
 
   preflight: mirrorPreflight,
 
-  guard: (context) => Promise.resolve([systemOf(context).wayOut(context, "emergency-stop")]),
+  stopTraits: ({ mode, mountPoint }) => ({
+    fencedBy: mode === "sync" ? "exclusive-storage" : "stop",
+    storage: true,
+    occupies: { kind: "mount", name: String([mountPoint].flat()[0]) },
+  }),
 
-  kill: (context) => Promise.resolve(systemOf(context).killUsers(context)),
+  stopPlan(context) {
+    const system = systemOf(context);
+    return Promise.resolve({ stop: [system.wayOut(context, "emergency-stop")], kill: system.killUsers(context) });
+  },
 
   // A server without its disk can't use the data again, so its group moves at once.
   companion: (_, name) => ({ type: "mirror-disk", everywhere: true, reactivations: 0, options: { mirror: name } }),

@@ -68,9 +68,12 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
       context.log.info(`${agent.name} stopped after ${measured(result.elapsedMs)}`);
     },
 
-    guard: async (context) => [await alone("stop", context, context.deactivation?.timeoutMs)],
+    stopTraits: () => ({ fencedBy: "stop", programs: true, probed: true, monitorsItself: true }),
 
-    isDown: async (context) => [["sh", "-c", SAYS_NOT_RUNNING, "is-down", ...await alone("monitor", context)]],
+    stopPlan: async (context) => ({
+      stop: [await alone("stop", context, context.deactivation?.timeoutMs)],
+      probe: [["sh", "-c", SAYS_NOT_RUNNING, "is-down", ...await alone("monitor", context)]],
+    }),
   };
 }
 

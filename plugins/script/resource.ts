@@ -4,7 +4,7 @@
  * @module
  */
 import { measured } from "../../core/base/durations.ts";
-import type { GuardCommands, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import type { PluginContext, ResourcePlugin, StopCommands } from "../../core/plugin/contract.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
 import { assertEndedWell } from "../lib/program_verdict.ts";
 import { scriptEnvironment } from "./environment.ts";
@@ -48,13 +48,15 @@ const script: ResourcePlugin<ScriptOptions> = {
   preflight: ({ name, options: { start, stop } }) =>
     Promise.all([programFinding(name, "start", start), programFinding(name, "stop", stop)]),
 
-  guard(context): Promise<GuardCommands> {
+  stopTraits: () => ({ fencedBy: "stop", programs: true }),
+
+  stopPlan(context): Promise<StopCommands> {
     const stop = context.options.stop as [string, ...string[]];
     // The switch can't set variables, but env(1) can. For the script, the death of the agent is a failover.
     const variables = Object.entries(scriptEnvironment(context, "emergency-stop")).map(([name, value]) =>
       `${name}=${value}`
     );
-    return Promise.resolve([["env", ...variables, ...stop]]);
+    return Promise.resolve({ stop: [["env", ...variables, ...stop]] });
   },
 };
 

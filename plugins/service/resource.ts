@@ -55,9 +55,10 @@ const service: ResourcePlugin<ServiceOptions> = {
 
   preflight: (context) => servicePreflight(context),
 
-  guard: ({ options, os, deactivation }) => Promise.resolve([os.stopServiceCommand(options.service, deactivation)]),
+  stopTraits: ({ service }) => ({ fencedBy: "processes", occupies: { kind: "service", name: service } }),
 
-  kill: ({ options, os }) => Promise.resolve([os.killServiceCommand(options.service)]),
+  stopPlan: ({ options: { service }, os, deactivation }) =>
+    Promise.resolve({ stop: [os.stopServiceCommand(service, deactivation)], kill: [os.killServiceCommand(service)] }),
 };
 
 export default service;

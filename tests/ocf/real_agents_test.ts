@@ -44,7 +44,7 @@ async function drive(type: string, options: Record<string, unknown>, isActive: (
   const before = await check();
   assert.deepEqual([before.status, before.code], ["error", FAULT_CODES.program], before.message);
   assert.match(before.message, /not running/);
-  const guard = await resource.guard!(context);
+  const guard = (await resource.stopPlan!(context)).stop!;
   for (let round = 0; round < 2; round++) {
     await resource.activate(activateContext(context, "start", 1));
     assert.ok(await isActive());
@@ -57,7 +57,7 @@ async function drive(type: string, options: Record<string, unknown>, isActive: (
   }
   // The same by the dead man's switch, without the agent.
   await resource.activate(activateContext(context, "start", 2));
-  const [probe] = await resource.isDown!(context);
+  const [probe] = (await resource.stopPlan!(context)).probe!;
   const saysDown = async () => (await os.exec(probe!, { signal: signal() })).status === 0;
   assert.equal(await saysDown(), false);
   for (const command of guard) assert.equal((await os.exec(command, { signal: signal() })).status, 0);

@@ -65,6 +65,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/os/windows/win32": "all",
     "core/os": "types",
     "core/aws": "types",
+    "core/cluster": ["core/cluster/stopping/stop_plan.ts"],
   },
   "core/config": {
     "core/aws": ["core/aws/own_interfaces.ts"],

@@ -45,7 +45,7 @@ import { duration, measured } from "../../base/durations.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { ownCommand, RELEASE_COMMAND } from "../../base/own_command.ts";
 import type { Happening } from "../../cluster/reasons/happening.ts";
-import { type Blindness, blindnessOf, runsPrograms } from "../../cluster/stopping/sight.ts";
+import { type Blindness, blindnessOf } from "../../cluster/stopping/sight.ts";
 import {
   deadlineMs,
   type EmergencyStopAction,
@@ -58,7 +58,8 @@ import {
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { DeadMansSwitch, SwitchPlan } from "../../os/os.ts";
 import type { ReleaseOrder, ReleasePacket } from "../../os/send_release.ts";
-import type { PluginContext } from "../../plugin/contract.ts";
+import type { StopCommands } from "../../plugin/contract.ts";
+import { stopCommandsOf, traitsOf } from "../../plugin/stop_plan.ts";
 import type { Contexts } from "../contexts.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
 
@@ -241,8 +242,9 @@ export class GroupSwitch {
   }
 
   /** True if it matters what the start of a resource leaves, because the switch might release the group. */
-  wantsMembers({ type, plugin }: ResourceConfig): boolean {
-    return this.#releases && this.#unseen.size === 0 && runsPrograms(type) && plugin.isDown === undefined;
+  wantsMembers(resource: ResourceConfig): boolean {
+    const { programs, probed } = traitsOf(resource, this.contexts.server);
+    return this.#releases && this.#unseen.size === 0 && programs === true && !probed;
   }
 
   /** Notes why Baton does not see what the start of a resource has left, or that it does. */
@@ -391,22 +393,19 @@ export class GroupSwitch {
     const reversed = resources.toReversed();
     const commanded = new Set<string>();
     const stopped: ResourceConfig[] = [];
-    const of = async (which: "guard" | "kill" | "isDown", address: boolean) => {
-      const commands: (readonly [string, ...string[]])[] = [];
-      for (const resource of reversed.filter(({ plugin }) => (plugin.address ?? false) === address)) {
-        const ask: ((context: PluginContext) => Promise<Commands>) | undefined = resource.plugin[which];
-        if (!ask) continue;
-        const { options, deactivateTimeoutMs, keepsLeftovers } = resource;
-        const subject = { name: resource.name, options, group: name, deactivateTimeoutMs, keepsLeftovers };
-        const work = (within: AbortSignal) => ask.call(resource.plugin, this.contexts.of(subject, within));
-        const own = await bounded(signal, resource.activateTimeoutMs, work);
-        if (which === "guard" && own.length > 0) commanded.add(resource.name);
-        if (which === "guard" && !address) stopped.push(...own.map(() => resource));
-        commands.push(...own);
-      }
-      return commands;
-    };
-    const [off, stop, kill] = [await of("guard", true), await of("guard", false), await of("kill", false)];
+    const plans = new Map<ResourceConfig, Required<StopCommands>>();
+    for (const resource of reversed) {
+      const { options, deactivateTimeoutMs, keepsLeftovers } = resource;
+      const subject = { name: resource.name, options, group: name, deactivateTimeoutMs, keepsLeftovers };
+      const work = (within: AbortSignal) => stopCommandsOf(resource.plugin, this.contexts.of(subject, within));
+      const own = await bounded(signal, resource.activateTimeoutMs, work);
+      plans.set(resource, own);
+      if (own.stop.length > 0) commanded.add(resource.name);
+      if (!resource.plugin.address) stopped.push(...own.stop.map(() => resource));
+    }
+    const of = (which: keyof StopCommands, address: boolean): Commands =>
+      [...plans].flatMap(([{ plugin }, own]) => (plugin.address ?? false) === address ? own[which] : []);
+    const [off, stop, kill] = [of("stop", true), of("stop", false), of("kill", false)];
     const { emergencyStop = "shutdown", mark, releases, switches } = this.extras;
     const { server } = this.contexts;
     const isDropIn = (type: string) => releases?.isDropIn(type) ?? false;
@@ -415,12 +414,12 @@ export class GroupSwitch {
       return blindness ? [[name, blindness]] : [];
     }));
     const sealed = releases && mark ? releaseOf(this.group, { server, mark }, releases) : undefined;
-    const release = sealed && this.#unseen.size === 0 ? withChecks(sealed, await of("isDown", false)) : undefined;
+    const release = sealed && this.#unseen.size === 0 ? withChecks(sealed, of("probe", false)) : undefined;
     this.#releases = sealed !== undefined;
     this.#planned = releases?.edition(name);
     this.#stopped = stopped.map(({ name }) => name);
     const owners = stopped.map((one, at) =>
-      (runsPrograms(one.type) || isDropIn(one.type)) && !one.keepsLeftovers && stopped[at + 1] !== one ? one.name : ""
+      traitsOf(one, server).programs && !one.keepsLeftovers && stopped[at + 1] !== one ? one.name : ""
     );
     const timing = this.#timing;
     const budget = switchBudget(timing, emergencyStop, { stops: stop.length, kills: kill.length });

@@ -75,7 +75,7 @@ export async function conformance(
       const subject = (): ResourceSubject => ({
         options,
         context,
-        localDeactivation: plugin.guard !== undefined,
+        localDeactivation: (plugin.stopPlan ?? plugin.guard) !== undefined,
         ...defined({
           isActive: hands.active === undefined ? undefined : () => isZero(hands.active!),
           hang: hand("hang"),

@@ -9,6 +9,7 @@ import type { DeactivationReason, PluginContext, ResourcePlugin } from "../contr
 import { parseOptions } from "../option_values.ts";
 import type { ConformanceCase } from "./case.ts";
 import { endsPromptly } from "./prompt.ts";
+import { stopCommandsOf } from "../stop_plan.ts";
 
 /** One resource type in one environment. */
 export interface ResourceSubject extends AsyncDisposable {
@@ -100,7 +101,7 @@ export function resourceCases(plugin: ResourcePlugin<any>): ConformanceCase<Reso
     one(
       "the commands of the dead man's switch deactivate it without the agent, also when they run twice",
       async (subject, tool) => {
-        const commands = await plugin.guard?.(tool.context()) ?? [];
+        const { stop: commands } = await stopCommandsOf(plugin, tool.context());
         await tool.activate();
         for (let round = 0; round < 2; round++) {
           for (const command of commands) await tool.context().exec(command);

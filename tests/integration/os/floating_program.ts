@@ -110,7 +110,7 @@ for (const [family, ip] of [["four", "192.0.2.20"], ["six", "fd00:2::20"]] as co
   await run("ip", "-n", "switch", "link", "set", "port-a", "down");
   saw.unplugged = (await check()).code;
   await run("ip", "-n", "switch", "link", "set", "port-a", "up");
-  const [guard] = await resource.guard!(context(options));
+  const [guard] = (await resource.stopPlan!(context(options))).stop!;
   if (family === "four") await run(...guard as [string, ...string[]]);
   else await resource.deactivate(deactivateContext(context(options), "stop"));
   saw.gone = (await check()).code;

@@ -110,7 +110,7 @@ await deactivate({}, "sweep");
 
 // The dead man's switch.
 await activate();
-for (const [program, ...args] of await resource.guard!(context({}))) {
+for (const [program, ...args] of (await resource.stopPlan!(context({}))).stop!) {
   await new Deno.Command(program, { args, stderr: "null" }).output();
 }
 saw.goneBySwitch = !await isMounted();
@@ -177,7 +177,7 @@ saw.mute = [await check(mute), await asking(), await check(mute), await asking()
 const late = { device: join(mute.path, "disk"), path: join(folder, "late"), options: ["bind"] };
 const unsure = () => os.volumes.copies({ name: late.device, number: "none" }, signal);
 saw.late = [await os.volumes.mount(late, AbortSignal.timeout(500)).catch(() => "given up"), await unsure()];
-for (const command of await resource.kill!(context(mute))) await context(mute).exec(command);
+for (const command of (await resource.stopPlan!(context(mute))).kill!) await context(mute).exec(command);
 await end();
 await deactivate(mute, "emergency-stop");
 saw.muteGone = [await isMounted(mute.path), await asking()];

@@ -177,8 +177,8 @@ Deno.test("the dead man's switch of a prepared aws-vip needs one command: for th
   await Deno.mkdir(join(other, "addresses"), { recursive: true });
   await Deno.writeTextFile(join(other, "mac"), "02:00:00:00:00:99\n");
   const context = bench.context(OPTIONS);
-  const all = await awsVip.guard!(context);
+  const all = (await awsVip.stopPlan!(context)).stop!;
   assert.deepEqual(all, ["eth0", "eth1"].map((nic) => bench.os.removeAddressCommand(nic, VIP)), "no ENI is known yet");
   await awsVip.prepare?.(context);
-  assert.deepEqual(await awsVip.guard!(context), [bench.os.removeAddressCommand("eth0", VIP)]);
+  assert.deepEqual((await awsVip.stopPlan!(context)).stop!, [bench.os.removeAddressCommand("eth0", VIP)]);
 });

@@ -147,7 +147,7 @@ Deno.test("filesystem: an emergency stop leaves the killing to the agent, whose 
   await say(bench, "users", "/srv/data", "bash (process 4711)\n");
   await assert.rejects(givenUp(bench, "emergency-stop"), /bash/);
   const context = bench.context(OPTIONS);
-  for (const command of await resource.kill!(context)) await context.exec(command);
+  for (const command of (await resource.stopPlan!(context)).kill!) await context.exec(command);
   await deactivate(bench, "emergency-stop");
   assert.deepEqual(await mounted(bench), []);
 });

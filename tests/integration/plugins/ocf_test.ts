@@ -158,7 +158,7 @@ Deno.test("ocf: an agent is told the time that its call has, and its stop that o
   }
   const deactivation = { timeoutMs: 600_000, keepsLeftovers: false };
   assert.equal(await told(100_000, (context) => calls.stop({ ...context, deactivation })), 600_000);
-  const [guard] = await flagResource.guard!({ ...bench.context({ file }), deactivation });
+  const [guard] = (await flagResource.stopPlan!({ ...bench.context({ file }), deactivation })).stop!;
   assert.ok(guard!.includes("OCF_RESKEY_CRM_meta_timeout=600000"));
 });
 
@@ -179,7 +179,7 @@ Deno.test("ocf: a secret reaches the stop of the dead man's switch, and never a 
   const file = join(bench.folder, "flag");
   const context = bench.context({ file, password: "a b $(x) 'q'" });
   await touch(file);
-  const [command] = await flagResource.guard!(context);
+  const [command] = (await flagResource.stopPlan!(context)).stop!;
   assert.ok(!command!.join(" ").includes("$(x)"));
   const sealed = command![3]!;
   assert.equal((await Deno.stat(sealed)).mode! & 0o777, 0o600);

@@ -29,7 +29,7 @@ Deno.test("script: the programs know what happens to what, by Baton's names and 
     new Set(await variables()),
     new Set([...common, ...guide, ...home, "BATON_EVENT=recover", "CLP_EVENT=RECOVER"]),
   );
-  const [guard] = await script.guard?.(context) ?? [];
+  const [guard] = (await script.stopPlan!(context)).stop!;
   await context.exec(guard ?? ["false"]);
   assert.ok((await variables()).includes("CLP_EVENT=FAILOVER"));
 });

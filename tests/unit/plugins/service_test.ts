@@ -101,6 +101,6 @@ Deno.test("leftovers that may stay reach the stop of the service, and that of th
   const deactivation = { timeoutMs: 1, keepsLeftovers: true };
   const context = { options: { service: "db" }, os, deactivation, log: { info() {} } } as never;
   await service.deactivate(context);
-  await service.guard!(context);
+  await service.stopPlan!(context);
   assert.deepEqual(told, [deactivation, deactivation]);
 });

@@ -1,0 +1,66 @@
+/**
+ * What the stop path knows about a resource. A type declares its traits once (`core/plugin/stop_plan.ts`); the
+ * configuration, the executor and the dead man's switch decide by them, and never by the name of a type.
+ *
+ * @module
+ */
+
+/** What makes a resource unable to act once its server has lost the lease. */
+export type FencedBy =
+  /** Removing its address from this machine. */
+  | "address"
+  /** Nothing: only the VPC delivers to its address, and the next active server redirects that. It is still removed. */
+  | "routed-address"
+  /** Nothing: it exists only in the cloud, where the next active server takes it over. */
+  | "cloud"
+  /** Nothing: the storage itself admits only one writer. */
+  | "exclusive-storage"
+  /** Freezing or killing its processes. If Baton can't reach all of them, a successful stop. */
+  | "processes"
+  /** Only a successful stop. */
+  | "stop";
+
+/** How a resource stops. */
+export interface StopTraits {
+  fencedBy: FencedBy;
+  /** It runs the user's programs, whose processes (its members) must end with it. */
+  programs?: true;
+  /** The resources above it keep their data on it, so it must not be stopped while they can run. */
+  storage?: true;
+  /** Its stop plan has a probe that tells "not running" from "unhealthy". */
+  probed?: true;
+  /** Its stop calls AWS, which the dead man's switch can't do. */
+  needsAgent?: true;
+}
+
+/** A resource in a stop plan. */
+export interface PlannedResource extends StopTraits {
+  name: string;
+  /** Clients reach the group through it. */
+  address: boolean;
+  /** The timeout of its stop when there is no deadline, in milliseconds. */
+  timeoutMs: number;
+  /** It is known to be down, so self-fencing ignores a failure of its stop. Many stops fail if nothing runs. */
+  excused?: boolean;
+}
+
+/** Returns whether a resource is harmless without a lease even while it is up. */
+export function isFencedByOthers({ fencedBy }: StopTraits): boolean {
+  return fencedBy === "routed-address" || fencedBy === "cloud" || fencedBy === "exclusive-storage";
+}
+
+/** Returns whether a resource puts an IP address on this machine. */
+export function isLocalAddress({ fencedBy }: StopTraits): boolean {
+  return fencedBy === "address" || fencedBy === "routed-address";
+}
+
+/** Returns whether a resource can be fenced in a way that can be undone. */
+export function isPausable({ fencedBy }: StopTraits): boolean {
+  return fencedBy !== "stop";
+}
+
+/** Takes resources in their start order. Returns them in their stop order: reversed, with the addresses first. */
+export function inStopOrder<Resource extends { address: boolean }>(resources: readonly Resource[]): Resource[] {
+  const reversed = resources.toReversed();
+  return [...reversed.filter(({ address }) => address), ...reversed.filter(({ address }) => !address)];
+}
