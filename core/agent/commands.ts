@@ -51,6 +51,7 @@ export class Commands {
     switch (command.do) {
       case "activate":
       case "deactivate":
+      case "resume":
       case "emergency-stop": {
         const group = orders.get(command.group)!;
         const ticket = group.ticket();

@@ -46,3 +46,9 @@ function symptomOf(thrown: unknown): string | undefined {
 export function faultText(thrown: unknown): string {
   return numbered(numberOf(thrown), sentenceOf(thrown));
 }
+
+/** Returns the message of an error, with its remedy if it has one. */
+export function messageOf(error: unknown): string {
+  if (error instanceof Fault) return error.remedy === "" ? error.message : `${error.message}; ${error.remedy}`;
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,14 +1,16 @@
 /**
- * The times that differ from group to group: `stopTime`, and the long lease of groups that need little time to stop
+ * The times that differ from group to group: `stopTime`, `maxPause`, and the long lease of groups that need little time to stop
  * (`groupTiming` in `core/cluster/timing.ts`).
  *
  * @module
  */
 import { duration, noMore } from "../base/durations.ts";
 import { FAULT_CODES } from "../base/fault.ts";
-import { runsPrograms } from "../cluster/stopping/sight.ts";
+import { isKilledAtOnce, isPausable } from "../cluster/stopping/stop_plan.ts";
 import { groupTiming, HURRY, MAX_DETECTION_MS, ROUND_TRIP_MS, type Timing } from "../cluster/timing.ts";
 import { isReleasedBySwitch } from "../cluster/votes/switch_release.ts";
+import type { ResourceTraits } from "../plugin/contract.ts";
+import { isDropIn, traitsOf } from "../plugin/stop_plan.ts";
 import type { ClusterConfig, GroupConfig, ResourceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
@@ -24,6 +26,14 @@ export const STOP_TIME_SHAPE = {
     "much longer; default: their share of timing.stop",
 } as const;
 
+export const MAX_PAUSE_SHAPE = {
+  type: "duration",
+  default: "60s",
+  min: 0,
+  max: 3_600_000,
+  description: "how long the group stays paused without quorum before its processes are killed; 0: never pause",
+} as const;
+
 /**
  * The least time to kill a group and confirm it, with the final action, in milliseconds; and its least share of the
  * detection time. At `standard` it leaves a lease that outlasts a blip of 6 s, which may begin two intervals after the
@@ -33,15 +43,45 @@ const KILL_STOP = { ms: 680, share: 0.068 } as const;
 /** The part of that time that does not depend on the number of resources, in milliseconds. */
 const KILL_BASE_MS = 280;
 
-/** The types for which the dead man's switch has no command. */
-const IN_THE_CLOUD: readonly string[] = ["aws-dns", "aws-ebs", "aws-eip"];
+/** Returns the resources that have a trait on any of their servers. */
+function having(
+  resources: readonly ResourceConfig[],
+  test: (traits: ResourceTraits & { address: boolean }) => boolean | undefined,
+): ResourceConfig[] {
+  return resources.filter((resource) =>
+    [...resource.options.keys()].some((server) =>
+      test({ ...traitsOf(resource, server, resources), address: resource.address })
+    )
+  );
+}
 
 /**
- * Returns whether Baton can end these resources at once. The start of a unit may still show that it can't. A resource
- * with a stop program is down only when that has succeeded, which takes the program's time, and often fails after a kill.
+ * Returns whether a group pauses when its lease expires, and whether it can be fenced at once. The start of a service
+ * may still show that it can't. A `stopTime` asks for a graceful stop instead of a pause.
  */
-export function endsAtOnce(resources: readonly ResourceConfig[]): boolean {
-  return resources.every(({ address, type }) => address || type === "service");
+export function selfFencingOf(
+  resources: readonly ResourceConfig[],
+  { stopTime, maxPause = 0 }: { stopTime?: number | undefined; maxPause?: number | undefined },
+): Pick<GroupConfig, "endsAtOnce" | "maxPauseMs"> {
+  const pauses = stopTime === undefined && maxPause > 0 && having(resources, (one) => !isPausable(one)).length === 0;
+  if (pauses) return { endsAtOnce: true, maxPauseMs: maxPause };
+  return having(resources, (one) => !isKilledAtOnce(one)).length === 0 ? { endsAtOnce: true } : {};
+}
+
+/** Returns a warning for each group that can't be paused on this system and has no `stopTime`. */
+export function stopTimeWarnings(config: ClusterConfig, isWindows = Deno.build.os === "windows"): string[] {
+  if (config.servers.length < 2) return [];
+  return config.groups.filter(({ stopTimeMs }) => stopTimeMs === undefined).flatMap(({ name, resources }) => {
+    const unpausable = having(resources, (one) => !isPausable(one) || (isWindows && one.fencedBy === "processes"));
+    if (unpausable.length === 0) return [];
+    const machine = config.emergencyStop === "stop-service" ? "" : ", and the machine reset if its stop is late";
+    return `groups.${name}: ${namesOf(unpausable)} can't be paused, so after a loss of quorum the service may be ` +
+      `killed${machine}. Give the group the time that a graceful stop needs, for example stopTime: 30s`;
+  });
+}
+
+function namesOf(resources: readonly ResourceConfig[]): string {
+  return resources.map(({ name }) => name).join(", ");
 }
 
 /** Returns the stop time that is enough to kill a group; undefined if the file states its times, which then hold. */
@@ -84,6 +124,9 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
   const { leaseMs, stopMs, detectionMs, stopTimeMs, killsFirst } = times;
   const stops = stopTimeMs > 0
     ? `its stop commands get ${duration(stopTimeMs)} in an emergency`
+    : group.maxPauseMs !== undefined && Deno.build.os !== "windows"
+    ? `then it is paused for up to ${duration(group.maxPauseMs)}, and resumes if quorum returns (a unit that runs ` +
+      "a container or a kernel service can't be paused, and needs a stopTime)"
     : killsFirst
     ? "in an emergency it is killed at once (a unit that only starts a container has the times of the cluster); " +
       "stopTime would let it stop first"
@@ -103,12 +146,17 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   if (!isReleasedBySwitch(toSpec(config), group)) {
     return `${head} waits ${wait}; with a witness or a third server, and no wait for a fence, it need not`;
   }
-  const cloud = group.resources.find(({ type, plugin }) => plugin.guard === undefined || IN_THE_CLOUD.includes(type));
-  if (cloud) return `${head} waits ${wait}, because the dead man's switch can't take down ${cloud.name}`;
-  const named = (counts: (resource: ResourceConfig) => boolean) =>
-    group.resources.filter(counts).map(({ name }) => name).join(", ");
-  const programs = named(({ type, plugin }) => (runsPrograms(type) || type === "service") && !plugin.isDown);
-  const checked = named(({ plugin }) => plugin.isDown !== undefined);
+  const cloud = having(group.resources, ({ needsAgent }) => needsAgent)[0] ??
+    group.resources.find(({ plugin }) => isDropIn(plugin));
+  if (cloud) {
+    return `${head} waits ${wait}, because the dead man's switch can't ${
+      isDropIn(cloud.plugin) ? "vouch for" : "take down"
+    } ${cloud.name}`;
+  }
+  const programs = namesOf(
+    having(group.resources, (one) => (one.programs || one.fencedBy === "processes") && !one.probed),
+  );
+  const checked = namesOf(having(group.resources, ({ probed }) => probed));
   const seen = programs && `the processes of ${programs} stay in its cgroup (no container, no su), and `;
   const said = checked && `the monitor action of ${checked} says "not running", and `;
   return `${head} takes it as soon as it is down, if ${seen}${said}it has no drop-in; else after ${wait}`;

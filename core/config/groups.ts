@@ -17,7 +17,7 @@ import {
   STOP_AFTER_SHAPE,
 } from "./dependencies.ts";
 import type { Cursor, Entry } from "./document.ts";
-import { endsAtOnce, STOP_TIME_SHAPE } from "./group_times.ts";
+import { MAX_PAUSE_SHAPE, selfFencingOf, STOP_TIME_SHAPE } from "./group_times.ts";
 import { activationOrder, type ReadResource, readResource, RESOURCES_SHAPE } from "./resources.ts";
 import { readServerNames } from "./servers.ts";
 import { readSection, readTable } from "./shape/read.ts";
@@ -51,6 +51,7 @@ const KEYS = {
   startAfter: START_AFTER_SHAPE,
   stopAfter: STOP_AFTER_SHAPE,
   stopTime: STOP_TIME_SHAPE,
+  maxPause: MAX_PAUSE_SHAPE,
   resources: RESOURCES_SHAPE,
 } as const satisfies ShapeKeys;
 
@@ -114,7 +115,7 @@ async function readGroup({ key: name, place, value }: Entry, context: FileContex
       ...defined({ healthy }),
       ...(startAfter.length === 0 ? {} : { startAfter }),
       ...defined({ stopAfter, stopTimeMs: values.stopTime }),
-      ...(endsAtOnce(resources.map(({ config }) => config)) ? { endsAtOnce: true as const } : {}),
+      ...selfFencingOf(resources.map(({ config }) => config), values),
       resources: resources.map((resource) => resource.config),
       ...(mirrored ? { mirrored: true as const } : {}),
     },

@@ -169,6 +169,8 @@ function scalarSchema(spec: OptionSpec, type: OptionSpec["type"]): JsonSchema {
         ...oneOf,
       };
     case "duration":
+      // Zero needs no unit.
+      if (spec.min === 0) return { anyOf: [{ type: "string", pattern: WRITTEN_DURATION }, { const: 0 }] };
       return { type: "string", pattern: WRITTEN_DURATION };
     case "address":
       return { type: "string", pattern: ADDRESS };

@@ -142,6 +142,7 @@ function parseByType(spec: OptionSpec, value: unknown, context: ParseOptionConte
 
 function parseDuration(spec: OptionSpec, value: unknown): ParsedOption {
   const example = "write a number with its unit, like 500ms, 5s or 2m";
+  if (value === 0 && spec.min === 0) return ok(0);
   if (typeof value === "number") return wrong(spec, value, `has no unit: ${example}`);
   const ms = typeof value === "string" ? writtenMs(value.trim()) : undefined;
   return ms === undefined ? wrong(spec, value, `is not a duration: ${example}`) : ok(ms);

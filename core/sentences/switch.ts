@@ -51,6 +51,8 @@ function blindnessClause(resource: string, blindness: Blindness): string {
       return `${resource} runs under another manager, of which Baton sees only ${blindness.process}`;
     case "escaped":
       return `${blindness.process} runs outside the cgroup of ${resource}, so others may too`;
+    case "unpausable":
+      return `${resource} can't be paused (${blindness.why})`;
     case "login":
       return `processes of ${resource} may have moved into the login ${blindness.login}; setpriv, unlike su, opens none`;
   }

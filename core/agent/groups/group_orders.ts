@@ -4,33 +4,38 @@
  *
  * @module
  */
-import { onAbort } from "../../base/callbacks.ts";
 import { atMost, bounded, elapsed, isTimeout } from "../../base/deadline.ts";
-import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
 import type { Cause, Command, Event, Failure } from "../../cluster/events.ts";
 import { tryPauseMs } from "../../cluster/groups/try_pause.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
-import { blindnessAfter } from "../../cluster/stopping/sight.ts";
+import { selfFencingMode, type StopProgress } from "../../cluster/stopping/executor.ts";
+import { type Blindness, blindnessAfter } from "../../cluster/stopping/sight.ts";
+import { inStopOrder, isKilledAtOnce, type PlannedResource } from "../../cluster/stopping/stop_plan.ts";
 import { emergencyStopMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { startingFor } from "../../os/programs.ts";
-import { activateContext, deactivateContext } from "../../plugin/context.ts";
-import type { DeactivationReason, PluginContext } from "../../plugin/contract.ts";
+import { activateContext } from "../../plugin/context.ts";
+import type { PluginContext } from "../../plugin/contract.ts";
 import type { Contexts } from "../contexts.ts";
-import { saidOf } from "../fault_text.ts";
+import { messageOf, saidOf } from "../fault_text.ts";
 import type { Watchdog } from "../power/watchdog.ts";
 import { GroupSwitch, type SwitchExtras } from "./dead_mans_switch.ts";
-import { emergencyStop } from "./emergency_stop.ts";
 import type { FrozenDefinitions } from "./frozen_definitions.ts";
+import { GroupFences } from "./group_fences.ts";
+import { GroupStops } from "./group_stops.ts";
+import { InFlight, RunningStops } from "./in_flight.ts";
 import { leftoversOf, withMark } from "./leftover_processes.ts";
 import { GroupMembers } from "./members.ts";
-import { sweep, type Unswept } from "./sweep.ts";
+import { judgeSweep, SWEEP_TIMEOUT_MS, type Unswept } from "./sweep.ts";
 
 /** An order that concerns one group. */
-export type GroupOrder = Extract<Command, { do: "activate" | "deactivate" | "emergency-stop" }>;
+export type GroupOrder = Extract<Command, { do: "activate" | "deactivate" | "emergency-stop" | "resume" }>;
 
 /** The time for a look at the members of a resource that has started, in milliseconds. */
-const LOOK_MS = 5_000;
+const LOOK_MS = 15_000;
+/** The time for preparing the fence of a service, which may include a reload of systemd, in milliseconds. */
+const REFRESH_MS = 30_000;
 
 /** The time for arming the dead man's switch of a group that is up, and for taking it back, in milliseconds. */
 const GUARD_TIMEOUT_MS = 10_000;
@@ -48,7 +53,13 @@ export class GroupOrders {
   readonly #guard: GroupSwitch;
   readonly #inFlight = new InFlight();
   readonly #members: GroupMembers;
-  readonly #stops = new RunningStops();
+  readonly #running = new RunningStops();
+  readonly #fences: GroupFences;
+  readonly #stops: GroupStops;
+  /** The resources that are known to be down. */
+  readonly #down = new Set<string>();
+  /** Ends the hold on the switch, which lasts for as long as the group is being fenced or is fenced. */
+  #letGo = (): void => {};
   /** The resources whose stop fails while nothing runs, once an operator was told. */
   readonly #excused = new Set<string>();
   /** The resources whose starts this agent has watched. */
@@ -60,8 +71,8 @@ export class GroupOrders {
   #upInTime = false;
   #current = new AbortController();
   #idle: Promise<unknown> = Promise.resolve();
-  /** The disarming after an emergency stop, for which the answer does not wait. */
-  #disarming: Promise<void> = Promise.resolve();
+  /** The work after self-fencing or a resume for which the answer does not wait. */
+  #afterwards: Promise<void> = Promise.resolve();
   /** The search for processes of a group that is down, for which no answer waits. */
   #looking: Promise<void> = Promise.resolve();
 
@@ -78,8 +89,19 @@ export class GroupOrders {
       os: contexts.os,
       server: contexts.server,
       mark: extras.mark,
-      isDropIn: (type) => extras.releases?.isDropIn(type) ?? false,
       report: (happening) => extras.report?.(happening),
+    });
+    this.#fences = new GroupFences(contexts.os, contexts.server, extras.mark);
+    this.#stops = new GroupStops({
+      group: () => this.group,
+      contexts,
+      context: (resource, signal) => this.#context(resource, signal),
+      mark: extras.mark,
+      members: this.#members,
+      fences: this.#fences,
+      starts: this.#inFlight,
+      running: this.#running,
+      switchHasFired: () => this.#guard.hasFired,
     });
   }
 
@@ -115,12 +137,11 @@ export class GroupOrders {
   /** Carries the order out unless a later one has been given meanwhile. */
   async carryOut(order: GroupOrder, ticket: number): Promise<void> {
     if (ticket !== this.#ticket) return;
-    const startedMs = performance.now();
     const later = new DOMException("a later order has come", "AbortError");
     if (order.do === "activate") this.#upInTime = false;
-    if (order.do !== "deactivate") this.#stops.clear(later);
+    if (order.do !== "deactivate") this.#running.clear(later);
     else if (order.confirmed) {
-      this.#stops.spare();
+      this.#running.spare();
       this.extras.watchdog?.confirmed(order.group);
     }
     this.#current.abort(later);
@@ -131,13 +152,13 @@ export class GroupOrders {
     try {
       // The switch must not release the group while an order may have a change in the cloud on its way.
       const unsettled = this.#guard.settle(false);
-      // An emergency stop has no time to lose on work that was told to end and does not. It waits for that beside its
-      // own work. In the cloud it only gives things back, so it does not wait for the switch either.
+      // Self-fencing waits neither for the aborted order nor for the switch: in the cloud it only gives things back.
       if (order.do !== "emergency-stop") await Promise.all([before, unsettled]);
       if (ticket !== this.#ticket) return;
-      const event = await this.#run(order, startedMs, before, current.signal);
+      const event = await this.#run(order, current.signal);
       if (ticket !== this.#ticket) return;
-      this.#up = event.type === "activated" && !event.failure && event.resource === this.group.resources.at(-1)?.name;
+      const isLast = event.type === "activated" && event.resource === this.group.resources.at(-1)?.name;
+      this.#up = (isLast || event.type === "resumed") && !event.failure;
       if (this.#up) this.#cameUp();
       this.answer(event);
     } finally {
@@ -151,18 +172,19 @@ export class GroupOrders {
    */
   async sweep(signal: AbortSignal, mayBeUp = true): Promise<Unswept | undefined> {
     if (!this.#mayCarry) return undefined;
-    const unswept = await sweep({
-      resources: this.#addressesFirst(),
+    const resources = this.#plan().map((one) => ({ ...one, timeoutMs: Math.min(one.timeoutMs, SWEEP_TIMEOUT_MS) }));
+    const left = await this.#stops.run({ mode: "sweep", reason: "sweep", resources }, signal);
+    const unswept = await judgeSweep(left, {
+      resources: this.group.resources,
+      server: this.contexts.server,
       members: this.#members,
       mayBeUp,
-      deactivate: (resource, ms) => this.#deactivate(resource, "sweep", signal, ms),
       context: (resource, within) => this.#context(resource, within),
       excuse: ({ name: resource }, message) => {
         const happening = { kind: "stop-excused", group: this.group.name, resource, message } as const;
         if (!this.#excused.has(resource)) this.extras.report?.(happening);
         this.#excused.add(resource);
       },
-      message,
     }, signal);
     if (unswept) return unswept;
     await this.#noteAll(true);
@@ -177,8 +199,14 @@ export class GroupOrders {
     this.#guard.tellSight();
   }
 
+  #note(resource: string, isDown: boolean): Promise<void> {
+    if (isDown) this.#down.add(resource);
+    else this.#down.delete(resource);
+    return this.#guard.note(resource, isDown);
+  }
+
   async #noteAll(isDown: boolean): Promise<void> {
-    await Promise.all(this.group.resources.map(({ name }) => this.#guard.note(name, isDown)));
+    await Promise.all(this.group.resources.map(({ name }) => this.#note(name, isDown)));
   }
 
   /** Loads what the resources need, so that a failover need not wait for it. Failures are only reported. */
@@ -202,10 +230,11 @@ export class GroupOrders {
   async close(): Promise<void> {
     this.#ticket += 1;
     const reason = new DOMException("the agent stops", "AbortError");
-    this.#stops.clear(reason);
+    this.#running.clear(reason);
     this.#current.abort(reason);
     await this.#idle;
-    await this.#disarming;
+    this.#letGo();
+    await this.#afterwards;
     await this.#looking;
   }
 
@@ -265,7 +294,7 @@ export class GroupOrders {
     try {
       await this.extras.frozen?.save(this.group);
     } catch (error) {
-      this.extras.report?.({ kind: "freeze-not-noted", group: this.group.name, message: message(error) });
+      this.extras.report?.({ kind: "freeze-not-noted", group: this.group.name, message: messageOf(error) });
     }
   }
 
@@ -275,20 +304,17 @@ export class GroupOrders {
     return this.#guard.disarm();
   }
 
-  async #run(
-    order: GroupOrder,
-    startedMs: number,
-    before: Promise<unknown>,
-    signal: AbortSignal,
-  ): Promise<Event> {
+  async #run(order: GroupOrder, signal: AbortSignal): Promise<Event> {
     const { group, epoch } = order;
     if (order.do === "emergency-stop") {
-      if (order.again) this.extras.watchdog?.confirmed(group);
-      else this.extras.watchdog?.emergencyStop(group);
-      const letGo = this.#guard.hold();
-      const failure = await this.#emergencyStop(order, startedMs, before, signal).finally(letGo);
+      const failure = await this.#selfFence(order, signal);
       return { type: "emergency-stopped", group, epoch, ...(failure ? { failure } : {}) };
     }
+    if (order.do === "resume") {
+      const failure = await this.#resume(signal).then(() => undefined, failureOf);
+      return { type: "resumed", group, epoch, ...(failure ? { failure } : {}) };
+    }
+    this.#letGo();
     const { resource } = order;
     const config = this.group.resources.find(({ name }) => name === resource)!;
     if (order.do === "deactivate" && order.confirmed) await this.#confirm(signal);
@@ -311,7 +337,7 @@ export class GroupOrders {
       await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.confirm(within));
     } catch (error) {
       if (!signal.aborted) {
-        this.extras.report?.({ kind: "switch-lost", group: this.group.name, message: message(error) });
+        this.extras.report?.({ kind: "switch-lost", group: this.group.name, message: messageOf(error) });
       }
     }
   }
@@ -321,21 +347,42 @@ export class GroupOrders {
    * Neither ever rejects.
    */
   async #watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<void>> {
+    const { fencedBy, programs } = this.#stops.planned(resource);
+    this.#fences.starting(resource);
+    if (fencedBy !== "processes" && !programs) return () => Promise.resolve();
+    const fence = this.#fences.of(resource);
+    // A fence that could not be refreshed says so when it is needed.
+    const refresh = (stage: "starting" | "running") =>
+      fence && bounded(signal, REFRESH_MS, (within) => fence.refresh(stage, within), 0).catch(() => {});
     const isUnit = this.#members.isUnit(resource);
-    if (!isUnit && !this.#guard.wantsMembers(resource)) return () => Promise.resolve();
+    const tellsSwitch = isUnit || this.#guard.wantsMembers(resource);
     const unknown = { all: [], clients: [], outside: undefined, logins: [] };
-    this.#guard.started(resource, blindnessAfter(unknown));
-    const look = await bounded(signal, LOOK_MS, () => this.#members.watchStart(resource, signal, isUp), 0)
-      .catch(() => () => Promise.resolve(unknown));
+    if (tellsSwitch) this.#guard.started(resource, blindnessAfter(unknown));
+    if (!isUp) await refresh("starting");
+    const look = isUnit || programs
+      ? await bounded(signal, LOOK_MS, () => this.#members.watchStart(resource, signal, isUp), 0)
+        .catch(() => () => Promise.resolve(unknown))
+      : undefined;
     return async () => {
       this.#started.add(resource.name);
-      const blindness = blindnessAfter(await bounded(signal, LOOK_MS, look, 0).catch(() => unknown));
-      this.#guard.started(resource, blindness);
-      const { killsFirst, stopTimeMs } = this.timing();
-      if (!blindness || !killsFirst || stopTimeMs || signal.aborted) return;
-      this.extras.report?.({ kind: "lease-shortened", group: this.group.name, resource: resource.name, blindness });
-      this.answer({ type: "unseen", group: this.group.name });
+      await refresh("running");
+      const blindness = look && blindnessAfter(await bounded(signal, LOOK_MS, look, 0).catch(() => unknown));
+      if (tellsSwitch) this.#guard.started(resource, blindness);
+      if (signal.aborted) return;
+      this.#fences.started(resource, blindness);
+      if (!programs) this.#keepStopTime(resource, blindness);
     };
+  }
+
+  /** Gives up the long lease if a service has turned out to need the stop time. */
+  #keepStopTime(resource: ResourceConfig, unseen: Blindness | undefined): void {
+    const { killsFirst, stopTimeMs } = this.timing();
+    // A group with more than addresses and services has the long lease only because it can pause.
+    const why = this.#plan().every(isKilledAtOnce) ? undefined : this.#fences.unpausable(resource);
+    const blindness = unseen ?? (why === undefined ? undefined : { kind: "unpausable", why } as const);
+    if (!blindness || !killsFirst || stopTimeMs) return;
+    this.extras.report?.({ kind: "lease-shortened", group: this.group.name, resource: resource.name, blindness });
+    this.answer({ type: "unseen", group: this.group.name });
   }
 
   async #activate(
@@ -350,7 +397,7 @@ export class GroupOrders {
         await this.#guard.arm(within);
         await this.extras.watchdog?.hold(this.group.name, within);
         const look = await this.#watchStart(resource, signal);
-        await this.#guard.note(resource.name, false);
+        await this.#note(resource.name, false);
         // An order that came too late must not begin.
         within.throwIfAborted();
         const context = this.contexts.starts.watching(resource.name, this.#context(resource, within));
@@ -373,10 +420,16 @@ export class GroupOrders {
 
   async #takeDown(resource: ResourceConfig, cause: Cause, signal: AbortSignal): Promise<Failure | undefined> {
     try {
-      const reason = cause === "start" ? "stop" : cause;
-      await this.#deactivate(resource, reason, signal, resource.deactivateTimeoutMs);
+      const planned = this.#stops.planned(resource);
+      // The lease is back, so storage has no reason to use force.
+      const reason = cause === "start" ? "stop" : cause === "emergency-stop" && planned.storage ? "failover" : cause;
+      const took = this.contexts.times.measure(resource.name, "stopMs");
+      const [failure] = await this.#stops.run({ mode: "planned", reason, resources: [planned] }, signal);
+      if (failure) return failureOf(failure.cause);
+      took();
+      await this.#note(resource.name, true);
       if (resource !== this.group.resources[0]) return undefined;
-      this.#stops.clear(new DOMException("the group is down", "AbortError"));
+      this.#running.clear(new DOMException("the group is down", "AbortError"));
       await this.disarm();
       this.#lookForLeftovers(signal);
       return undefined;
@@ -402,90 +455,76 @@ export class GroupOrders {
   }
 
   /**
-   * An agent that has hung finds its group stopped by the switch. It says so at once, because a machine on which agents
-   * hang may be too slow to repeat the stop in time. The stop still runs, so that each type tidies up.
+   * Fences the group, and then holds it paused or cleans up.
+   *
+   * An agent that has hung may find its group stopped by the switch. It says so at once, because a machine on which
+   * agents hang may be too slow to repeat the stop in time. The stop still runs, so that each type cleans up.
    */
-  async #emergencyStop(
-    { group, epoch, budgetMs }: Extract<GroupOrder, { do: "emergency-stop" }>,
-    startedMs: number,
-    before: Promise<unknown>,
+  async #selfFence(
+    order: Extract<GroupOrder, { do: "emergency-stop" }>,
     signal: AbortSignal,
   ): Promise<Failure | undefined> {
+    const { group, epoch } = order;
+    const { watchdog, emergencyStop: action = "shutdown" } = this.extras;
+    if (order.again) watchdog?.confirmed(group);
+    else watchdog?.emergencyStop(group);
+    this.#letGo();
+    const letGo = this.#letGo = this.#guard.hold();
+    let isFenced = false;
+    let answered = Promise.resolve();
+    const report = (progress: StopProgress) => {
+      if (progress.kind === "fenced") {
+        isFenced = true;
+        this.#guard.fenced();
+        watchdog?.fenced(group, true);
+      }
+      // The engine may still be in the step that gave the order.
+      answered = answered.then(() => signal.aborted ? undefined : this.answer(eventOf(progress, group, epoch)));
+    };
     const timing = this.timing();
-    const stopping = emergencyStop(
-      {
-        resources: this.#addressesFirst(),
-        before,
-        deactivate: (resource, ms, graceMs) => {
-          const stop = (own: AbortSignal) => this.#stop(resource, "emergency-stop", own);
-          return bounded(signal, ms, (within) => this.#stops.run(resource.name, within, stop), graceMs);
-        },
-        awaitMembers: (resource, ms) =>
-          bounded(signal, ms, (within) => this.#members.awaited(resource, ms, within), 0).catch(() => {}),
-        kill: (failed, ms, graceMs) => bounded(signal, ms, (within) => this.#kill(failed, within), graceMs),
-        message,
-      },
-      emergencyStopMs(budgetMs, this.extras.emergencyStop ?? "shutdown", timing.stopTimeMs),
-      startedMs,
+    const stopped: string[] = [];
+    const stopping = this.#stops.run({
+      // A graceful stop would thaw a paused service.
+      mode: order.pause ? "pause" : this.#fences.frozen.length > 0 ? "kill" : selfFencingMode(timing),
+      reason: "emergency-stop",
+      resources: this.#plan(),
+      budgetMs: emergencyStopMs(order.budgetMs, action, timing.stopTimeMs),
       timing,
-    );
+      report,
+      stopped: (resource) => stopped.push(resource),
+    }, signal);
     const isDown = this.#upInTime && await Promise.race([this.#guard.hasStopped(signal), stopping.then(() => false)]);
     if (isDown && !signal.aborted) this.answer({ type: "emergency-stopped", group, epoch });
     const left = await stopping;
+    await answered;
     if (signal.aborted) return failureOf(signal.reason);
-    if (left.length > 0 && !isDown) return { code: FAULT_CODES.internal, message: left.join("; ") };
+    if (left.length > 0 && !isDown) {
+      // The next attempt must not fail because a stop that has succeeded finds nothing to stop.
+      for (const resource of stopped) this.#down.add(resource);
+      if (!isFenced) letGo();
+      const messages = left.map(({ resource, message }) =>
+        resource === undefined ? message : `${resource}: ${message}`
+      );
+      return { code: FAULT_CODES.internal, message: messages.join("; ") };
+    }
+    letGo();
     const rest = [this.disarm(), this.extras.frozen?.forget(this.group), this.#noteAll(true), this.#members.tidy()];
-    this.#disarming = Promise.all(rest).then(() => {}, () => {});
+    this.#afterwards = Promise.all(rest).then(() => {}, () => {});
     return undefined;
   }
 
-  /** Ends by force the resources that a stop did not end, and every process of the group that still runs. */
-  async #kill(failed: readonly ResourceConfig[], signal: AbortSignal): Promise<void> {
+  /** Ends a pause. The switch and the watchdog guard the group again before anything of it runs. */
+  async #resume(signal: AbortSignal): Promise<void> {
+    const { name } = this.group;
+    // Somebody may have killed the switch during the pause.
+    if (!this.#guard.hasFired) await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.arm(within));
     signal.throwIfAborted();
-    const { os } = this.contexts;
-    const { mark } = this.extras;
-    const [left] = await Promise.all([
-      mark === undefined ? [] : os.killMarked(mark, signal),
-      ...failed.map(async (resource) => {
-        const commands = await resource.plugin.kill?.(this.#context(resource, signal)) ?? [];
-        // The resource itself is asked right after this whether it helped.
-        for (const command of commands) await os.exec(command, { signal }).catch(() => {});
-      }),
-    ]);
-    if (left.length > 0) throw new Error(`can't be killed: ${left.join(", ")}`);
-  }
-
-  /** Stops a resource in order, and ends its members. */
-  async #deactivate(
-    resource: ResourceConfig,
-    reason: DeactivationReason,
-    signal: AbortSignal,
-    timeoutMs: number,
-  ): Promise<void> {
-    const untilMs = performance.now() + timeoutMs;
-    const took = this.contexts.times.measure(resource.name, "stopMs");
-    await bounded(signal, timeoutMs, async (within) => {
-      if (!await this.#stops.succeeds(resource.name, within)) await this.#stop(resource, reason, within);
-      await this.#members.end(resource, untilMs, within);
-    });
-    if (reason !== "sweep") took();
-    await this.#guard.note(resource.name, true);
-  }
-
-  /** Runs the resource's own stop. */
-  async #stop(resource: ResourceConfig, reason: DeactivationReason, signal: AbortSignal): Promise<void> {
-    const down = async () => {
-      if (!resource.plugin.cloudOnly) this.contexts.changing(this.group.name, resource.name);
-      const context = deactivateContext(this.#context(resource, signal), reason);
-      await startingFor(this.extras.mark, () => resource.plugin.deactivate(context));
-    };
-    const again = this.#inFlight.has(resource.name);
-    await down();
-    if (!again) return;
-    // An activation that was told to end and has not may have put the resource up again meanwhile.
-    await this.#inFlight.ended(resource.name, signal);
-    signal.throwIfAborted();
-    await down();
+    if (!(this.contexts.leaseLeftMs(name) > 0)) throw new Error("its lease has expired again");
+    if (!this.#guard.resume()) throw new Error("the dead man's switch has fired");
+    this.#letGo();
+    this.extras.watchdog?.fenced(name, false);
+    const announce = this.#fences.resume();
+    this.#afterwards = bounded(signal, GUARD_TIMEOUT_MS, announce).catch(() => {});
   }
 
   /**
@@ -496,9 +535,10 @@ export class GroupOrders {
     return this.group.servers.includes(this.contexts.server);
   }
 
-  #addressesFirst(): ResourceConfig[] {
-    const reversed = this.group.resources.toReversed();
-    return [...reversed.filter(({ plugin }) => plugin.address), ...reversed.filter(({ plugin }) => !plugin.address)];
+  #plan(): PlannedResource[] {
+    return inStopOrder(
+      this.group.resources.map((one) => ({ ...this.#stops.planned(one), excused: this.#down.has(one.name) })),
+    );
   }
 
   /** Returns the context of a call. Every process that it starts carries the mark of the group and the resource. */
@@ -524,118 +564,7 @@ function failureOf(error: unknown): Failure {
   return { ...saidOf(error), ...(timedOut ? { timedOut } : {}) };
 }
 
-function message(error: unknown): string {
-  if (error instanceof Fault) return error.remedy === "" ? error.message : `${error.message}; ${error.remedy}`;
-  return error instanceof Error ? error.message : String(error);
-}
-
-// Keeps track of the stops that an emergency stop has begun. When a majority confirms this server, an ordinary stop
-// takes its place. That neither cuts off a stop that runs nor repeats one that has succeeded: many fail if nothing
-// runs.
-
-interface Stop {
-  ended: Promise<void>;
-  end: AbortController;
-  /** True once the signal of the emergency stop ends it no more. */
-  spared: boolean;
-}
-
-/** The stops of one group that run or have succeeded. */
-class RunningStops {
-  readonly #stops = new Map<string, Stop>();
-
-  /** Runs the stop of a resource. It ends with `signal`, unless it is spared by then. */
-  async run(resource: string, signal: AbortSignal, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
-    signal.throwIfAborted();
-    const end = new AbortController();
-    const stop = { ended: work(end.signal), end, spared: false };
-    this.#stops.set(resource, stop);
-    const left = Promise.withResolvers<never>();
-    const off = onAbort("the end of a stop", signal, () => {
-      if (stop.spared) return left.reject(signal.reason);
-      this.#stops.delete(resource);
-      end.abort(signal.reason);
-    });
-    try {
-      await Promise.race([stop.ended, left.promise]);
-    } catch (error) {
-      if (!stop.spared && this.#stops.get(resource) === stop) this.#stops.delete(resource);
-      throw error;
-    } finally {
-      off();
-    }
-  }
-
-  /** Lets the stops that run outlive their emergency stop. */
-  spare(): void {
-    for (const stop of this.#stops.values()) stop.spared = true;
-  }
-
-  /** Waits for the spared stop of a resource, which ends with `signal` now. Returns whether it has succeeded. */
-  async succeeds(resource: string, signal: AbortSignal): Promise<boolean> {
-    const stop = this.#stops.get(resource);
-    if (!stop?.spared) return false;
-    this.#stops.delete(resource);
-    const off = onAbort("the end of a stop", signal, () => stop.end.abort(signal.reason));
-    if (signal.aborted) stop.end.abort(signal.reason);
-    const succeeded = await stop.ended.then(() => true, () => false).finally(off);
-    signal.throwIfAborted();
-    return succeeded;
-  }
-
-  /** Ends and forgets all stops. */
-  clear(reason: unknown): void {
-    for (const { end } of this.#stops.values()) end.abort(reason);
-    this.#stops.clear();
-  }
-}
-
-// Keeps track of the activations that run, including those that nobody waits for any more.
-//
-// A plugin that does not honour its signal is left behind, but its work may still take effect: it could put up what has
-// just been taken down. So a resource does not count as down before its activation has really ended.
-
-/** The activations of one group. */
-export class InFlight {
-  readonly #running = new Map<string, Promise<void>>();
-
-  /** Notes an activation for as long as it runs. */
-  track(resource: string, work: Promise<unknown>): void {
-    const noted: Promise<void> = work.then(() => {}, () => {}).finally(() => {
-      if (this.#running.get(resource) === noted) this.#running.delete(resource);
-    });
-    this.#running.set(resource, noted);
-  }
-
-  get isEmpty(): boolean {
-    return this.#running.size === 0;
-  }
-
-  has(resource: string): boolean {
-    return this.#running.has(resource);
-  }
-
-  /** Resolves when no activation of the resource runs. Throws a {@linkcode Fault} if `signal` aborts before that. */
-  async ended(resource: string, signal: AbortSignal): Promise<void> {
-    const work = this.#running.get(resource);
-    if (!work) return;
-    let late = () => {};
-    const tooLate = new Promise<never>((_, reject) => {
-      late = () =>
-        reject(
-          new Fault(FAULT_CODES.timeout, `an activation of ${resource} was told to end and still runs`, {
-            symptom: "too-slow",
-            uncertain: true,
-            remedy: "its type does not honour the signal it is given",
-          }),
-        );
-    });
-    const off = onAbort("the wait for an activation", signal, late);
-    if (signal.aborted) late();
-    try {
-      await Promise.race([work, tooLate]);
-    } finally {
-      off();
-    }
-  }
+function eventOf(progress: StopProgress, group: string, epoch: number): Event {
+  if (progress.kind === "pause-failed") return { type: "pause-failed", group, epoch, message: progress.message };
+  return { type: progress.kind === "fenced" ? "self-fenced" : "paused", group, epoch };
 }

@@ -7,11 +7,12 @@
 import { elapsed, until, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import type { Happening } from "../../cluster/reasons/happening.ts";
-import { type Members, runsPrograms } from "../../cluster/stopping/sight.ts";
+import type { Members } from "../../cluster/stopping/sight.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { ENGINE_CLIENTS, REMOTE_SHELLS, running } from "../../os/engine_clients.ts";
 import { resourceMark } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
+import { traitsOf } from "../../plugin/stop_plan.ts";
 import { named } from "./leftover_processes.ts";
 
 /**
@@ -34,7 +35,6 @@ export interface MembersParts {
   server: string;
   /** The mark of the group. Absent: it has no members. */
   mark?: string | undefined;
-  isDropIn(type: string): boolean;
   report(happening: Happening): void;
 }
 
@@ -43,8 +43,8 @@ export class GroupMembers {
   constructor(private readonly group: () => GroupConfig, private readonly parts: MembersParts) {}
 
   /** Returns whether a resource is made of programs, so that it can have members. */
-  canHave({ type }: ResourceConfig): boolean {
-    return this.parts.mark !== undefined && (runsPrograms(type) || this.parts.isDropIn(type));
+  canHave(resource: ResourceConfig): boolean {
+    return this.parts.mark !== undefined && traitsOf(resource, this.parts.server).programs === true;
   }
 
   /** Returns the members that have to end with a resource, by name and number. */
@@ -54,8 +54,8 @@ export class GroupMembers {
   }
 
   /** Returns whether a resource is a service whose manager may not hold all of its processes. */
-  isUnit({ type }: ResourceConfig): boolean {
-    return type === "service" && this.parts.os.serviceMembers !== undefined;
+  isUnit(resource: ResourceConfig): boolean {
+    return traitsOf(resource, this.parts.server).fencedBy === "processes" && this.parts.os.serviceMembers !== undefined;
   }
 
   /**
@@ -87,7 +87,7 @@ export class GroupMembers {
     const logins = async () => (await os.cgroups?.logins() ?? []).filter((login) => PROGRAM_LOGIN.test(login));
     const before = isUp ? [] : await logins();
     return async () => {
-      const all = await os.serviceMembers!(String(resource.options.get(server)?.["service"]), signal);
+      const all = await os.serviceMembers!(traitsOf(resource, server).occupies!.name, signal);
       return { all, clients: running(ENGINE_CLIENTS, all), outside: [], logins: without(await logins(), before) };
     };
   }

@@ -6,7 +6,8 @@
  * nobody is left who could tell.
  *
  * The agent feeds it only while the reset would still come before another server may begin any group that is held here.
- * Each group has its own times for that, and the lease of one that is in an emergency stop counts as ended.
+ * Each group has its own times for that, and the lease of one that is in an emergency stop counts as ended. A
+ * group that is fenced needs no reset.
  *
  * This is the rule of SBD without a shared disk (sbd(8)): a node feeds its watchdog only while it belongs to the
  * majority, and the others wait for longer than the timeout of the watchdog.
@@ -50,6 +51,7 @@ export class Watchdog {
   readonly #resetWithinMs = new Map<string, number>();
   /** Groups that are in an emergency stop. Their leases count no more. */
   readonly #stopping = new Set<string>();
+  readonly #fenced = new Set<string>();
   /** The time at which the watchdog was last asked whether to feed. */
   #lookedMs = -Infinity;
   #starves = false;
@@ -105,7 +107,7 @@ export class Watchdog {
     const done = this.#opening.then(async () => {
       // Meanwhile the group may have been released, or be in an emergency stop.
       signal.throwIfAborted();
-      this.#stopping.delete(group);
+      this.fenced(group, false);
       if (!this.#open) await this.#begin(signal);
       if (!this.#open) return;
       this.#held.set(group, this.ports.leaseUntilMs(group));
@@ -158,6 +160,13 @@ export class Watchdog {
     this.#stopping.delete(group);
   }
 
+  /** Notes that a group can't act any more, or that it is about to run under its lease again. */
+  fenced(group: string, isFenced: boolean): void {
+    if (isFenced) return void this.#fenced.add(group);
+    this.#fenced.delete(group);
+    this.#stopping.delete(group);
+  }
+
   /** Notes that nothing of the group is up. Stops the device after the last group. */
   release(group: string): void {
     if (!this.#held.delete(group)) return;
@@ -187,7 +196,7 @@ export class Watchdog {
       if (untilMs > nowMs) this.#resetWithinMs.set(group, resetWithinMs(this.ports.timing?.(group) ?? this.timing));
     }
     const inTime = ([group, untilMs]: [string, number]) =>
-      nowMs + this.#timeoutMs <= untilMs + this.#resetWithinMs.get(group)!;
+      this.#fenced.has(group) || nowMs + this.#timeoutMs <= untilMs + this.#resetWithinMs.get(group)!;
     if ([...this.#held].every(inTime)) return this.#feed();
     if (this.#starves) return;
     this.#starves = true;

@@ -26,6 +26,8 @@ export type Blindness = Union<{
   "escaped": { process: string };
   /** A login began during its start. PAM moves `su` and `runuser -l` into one. */
   "login": { login: string };
+  /** Its processes are known, but can't be held frozen. This only costs its group the long lease. */
+  "unpausable": { why: string };
 }>;
 
 /** The processes that the start of a resource has left, each by name and number. */
@@ -44,11 +46,6 @@ export interface Sighted {
   isDropIn: boolean;
   /** False if the switch has no command that takes it down. */
   hasCommand: boolean;
-}
-
-/** Returns whether resources of a built-in type are made of the user's programs. */
-export function runsPrograms(type: string): boolean {
-  return type === "script" || type === "exec" || type.startsWith("ocf:");
 }
 
 /** Returns why nobody vouches for a resource, whatever its start leaves; undefined if Baton may. */

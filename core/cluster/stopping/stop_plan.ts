@@ -59,6 +59,11 @@ export function isPausable({ fencedBy }: StopTraits): boolean {
   return fencedBy !== "stop";
 }
 
+/** Returns whether a resource is an address or a service. A group of these has the long lease even if it can't pause. */
+export function isKilledAtOnce({ address, fencedBy }: Pick<PlannedResource, "address" | "fencedBy">): boolean {
+  return address || fencedBy === "processes";
+}
+
 /** Takes resources in their start order. Returns them in their stop order: reversed, with the addresses first. */
 export function inStopOrder<Resource extends { address: boolean }>(resources: readonly Resource[]): Resource[] {
   const reversed = resources.toReversed();

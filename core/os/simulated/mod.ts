@@ -7,7 +7,7 @@
  *     neighbours/<ip>              the hardware address of another machine that has it
  *     announced                    a line for each address that the neighbours were told of
  *     reach/<ip>                   exists: it answers pings; the content is the round trip in milliseconds
- *     services/<name>              the state of a service
+ *     services/<name>              the state of a service, or "paused"
  *     mounts/<path>                a mounted file system (`volumes.ts`)
  *     hostname                     the host name
  *     boot                         the number of boots so far; the first one writes nothing
@@ -32,6 +32,8 @@ import { ifThere, removeCommand, writeCommand } from "./commands.ts";
 import { SimulatedVolumes } from "./volumes.ts";
 import { WatchdogDevice } from "../watchdog.ts";
 import { armSwitch, prepareSwitches } from "../windows/switch_start.ts";
+import type { DroppedAddress, ServiceFence } from "../fencing.ts";
+import { dropAddress, PAUSED, SimulatedFence } from "./fencing.ts";
 
 const WINDOWS = Deno.build.os === "windows";
 const SERVICE_STATES: readonly ServiceState[] = ["running", "stopped", "starting", "stopping", "failed", "missing"];
@@ -47,6 +49,7 @@ export class SimulatedOs implements Os {
   readonly name = "simulated";
   readonly volumes: SimulatedVolumes;
   readonly cgroups = WINDOWS ? undefined : CGROUPS;
+  readonly #fences = new Map<string, ServiceFence>();
   readonly #machine: string;
   readonly #endProcess: EndProcess;
 
@@ -118,6 +121,10 @@ export class SimulatedOs implements Os {
     }
   }
 
+  dropAddress(ip: string): DroppedAddress {
+    return dropAddress(join(this.#machine, "nics"), fileName(ip));
+  }
+
   removeAddressCommand(nic: string, ip: string): CommandLine {
     const file = join(this.#machine, "nics", fileName(nic), "addresses", fileName(ip));
     return removeCommand(file);
@@ -149,7 +156,9 @@ export class SimulatedOs implements Os {
 
   async serviceState(service: string, signal: AbortSignal): Promise<ServiceState> {
     signal.throwIfAborted();
-    const state = (await readIfThere(this.#serviceFile(service)))?.trim() as ServiceState | undefined;
+    const state = (await readIfThere(this.#serviceFile(service)))?.trim() as ServiceState | typeof PAUSED | undefined;
+    // Systemd calls a frozen unit active too.
+    if (state === PAUSED) return "running";
     return state !== undefined && SERVICE_STATES.includes(state) ? state : "missing";
   }
 
@@ -166,6 +175,11 @@ export class SimulatedOs implements Os {
   async stopService(service: string, signal: AbortSignal): Promise<void> {
     if (await this.serviceState(service, signal) === "missing") return;
     await Deno.writeTextFile(this.#serviceFile(service), "stopped");
+  }
+
+  serviceFence(service: string): ServiceFence {
+    if (!this.#fences.has(service)) this.#fences.set(service, new SimulatedFence(this.#serviceFile(service)));
+    return this.#fences.get(service)!;
   }
 
   stopServiceCommand(service: string): CommandLine {

@@ -1,6 +1,6 @@
 /** The activations that still run. */
 import assert from "node:assert/strict";
-import { InFlight } from "../../../core/agent/groups/group_orders.ts";
+import { InFlight } from "../../../core/agent/groups/in_flight.ts";
 
 Deno.test("a wait for an activation leaves no listener on the signal, which may live as long as the agent", async () => {
   const { signal } = new AbortController();

@@ -14,6 +14,7 @@ export function fileText(plan: InitPlan): string {
     quorum(plan),
     `groups:
   ${plan.group}: # servers: all of them, ${plan.servers[0]!.name} preferred
+    # stopTime: 30s # only for what can't be paused: scripts, containers, kernel services, Windows services
     resources: # activated in this order, deactivated in reverse
       # What clients come for belongs here, before the address, so that nobody reaches a service that is not up:
       # app1: { type: service, service: nginx }

@@ -1,0 +1,110 @@
+/**
+ * Fences the services and addresses of one group at once, holds them paused, and resumes them.
+ *
+ * Fencing and resuming are synchronous. They only change kernel memory, and nothing can come between the check of the
+ * lease and the thaw. A thread pool would be no help: disks that hang can fill it.
+ *
+ * @module
+ */
+import { pause } from "../../base/deadline.ts";
+import type { Blindness } from "../../cluster/stopping/sight.ts";
+import type { ResourceConfig } from "../../config/config.ts";
+import type { DroppedAddress, ServiceFence } from "../../os/fencing.ts";
+import type { Os } from "../../os/os.ts";
+import { traitsOf } from "../../plugin/stop_plan.ts";
+import { messageOf } from "../fault_text.ts";
+
+/** A restored address is announced this often, and this far apart: a neighbor may miss one announcement. */
+const [ANNOUNCEMENTS, ANNOUNCE_MS] = [3, 200];
+
+export class GroupFences {
+  readonly #frozen = new Set<ServiceFence>();
+  readonly #dropped = new Map<string, DroppedAddress>();
+  /** For each resource that has started: whether Baton sees all of its processes. */
+  readonly #seen = new Map<string, boolean>();
+  #wasKilled = false;
+
+  constructor(private readonly os: Os, private readonly server: string, private readonly mark: string | undefined) {}
+
+  /** Returns the fence of a service; undefined for other resources, and on a system without fences. */
+  of(resource: ResourceConfig): ServiceFence | undefined {
+    const { occupies } = traitsOf(resource, this.server);
+    if (occupies?.kind !== "service" || this.mark === undefined) return undefined;
+    return this.os.serviceFence?.(occupies.name, this.mark);
+  }
+
+  /** Notes that a resource is about to start. Whatever an earlier pause has left is void. */
+  starting({ name }: ResourceConfig): void {
+    this.#seen.delete(name);
+    this.#frozen.clear();
+    this.#dropped.clear();
+    this.#wasKilled = false;
+  }
+
+  started({ name }: ResourceConfig, blindness: Blindness | undefined): void {
+    this.#seen.set(name, blindness === undefined);
+  }
+
+  /** Returns whether a resource has started, and has no processes that Baton can't see. */
+  sees({ name }: ResourceConfig): boolean {
+    return this.#seen.get(name) === true;
+  }
+
+  /** Returns why a service can't be paused; undefined if it can. */
+  unpausable(resource: ResourceConfig): string | undefined {
+    const fence = this.of(resource);
+    return fence ? fence.unpausable : "this system can't freeze services";
+  }
+
+  /** Returns why the resource is not fenced afterwards; undefined if it is. */
+  fence(resource: ResourceConfig, how: "remove" | "freeze" | "kill"): string | undefined {
+    try {
+      if (how === "remove") return this.#remove(traitsOf(resource, this.server).occupies!.name);
+      if (how === "kill") this.#wasKilled = true;
+      if (this.#seen.get(resource.name) === false) return "Baton can't see all of its processes";
+      const fence = this.of(resource);
+      if (how === "kill") return fence?.kill() ? undefined : "a kill does not fence it";
+      const unpausable = this.unpausable(resource);
+      if (!fence || unpausable !== undefined) return unpausable;
+      this.#frozen.add(fence);
+      fence.freeze();
+      return undefined;
+    } catch (error) {
+      return messageOf(error);
+    }
+  }
+
+  #remove(ip: string): string | undefined {
+    const dropped = this.os.dropAddress?.(ip);
+    if (!dropped) return "this system can't remove an address at once";
+    // A second pause may begin before the first was resumed.
+    if (dropped.nics.length > 0) this.#dropped.set(ip, dropped);
+    return undefined;
+  }
+
+  /** The services that a pause has frozen. */
+  get frozen(): ServiceFence[] {
+    return [...this.#frozen];
+  }
+
+  /**
+   * Restores the addresses, then thaws the services. Throws if that fails. Returns a function that announces the
+   * addresses: during the pause, the neighbors' requests for them went unanswered.
+   */
+  resume(): (signal: AbortSignal) => Promise<void> {
+    if (this.#wasKilled) throw new Error("its processes have been killed");
+    const dropped = [...this.#dropped];
+    for (const [, address] of dropped) address.restore();
+    for (const fence of this.#frozen) fence.thaw();
+    this.#dropped.clear();
+    this.#frozen.clear();
+    return async (signal) => {
+      for (let round = 0; round < ANNOUNCEMENTS && dropped.length > 0; round++) {
+        if (round > 0) await pause(ANNOUNCE_MS, signal);
+        await Promise.allSettled(
+          dropped.flatMap(([ip, { nics }]) => nics.map((nic) => this.os.announceAddress(nic, ip, signal))),
+        );
+      }
+    };
+  }
+}

@@ -1,0 +1,227 @@
+/**
+ * Connects the executor of stop plans (`core/cluster/stopping/executor.ts`) with the plugins and the operating system.
+ * The executor decides what happens and when; this file carries out single steps.
+ *
+ * @module
+ */
+import { later, onAbort } from "../../base/callbacks.ts";
+import { bounded, pause, remainingMs } from "../../base/deadline.ts";
+import {
+  runStop,
+  type StopFailure,
+  type StopPort,
+  type StopProgress,
+  type StopRequest,
+  type StopStep,
+} from "../../cluster/stopping/executor.ts";
+import type { PlannedResource } from "../../cluster/stopping/stop_plan.ts";
+import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
+import { commandFault } from "../../os/exec.ts";
+import { startingFor } from "../../os/programs.ts";
+import { deactivateContext } from "../../plugin/context.ts";
+import type { DeactivationReason, PluginContext } from "../../plugin/contract.ts";
+import { traitsOf } from "../../plugin/stop_plan.ts";
+import type { Contexts } from "../contexts.ts";
+import { messageOf } from "../fault_text.ts";
+import type { GroupFences } from "./group_fences.ts";
+import type { InFlight, RunningStops } from "./in_flight.ts";
+import { named } from "./leftover_processes.ts";
+import type { GroupMembers } from "./members.ts";
+
+/** The time between two checks of whether a pause may go on, and the timeout of one check. */
+const [CHECK_EVERY_MS, CHECK_MS] = [500, 3_000];
+/** The timeout of a search for members that waits for nothing. */
+const SEARCH_MS = 5_000;
+/** The pause between two attempts to kill members that have not exited. */
+const REAP_AGAIN_MS = 250;
+
+export interface GroupStopsParts {
+  group(): GroupConfig;
+  contexts: Contexts;
+  context(resource: ResourceConfig, signal: AbortSignal): PluginContext;
+  mark: string | undefined;
+  members: GroupMembers;
+  fences: GroupFences;
+  starts: InFlight;
+  running: RunningStops;
+  switchHasFired(): boolean;
+}
+
+/** One run of a plan. */
+export interface StopOrder extends StopRequest {
+  reason: DeactivationReason;
+  report?(progress: StopProgress): void;
+  /** Is called when the stop of a resource has succeeded. */
+  stopped?(resource: string): void;
+}
+
+export class GroupStops {
+  constructor(private readonly parts: GroupStopsParts) {}
+
+  planned(resource: ResourceConfig): PlannedResource {
+    const { name, plugin: { address = false }, deactivateTimeoutMs: timeoutMs } = resource;
+    return {
+      ...traitsOf(resource, this.parts.contexts.server, this.parts.group().resources),
+      name,
+      address,
+      timeoutMs,
+    };
+  }
+
+  /** Runs a plan, and resolves with what is left once none of its steps runs any more. */
+  async run(order: StopOrder, signal: AbortSignal): Promise<StopFailure[]> {
+    const aborted = () => [{ message: messageOf(signal.reason), cause: signal.reason }];
+    if (signal.aborted) return aborted();
+    const { promise, resolve, reject } = Promise.withResolvers<StopFailure[]>();
+    const steps: Promise<void>[] = [];
+    const port: StopPort = {
+      nowMs: () => performance.now(),
+      after(ms, then) {
+        const timer = later("a step of a stop", Math.ceil(ms), then);
+        return () => clearTimeout(timer);
+      },
+      fence: (name, how) =>
+        how === "remove" && this.parts.starts.has(name)
+          ? "its start still runs"
+          : this.parts.fences.fence(this.#resource(name), how),
+      run: (step, limit, done) => {
+        const failed = (cause: unknown) => done({ message: messageOf(cause), cause });
+        steps.push(this.#step(step, order, limit, signal).then(() => done(), failed).catch(reject));
+      },
+      report: (progress) => order.report?.(progress),
+    };
+    const cancel = runStop(order, port, resolve);
+    const off = onAbort("the end of a stop", signal, () => {
+      cancel();
+      resolve(aborted());
+    });
+    const left = await promise.finally(off);
+    await Promise.all(steps);
+    return left;
+  }
+
+  async #step(
+    step: StopStep,
+    order: StopOrder,
+    { timeoutMs, graceMs }: Parameters<StopPort["run"]>[1],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { members, fences } = this.parts;
+    const within = <T>(work: (signal: AbortSignal) => Promise<T>) => bounded(signal, timeoutMs, work, graceMs);
+    switch (step.do) {
+      case "stop":
+        await within((own) => this.#stop(this.#resource(step.resource), order, own));
+        return order.stopped?.(step.resource);
+      case "kill":
+        return await within((own) => this.#kill(this.#resource(step.resource), own));
+      case "await-members": {
+        const wait = (own: AbortSignal) => members.awaited(this.#resource(step.resource), timeoutMs, own);
+        const left = await bounded(signal, timeoutMs || SEARCH_MS, wait, 0);
+        if (left.length > 0) throw new Error(`still running: ${named(left)}`);
+        return;
+      }
+      case "end-members":
+        return await within((own) => members.end(this.#resource(step.resource), performance.now() + timeoutMs, own));
+      case "kill-members": {
+        const isWhole = this.#killCgroups();
+        // The search finds processes outside the cgroups. If there are none, it may be late.
+        return await within((own) => this.#killMarked(own)).then(() => {}, (error) => {
+          if (!isWhole) throw error;
+        });
+      }
+      case "reap-members":
+        return await within((own) => this.#reap(own));
+      case "confirm-freeze":
+        return void await within((own) => Promise.all(fences.frozen.map((fence) => fence.confirm(own))));
+      case "hold":
+        throw new Error(await this.#hold(signal));
+    }
+  }
+
+  async #stop(resource: ResourceConfig, { mode, reason }: StopOrder, signal: AbortSignal): Promise<void> {
+    const { running } = this.parts;
+    const stop = (own: AbortSignal) => this.#deactivate(resource, reason, own);
+    if (mode === "planned" || mode === "sweep") {
+      if (!await running.succeeds(resource.name, signal)) await stop(signal);
+    } else if (this.planned(resource).storage) {
+      // It may use force, so it must not outlive its emergency.
+      await stop(signal);
+    } else await running.run(resource.name, signal, stop);
+  }
+
+  async #deactivate(resource: ResourceConfig, reason: DeactivationReason, signal: AbortSignal): Promise<void> {
+    const { contexts, context, mark, starts } = this.parts;
+    const down = async () => {
+      if (!resource.plugin.cloudOnly) contexts.changing(resource.group, resource.name);
+      await startingFor(mark, () => resource.plugin.deactivate(deactivateContext(context(resource, signal), reason)));
+    };
+    const again = starts.has(resource.name);
+    await down();
+    if (!again) return;
+    // A start that was aborted and still runs may have brought the resource up again.
+    await starts.ended(resource.name, signal);
+    signal.throwIfAborted();
+    await down();
+  }
+
+  async #kill(resource: ResourceConfig, signal: AbortSignal): Promise<void> {
+    const { contexts: { os }, fences } = this.parts;
+    const { plugin } = resource;
+    const { fencedBy, storage } = this.planned(resource);
+    const context = this.parts.context(resource, signal);
+    const plan = storage || fencedBy === "processes" ? await plugin.stopPlan?.(context) : undefined;
+    const failures: unknown[] = [];
+    for (const command of plan?.kill ?? await plugin.kill?.(context) ?? []) {
+      const result = await os.exec(command, { signal }).catch((error) => void failures.push(error));
+      if (result && result.status !== 0) failures.push(commandFault(command, result));
+    }
+    if (failures.length > 0) throw failures[0];
+    if (fencedBy === "processes" && !fences.sees(resource)) throw new Error("Baton can't see all of its processes");
+  }
+
+  /** Kills the cgroups of the group's programs. Returns whether they are known to hold all of its members. */
+  #killCgroups(): boolean {
+    const { contexts: { os }, mark, members, fences, group } = this.parts;
+    return mark !== undefined && os.cgroups?.kill(mark) === true &&
+      group().resources.every((resource) => !members.canHave(resource) || fences.sees(resource));
+  }
+
+  /** Returns the processes that have been sent SIGKILL and have not exited yet. */
+  async #killMarked(signal: AbortSignal): Promise<string[]> {
+    const { contexts: { os }, mark } = this.parts;
+    return mark === undefined ? [] : await os.killMarked(mark, signal);
+  }
+
+  async #reap(signal: AbortSignal): Promise<void> {
+    for (let left; (left = await this.#killMarked(signal)).length > 0; await pause(REAP_AGAIN_MS, signal)) {
+      if ((remainingMs(signal) ?? 0) <= 2 * REAP_AGAIN_MS) throw new Error(`killed, but still there: ${named(left)}`);
+    }
+  }
+
+  /** Resolves with the reason why the pause has to end. */
+  async #hold(signal: AbortSignal): Promise<string> {
+    const over = new AbortController();
+    const own = AbortSignal.any([signal, over.signal]);
+    try {
+      return await Promise.race([...this.parts.fences.frozen.map((fence) => fence.hold(own)), this.#obstruction(own)]);
+    } finally {
+      over.abort();
+    }
+  }
+
+  async #obstruction(signal: AbortSignal): Promise<string> {
+    const { group, context, switchHasFired } = this.parts;
+    for (; !switchHasFired(); await pause(CHECK_EVERY_MS, signal)) {
+      for (const resource of group().resources.filter(({ plugin }) => plugin.obstruction)) {
+        const ask = (own: AbortSignal) => resource.plugin.obstruction!(context(resource, own));
+        const why = await bounded(signal, CHECK_MS, ask, 0).catch(messageOf);
+        if (why !== undefined) return `${resource.name}: ${why}`;
+      }
+    }
+    return "the dead man's switch has fired";
+  }
+
+  #resource(name: string): ResourceConfig {
+    return this.parts.group().resources.find((resource) => resource.name === name)!;
+  }
+}

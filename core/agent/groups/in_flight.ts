@@ -1,0 +1,118 @@
+/**
+ * Tracks the starts and stops of resources that outlive the order that began them.
+ *
+ * @module
+ */
+import { onAbort } from "../../base/callbacks.ts";
+import { Fault, FAULT_CODES } from "../../base/fault.ts";
+
+// Keeps track of the stops that an emergency stop has begun. When a majority confirms this server, an ordinary stop
+// takes its place. That neither cuts off a stop that runs nor repeats one that has succeeded: many fail if nothing
+// runs.
+
+interface Stop {
+  ended: Promise<void>;
+  end: AbortController;
+  /** True once the signal of the emergency stop ends it no more. */
+  spared: boolean;
+}
+
+/** The stops of one group that run or have succeeded. */
+export class RunningStops {
+  readonly #stops = new Map<string, Stop>();
+
+  /** Runs the stop of a resource. It ends with `signal`, unless it is spared by then. */
+  async run(resource: string, signal: AbortSignal, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    signal.throwIfAborted();
+    const end = new AbortController();
+    const stop = { ended: work(end.signal), end, spared: false };
+    this.#stops.set(resource, stop);
+    const left = Promise.withResolvers<never>();
+    const off = onAbort("the end of a stop", signal, () => {
+      if (stop.spared) return left.reject(signal.reason);
+      this.#stops.delete(resource);
+      end.abort(signal.reason);
+    });
+    try {
+      await Promise.race([stop.ended, left.promise]);
+    } catch (error) {
+      if (!stop.spared && this.#stops.get(resource) === stop) this.#stops.delete(resource);
+      throw error;
+    } finally {
+      off();
+    }
+  }
+
+  /** Lets the stops that run outlive their emergency stop. */
+  spare(): void {
+    for (const stop of this.#stops.values()) stop.spared = true;
+  }
+
+  /** Waits for the spared stop of a resource, which ends with `signal` now. Returns whether it has succeeded. */
+  async succeeds(resource: string, signal: AbortSignal): Promise<boolean> {
+    const stop = this.#stops.get(resource);
+    if (!stop?.spared) return false;
+    this.#stops.delete(resource);
+    const off = onAbort("the end of a stop", signal, () => stop.end.abort(signal.reason));
+    if (signal.aborted) stop.end.abort(signal.reason);
+    const succeeded = await stop.ended.then(() => true, () => false).finally(off);
+    signal.throwIfAborted();
+    return succeeded;
+  }
+
+  /** Ends and forgets all stops. */
+  clear(reason: unknown): void {
+    for (const { end } of this.#stops.values()) end.abort(reason);
+    this.#stops.clear();
+  }
+}
+
+// Keeps track of the activations that run, including those that nobody waits for any more.
+//
+// A plugin that does not honour its signal is left behind, but its work may still take effect: it could put up what has
+// just been taken down. So a resource does not count as down before its activation has really ended.
+
+/** The activations of one group. */
+export class InFlight {
+  readonly #running = new Map<string, Promise<void>>();
+
+  /** Notes an activation for as long as it runs. */
+  track(resource: string, work: Promise<unknown>): void {
+    const noted: Promise<void> = work.then(() => {}, () => {}).finally(() => {
+      if (this.#running.get(resource) === noted) this.#running.delete(resource);
+    });
+    this.#running.set(resource, noted);
+  }
+
+  get isEmpty(): boolean {
+    return this.#running.size === 0;
+  }
+
+  has(resource: string): boolean {
+    return this.#running.has(resource);
+  }
+
+  /** Resolves when no activation of the resource runs. Throws a {@linkcode Fault} if `signal` aborts before that. */
+  async ended(resource: string, signal: AbortSignal): Promise<void> {
+    const work = this.#running.get(resource);
+    if (!work) return;
+    let late = () => {};
+    const tooLate = new Promise<never>((_, reject) => {
+      late = () =>
+        reject(
+          new Fault(FAULT_CODES.timeout, `an activation of ${resource} was told to end and still runs`, {
+            symptom: "too-slow",
+            uncertain: true,
+            remedy: "its type does not honour the signal it is given",
+          }),
+        );
+    });
+    const off = onAbort("the wait for an activation", signal, late);
+    if (signal.aborted) late();
+    try {
+      await Promise.race([work, tooLate]);
+    } finally {
+      off();
+    }
+  }
+}
