@@ -17,7 +17,8 @@ export interface DroppedAddress {
 export interface ServiceFence {
   /**
    * The path of a file in memory for the dead man's switch. It has lines `bar PATH` (create that file), and then lines
-   * `cgroup PATH` (write 1 to PATH/cgroup.kill; the folder may be missing). It exists only while that fences the service.
+   * `cgroup PATH` (write 1 to PATH/cgroup.kill, then 0 to PATH/cgroup.freeze; the folder may be missing). It exists only
+   * while that fences the service, and is empty once the service is stopped.
    */
   readonly file: string | undefined;
   /** The reason why the service can't be paused safely; undefined if it can. */
@@ -32,12 +33,14 @@ export interface ServiceFence {
   hold(signal: AbortSignal): Promise<string>;
   /** Resumes the service and lifts the bar. May directly follow the abort of `hold`. Throws if that fails. */
   thaw(): void;
-  /** Sets the bar and kills the processes, without thawing them. Returns true if that fences the service. */
+  /** Sets the bar and kills the processes, without thawing them. Returns true if that fences the service. A stop must follow. */
   kill(): boolean;
 }
 
 /** The fast ways to fence. Where one is absent, only a confirmed stop fences. */
 export interface Fencing {
+  /** Does the slow part of `ServiceFence.refresh` in advance, so that no failover waits for it. */
+  prepareFence?(service: string, signal: AbortSignal): Promise<void>;
   /** Returns the fence of a service of the group with this mark: cheaply, and the same one for the same arguments. */
   serviceFence?(service: string, mark: string): ServiceFence;
   /** Removes a host address (/32, /128) from all interfaces. Succeeds if none has it, and throws if it stays. */

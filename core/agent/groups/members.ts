@@ -4,28 +4,18 @@
  *
  * @module
  */
-import { elapsed, until, withDeadline } from "../../base/deadline.ts";
+import { until, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import type { Happening } from "../../cluster/reasons/happening.ts";
 import type { Members } from "../../cluster/stopping/sight.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
+import { awaitExit, endProcesses, type Leftovers } from "../../os/end_processes.ts";
 import { ENGINE_CLIENTS, REMOTE_SHELLS, running } from "../../os/engine_clients.ts";
 import { resourceMark } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import { named } from "./leftover_processes.ts";
 
-/**
- * The longest wait before the members get SIGTERM. Orphans never end by themselves, and the group is down meanwhile.
- * One that is ending already takes no harm from the signal, and has the rest of the time-out.
- */
-const PATIENCE_MS = 10_000;
-/** The end of the time-out that is kept for SIGKILL. */
-const KILL_MS = 2_000;
-/** A wait is reported when it has lasted so long. */
-const TELL_MS = 1_000;
-/** The pause between two looks grows from the first to the second. Each goes through all processes of the machine. */
-const [FIRST_LOOK_MS, LOOK_MS] = [10, 200];
 /** The logins that no terminal and no SSH has opened, and so perhaps a start. */
 const PROGRAM_LOGIN = /^session-c/;
 
@@ -94,13 +84,7 @@ export class GroupMembers {
 
   /** Waits until the members of a resource have ended by themselves, for at most `ms`. Returns those that are left. */
   async awaited(resource: ResourceConfig, ms: number, signal: AbortSignal): Promise<string[]> {
-    const untilMs = performance.now() + ms;
-    for (let pauseMs = FIRST_LOOK_MS;; pauseMs = Math.min(LOOK_MS, 2 * pauseMs)) {
-      const left = await this.of(resource, signal);
-      const leftMs = untilMs - performance.now();
-      if (left.length === 0 || leftMs <= 0) return left;
-      if (!await elapsed(Math.min(pauseMs, leftMs), signal)) signal.throwIfAborted();
-    }
+    return await awaitExit(() => this.of(resource, signal), ms, signal);
   }
 
   /**
@@ -111,28 +95,26 @@ export class GroupMembers {
     const mark = this.#markToEnd(resource);
     if (mark === undefined) return;
     const { os, report } = this.parts;
-    const startedMs = performance.now();
-    const wholeMs = Math.max(0, untilMs - startedMs);
-    const killMs = Math.min(KILL_MS, wholeMs / 4);
-    const termMs = Math.min(PATIENCE_MS, wholeMs / 2);
-    const leftAfter = (ms: number) => this.awaited(resource, startedMs + ms - performance.now(), signal);
+    const { cgroups } = os;
     const facts = (left: string[]) => ({ group: resource.group, resource: resource.name, processes: named(left) });
-    let left = await leftAfter(Math.min(TELL_MS, termMs));
-    if (left.length === 0) return;
-    report({ kind: "members-awaited", ...facts(left) });
-    if ((left = await leftAfter(termMs)).length === 0) return;
-    if (os.cgroups) {
-      report({ kind: "members-ended", ...facts(left), signal: "SIGTERM" });
-      await until(os.cgroups.terminate(mark), signal);
-      if ((left = await leftAfter(wholeMs - killMs)).length === 0) return;
-    }
-    report({ kind: "members-ended", ...facts(left), signal: "SIGKILL" });
-    left = await until(withDeadline(signal, killMs / 2, (within) => os.killMarked(mark, within)), signal);
-    if (left.length === 0) return;
-    throw new Fault(FAULT_CODES.timeout, `its stop has ended, but these can't be killed: ${named(left)}`, {
-      symptom: "too-slow",
-      remedy: "see what they wait for; if they are meant to stay, write `leftovers: keep` under the resource",
-    });
+    const leftovers: Leftovers<string> = {
+      list: () => this.of(resource, signal),
+      onWait: (left) => report({ kind: "members-awaited", ...facts(left) }),
+      terminate: cgroups && (async (left) => {
+        report({ kind: "members-ended", ...facts(left), signal: "SIGTERM" });
+        await until(cgroups.terminate(mark), signal);
+      }),
+      async kill(left, withinMs) {
+        report({ kind: "members-ended", ...facts(left), signal: "SIGKILL" });
+        left = await until(withDeadline(signal, withinMs / 2, (within) => os.killMarked(mark, within)), signal);
+        if (left.length === 0) return;
+        throw new Fault(FAULT_CODES.timeout, `its stop has ended, but these can't be killed: ${named(left)}`, {
+          symptom: "too-slow",
+          remedy: "see what they wait for; if they are meant to stay, write `leftovers: keep` under the resource",
+        });
+      },
+    };
+    await endProcesses(leftovers, signal, Math.max(0, untilMs - performance.now()));
   }
 
   /** Removes the cgroups of a group that is down. */

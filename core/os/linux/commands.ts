@@ -75,6 +75,16 @@ export function stopUnits(units: readonly string[], atOnce: boolean): CommandLin
   return ["systemctl", "stop", ...atOnce ? ["--job-mode=ignore-dependencies"] : [], "--", ...units];
 }
 
+/** Makes systemd read its unit files again. */
+export function reloadUnits(): CommandLine {
+  return ["systemctl", "daemon-reload"];
+}
+
+/** Clears the failed state and the start limit of units. */
+export function resetUnits(units: readonly string[]): CommandLine {
+  return ["systemctl", "reset-failed", "--", ...units];
+}
+
 function hostBlock(ip: string): string {
   return ip.includes(":") ? `${ip}/128` : `${ip}/32`;
 }

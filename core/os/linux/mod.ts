@@ -7,6 +7,7 @@ import { posixGuard } from "../guard_script.ts";
 import { unitOf } from "./leave_cgroup.ts";
 import * as commands from "./commands.ts";
 import { announce, awaitDetection, notifyNeighbours, readNics, whoHas } from "./neighbours.ts";
+import { dropAddress } from "./netlink.ts";
 import { parsePing } from "./ip_output.ts";
 import { KERNEL_DOOR, knockCommand, linuxPower, linuxPowerLines } from "./power.ts";
 import { machineFacts } from "../machine_facts.ts";
@@ -29,6 +30,7 @@ export class LinuxOs extends Systemd implements Os {
   readonly name = "linux";
   readonly volumes = new LinuxVolumes();
   readonly cgroups = CGROUPS;
+  readonly dropAddress = dropAddress;
 
   hostname(): string {
     return Deno.hostname();

@@ -7,6 +7,8 @@
 import { every } from "../../base/callbacks.ts";
 import { pause, remainingMs } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { endProcesses } from "../end_processes.ts";
+import type { ServiceFence } from "../fencing.ts";
 import { checked, commandFault, type CommandLine, exec } from "../exec.ts";
 import type { SelfStarts, ServiceHealth, ServiceState } from "../machine_state.ts";
 import type { ServiceControl, StopOptions } from "../service_control.ts";
@@ -32,6 +34,9 @@ import {
   vitalUnits,
   workingUnits,
 } from "./unit_family.ts";
+import { canBar, writeDropIns } from "./unit_bar.ts";
+import { keepKilling, killFenced, release, UnitFence } from "./unit_fence.ts";
+import { targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { killCommand, stopCommand } from "./unit_scripts.ts";
 
@@ -45,8 +50,8 @@ const EXEC_MS = 2_000;
 const START_RESTARTS = 2;
 /** Systemd is asked again after this time, even if the kernel shows no change. In milliseconds. */
 const KNOWN_MS = 30_000;
-/** Leftovers get SIGTERM after the first time, and SIGKILL the second time before the deadline. In milliseconds. */
-const [PATIENCE_MS, KILL_MS] = [10_000, 2_000];
+/** The steps around a start share an answer of systemd for this long, in milliseconds. */
+const RECENT_MS = 1_000;
 
 /** The service manager of Linux. */
 export class Systemd implements ServiceControl {
@@ -54,8 +59,32 @@ export class Systemd implements ServiceControl {
   readonly #well = new Map<string, { health: ServiceHealth; vital: Unit[]; untilMs: number }>();
   /** The restarts that a service had when it was started: systemd counts on if it was stopped between two of them. */
   readonly #restartsBefore = new Map<string, number>();
-  /** The family of a service whose start has just ended. The next resource need not wait for another question. */
-  readonly #justStarted = new Map<string, Unit[]>();
+  /** The family of a service just before or after its start. A failover need not wait for the same answer twice. */
+  readonly #recent = new Map<string, { family: Unit[]; untilMs: number }>();
+  /** The fences by service and mark. */
+  readonly #fences = new Map<string, Map<string, UnitFence>>();
+  /** The units whose drop-ins a reload has not loaded. Another reload would not either. */
+  readonly #unbarrable = new Set<string>();
+
+  async prepareFence(service: string, signal: AbortSignal): Promise<void> {
+    await this.#withDropIns(service, await familyOf(service, signal), signal);
+  }
+
+  serviceFence(service: string, mark: string): ServiceFence {
+    const fences = this.#fences.get(service) ?? new Map<string, UnitFence>();
+    const fence = fences.get(mark) ?? new UnitFence(service, mark, {
+      show: (names, signal) => shower(signal)(names),
+      family: async (signal) => {
+        const family = await this.#withDropIns(service, await this.#recentFamily(service, signal), signal);
+        // A pause that an earlier agent has left must not be adopted as a running service.
+        if (![...this.#fences.keys()].some((name) => this.#isFenced(name))) killFenced(family);
+        this.#remember(service, family);
+        return family;
+      },
+    });
+    this.#fences.set(service, fences.set(mark, fence));
+    return fence;
+  }
 
   async serviceState(service: string, signal: AbortSignal): Promise<ServiceState> {
     return parseServiceState(await checked(commands.showService(service), { env: ENGLISH, signal }));
@@ -70,6 +99,7 @@ export class Systemd implements ServiceControl {
     }
     this.#well.delete(service);
     const family = await familyOf(service, signal);
+    await this.#updateFences(service, family, signal);
     const health = healthOf(family);
     if (health.restarts < (this.#restartsBefore.get(service) ?? 0)) this.#restartsBefore.delete(service);
     health.restarts -= this.#restartsBefore.get(service) ?? 0;
@@ -80,8 +110,7 @@ export class Systemd implements ServiceControl {
   }
 
   async serviceMembers(service: string, signal: AbortSignal): Promise<string[]> {
-    const family = this.#justStarted.get(service) ?? await familyOf(service, signal);
-    this.#justStarted.delete(service);
+    const family = await this.#recentFamily(service, signal);
     const own = await Promise.all(workingUnits(family).map((unit) => membersOf([unit])));
     return own.some((pids) => pids.length === 0) ? [] : await named(await membersOf(family));
   }
@@ -106,7 +135,17 @@ export class Systemd implements ServiceControl {
 
   async startService(service: string, signal: AbortSignal): Promise<void> {
     this.#well.delete(service);
-    const before = await familyOf(service, signal);
+    signal.throwIfAborted();
+    for (const fence of this.#fencesOf(service)) fence.reset();
+    const before = await this.#recentFamily(service, signal);
+    this.#recent.delete(service);
+    await this.#updateFences(service, before, signal, "starting");
+    signal.throwIfAborted();
+    if (this.#isFenced(service)) throw new Error(`the service ${service} was fenced during its start`);
+    if (killFenced(before).length > 0) {
+      await this.stopService(service, signal);
+      return await this.startService(service, signal);
+    }
     // A stop has ended the triggers, and the service may count on the socket that the boot has opened.
     const triggers = before.filter((unit) =>
       isTrigger(unit) && isDown(unit) && unit.UnitFileState === "enabled" &&
@@ -126,13 +165,15 @@ export class Systemd implements ServiceControl {
         });
       }
       if (state === "changing" || !await haveBegun(vitalUnits(family), signal)) continue;
-      this.#justStarted.set(service, family);
+      await this.#updateFences(service, family, signal, "running");
+      this.#remember(service, family);
       return;
     }
   }
 
   async stopService(service: string, signal: AbortSignal, { keepsLeftovers }: StopOptions = {}): Promise<void> {
     this.#well.delete(service);
+    this.#recent.delete(service);
     const show = shower(signal);
     const others = [holdOf(service), SHUTDOWN];
     const first = await show([service, ...others]);
@@ -140,14 +181,21 @@ export class Systemd implements ServiceControl {
     const family = await reached(first.filter(({ Id }) => !others.includes(Id)), kinOf, show);
     const names = inStopOrder(family).filter((unit) => unit.LoadState !== "not-found" || !isDown(unit))
       .map(({ Id }) => Id);
-    if (names.length === 0) return;
-    for (const step of isShutdown ? names.map((name) => [name]) : [names]) {
+    // The stop would thaw a paused unit, and wait for stop commands that have nothing left to stop.
+    using _killing = keepKilling(killFenced(family));
+    for (const step of isShutdown || names.length === 0 ? names.map((name) => [name]) : [names]) {
       const command = commands.stopUnits(step, isShutdown);
       const result = await exec(command, { env: ENGLISH, signal });
       if (result.status !== 0 && !(await show(step)).every(isDown)) throw commandFault(command, result);
     }
     this.#well.delete(service);
     if (!keepsLeftovers) await endLeftovers(family, signal);
+    // Again, because the service may have been fenced during the stop.
+    const fenced = killFenced(family);
+    release(fenced);
+    for (const fence of this.#fencesOf(service)) fence.stopped();
+    // Refused starts count against the start limit.
+    if (fenced.length > 0) await exec(commands.resetUnits(names), { env: ENGLISH, signal });
   }
 
   stopServiceCommand(service: string, { keepsLeftovers = false }: StopOptions = {}): CommandLine {
@@ -156,6 +204,47 @@ export class Systemd implements ServiceControl {
 
   killServiceCommand(service: string): CommandLine {
     return killCommand(service);
+  }
+
+  #fencesOf(service: string): UnitFence[] {
+    return [...this.#fences.get(service)?.values() ?? []];
+  }
+
+  #isFenced(service: string): boolean {
+    return this.#fencesOf(service).some(({ isEngaged }) => isEngaged);
+  }
+
+  async #updateFences(
+    service: string,
+    family: Unit[],
+    signal: AbortSignal,
+    stage?: "starting" | "running",
+  ): Promise<void> {
+    for (const fence of this.#fencesOf(service)) {
+      await fence.update(await this.#withDropIns(service, family, signal), stage);
+    }
+  }
+
+  #remember(service: string, family: Unit[]): void {
+    this.#recent.set(service, { family, untilMs: performance.now() + RECENT_MS });
+  }
+
+  async #recentFamily(service: string, signal: AbortSignal): Promise<Unit[]> {
+    const recent = this.#recent.get(service);
+    return recent && performance.now() < recent.untilMs ? recent.family : await familyOf(service, signal);
+  }
+
+  /** Installs the drop-ins of the bar where it can, and returns the family as it is then. */
+  async #withDropIns(service: string, family: Unit[], signal: AbortSignal): Promise<Unit[]> {
+    const lacking = () => targetsOf(family).filter((unit) => !canBar(unit) && !this.#unbarrable.has(unit.Id));
+    if (!await writeDropIns(lacking()).catch(() => false)) return family;
+    // Systemd reads the files of an unused unit each time, so a standby may need no reload.
+    family = await familyOf(service, signal);
+    if (lacking().length === 0) return family;
+    if ((await exec(commands.reloadUnits(), { env: ENGLISH, signal })).status !== 0) return family;
+    family = await familyOf(service, signal);
+    for (const { Id } of lacking()) this.#unbarrable.add(Id);
+    return family;
   }
 }
 
@@ -180,21 +269,20 @@ async function haveBegun(units: readonly Unit[], signal: AbortSignal): Promise<b
 
 /** Waits for the processes that a stop has left, and ends them if they take too long. */
 async function endLeftovers(family: readonly Unit[], signal: AbortSignal): Promise<void> {
-  const [startMs, leftMs] = [performance.now(), remainingMs(signal) ?? 2 * PATIENCE_MS];
-  const [termMs, killMs] = [Math.min(PATIENCE_MS, leftMs / 2), leftMs - Math.min(KILL_MS, leftMs / 4)];
-  const asked = new Set<number>();
-  for (let pids; (pids = await membersOf(family)).length > 0; await pause(LOOK_MS, signal)) {
-    const waitedMs = performance.now() - startMs;
-    for (const pid of waitedMs < termMs ? [] : pids) {
+  const list = () => membersOf(family);
+  const send = (pids: readonly number[], name: Deno.Signal) => {
+    for (const pid of pids) {
       try {
-        if (waitedMs >= killMs) Deno.kill(pid, "SIGKILL");
-        else if (!asked.has(pid)) Deno.kill(pid, "SIGTERM");
-        asked.add(pid);
+        Deno.kill(pid, name);
       } catch {
-        // It has ended, or the next look finds it again.
+        // It has exited, or the next poll finds it again.
       }
     }
-  }
+  };
+  const kill = async () => {
+    for (let pids; (pids = await list()).length > 0; await pause(LOOK_MS, signal)) send(pids, "SIGKILL");
+  };
+  await endProcesses({ list, terminate: (pids) => send(pids, "SIGTERM"), kill }, signal, remainingMs(signal));
 }
 
 // Tells systemd that the agent is ready, and that its loop still turns. The protocol is that of sd_notify(3).

@@ -1,7 +1,7 @@
 /**
  * The family of a systemd unit: the unit, the units that it consists of, and the sockets, timers and paths that start
  * any of them. Debian's `postgresql` has no process: the database is a part of it, which starts and stops in a job of
- * its own. `unit_scripts.ts` finds the same family without the agent.
+ * its own. `unit_stop.sh` finds the same family without the agent.
  *
  * @module
  */
@@ -17,6 +17,8 @@ const LISTS = [
 const WORDS = [
   ...["Id", "LoadState", "ActiveState", "SubState", "UnitFileState", "Job", "Type", "Restart", "NRestarts", "Result"],
   ...["MainPID", "InvocationID", "ControlGroup", "ConditionResult", "ConditionTimestampMonotonic", "RemainAfterExit"],
+  ...["Slice", "DropInPaths", "FreezerState", "RestartForceExitStatus", "Accept", "PAMName"],
+  ...["RootDirectory", "RootImage", "ExecStart", "ExecStop", "ExecStopPost"],
 ] as const;
 
 /** The properties that are asked for. */
@@ -30,7 +32,10 @@ export type ShowUnits = (names: readonly string[]) => Promise<Unit[]>;
 
 /** Returns the units in the output of `systemctl show`. */
 export function parseUnits(output: string): Unit[] {
-  return output.split("\n\n").filter((block) => block.trim() !== "").map((block) => {
+  // Systemd prints the arguments of commands verbatim, with their line breaks. Only the programs matter here.
+  return output.replace(/ argv\[\]=.*? ; ignore_errors=/gs, " ignore_errors=").split("\n\n").filter((block) =>
+    block.trim() !== ""
+  ).map((block) => {
     const value = (key: string) => new RegExp(`^${key}=(.*)$`, "m").exec(block)?.[1] ?? "";
     // A name with a backslash is quoted as for a shell.
     const unquoted = (name: string) => name.startsWith('"') ? name.slice(1, -1).replace(/\\(.)/g, "$1") : name;
@@ -56,9 +61,9 @@ export async function reached(
   }
 }
 
-/** Returns the next of kin of a unit. The service of a socket is one, because it goes on with the socket's files. */
+/** Returns the next of kin of a unit. The unit that a socket, timer or path has started is one: it outlives them. */
 export function kinOf({ Id, ConsistsOf, TriggeredBy, Triggers }: Unit): string[] {
-  return [...ConsistsOf, ...TriggeredBy, ...Id.endsWith(".socket") ? Triggers : []];
+  return [...ConsistsOf, ...TriggeredBy, .../\.(?:socket|timer|path)$/.test(Id) ? Triggers : []];
 }
 
 /** Returns true for a unit that starts another one. */
@@ -160,13 +165,13 @@ export async function named(pids: readonly number[]): Promise<string[]> {
   return programs.flatMap((program, at) => program === undefined ? [] : [`${program} (process ${pids[at]})`]);
 }
 
-/** Older versions of systemd forget the cgroup of a stopped service, whatever is left in it. */
-function cgroupOf({ Id, ControlGroup }: Unit): string | undefined {
+/** Returns the cgroup of a unit. For a stopped service, which systemd shows without one, it follows from the slice. */
+export function cgroupOf({ Id, ControlGroup, Slice }: Unit): string | undefined {
   if (ControlGroup !== "") return ControlGroup;
-  const [template, instance] = Id.split("@");
   if (!Id.endsWith(".service")) return undefined;
-  const slice = instance === undefined ? "" : `system-${template!.replaceAll("-", "\\x2d")}.slice`;
-  return join("/system.slice", slice, Id);
+  // a-b.slice lies in a.slice, and -.slice is the root.
+  const words = (Slice || "system").replace(/\.slice$/, "").split("-").filter((word) => word !== "");
+  return join("/", ...words.map((_, at) => `${words.slice(0, at + 1).join("-")}.slice`), Id);
 }
 
 async function processesBelow(folder: string): Promise<number[]> {

@@ -28,3 +28,18 @@ Deno.test({
     assert.equal(result.stdout.trim(), "10.99.7.20/32 fd00:99::20/128 gone gone kept gone-by-command");
   },
 });
+
+const NETLINK = "os linux: netlink drops only host addresses, and restores them with their flags";
+
+Deno.test({
+  name: NETLINK,
+  ignore: Deno.build.os !== "linux" || lacks(NETLINK, "root, unshare and ip", await canUnshare()),
+  fn: async () => {
+    const program = fileURLToPath(new URL("./netlink_program.ts", import.meta.url));
+    const result = await exec(
+      ["unshare", "-n", Deno.execPath(), "run", "-A", "--no-lock", program],
+      { signal: AbortSignal.timeout(90_000) },
+    );
+    assert.equal(result.status, 0, result.stderr);
+  },
+});

@@ -1,0 +1,159 @@
+/**
+ * Freezes, thaws and kills a cgroup (version 2) with its descendants. A cgroup that does not exist counts as empty.
+ *
+ * **When a freeze is confirmed.** Before the write to `cgroup.freeze` returns, the kernel has set a trap on every thread
+ * (`cgroup_freeze_task` in kernel/cgroup/freezer.c), and later children are born with it. A thread runs into the trap on
+ * its way back to user mode, where it would also meet a SIGKILL. So a thread that is seen asleep even once after the
+ * write executes no further instruction of its program. It may complete the system call that it is in, as a killed one
+ * may, but can't tell anybody the result. This matters on suspended storage: a thread that waits for I/O does not reach
+ * the trap, and `cgroup.events` never says `frozen 1`. That line is only a shortcut, and only for a cgroup without
+ * children: for a parent, the kernel sets it when either its own threads or its children are frozen.
+ *
+ * **Why a freeze lasts.** Systemd may thaw a unit's cgroup before it stops, restarts or reloads the unit. A process is
+ * frozen while its cgroup or any ancestor is, and stays frozen when it moves between two frozen cgroups. So `secure`
+ * moves the processes into a frozen child that systemd does not know. They still belong to the unit.
+ *
+ * **Why a kill needs no thaw.** SIGKILL ends a frozen process without letting it return to user mode.
+ *
+ * @module
+ */
+import { basename, dirname, join } from "node:path";
+import { pause } from "../../base/deadline.ts";
+
+/** The name of the child that holds paused processes. `unit_stop.sh` knows it too. */
+const PAUSED = "baton-paused";
+const CONFIRM_POLL_MS = 2;
+/** A fork that was under way can add a process while the list is worked through, so it is read up to this often. */
+const ROUNDS = 4;
+
+/** Requests the freeze. */
+export function freeze(cgroup: string): void {
+  write(cgroup, "cgroup.freeze", 1);
+}
+
+/** Returns whether the freeze of this cgroup itself is requested. */
+export function isFrozen(cgroup: string): boolean {
+  return read(cgroup, "cgroup.freeze").startsWith("1");
+}
+
+/** Returns whether `secure` has left a frozen child in a cgroup. */
+export function isSecured(cgroup: string): boolean {
+  return pausedChildren(cgroup).some(isFrozen);
+}
+
+/** Returns whether a cgroup or a descendant has a process. */
+export function isPopulated(cgroup: string): boolean {
+  return read(cgroup, "cgroup.events").includes("populated 1");
+}
+
+/** Returns the processes of a cgroup and its descendants. */
+export function processesOf(cgroup: string): number[] {
+  return tree(cgroup).flatMap((one) => ids(one, "cgroup.procs"));
+}
+
+/** Resolves once no thread can run its program. Throws if the cgroup was thawed. */
+export async function confirmFrozen(cgroup: string, signal: AbortSignal): Promise<void> {
+  const all = tree(cgroup);
+  const isReported = () => all.length === 1 && read(cgroup, "cgroup.events").includes("frozen 1");
+  for (const thread of all.flatMap((one) => ids(one, "cgroup.threads"))) {
+    if (isReported()) break;
+    signal.throwIfAborted();
+    while (await isRunnable(thread)) await pause(CONFIRM_POLL_MS, signal);
+  }
+  if (!isFrozen(cgroup) && isPopulated(cgroup)) throw new Error(`${basename(cgroup)} was thawed by another program`);
+}
+
+async function isRunnable(thread: number): Promise<boolean> {
+  // Unlike `stat`, this file does not wait for a thread that is blocked in `execve`.
+  return /^State:\s+R/m.test(await Deno.readTextFile(`/proc/${thread}/status`).catch(ignoreGone) ?? "");
+}
+
+/** Moves the processes of a frozen cgroup into frozen children. */
+export async function secure(cgroup: string, signal: AbortSignal): Promise<void> {
+  for (const parent of tree(cgroup).filter((one) => basename(one) !== PAUSED)) {
+    const child = join(parent, PAUSED);
+    for (let round = 0, pids; round < ROUNDS && (pids = ids(parent, "cgroup.procs")).length > 0; round++) {
+      signal.throwIfAborted();
+      Deno.mkdirSync(child, { recursive: true });
+      freeze(child);
+      for (const pid of pids) {
+        await Deno.writeTextFile(join(child, "cgroup.procs"), String(pid), { create: false }).catch(ignoreGone);
+        signal.throwIfAborted();
+      }
+    }
+  }
+}
+
+/** Undoes `secure` and `freeze`. All processes resume together, each in its original cgroup. */
+export function thaw(cgroup: string): void {
+  for (const child of pausedChildren(cgroup)) {
+    // First, so that nothing stays frozen: an exiting process can't be moved, and a move by `secure` may be in flight.
+    write(child, "cgroup.freeze", 0);
+    for (let round = 0; round < ROUNDS && !tryRemove(child); round++) {
+      for (const pid of ids(child, "cgroup.procs")) write(dirname(child), "cgroup.procs", pid);
+    }
+  }
+  write(cgroup, "cgroup.freeze", 0);
+}
+
+/** Sends SIGKILL to all processes. The cgroup stays frozen, so that nothing that is started in it later can run. */
+export function kill(cgroup: string): void {
+  freeze(cgroup);
+  if (!write(cgroup, "cgroup.kill", 1)) killEach(cgroup);
+}
+
+/** Kills the processes of a frozen cgroup one by one, for kernels without `cgroup.kill` (before 5.14). */
+export function killEach(cgroup: string): void {
+  for (let round = 0; round < ROUNDS; round++) {
+    for (const pid of processesOf(cgroup)) unlessGone(() => Deno.kill(pid, "SIGKILL"));
+  }
+}
+
+function pausedChildren(cgroup: string): string[] {
+  return tree(cgroup).filter((one) => basename(one) === PAUSED);
+}
+
+function tree(cgroup: string): string[] {
+  const children = unlessGone(() => [...Deno.readDirSync(cgroup)])?.filter(({ isDirectory }) => isDirectory);
+  return children === undefined ? [] : [cgroup, ...children.flatMap(({ name }) => tree(join(cgroup, name)))];
+}
+
+function ids(cgroup: string, file: string): number[] {
+  // The processes of a threaded cgroup are listed by its domain.
+  if (file === "cgroup.procs" && read(cgroup, "cgroup.type").startsWith("threaded")) return [];
+  return read(cgroup, file).split("\n").map(Number).filter((id) => id > 0);
+}
+
+function tryRemove(cgroup: string): boolean {
+  try {
+    unlessGone(() => Deno.removeSync(cgroup));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function read(cgroup: string, file: string): string {
+  return unlessGone(() => Deno.readTextFileSync(join(cgroup, file))) ?? "";
+}
+
+/** Returns false if the file does not exist. */
+function write(cgroup: string, file: string, value: number): boolean {
+  return unlessGone(() => (Deno.writeTextFileSync(join(cgroup, file), String(value), { create: false }), true)) ??
+    false;
+}
+
+/** Returns the result of `work`, or undefined if its file, process or cgroup no longer exists. */
+export function unlessGone<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch (error) {
+    return ignoreGone(error);
+  }
+}
+
+/** Rethrows all errors but ENOENT, ESRCH and ENODEV. */
+export function ignoreGone(error: unknown): undefined {
+  if (error instanceof Deno.errors.NotFound || /os error (?:3|19)\b/.test(String(error))) return undefined;
+  throw error;
+}

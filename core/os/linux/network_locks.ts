@@ -1,0 +1,41 @@
+/**
+ * Finds file locks that other servers can see. The kernel keeps renewing them for a frozen process, so they would block
+ * a takeover. Only /proc is read: the file system itself may be unreachable.
+ *
+ * @module
+ */
+import { entryNames } from "../machine_files.ts";
+import { ignoreGone } from "./freezer.ts";
+import { parseMounts } from "./mount_table.ts";
+
+/** The file systems that may be shared. FUSE does not say whether it is. */
+const SHARED = /^(?:nfs4?|cifs|smb3|ceph|lustre|gfs2|ocfs2|gpfs|beegfs|afs|9p|virtiofs|fuse(?:\..*)?)$/;
+
+/** Returns the mount point of a network file system on which a process of one unit holds a lock, if there is one. */
+export async function networkLockOf(pids: readonly number[]): Promise<string | undefined> {
+  if (pids.length === 0) return undefined;
+  // A unit may have mounts of its own.
+  const mounts = parseMounts(await read(`${pids[0]}/mountinfo`) + await read("self/mountinfo"));
+  const shared = new Map(mounts.filter(({ fsType }) => SHARED.test(fsType)).map(({ number, path }) => [number, path]));
+  if (shared.size === 0) return undefined;
+  const locksIn = (text: string) =>
+    [...text.matchAll(/ (-?\d+) ([\da-f]+):([\da-f]+):\d+ /g)].flatMap(([, pid, major, minor]) => {
+      const path = shared.get(`${parseInt(major!, 16)}:${parseInt(minor!, 16)}`);
+      return path === undefined ? [] : [{ pid: Number(pid), path }];
+    });
+  const locks = locksIn(await read("locks"));
+  const own = locks.find(({ pid }) => pids.includes(pid));
+  if (own !== undefined || locks.length === 0) return own?.path;
+  // A lock of an open file names no process, or one that has passed the file on.
+  for (const pid of pids) {
+    for (const fd of await entryNames(`/proc/${pid}/fdinfo`)) {
+      const [lock] = locksIn(await read(`${pid}/fdinfo/${fd}`));
+      if (lock !== undefined) return lock.path;
+    }
+  }
+  return undefined;
+}
+
+async function read(path: string): Promise<string> {
+  return await Deno.readTextFile(`/proc/${path}`).catch(ignoreGone) ?? "";
+}

@@ -1,0 +1,262 @@
+/**
+ * Pauses, resumes and kills the family of a systemd unit.
+ *
+ * A fenced service can't act, because
+ *
+ * 1. all of its work is done in its cgroups (`unit_reach.ts`);
+ * 2. the processes in them are frozen or killed, whatever systemd is asked to do (`freezer.ts`);
+ * 3. no new start begins: the bar is set first (`unit_bar.ts`);
+ * 4. a start that is already past the bar puts its next process into a cgroup that is still frozen, also after a kill.
+ *
+ * Only `thaw`, a completed stop or a new start undo this, and the last two kill first. `WatchdogSec=` and
+ * `RuntimeMaxSec=` need no rule: they make systemd stop the unit, which ends the pause like any other stop.
+ *
+ * The unit's own stop or reload command can run briefly if an operator asks for it. If such a command lands in the
+ * frozen cgroup instead, systemd waits for it. So a new process ends a pause, and a kill is repeated until the stop.
+ *
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { join } from "node:path";
+import { every } from "../../base/callbacks.ts";
+import { pause, withDeadline } from "../../base/deadline.ts";
+import type { ServiceFence } from "../fencing.ts";
+import * as freezer from "./freezer.ts";
+import { networkLockOf } from "./network_locks.ts";
+import { barOf, BARS_DIR, canBar, FENCING_DIR, isBarred, liftBar, setBar } from "./unit_bar.ts";
+import type { Unit } from "./unit_family.ts";
+import { SHUTDOWN } from "./unit_order.ts";
+import { kernelHas, lateDelegation, type Target, targetsOf, whyUnfenceable } from "./unit_reach.ts";
+
+/** The intervals at which a fence polls the kernel and systemd, and the timeout for the latter. */
+const [KERNEL_POLL_MS, SYSTEMD_POLL_MS, SYSTEMD_TIMEOUT_MS] = [50, 2_000, 10_000];
+const UNEXAMINED = "its units have not been examined yet";
+
+/** The questions that a fence has for systemd. */
+export interface UnitSource {
+  /** Returns the family of the service, with its drop-ins installed if possible. */
+  family(signal: AbortSignal): Promise<Unit[]>;
+  show(names: readonly string[], signal: AbortSignal): Promise<Unit[]>;
+}
+
+/** The fence of one service. */
+export class UnitFence implements ServiceFence {
+  readonly file: string;
+  #state: "starting" | "running" | "stopped" = "running";
+  #fenced: "paused" | "killed" | undefined;
+  #targets: readonly Target[] = [];
+  #obstacle: string | undefined = UNEXAMINED;
+  /** The numbers of the latest `update` that has begun and that has taken effect. A slow one can't undo a later one. */
+  #version = 0;
+  #applied = 0;
+  #killing: Disposable | undefined;
+
+  constructor(service: string, mark: string, private readonly source: UnitSource) {
+    this.file = join(
+      FENCING_DIR,
+      `${createHash("sha256").update(`${mark}\n${service}`).digest("hex").slice(0, 24)}.fence`,
+    );
+  }
+
+  get unpausable(): string | undefined {
+    return this.#obstacle;
+  }
+
+  /** Whether the service is paused, or killed and not yet stopped. */
+  get isEngaged(): boolean {
+    return this.#fenced !== undefined && this.#state !== "stopped";
+  }
+
+  async refresh(stage: "starting" | "running", signal: AbortSignal): Promise<void> {
+    if (this.#state === "stopped") this.reset();
+    await this.update(await this.source.family(signal), stage);
+  }
+
+  /** Takes note of the family as systemd has just shown it. An engaged fence keeps the cgroups that it has acted on. */
+  async update(family: readonly Unit[], stage?: "starting" | "running"): Promise<void> {
+    if (this.#state === "stopped") return;
+    this.#state = stage ?? this.#state;
+    const version = ++this.#version;
+    const obstacle = await whyUnfenceable(family, this.#state === "starting").catch(String);
+    if (version < this.#applied || this.isEngaged) return;
+    this.#applied = version;
+    [this.#targets, this.#obstacle] = [targetsOf(family), obstacle];
+    this.#publish();
+  }
+
+  /** Forgets the last run before a new start. Nothing is fenceable until the next `update`. */
+  reset(): void {
+    if (this.#state !== "stopped" && !this.isEngaged) return;
+    this.#killing?.[Symbol.dispose]();
+    [this.#state, this.#fenced, this.#obstacle] = ["starting", undefined, UNEXAMINED];
+    this.#publish();
+  }
+
+  /** Takes note of a completed stop. From now on the fence sets no bar, because no stop might follow to lift it. */
+  stopped(): void {
+    this.#killing?.[Symbol.dispose]();
+    this.#applied = ++this.#version;
+    if (this.#fenced) this.#fenced = "killed";
+    this.#state = "stopped";
+    this.#publish();
+  }
+
+  freeze(): void {
+    if (this.#fenced === "paused") return;
+    const obstacle = this.#fenced || this.#state === "stopped" ? "it is not running" : this.#currentObstacle();
+    if (obstacle !== undefined) throw new Error(`the service can't be paused: ${obstacle}`);
+    this.#fenced = "paused";
+    this.#targets.forEach(setBar);
+    for (const { cgroup } of this.#targets) freezer.freeze(cgroup);
+  }
+
+  async confirm(signal: AbortSignal): Promise<void> {
+    for (const { cgroup } of this.#targets) await freezer.confirmFrozen(cgroup, signal);
+    if (this.#fenced !== "paused") throw new Error("the service is not paused");
+  }
+
+  async hold(signal: AbortSignal): Promise<string> {
+    const ended = new AbortController();
+    const both = AbortSignal.any([signal, ended.signal]);
+    const watches = [this.#watchKernel(both), this.#watchLocks(both), this.#watchSystemd(both)];
+    try {
+      return await Promise.race(watches);
+    } catch (error) {
+      signal.throwIfAborted();
+      return `the pause can't be held: ${error instanceof Error ? error.message : error}`;
+    } finally {
+      ended.abort();
+    }
+  }
+
+  thaw(): void {
+    if (this.#fenced === "killed") throw new Error("the service was killed");
+    if (this.#fenced === undefined) return;
+    release(this.#targets);
+    this.#fenced = undefined;
+  }
+
+  kill(): boolean {
+    try {
+      if (this.#state === "stopped") {
+        return this.#obstacle === undefined && !this.#targets.some(({ cgroup }) => freezer.isPopulated(cgroup));
+      }
+      if (!this.#fenced && this.#currentObstacle() !== undefined) return false;
+    } catch {
+      return false;
+    }
+    this.#fenced = "killed";
+    this.#killing?.[Symbol.dispose]();
+    this.#killing = keepKilling(this.#targets);
+    const areBarred = tryEach(this.#targets, setBar);
+    return tryEach(this.#targets, ({ cgroup }) => freezer.kill(cgroup)) && areBarred;
+  }
+
+  #currentObstacle(): string | undefined {
+    return this.#obstacle ?? this.#targets.map(lateDelegation).find((reason) => reason !== undefined);
+  }
+
+  async #watchKernel(signal: AbortSignal): Promise<string> {
+    if (this.#fenced !== "paused") return "the service is not paused";
+    const watched = this.#targets.map((unit) => ({ ...unit, before: new Set(freezer.processesOf(unit.cgroup)) }));
+    for (const { cgroup } of watched) await freezer.secure(cgroup, signal);
+    for (;; await pause(KERNEL_POLL_MS, signal)) {
+      signal.throwIfAborted();
+      for (const { Id, MainPID, cgroup, before } of watched) {
+        const [now, main] = [freezer.processesOf(cgroup), Number(MainPID)];
+        if (before.size === 0 && now.length === 0) continue;
+        if (now.length === 0 || (before.has(main) && !now.includes(main))) {
+          return `the main process of ${Id} has exited`;
+        }
+        if (!freezer.isFrozen(cgroup) || !freezer.isSecured(cgroup)) return `${Id} was thawed by another program`;
+        if (now.some((pid) => !before.has(pid))) return `a process was started in ${Id}`;
+      }
+    }
+  }
+
+  /** Repeats its check, because a request that was in flight can still be granted. */
+  async #watchLocks(signal: AbortSignal): Promise<string> {
+    for (;; await pause(SYSTEMD_POLL_MS, signal)) {
+      for (const { Id, cgroup } of this.#targets) {
+        const path = await networkLockOf(freezer.processesOf(cgroup));
+        if (path !== undefined) return `${Id} holds a lock on ${path}, which would block a takeover`;
+      }
+    }
+  }
+
+  /** Safety does not depend on these answers. They only keep a stop from waiting for frozen processes. */
+  async #watchSystemd(signal: AbortSignal): Promise<string> {
+    const names = [...this.#targets.map(({ Id }) => Id), SHUTDOWN];
+    for (;;) {
+      await pause(SYSTEMD_POLL_MS, signal);
+      const units = await withDeadline(signal, SYSTEMD_TIMEOUT_MS, (within) => this.source.show(names, within))
+        .catch(() => []);
+      if (units.some(({ Id, Job }) => Id === SHUTDOWN && Job !== "")) return "the machine is shutting down";
+      const stopping = units.find(({ ActiveState }) => ActiveState === "deactivating");
+      if (stopping !== undefined) return `systemd is stopping ${stopping.Id}`;
+    }
+  }
+
+  /** Replaces the file for the dead man's switch. Without it, the switch relies on its stop commands. */
+  #publish(): void {
+    const lines = this.#state === "stopped" ? [] : [
+      ...this.#targets.filter(canBar).map((unit) => `bar ${barOf(unit)}\n`),
+      ...this.#targets.map(({ cgroup }) => `cgroup ${cgroup}\n`),
+    ];
+    try {
+      if (this.#obstacle === undefined) {
+        Deno.mkdirSync(BARS_DIR, { recursive: true, mode: 0o755 });
+        if (kernelHas("cgroup.kill")) {
+          Deno.writeTextFileSync(`${this.file}.new`, lines.join(""), { mode: 0o644 });
+          return Deno.renameSync(`${this.file}.new`, this.file);
+        }
+      }
+    } catch {
+      // /run is full or read-only. An outdated file must not stay.
+    }
+    tryEach([this.file], (file) => Deno.removeSync(file));
+  }
+}
+
+/** Returns whether a unit was paused or killed, by any agent or switch. `systemctl freeze` alone does not count. */
+function isFenced(unit: Target): boolean {
+  const isOperators = ["frozen", "freezing"].includes(unit.FreezerState);
+  return isBarred(unit) || freezer.isSecured(unit.cgroup) || (freezer.isFrozen(unit.cgroup) && !isOperators);
+}
+
+/** Kills whatever appears in these units, until the result is disposed or none of them is fenced any more. */
+export function keepKilling(units: readonly Target[]): Disposable {
+  const timer = every("the repeated kill of a fenced service", KERNEL_POLL_MS, () => {
+    const fenced: Target[] = [];
+    if (tryEach(units, (unit) => isFenced(unit) && fenced.push(unit)) && fenced.length === 0) clearInterval(timer);
+    tryEach(fenced, ({ cgroup }) => freezer.isPopulated(cgroup) && freezer.kill(cgroup));
+  });
+  Deno.unrefTimer(timer);
+  return { [Symbol.dispose]: () => clearInterval(timer) };
+}
+
+/** Thaws units and lifts their bars. */
+export function release(units: readonly Target[]): void {
+  for (const { cgroup } of units) freezer.thaw(cgroup);
+  units.forEach(liftBar);
+}
+
+/** Acts on all items, even if some fail. Returns whether none has. */
+function tryEach<Item>(items: readonly Item[], act: (item: Item) => unknown): boolean {
+  let isDone = true;
+  for (const item of items) {
+    try {
+      act(item);
+    } catch {
+      isDone = false;
+    }
+  }
+  return isDone;
+}
+
+/** Kills those units of a family that are fenced, and returns them. Throws if that fails: then nothing may thaw them. */
+export function killFenced(family: readonly Unit[]): Target[] {
+  const fenced = targetsOf(family).filter(isFenced);
+  for (const { cgroup } of fenced) freezer.kill(cgroup);
+  return fenced;
+}

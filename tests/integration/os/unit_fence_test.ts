@@ -1,0 +1,180 @@
+/** The fence on real cgroups and processes. What needs systemd is in `tests/kernel/service_fence_test.ts`. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import * as freezer from "../../../core/os/linux/freezer.ts";
+import { barOf } from "../../../core/os/linux/unit_bar.ts";
+import { parseUnits } from "../../../core/os/linux/unit_family.ts";
+import { killFenced, release, UnitFence } from "../../../core/os/linux/unit_fence.ts";
+import { kernelHas, targetsOf } from "../../../core/os/linux/unit_reach.ts";
+import { removeIfThere } from "../../../core/os/machine_files.ts";
+import { lacks } from "../../needs.ts";
+import { until } from "./until.ts";
+
+const DROP_INS = "DropInPaths=/x/zz-baton-start.conf /x/zz-baton-restart.conf";
+const eventually = (holds: () => boolean) => until(() => Promise.resolve(holds() || undefined));
+
+/** A cgroup of its own with a program that echoes its input. `properties` override those of a plain running unit. */
+async function service(properties: string, program: string) {
+  const name = `baton-test-${crypto.randomUUID()}`;
+  const folder = await Deno.makeTempDir();
+  await Deno.symlink("/bin/cat", `${folder}/${program}`);
+  const familyWith = (pid: number) =>
+    parseUnits(
+      `${properties}\nId=${name}.service\nLoadState=loaded\nActiveState=active\nControlGroup=/${name}\nMainPID=${pid}`,
+    );
+  const { cgroup } = targetsOf(familyWith(0))[0]!;
+  await Deno.mkdir(cgroup);
+  const children: Deno.ChildProcess[] = [];
+  const spawn = (into = cgroup) => {
+    const child = new Deno.Command(`${folder}/${program}`, { stdin: "piped", stdout: "piped" }).spawn();
+    Deno.writeTextFileSync(`${into}/cgroup.procs`, String(child.pid));
+    children.push(child);
+    return child;
+  };
+  const main = spawn();
+  const family = familyWith(main.pid);
+  const signal = AbortSignal.timeout(60_000);
+  const fence = new UnitFence(name, ":test:", {
+    family: () => Promise.resolve(family),
+    show: () => Promise.resolve([]),
+  });
+  await fence.refresh("running", signal);
+  return {
+    ...{ cgroup, family, fence, main, signal, spawn, bar: barOf(family[0]!) },
+    /** Sends the last request. */
+    ask: () => new Response("commit").body!.pipeTo(main.stdin),
+    answer: () => new Response(main.stdout).text(),
+    secured: () => eventually(() => Deno.readTextFileSync(`${cgroup}/cgroup.procs`) === ""),
+    async [Symbol.asyncDispose]() {
+      fence.stopped();
+      freezer.kill(cgroup);
+      for (const child of children) {
+        await Promise.allSettled([child.status, child.stdin.close(), child.stdout.cancel()]);
+      }
+      await eventually(() => !freezer.isPopulated(cgroup));
+      release(targetsOf(family));
+      for (const path of [`${cgroup}/own`, cgroup, fence.file]) await removeIfThere(path);
+      await Deno.remove(folder, { recursive: true });
+    },
+  };
+}
+
+function test(
+  name: string,
+  body: (unit: Awaited<ReturnType<typeof service>>) => Promise<void>,
+  properties = DROP_INS,
+  program = "cat",
+): void {
+  Deno.test({
+    name: `fence: ${name}`,
+    ignore: Deno.build.os !== "linux" || lacks(name, "root and cgroup.kill", kernelHas("cgroup.kill")),
+    async fn() {
+      await using unit = await service(properties, program);
+      await body(unit);
+    },
+  });
+}
+
+test("paused processes resume in their own cgroups, whenever the hold is aborted", async (unit) => {
+  const { fence, cgroup, signal } = unit;
+  await Deno.mkdir(`${cgroup}/own`);
+  const worker = unit.spawn(`${cgroup}/own`);
+  for (const waits of [false, true, false, true]) {
+    fence.freeze();
+    assert.ok(existsSync(unit.bar));
+    await fence.confirm(signal);
+    const holding = new AbortController();
+    const held = fence.hold(holding.signal);
+    if (waits) await eventually(() => freezer.isPopulated(`${cgroup}/own/baton-paused`));
+    holding.abort();
+    fence.thaw();
+    await assert.rejects(held, { name: "AbortError" });
+    assert.equal(await Deno.readTextFile(`${cgroup}/cgroup.procs`), `${unit.main.pid}\n`);
+    assert.equal(await Deno.readTextFile(`${cgroup}/own/cgroup.procs`), `${worker.pid}\n`);
+    assert.ok(!existsSync(unit.bar) && !existsSync(`${cgroup}/baton-paused`));
+  }
+  await unit.ask();
+  assert.equal(await unit.answer(), "commit");
+});
+
+test("a thaw by another program ends the pause, and a pending request is never answered", async (unit) => {
+  unit.fence.freeze();
+  const held = unit.fence.hold(unit.signal);
+  await unit.secured();
+  await unit.ask();
+  await Deno.writeTextFile(`${unit.cgroup}/cgroup.freeze`, "0");
+  assert.match(await held, /was thawed/);
+  await assert.rejects(unit.fence.confirm(unit.signal), /was thawed/);
+  assert.equal(unit.fence.kill(), true);
+  assert.equal(await unit.answer(), "");
+  assert.throws(() => unit.fence.thaw(), /killed/);
+});
+
+test("the exit of the main process ends the pause", async ({ fence, main, signal, spawn }) => {
+  spawn();
+  fence.freeze();
+  const held = fence.hold(signal);
+  main.kill("SIGKILL");
+  assert.match(await held, /main process/);
+});
+
+test("a new process ends the pause, and one that follows the kill is killed too", async ({ fence, signal, spawn }) => {
+  fence.freeze();
+  const held = fence.hold(signal);
+  spawn();
+  assert.match(await held, /a process was started/);
+  assert.equal(fence.kill(), true);
+  assert.equal((await spawn().status).signal, "SIGKILL");
+});
+
+test("frozen processes can be killed without cgroup.kill", async ({ cgroup, fence, main, signal }) => {
+  fence.freeze();
+  await freezer.secure(cgroup, signal);
+  freezer.killEach(cgroup);
+  assert.equal((await main.status).signal, "SIGKILL");
+});
+
+test("the switch's file names the bar and the cgroup, and nothing is barred after the stop", async (unit) => {
+  const { fence, family } = unit;
+  assert.equal(await Deno.readTextFile(fence.file), `bar ${unit.bar}\ncgroup ${unit.cgroup}\n`);
+  assert.deepEqual(killFenced(family), []);
+  fence.freeze();
+  release(killFenced(family));
+  await eventually(() => !freezer.isPopulated(unit.cgroup));
+  fence.stopped();
+  assert.equal(fence.kill(), true);
+  assert.equal(await Deno.readTextFile(fence.file), "");
+  assert.ok(!existsSync(unit.bar) && !freezer.isFrozen(unit.cgroup));
+});
+
+test("a unit that is still starting is fenced by a kill", async ({ fence, main, signal }) => {
+  await fence.refresh("starting", signal);
+  assert.equal(fence.kill(), true);
+  assert.equal((await main.status).signal, "SIGKILL");
+}, `${DROP_INS}\nActiveState=activating\nJob=7`);
+
+for (
+  const [what, properties, program, reason] of [
+    ["restarts and has no bar", "Restart=always", "cat", /starting again/],
+    ["has a socket and no bar", "TriggeredBy=a.socket", "cat", /starting again/],
+    ["runs a container", DROP_INS, "docker", /through docker/],
+    ["stops a container", "ExecStop={ path=/bin/podman ; argv[]=a\n\nb ; ignore_errors=no }", "cat", /through podman/],
+    ["has lost the child of su", DROP_INS, "su", /through su/],
+    ["has its main process elsewhere", `MainPID=${Deno.pid}`, "cat", /outside its cgroup/],
+    ["may hand its work on", "ActiveState=activating\nRemainAfterExit=yes", "cat", /without a process/],
+  ] as const
+) {
+  test(
+    `a unit that ${what} is neither paused nor killed`,
+    async ({ fence, ask, answer }) => {
+      assert.match(fence.unpausable ?? "", reason);
+      assert.throws(() => fence.freeze(), reason);
+      assert.equal(fence.kill(), false);
+      assert.ok(!existsSync(fence.file));
+      await ask();
+      assert.equal(await answer(), "commit");
+    },
+    properties,
+    program,
+  );
+}
