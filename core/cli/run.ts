@@ -23,7 +23,7 @@ import { writeToken } from "../http/tokens.ts";
 import { serveStatus, type StatusServer } from "../http/serve.ts";
 import type { StatusSource } from "../http/source.ts";
 import { createOs } from "../os/mod.ts";
-import { goAhead } from "../os/priority.ts";
+import { goAhead, protectFromOomKiller } from "../os/priority.ts";
 import type { ServiceManager } from "../os/service_manager.ts";
 import type { PluginLog } from "../plugin/contract.ts";
 import type { Endpoint } from "../plugin/options.ts";
@@ -81,6 +81,7 @@ again (RestartPreventExitStatus=3 in the systemd unit).`,
     const manager = stop.manager = await enter((by, count) => stop.ask(by, count));
     // If that is not permitted, an overloaded machine can cost the agent its leases.
     goAhead();
+    protectFromOomKiller();
     await startLogging({ verbose: options.boolean("verbose"), json: options.boolean("json") });
     const unwatch = onUncaught((thrown) => stop.broken(thrown));
     let status = 1;

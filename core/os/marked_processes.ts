@@ -9,6 +9,8 @@
  * that others start (a service manager, a container engine, cron). An agent without the right to read a process's
  * environment does not see that process either.
  *
+ * The login sessions that its programs open count as a part of the cgroup (`linux/logins.ts`).
+ *
  * On Windows the mark names a job object instead (`windows/jobs.ts`).
  *
  * @module
@@ -17,6 +19,7 @@ import { join } from "node:path";
 import { pause } from "../base/deadline.ts";
 import { sharedRead } from "../base/shared_read.ts";
 import { cgroupOf, type Cgroups, inCgroup, killCgroup, logins, removeEmptyCgroups } from "./linux/cgroups.ts";
+import { LOGIN_PREFIX, LOGIN_VARIABLE } from "./linux/logins.ts";
 import { SWITCH_NAME } from "./switch_lines.ts";
 import { inJob, killJob } from "./windows/jobs.ts";
 
@@ -34,6 +37,12 @@ export function resourceMark(mark: string, resource: string): string {
 export function cgroupFor(env: Readonly<Record<string, string>> = {}): string | undefined {
   const { [MARK_VARIABLE]: mark, [RESOURCE_VARIABLE]: resource } = env;
   return mark && resource ? cgroupOf(resourceMark(mark, resource)) : undefined;
+}
+
+/** Returns the variable that labels the login sessions of a program with these variables, if it has a cgroup. */
+export function loginLabel(env: Readonly<Record<string, string>> = {}): Record<string, string> {
+  if (cgroupFor(env) === undefined) return {};
+  return { [LOGIN_VARIABLE]: LOGIN_PREFIX + resourceMark(env[MARK_VARIABLE]!, env[RESOURCE_VARIABLE]!) };
 }
 
 /** Files that are read at the same time: a machine has thousands of processes. */

@@ -8,11 +8,36 @@
  * Linux may share the processors between sessions first, and only then between the processes of each (`sched(7)`, "The
  * autogroup feature"). The priority of a process then counts within its session alone, so the session is raised too.
  *
+ * The agent is also exempt from the OOM killer: its death stops every group, and frees little memory. It sets that
+ * itself, so it holds under any unit. Its programs get the score that the agent was started with (`session.ts`).
+ *
  * @module
  */
 import os from "node:os";
 
+/** The `oom_score_adj` of a process that the kernel never kills. */
+const OOM_EXEMPT = "-1000";
+const OWN_OOM_SCORE = "/proc/self/oom_score_adj";
+
 let ahead = false;
+let inheritedOomScore: string | undefined;
+
+/** Exempts this process from the OOM killer, if it may (that takes root on Linux). */
+export function protectFromOomKiller(): void {
+  if (Deno.build.os !== "linux") return;
+  try {
+    const before = Deno.readTextFileSync(OWN_OOM_SCORE).trim();
+    Deno.writeTextFileSync(OWN_OOM_SCORE, OOM_EXEMPT, { create: false });
+    inheritedOomScore ??= before;
+  } catch {
+    // The kernel then chooses by size.
+  }
+}
+
+/** Returns the `oom_score_adj` that a child has to take; undefined if it inherits the right one. */
+export function ordinaryOomScore(): string | undefined {
+  return inheritedOomScore;
+}
 
 /** Raises the priority of this process. Returns false when it may not (that takes root). */
 export function goAhead(): boolean {

@@ -7,7 +7,7 @@
  * on an overloaded machine. So the thread only starts `setsid`, which needs no copy (vfork), and that process goes on
  * by itself:
  *
- *     setsid [env -C FOLDER] [sh, which enters a cgroup] nice -n N PROGRAM ...
+ *     setsid [env -C FOLDER] [sh, which enters a cgroup and drops the agent's OOM protection] nice -n N PROGRAM ...
  *
  * Each of them replaces the one before, so the process id stays. A system without them starts the program directly.
  *
@@ -15,10 +15,10 @@
  */
 import { existsSync } from "node:fs";
 import { defined } from "../base/defined.ts";
-import { entering } from "./linux/cgroups.ts";
+import ENTER from "./linux/enter.sh" with { type: "text" };
 import type { ExecResult } from "./exec_result.ts";
 import { killTree } from "./kill_tree.ts";
-import { niceToOrdinary } from "./priority.ts";
+import { niceToOrdinary, ordinaryOomScore } from "./priority.ts";
 
 /** Options of {@linkcode startInSession}. A stream that is not named is `null`. */
 export interface SessionOptions extends Pick<Deno.CommandOptions, "stdin" | "stdout" | "stderr"> {
@@ -27,7 +27,7 @@ export interface SessionOptions extends Pick<Deno.CommandOptions, "stdin" | "std
   cwd?: string | undefined;
   /** The folder of the cgroup in which it is born. */
   cgroup?: string | undefined;
-  /** It keeps the priority of the agent. */
+  /** It keeps the priority of the agent, and its protection from the OOM killer. */
   urgent?: boolean;
 }
 
@@ -49,15 +49,17 @@ export function startInSession(command: readonly [string, ...string[]], options:
   const common = { stdin: "null", stdout: "null", stderr: "null", ...rest, clearEnv: true } as const;
   if (tools === undefined) tools = findTools();
   const [program, ...args] = command;
+  const oomScore = urgent ? undefined : ordinaryOomScore();
   let child: Deno.ChildProcess;
   // `nice` would take such a name for an option.
   if (tools === null || program.startsWith("-")) {
     child = new Deno.Command(program, { ...common, ...defined({ cwd }), args, detached: true }).spawn();
+    if (oomScore !== undefined) setOomScore(child.pid, oomScore);
   } else {
     // Only the root folder can't hang.
     const [own, enter] = cwd === undefined || cwd === "/" ? [defined({ cwd }), []] : [{}, [tools.env, "-C", cwd]];
     const lower = [tools.nice, "-n", String(urgent ? 0 : niceToOrdinary())];
-    const born = cgroup === undefined ? [] : entering(cgroup, options.env);
+    const born = entering(options.env, cgroup, oomScore);
     const words = [...enter, ...born, ...lower, ...command];
     child = new Deno.Command(tools.setsid, { ...common, ...own, args: words }).spawn();
   }
@@ -73,6 +75,23 @@ export function startInSession(command: readonly [string, ...string[]], options:
       killTree(child.pid);
     },
   };
+}
+
+/** Returns the words before a program that give it its cgroup and its OOM score before it can fork. */
+function entering(env: Readonly<Record<string, string>>, cgroup = "", oomScore = ""): string[] {
+  if (cgroup === "" && oomScore === "") return [];
+  // Other shells drop the variables whose names they could not use themselves.
+  const isOdd = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
+  const shell = isOdd && existsSync("/bin/bash") ? ["/bin/bash", "-p"] : ["/bin/sh"];
+  return [...shell, "-c", ENTER, "baton-enter", cgroup, oomScore];
+}
+
+function setOomScore(pid: number, score: string): void {
+  try {
+    Deno.writeTextFileSync(`/proc/${pid}/oom_score_adj`, score, { create: false });
+  } catch {
+    // It has exited already.
+  }
 }
 
 /** Returns the error if this is the result of a program that was never started, as `Deno.Command` would throw it. */

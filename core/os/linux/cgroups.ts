@@ -1,6 +1,6 @@
 /**
  * The cgroups (version 2) in which the programs of resources are born. Nothing leaves one by itself, whatever becomes
- * of its environment, its session and its parents.
+ * of its environment, its session and its parents. Only PAM moves a process out, into a login session (`logins.ts`).
  *
  *     MOUNT/baton-groups/MARK/NAME.resource
  *
@@ -10,20 +10,12 @@
  * @module
  */
 import { accessSync, constants, existsSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+import { markedLogins, marksIn } from "./logins.ts";
 
 const TOP = "baton-groups";
 /** The ending of a resource's cgroup. No file of the kernel has it. */
 export const RESOURCE_ENDING = ".resource";
-
-/**
- * Enters the cgroup `$0` and becomes the program. A program that can't enter runs all the same, and is found by its
- * mark. It tries again because another process may remove the cgroup while it is empty.
- */
-const ENTER = `for _ in 1 2 3; do
-  { echo 0 >"$0/cgroup.procs" || { command -p mkdir -p "$0" && echo 0 >"$0/cgroup.procs"; }; } 2>/dev/null && break
-done
-exec "$@"`;
 
 let mounted: string | null | undefined;
 
@@ -48,18 +40,20 @@ export function cgroupOf(mark: string): string | undefined {
   return join(mount, TOP, group, resource ? `${resource}${RESOURCE_ENDING}` : "");
 }
 
-/** Returns the words before a program that let it be born in `cgroup`. `env` is its environment. */
-export function entering(cgroup: string, env: Readonly<Record<string, string>>): string[] {
-  // Other shells drop the variables whose names they could not use themselves.
-  const isOdd = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
-  const shell = isOdd && attempt(() => Deno.statSync("/bin/bash")) ? ["/bin/bash", "-p"] : ["/bin/sh"];
-  return [...shell, "-c", ENTER, cgroup];
+/** Returns the cgroups of the login sessions that processes with this mark have opened. */
+function loginsOf(mark: string): string[] {
+  const mount = mountPoint();
+  if (mount === undefined) return [];
+  return markedLogins().filter((login) => marksIn(login.mark).includes(mark)).map(({ scope }) => join(mount, scope));
 }
 
-/** Returns the processes in the cgroup of a mark and below it. */
+/** Returns the processes in the cgroup of a mark, in its login sessions, and below them. */
 export async function inCgroup(mark: string): Promise<number[]> {
   const cgroup = cgroupOf(mark);
-  return cgroup === undefined ? [] : await processesIn(cgroup);
+  if (cgroup === undefined) return [];
+  // The sessions come last, so that a process that PAM moves meanwhile is not missed.
+  const own = await processesIn(cgroup);
+  return [...own, ...(await Promise.all(loginsOf(mark).map(processesIn))).flat()];
 }
 
 async function processesIn(cgroup: string): Promise<number[]> {
@@ -69,12 +63,12 @@ async function processesIn(cgroup: string): Promise<number[]> {
 }
 
 /**
- * Sends SIGKILL to all processes in the cgroup of a mark and below it. Returns false if it can't: there are no cgroups,
- * or the kernel has no `cgroup.kill` (before Linux 5.14). A cgroup that does not exist has nothing to kill.
+ * Sends SIGKILL to all processes in the cgroup of a mark and in its login sessions. Returns false if it can't: there
+ * are no cgroups, or no `cgroup.kill` (before Linux 5.14). A cgroup that does not exist has nothing to kill.
  */
 export function killCgroup(mark: string): boolean {
   const cgroup = cgroupOf(mark);
-  return cgroup !== undefined && killAll(cgroup);
+  return cgroup !== undefined && [killAll(cgroup), ...loginsOf(mark).map(killAll)].every(Boolean);
 }
 
 function killAll(cgroup: string): boolean {
@@ -103,10 +97,7 @@ async function remove(cgroup: string): Promise<void> {
   await Deno.remove(cgroup).catch(() => {});
 }
 
-/**
- * Returns the names of the logins in which something runs. PAM moves `su` and `runuser -l` out of their cgroup into a
- * new one of these.
- */
+/** Returns the names of the logins in which something runs, except those that a resource is known to have opened. */
 export async function logins(mount = mountPoint()): Promise<string[]> {
   if (mount === undefined) return [];
   const scopes = (await Promise.all((await childrenOf(join(mount, "user.slice"))).map(childrenOf))).flat();
@@ -114,7 +105,8 @@ export async function logins(mount = mountPoint()): Promise<string[]> {
     const name = /\/(session-\w+\.scope)$/.exec(scope)?.[1];
     return name !== undefined && await isPopulated(scope) ? [name] : [];
   }));
-  return names.flat();
+  const owned = markedLogins().map(({ scope }) => basename(scope));
+  return names.flat().filter((name) => !owned.includes(name));
 }
 
 async function isPopulated(cgroup: string): Promise<boolean> {
@@ -144,7 +136,7 @@ export interface Cgroups {
   kill(mark: string): boolean;
   /** Asks the processes of a mark to end. */
   terminate(mark: string): Promise<void>;
-  /** Returns the names of the logins in which something runs. */
+  /** Returns the names of the logins in which something runs, and that belong to no resource. */
   logins(): Promise<string[]>;
   /** Removes the empty cgroups of a group. Without a mark: all that agents of this machine have left. */
   removeEmpty(mark?: string): Promise<void>;

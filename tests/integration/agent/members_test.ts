@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { markOf } from "../../../core/agent/groups/leftover_processes.ts";
 import type { Happening } from "../../../core/cluster/reasons/happening.ts";
 import { cgroupOf, logins, removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
+import { markedLogins } from "../../../core/os/linux/logins.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { CGROUPS, killMarked, marked, resourceMark } from "../../../core/os/marked_processes.ts";
 import script from "../../../plugins/script/resource.ts";
@@ -103,6 +104,29 @@ test("a switch may release what is in its cgroup, and says so once", [
   assert.deepEqual(told.filter(({ kind }) => kind.startsWith("switch-")), [{ kind: "switch-sees", group: "g" }]);
 });
 
+test("a kill without a scan ends one resource, or the group", [
+  { name: "base", start: daemon() },
+  { name: "db", start: daemon() },
+], async ({ order, mark, left }) => {
+  assert.deepEqual([CGROUPS.kill(mark), CGROUPS.kill("")], [true, false]);
+  for (const one of [up("base"), up("db")]) await order(one);
+  assert.ok(CGROUPS.kill(resourceMark(mark, "db")));
+  await eventually("db is gone", async () => (await left("db")).length === 0);
+  assert.notDeepEqual(await left("base"), []);
+  assert.ok(CGROUPS.kill(mark));
+  await eventually("all are gone", async () => (await left()).length === 0);
+});
+
+Deno.test("members: a login belongs to a resource only by its label", () =>
+  inFolder(async (dir) => {
+    for (const [id, label] of [["c1", "DESKTOP=baton:m:db\n"], ["c2", ""], ["3", "DESKTOP=gnome\n"]]) {
+      await Deno.writeTextFile(join(dir, id), `UID=105\nSCOPE=session-${id}.scope\n${label}`);
+    }
+    await exec(["mkfifo", join(dir, "c1.ref")], { signal });
+    assert.deepEqual(markedLogins(dir), [{ mark: ":m:db", scope: "user.slice/user-105.slice/session-c1.scope" }]);
+    assert.deepEqual(markedLogins(join(dir, "missing")), []);
+  }));
+
 const TOP = join(cgroupOf(":a:") ?? "", "..", "..", "cgroup.procs");
 for (const [kind, start] of [["no-member", "true"], ["escaped", `sleep 600 >/dev/null 2>&1 & echo $! >${TOP}`]]) {
   test(
@@ -139,6 +163,7 @@ Deno.test({
     await removeEmptyCgroups(env.BATON_MARK);
     assert.match(stdout, /^0::.*\/baton-groups\/[\w-]+\/db\.resource$/m);
     assert.match(stdout, /OCF_RESKEY_a-b=c/);
+    assert.ok(stdout.includes(`XDG_SESSION_DESKTOP=baton${env.BATON_MARK}db\0`));
     assert.ok(!existsSync(cgroupOf(env.BATON_MARK)!));
   },
 });

@@ -1,0 +1,76 @@
+/** The processes of a script under real systemd, PAM and logind: their OOM scores, and the logins that they open. */
+import assert from "node:assert/strict";
+import { clusterFile, install, withJournal } from "./lab/baton.ts";
+import { Guests } from "./lab/guests.ts";
+import { RECIPE } from "./services/services.ts";
+
+const SLOW_MS = 120_000;
+
+/** The stop script ends nothing, so only Baton can end the daemons. */
+const GROUPS = `groups:
+  main:
+    resources:
+      db: { type: script, start: [/opt/start], stop: ["true"], deactivation: { timeout: 20s } }
+monitors:
+  score: { type: script, command: [cp, /proc/self/oom_score_adj, /run/monitor.score], interval: 10s }
+`;
+
+const daemon = (seconds: number): string => `'env -i setsid -f sleep ${seconds} >/dev/null 2>&1'`;
+
+/** During the first start, an unrelated job logs in as the same user. */
+const START = `#!/bin/sh -e
+cp /proc/self/oom_score_adj /run/script.score
+su - postgres -c ${daemon(7001)}
+runuser -l postgres -c ${daemon(7001)}
+[ -e /run/once ] || systemd-run -q --wait su - postgres -c ${daemon(7002)}
+touch /run/once /run/started
+`;
+
+Deno.test("members: a daemon in a login session ends with its resource", async (test) => {
+  await using guests = await Guests.start({ init: "systemd", recipe: RECIPE });
+  const guest = guests.guest(1);
+  await install(guests, guest, clusterFile([guest], GROUPS));
+  await guest.write("/opt/start", START, "755");
+  await guest.write("/etc/systemd/system/baton.service.d/once.conf", "[Service]\nRestart=no\n");
+  await guest.run("systemctl mask -q systemd-networkd-wait-online");
+
+  const step = (name: string, work: () => Promise<void>) => test.step(name, () => withJournal(guest, work));
+  const agent = "$(systemctl show --value -p MainPID baton)";
+  const daemons = async (): Promise<string[]> => (await guest.try("pgrep -fx 'sleep 7001'")).out.match(/\d+/g) ?? [];
+  const startBy = async (command: string): Promise<string[]> => {
+    await guest.run(`rm -f /run/started; ${command}`, SLOW_MS);
+    await guest.up("test -e /run/started", SLOW_MS);
+    const pids = await daemons();
+    assert.equal(pids.length, 2);
+    for (const pid of pids) assert.match(await guest.run(`cat /proc/${pid}/cgroup`), /session-\w+\.scope/);
+    return pids;
+  };
+
+  await step("the agent is exempt from the OOM killer, and its programs are not", async () => {
+    await startBy("systemctl start baton");
+    await guest.up("test -s /run/monitor.score", SLOW_MS);
+    assert.equal(await guest.run(`cat /proc/${agent}/oom_score_adj /run/{script,monitor}.score`), "-1000\n0\n0\n");
+  });
+
+  await step("a stop ends it", async () => {
+    await guest.run("baton stop main", SLOW_MS);
+    assert.deepEqual(await daemons(), []);
+  });
+
+  await step("a sweep ends it", async () => {
+    const before = await startBy("baton start main");
+    await guest.run(`kill -STOP ${agent} && kill -KILL $(head -qn1 /var/lib/baton/switch.*.pid) ${agent}`);
+    await guest.up("! systemctl -q is-active baton");
+    assert.deepEqual(await daemons(), before);
+    assert.deepEqual((await startBy("systemctl start baton")).filter((pid) => before.includes(pid)), []);
+  });
+
+  await step("the dead man's switch ends it", async () => {
+    await guest.run(`kill -KILL ${agent}`);
+    await guest.up("! pgrep -fx 'sleep 7001'", SLOW_MS);
+  });
+
+  await step("the unrelated login has survived all that", async () => {
+    assert.match(await guest.run("cat /proc/$(pgrep -fx 'sleep 7002')/cgroup"), /session-\w+\.scope/);
+  });
+});
