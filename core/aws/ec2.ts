@@ -86,6 +86,8 @@ export interface EbsVolume {
   state: string;
   /** The ARN of the key that encrypts it. */
   key?: string;
+  /** EC2 would attach it to several instances at once. */
+  multiAttach?: true;
   /** The instances that have it. `busy`: the system of the instance does not let go of it. */
   attachments: { instanceId: string; device: string; state: string }[];
 }

@@ -127,6 +127,7 @@ function ebsVolumeOf(volume: Volume): EbsVolume {
     availabilityZone: volume.AvailabilityZone ?? "",
     state: volume.State ?? "unknown",
     ...volume.KmsKeyId ? { key: volume.KmsKeyId } : {},
+    ...volume.MultiAttachEnabled ? { multiAttach: true } : {},
     attachments: (volume.Attachments ?? []).filter(({ State }) => State !== "detached").map((one) => ({
       instanceId: one.InstanceId ?? "",
       device: one.Device ?? "",

@@ -86,15 +86,15 @@ export function belonging(rows: readonly ProcessRow[], spared: number): ProcessR
 
 /**
  * Kills all processes that belong to `mark` and waits until they are gone. When `signal` aborts first, returns the rest
- * by name and number: they hang in the kernel.
+ * by name and number: each has been sent SIGKILL, but has not exited yet.
  */
 export async function killMarked(mark: string, signal: AbortSignal, proc = "/proc"): Promise<string[]> {
   if (Deno.build.os === "windows") return await killJob(mark, signal);
   let left: ProcessRow[] = [];
   for (let round = 0; round < MAX_ROUNDS; round++) {
     left = belonging(await processes(mark, proc), Deno.pid);
-    if (left.length === 0 || signal.aborted) break;
     for (const { pid } of left) kill(pid);
+    if (left.length === 0 || signal.aborted) break;
     try {
       await pause(ROUND_MS, signal);
     } catch {

@@ -1,13 +1,24 @@
 /**
  * An EBS volume that is attached to the active server. All servers have to be in the availability zone of the volume.
  *
- * A volume is only asked back from another server, never forced off it. When this server holds the lease, the former
- * carrier has unmounted the volume or is off, and then EC2 detaches it. If EC2 does not, somebody still writes to it.
+ * ## Why it may stay attached and mounted without a lease
+ *
+ * 1. An instance can write to a volume only while it is attached.
+ * 2. An activation ends only when EC2 reports this server's attachment and no other. EC2 enforces that itself, except
+ *    for a Multi-Attach volume.
+ * 3. A volume is asked back, never forced off, and only a server with the lease attaches one.
+ *
+ * So the former active server can't write when the next one mounts, and what it has synced is on the volume.
+ *
+ * It could be in the way, though: the detachment of a mounted volume may stay `busy` until it is unmounted (EC2 API
+ * reference, DetachVolume). So a pause lasts only while EC2 says that nobody has asked for the volume. A Multi-Attach
+ * volume ends the pause at once, because nothing but step 2 protects it.
  *
  * @module
  */
 import type { Ec2 } from "../../core/aws/ec2.ts";
 import { isHopeless } from "../../core/aws/failure.ts";
+import { withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { ActivateContext, DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { faultVerdict, normal } from "../../core/plugin/verdict.ts";
@@ -17,6 +28,9 @@ import { growingPause } from "../lib/retry.ts";
 import { type AwsEbsOptions, EBS_OPTIONS } from "../lib/aws_options.ts";
 import { EBS_READS, ebsChanges, ebsPreflight, refuseUnusableKey } from "./preflight.ts";
 import { diskOf, goneFault, refuseElsewhere } from "./disk.ts";
+
+/** A pause ends if EC2 takes longer to answer, in milliseconds. */
+const ANSWER_MS = 2_000;
 
 const awsEbs: ResourcePlugin<AwsEbsOptions> = {
   kind: "resource",
@@ -80,6 +94,18 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
     occupies: { kind: "volume", name: volume },
   }),
 
+  async obstruction(context) {
+    const { volume, instance } = context.options;
+    const { attachments, multiAttach } = await withDeadline(
+      context.signal,
+      ANSWER_MS,
+      async (signal) => await (await context.ec2()).volume(volume, { signal }),
+    );
+    if (multiAttach) return `${volume} has Multi-Attach enabled, so EC2 does not exclude a second writer`;
+    const state = attachments.find(({ instanceId }) => instanceId === instance)?.state ?? "detached";
+    return state === "attached" ? undefined : `somebody has asked for ${volume}: it is ${state} on ${instance}`;
+  },
+
   preflight: (context) => ebsPreflight(context, true),
 
   permissions: (options) => [...EBS_READS, ...ebsChanges(options)],
@@ -121,9 +147,9 @@ async function attached(
   const found = await ec2.volume(volumeId, { signal });
   await refuseElsewhere(context, found);
   const own = found.attachments.find(({ instanceId }) => instanceId === instance);
-  if (own?.state === "attached") return;
-  if (own !== undefined) notYet(`${volumeId} is ${own.state} on ${instance}`);
-  const [holder] = found.attachments;
+  if (own !== undefined && own.state !== "attached") notYet(`${volumeId} is ${own.state} on ${instance}`);
+  const holder = found.attachments.find((one) => one !== own);
+  if (own !== undefined && holder === undefined) return;
   if (holder !== undefined) {
     const { instanceId, state } = holder;
     if (state === "attached") {

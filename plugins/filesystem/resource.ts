@@ -4,6 +4,11 @@
  * An unmount is only believed when the kernel has done it in full. A lazy one (`umount -l`) hides the file system and
  * goes on writing to it, while the next server mounts the same disk.
  *
+ * A mount reaches its data only through its device. If that is a volume of the same group which admits one writer
+ * (`aws-ebs/resource.ts`), the mount may outlast the lease. Any other needs a confirmed unmount: a shared disk would get
+ * the kernel's dirty pages, and an NFS client would also keep its locks. Only the id of the volume proves which device
+ * is meant; a label or a UUID does not.
+ *
  * @module
  */
 import { isTimeout, pause, withDeadline } from "../../core/base/deadline.ts";

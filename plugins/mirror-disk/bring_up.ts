@@ -180,9 +180,23 @@ export async function outdate(context: Context): Promise<void> {
 
 /**
  * Lets writes go on that the mirror holds back. A second try could meet another loss, which the votes do not know yet.
+ *
+ * DRBD must not be connecting meanwhile, as it is just after a network outage. If its handshake has found the copies
+ * equal, `resume-io` would complete the held writes without sending them, and no resynchronization would follow.
  */
 export async function resumeWrites(context: Context): Promise<void> {
-  await reach(context, ["resume-io"], ({ suspended }) => suspended.length === 0, { tries: 1 });
+  const flows = ({ suspended }: MirrorState) => suspended.length === 0;
+  const isAlone = ({ peer }: MirrorState) => peer.connection === "StandAlone";
+  const before = await readState(context);
+  // A connection releases the writes by itself. The agent asks again while they are held.
+  if (before === undefined || flows(before) || before.peer.connection === "Connected") return;
+  const from = await reach(context, ["disconnect", "--force"], isAlone, { from: before, tries: 1 });
+  try {
+    await reach(context, ["resume-io"], flows, { from, tries: 1 });
+  } finally {
+    // If this fails, the next `bringUp` connects.
+    if (!isAlone(before)) await context.exec(["drbdadm", "connect", context.name]);
+  }
 }
 
 /** Resource -> the name of its volume, and the text of its mark `created` when that was read. */

@@ -10,6 +10,7 @@ import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../cor
 import { normal } from "../../core/plugin/verdict.ts";
 import { bringUp, look, outdate, resumeWrites } from "./bring_up.ts";
 import { readState } from "./commands.ts";
+import { excludesSecondWriter } from "./exclusive.ts";
 import { judge } from "./judgement.ts";
 import { MIRROR_DISK_OPTIONS, type MirrorDiskOptions, optionProblems, volumesIn } from "./options.ts";
 import { promote } from "./promote.ts";
@@ -54,10 +55,10 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
 
   preflight: mirrorPreflight,
 
-  stopTraits: ({ mode, mountPoint }) => ({
-    fencedBy: mode === "sync" ? "exclusive-storage" : "stop",
+  stopTraits: (options) => ({
+    fencedBy: excludesSecondWriter(options) ? "exclusive-storage" : "stop",
     storage: true,
-    occupies: { kind: "mount", name: String([mountPoint].flat()[0]) },
+    occupies: { kind: "mount", name: String([options.mountPoint].flat()[0]) },
   }),
 
   stopPlan(context) {

@@ -79,7 +79,7 @@ export interface DrbdSystem {
   mount(context: VolumeContext): Promise<void>;
   /** Returns the command that takes the data from this server. It needs no agent. */
   wayOut(context: MirrorContext, reason: DeactivationReason): [string, ...string[]];
-  /** Returns the commands that kill the users of the data. */
+  /** Returns the commands that kill the users of the data, and fail the held writes that keep them from exiting. */
   killUsers(context: MirrorContext): [string, ...string[]][];
   /** Says how an operator finds these users. */
   findUsers(context: MirrorContext): string;

@@ -13,7 +13,7 @@ import { COPY_MARKS, PARTITION_FILE } from "../metadata.ts";
 import { isInside, type MirrorDiskOptions, volumesIn } from "../options.ts";
 import { WRITTEN_BY_BATON } from "../resource_file.ts";
 import { type DrbdSystem, eachVolume, type Installation, type MirrorContext } from "../system.ts";
-import { abandonScript, wayOut } from "./demote.ts";
+import { abandonScript, killUsers, wayOut } from "./demote.ts";
 import {
   erase,
   format,
@@ -56,9 +56,8 @@ export const LINUX: DrbdSystem = {
   format,
   mountedAt,
   mount,
-  wayOut: (context, reason) => wayOut(context.name, volumesIn(context.options), homeOf(context), reason),
-  // By its device, because a folder on which nothing is mounted stands for the whole system.
-  killUsers: ({ options }) => volumesIn(options).map(({ device }) => ["fuser", "-k", "-m", device]),
+  wayOut: (context, reason) => wayOut([context.name, context.options, homeOf(context)], reason),
+  killUsers: (context) => [killUsers([context.name, context.options, homeOf(context)])],
   findUsers: ({ options }) =>
     `fuser -vm ${volumesIn(options).map(({ device }) => device).join(" ")}; multipathd must leave DRBD's devices alone`,
   lacks,
@@ -82,7 +81,9 @@ async function install(context: MirrorContext): Promise<Installation> {
   if (await files.stat("/proc/drbd") === null) await exec(["modprobe", "drbd"]);
   await keepFile(context, HANDLER_FILE, HANDLER);
   const volumes = volumesIn(context.options);
-  if (volumes.length > 1) await keepFile(context, ABANDON_FILE, abandonScript(name, volumes, homeOf(context)));
+  if (volumes.length > 1) {
+    await keepFile(context, ABANDON_FILE, abandonScript([name, context.options, homeOf(context)]));
+  }
   await writeRemoval(context);
   const version = /^version: (\d+)/.exec(await files.read("/proc/drbd") ?? "")?.[1];
   if (version === undefined) {

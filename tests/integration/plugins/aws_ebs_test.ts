@@ -272,3 +272,28 @@ Deno.test("aws-ebs asks KMS about the key, and detaches nothing that it could no
   await assert.rejects(resource.activate(activateContext(context, "failover", 2, "server1")), /AttachVolume/);
   assert.deepEqual(bench.sandbox.calls.list({ action: "DetachVolume" }), []);
 });
+
+Deno.test("aws-ebs ends a pause when somebody asks for the volume, or EC2 can't tell", async () => {
+  await using bench = await createSandboxBench(oneZone());
+  const context = onSandbox(bench);
+  const { volume: volumeId, instance: instanceId } = context.options;
+  await resource.activate(activateContext(context, "start", 1));
+  volumeOf(bench).mounted = true;
+  assert.equal(await resource.obstruction!(context), undefined);
+  await (await context.ec2()).releaseVolume({ volumeId, instanceId }, { signal: never });
+  assert.match(await resource.obstruction!(context) ?? "", /somebody has asked for vol-\w+: it is (busy|detaching)/);
+  bench.hang("DescribeVolumes");
+  await assert.rejects(resource.obstruction!(context));
+});
+
+Deno.test("aws-ebs uses a Multi-Attach volume only as its sole holder, and never stays paused on it", async () => {
+  await using bench = await createBench();
+  const context = bench.context({ ...OPTIONS, snapshot: "never" }) as unknown as PluginContext<AwsEbsOptions>;
+  await resource.activate(activateContext(context, "start", 1));
+  const volume = bench.ec2.volumes.get(VOLUME)!;
+  volume.multiAttach = true;
+  volume.attachments.push({ instanceId: "i-b", device: "/dev/sdf", state: "attached" });
+  await resource.activate(activateContext(context, "failover", 2, "server2"));
+  assert.deepEqual(volume.attachments.map(({ instanceId }) => instanceId), ["i-a"]);
+  assert.match(await resource.obstruction!(context) ?? "", /Multi-Attach/);
+});

@@ -6,11 +6,13 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
-import { wayOut } from "../../../plugins/mirror-disk/linux/demote.ts";
+import { parseOptions } from "../../../core/plugin/option_values.ts";
+import { MIRROR_DISK_OPTIONS, type MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
+import { killUsers, wayOut } from "../../../plugins/mirror-disk/linux/demote.ts";
 
 /** A server that uses the data of a mirror. */
 class Server implements AsyncDisposable {
-  devices = ["/dev/drbd0"];
+  options: Record<string, unknown> = { dataPartition: "/dev/sdb", mountPoint: "/data" };
 
   private constructor(readonly folder: string) {}
 
@@ -19,7 +21,7 @@ class Server implements AsyncDisposable {
     const server = new Server(await Deno.makeTempDir({ prefix: "baton-way-out-" }));
     await server.write("drbd", ` 0: ${words}\n`);
     await server.write("mounts", "/dev/drbd0 /data ext4 rw 0 0\n");
-    const all = { drbdadm: "", drbdsetup: "", umount: ": >mounts", ...programs };
+    const all = { drbdadm: "", drbdsetup: "", fuser: "", umount: ": >mounts", ...programs };
     for (const [name, does] of Object.entries(all)) {
       // Each change of the state is one rename, so that nobody reads half of it.
       const text = `#!/bin/sh
@@ -43,9 +45,11 @@ ${does}
   }
 
   /** Returns the exit status, and the programs that were started. */
-  async leave(reason: DeactivationReason): Promise<{ code: number; did: string[] }> {
+  async leave(reason: DeactivationReason | "kill"): Promise<{ code: number; did: string[] }> {
     const home = { folder: this.folder, timing: TIMING_PRESETS.standard };
-    const [shell, flag, script, ...args] = wayOut("md", this.devices.map((device) => ({ device })), home, reason);
+    const options = parseOptions(MIRROR_DISK_OPTIONS, this.options, { baseDir: "/" }).values as unknown;
+    const mirror: Parameters<typeof killUsers>[0] = ["md", options as MirrorDiskOptions, home];
+    const [shell, flag, script, ...args] = reason === "kill" ? killUsers(mirror) : wayOut(mirror, reason);
     const played = script!.replaceAll("/proc/self/mounts", `"${this.folder}/mounts"`)
       .replaceAll("/proc/drbd", `"${this.folder}/drbd"`);
     const { code } = await new Deno.Command(shell, {
@@ -69,13 +73,14 @@ ${does}
 
 const CONNECTED = "cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----";
 const HELD = "cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C s-----";
+const KILL = "fuser -s -k -m /dev/drbd0";
 const DETACH = "drbdsetup detach 0 --force";
 const RESUME = "drbdsetup resume-io 0";
 const FAILS = 'if [ "$1" = detach ]; then becomes s/ds:UpToDate/ds:Failed/; fi';
 const CLOSES = 'if [ "$1" = detach ]; then becomes s/ds:UpToDate/ds:Diskless/; fi';
 
-Deno.test("way out: an orderly stop and a sweep wait for a slow disk, and give nothing up", async () => {
-  for (const reason of ["stop", "sweep"] as const) {
+Deno.test("way out: without a deadline it waits for a slow disk, and gives nothing up", async () => {
+  for (const reason of ["stop", "sweep", "emergency-stop"] as const) {
     await using server = await Server.start(CONNECTED, { umount: "sleep 1; : >mounts" });
     assert.deepEqual(await server.leave(reason), { code: 0, did: ["umount /data", "drbdadm secondary md"] });
   }
@@ -104,21 +109,29 @@ Deno.test("way out: a loss after the last write is no reason to give anything up
   assert.deepEqual([code, did], [0, ["umount /data", "drbdadm secondary md"]]);
 });
 
-Deno.test("way out: in an emergency, an unmount that still writes is given up, although the mount is gone", async () => {
+Deno.test("way out: with a deadline, an unmount that still writes is given up, although the mount is gone", async () => {
   await using server = await Server.start(CONNECTED, {
     umount: ": >mounts; while [ ! -e resumed ]; do sleep 0.05; done",
     drbdsetup: `${CLOSES}; if [ "$1" = resume-io ]; then : >resumed; fi`,
   });
+  server.options.mode = "async";
   const { code, did } = await server.leave("emergency-stop");
   assert.equal(code, 0);
-  assert.deepEqual(did, ["umount /data", DETACH, "drbdadm disconnect --force md", RESUME, "drbdadm secondary md"]);
+  assert.deepEqual(did, [
+    "umount /data",
+    KILL,
+    DETACH,
+    "drbdadm disconnect --force md",
+    RESUME,
+    "drbdadm secondary md",
+  ]);
 });
 
 Deno.test("way out: writes stay frozen if the disk can't be taken from the mirror", async () => {
   await using server = await Server.start(HELD, {});
   const { code, did } = await server.leave("emergency-stop");
   assert.notEqual(code, 0);
-  assert.deepEqual(did, [DETACH]);
+  assert.deepEqual(did, [KILL, DETACH]);
   assert.equal(await server.has("leaving"), false);
 });
 
@@ -130,10 +143,11 @@ if [ "$1" = resume-io ]; then cp drbd then; fi`,
   });
   assert.deepEqual(await server.leave("emergency-stop"), {
     code: 0,
-    did: [DETACH, RESUME, "umount /data", "drbdadm secondary md"],
+    did: [KILL, DETACH, RESUME, "umount /data", "drbdadm secondary md"],
   });
   assert.match(await Deno.readTextFile(join(server.folder, "then")), /ds:Diskless/);
   await using slow = await Server.start(HELD, { drbdsetup: FAILS });
+  slow.options.mode = "async";
   assert.ok((await slow.leave("emergency-stop")).did.includes(RESUME));
 });
 
@@ -143,9 +157,10 @@ Deno.test("way out: an unmount that an earlier try has begun is given up too", a
     drbdadm: 'if [ "$1" = secondary ] && [ ! -e resumed ]; then becomes s/ro:Secondary/ro:Primary/; exit 1; fi',
   });
   await server.write("mounts", "");
+  server.options.mode = "async";
   const { code, did } = await server.leave("emergency-stop");
   assert.equal(code, 0);
-  assert.deepEqual(did.slice(-4), [DETACH, "drbdadm disconnect --force md", RESUME, "drbdadm secondary md"]);
+  assert.deepEqual(did.slice(-5), [KILL, DETACH, "drbdadm disconnect --force md", RESUME, "drbdadm secondary md"]);
 });
 
 Deno.test("way out: a stranger who keeps the file system busy is asked to end, and then killed", async () => {
@@ -170,6 +185,7 @@ Deno.test("way out: it waits through Detaching of DRBD 9, as through Failed", as
   events2) echo "exists resource name:md role:$(cat role) suspended:fencing"; echo "exists device disk:$(cat disk)" ;;
 esac`;
   await using server = await Server.start(HELD, { drbdsetup, umount: "sleep 0.5" });
+  server.options.mode = "async";
   for (const [name, text] of [["drbd", "version: 9\n"], ["role", "Primary"], ["disk", "UpToDate"]]) {
     await server.write(name, text);
   }
@@ -190,11 +206,12 @@ Deno.test("way out: no write goes on until every volume has lost its disk, and t
     drbdsetup: 'if [ "$1" = detach ]; then becomes "/ $2:/s/UpToDate/Diskless/"; fi',
     umount: 'grep -v " $1 " mounts >mounts.new; mv mounts.new mounts',
   });
-  server.devices = ["/dev/drbd0", "/dev/drbd1"];
+  server.options = { dataPartition: ["/dev/sdb", "/dev/sdc"], mountPoint: ["/data", "/data/log"] };
   await server.write("mounts", "/dev/drbd0 /data ext4 rw 0 0\n/dev/drbd1 /data/log ext4 rw 0 0\n");
   assert.deepEqual(await server.leave("emergency-stop"), {
     code: 0,
     did: [
+      `${KILL} /dev/drbd1`,
       "drbdsetup detach 1 --force",
       "drbdsetup resume-io 0",
       "drbdsetup resume-io 1",
@@ -203,4 +220,17 @@ Deno.test("way out: no write goes on until every volume has lost its disk, and t
       "drbdadm secondary md",
     ],
   });
+});
+
+Deno.test("way out: a kill fails writes only if they are held, and may be repeated", async () => {
+  await using connected = await Server.start(CONNECTED, {});
+  assert.deepEqual(await connected.leave("kill"), { code: 0, did: [KILL] });
+  await using held = await Server.start(HELD, { drbdsetup: CLOSES });
+  await held.leave("kill");
+  assert.deepEqual(await held.leave("kill"), { code: 0, did: [KILL, DETACH, RESUME, KILL] });
+});
+
+Deno.test("way out: it keeps the disk if the link comes back while the users are killed", async () => {
+  await using server = await Server.start(HELD, { fuser: "becomes s/s-----/r-----/" });
+  assert.deepEqual((await server.leave("emergency-stop")).did, [KILL, "umount /data", "drbdadm secondary md"]);
 });

@@ -6,8 +6,19 @@ import { FOLDER, Played } from "./played.ts";
 Deno.test("drbd: an order to let writes go on is for one loss, so it has one try", async () => {
   const server = new Played();
   server.becomes({ role: "Primary", suspended: "fencing", connection: "Connecting", peerDisk: "DUnknown" });
+  server.does["drbdadm disconnect --force md"] = () => server.becomes({ connection: "StandAlone" });
   await assert.rejects(resumeWrites(server.context()), /did not do it/);
-  assert.deepEqual(server.did, ["drbdadm resume-io md"]);
+  assert.deepEqual(server.did, ["drbdadm disconnect --force md", "drbdadm resume-io md", "drbdadm connect md"]);
+});
+
+Deno.test("drbd: held writes are never released beside a handshake", async () => {
+  const server = new Played();
+  server.becomes({ role: "Primary", suspended: "fencing", peerDisk: "DUnknown" });
+  await resumeWrites(server.context());
+  assert.deepEqual(server.did, []);
+  server.becomes({ connection: "Connecting" });
+  await assert.rejects(resumeWrites(server.context()), /did not do it/);
+  assert.deepEqual(server.did, ["drbdadm disconnect --force md"]);
 });
 
 Deno.test("drbd: a changed option reaches the kernel while the mirror runs, and is tried until it does", async () => {
