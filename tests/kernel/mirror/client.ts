@@ -38,6 +38,8 @@ export class Client implements AsyncDisposable {
   readonly lost = new Set<number>();
   /** How often a database began to serve without a row that was confirmed before. */
   staleFailovers = 0;
+  /** How often it has begun to write on a new connection. */
+  connections = 0;
   readonly #ended = new AbortController();
   readonly #running: Promise<unknown>;
   #next = 1;
@@ -73,6 +75,7 @@ export class Client implements AsyncDisposable {
   async #write(by: Guest, ask: Ask): Promise<void> {
     if (await ask("create table if not exists orders (id integer);") === undefined) return;
     if (await this.#findLost(ask)) this.staleFailovers++;
+    this.connections++;
     for (;; await sleep(PAUSE_MS)) {
       const id = this.#next++;
       if (await ask(`insert into orders values (${id});`) !== "INSERT 0 1") return;

@@ -237,6 +237,7 @@ export class MirrorCluster implements AsyncDisposable {
     });
     const carrier = servers.find((guest) => observer.of(guest)?.mounted)!;
     await this.serves(carrier);
+    await this.until("the observer sees the active server", () => observer.of(carrier)?.active === true);
     return { carrier, standby: servers.find((guest) => guest !== carrier)! };
   }
 

@@ -23,12 +23,13 @@ export type MirrorFault = (scene: Scene) => Promise<string | void>;
 const INTERCONNECT_PORT = 7710;
 
 /** Cuts a server off from the third vote and from the heartbeats on both paths. DRBD still gets through. */
-async function cutInterconnect({ network }: MirrorCluster, { number }: Guest): Promise<void> {
+export async function cutInterconnect({ network }: MirrorCluster, { number }: Guest): Promise<void> {
   await network.cut("interconnect", number);
   await network.drop("mirror", [[1, 2], [2, 1]], INTERCONNECT_PORT);
 }
 
-async function cutOff({ network }: MirrorCluster, { number }: Guest): Promise<void> {
+/** Cuts all links of a server. */
+export async function cutOff({ network }: MirrorCluster, { number }: Guest): Promise<void> {
   await network.cut("interconnect", number);
   await network.cut("mirror", number);
 }

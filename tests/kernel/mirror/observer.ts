@@ -1,6 +1,6 @@
 /**
- * Looks at the kernels of both servers in turn, and counts the looks at which both had the data mounted. That needs no
- * clock: one server has it mounted before and after a look that finds it mounted on the other one.
+ * Looks at the kernels of both servers in turn, and counts the looks at which both were active. That needs no clock: one
+ * server is active before and after a look that finds the other one active.
  *
  * @module
  */
@@ -14,9 +14,16 @@ const PAUSE_MS = 100;
 /** A server that takes longer is not seen in this turn. In milliseconds. */
 const ANSWER_MS = 2_000;
 
+/** A primary volume that reaches a disk, and does not hold its writes. */
+const WRITABLE = /ro:Primary.* ds:\S*UpToDate.* r\S{5}/;
+
 /** One kernel, as it was seen. */
 export interface Sight {
   mounted: boolean;
+  /** The database is frozen. */
+  paused: boolean;
+  /** Its database can run, or DRBD would complete a write. A mount with neither does no harm. */
+  active: boolean;
   /** Each volume as in `/proc/drbd`: `cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----`. */
   drbd: string[];
 }
@@ -24,7 +31,7 @@ export interface Sight {
 /** The observer of two servers. */
 export class Observer implements AsyncDisposable {
   looks = 0;
-  bothMounted = 0;
+  overlaps = 0;
   /** Machines that stand still, or have only just gone on: no program can unmount anything there in time. */
   readonly excused = new Set<Guest>();
   readonly #sights = new Map<Guest, Sight | undefined>();
@@ -58,8 +65,8 @@ export class Observer implements AsyncDisposable {
       const sight = guest.isOn ? await this.#look(guest).catch(() => undefined) : undefined;
       if (sight === undefined) this.#hangUp(guest);
       this.#sights.set(guest, sight);
-      inARow = sight?.mounted && !this.excused.has(guest) ? inARow + 1 : 0;
-      if (inARow >= 3) this.bothMounted++;
+      inARow = sight?.active && !this.excused.has(guest) ? inARow + 1 : 0;
+      if (inARow >= 3) this.overlaps++;
     }
   }
 
@@ -80,10 +87,10 @@ export class Observer implements AsyncDisposable {
         if (read === null) return undefined;
         text += new TextDecoder().decode(buffer.subarray(0, read));
       }
-      return {
-        mounted: /\/dev\/drbd\d \/data/.test(text),
-        drbd: text.match(/cs:Unconfigured|cs:.*?(?= +ns:)/g) ?? [],
-      };
+      const drbd: string[] = text.match(/cs:Unconfigured|cs:.*?(?= +ns:)/g) ?? [];
+      const paused = text.includes("frozen:1");
+      const active = (text.includes("runnable:1") && !paused) || drbd.some((volume) => WRITABLE.test(volume));
+      return { mounted: /\/dev\/drbd\d \/data/.test(text), paused, active, drbd };
     } finally {
       clearTimeout(deadline);
     }

@@ -8,6 +8,7 @@ import { sleep } from "../../lab/commands.ts";
 import { randomOf } from "../../lab/random.ts";
 import { MirrorCluster, type Vote } from "./cluster.ts";
 import { DOUBLE_FAULTS, type MirrorFault, SINGLE_FAULTS } from "./faults.ts";
+import { PAUSE_FAULTS } from "./pauses.ts";
 import { REPAIRS } from "./repairs.ts";
 import { writeSpeed } from "./speed.ts";
 
@@ -15,6 +16,7 @@ import { writeSpeed } from "./speed.ts";
 export const FAULTS: Record<string, MirrorFault> = {
   ...SINGLE_FAULTS,
   ...DOUBLE_FAULTS,
+  ...PAUSE_FAULTS,
   ...REPAIRS,
   speed: writeSpeed,
 };
@@ -42,7 +44,7 @@ export function draw(count: number, seed: number): Turn[] {
   const random = randomOf(seed);
   const deck: string[] = [];
   return Array.from({ length: count }, () => {
-    if (deck.length === 0) deck.push(...Object.keys({ ...SINGLE_FAULTS, ...DOUBLE_FAULTS }));
+    if (deck.length === 0) deck.push(...Object.keys({ ...SINGLE_FAULTS, ...DOUBLE_FAULTS, ...PAUSE_FAULTS }));
     return { fault: deck.splice(Math.floor(random() * deck.length), 1)[0]!, afterMs: 2_000 * random() };
   });
 }
@@ -80,14 +82,15 @@ async function playOne(cluster: MirrorCluster, { fault, afterMs }: Turn): Promis
     const figure = await FAULTS[fault]!({ cluster, ...roles }) ?? undefined;
     await client.audit((await cluster.recover()).carrier);
     assert.deepEqual([...client.lost], [], "confirmed rows are lost");
-    assert.equal(observer.bothMounted, 0, "both servers had the data mounted");
+    assert.equal(observer.overlaps, 0, "both servers could use the data");
+    if (fault in PAUSE_FAULTS) assert.equal(cluster.shutdowns, before.shutdowns, "a pause has cost a machine");
     return { ...measured(), figure };
   } catch (error) {
     return { ...measured(), failure: `${(error as Error).message}\n${await cluster.evidence()}` };
   }
 }
 
-function countsOf({ client, observer: { looks, bothMounted }, shutdowns }: MirrorCluster) {
+function countsOf({ client, observer: { looks, overlaps }, shutdowns }: MirrorCluster) {
   const { confirmed, lost, staleFailovers } = client;
-  return { rows: confirmed.length, lost: lost.size, staleFailovers, looks, bothMounted, shutdowns };
+  return { rows: confirmed.length, lost: lost.size, staleFailovers, looks, overlaps, shutdowns };
 }

@@ -5,7 +5,7 @@
  * @module
  */
 
-/** Each line to this port is answered with the mounts and the state of DRBD, and a NUL. */
+/** Each line to this port is answered with the mounts, the state of DRBD and of the database, and a NUL. */
 export const LOOK_PORT = 2223;
 /** This port leads to the status endpoint. */
 export const STATUS_PORT = 2224;
@@ -43,7 +43,13 @@ export function filesOf(name: string): Record<string, string> {
     [`${units}/baton.service.d/log.conf`]: `[Service]\n${log}`,
     "/opt/lab/look": `while read -r _; do
       read -rd '' mounts </proc/mounts; read -rd '' drbd </proc/drbd
-      printf '%s\\0' "\${mounts//$'\\n'/ } \${drbd//$'\\n'/ }"
+      db=/sys/fs/cgroup/system.slice/db.service frozen= runnable=
+      read -r frozen <$db/cgroup.freeze
+      # A process can run unless it is exiting (flag 4) or has a pending SIGKILL (bit 256).
+      while [ -z "$runnable" ] && read -r pid; do
+        read -ra stat </proc/$pid/stat && ((!(stat[8] & 4) && !(stat[30] & 256))) && runnable=1
+      done <$db/cgroup.procs
+      printf 'frozen:%s runnable:%s %s\\0' "$frozen" "$runnable" "\${mounts//$'\\n'/ } \${drbd//$'\\n'/ }"
     done`,
     [`${units}/look.socket`]: socket(`ListenStream=${LOOK_PORT}\nAccept=yes\nNoDelay=yes`),
     [`${units}/look@.service`]:

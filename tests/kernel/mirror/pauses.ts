@@ -1,0 +1,83 @@
+/**
+ * Faults in which the active server loses its lease, and pauses the database on a mounted mirror.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { sleep } from "../../lab/commands.ts";
+import { DETECTION_MS } from "./cluster.ts";
+import { cutInterconnect, cutOff, type MirrorFault, type Scene } from "./faults.ts";
+
+type Cut = typeof cutOff;
+
+async function cutAll({ cluster }: Scene, cut: Cut): Promise<void> {
+  for (const guest of cluster.servers) await cut(cluster, guest);
+}
+
+function paused({ cluster, carrier }: Scene): Promise<void> {
+  return cluster.until(`${carrier.name} pauses`, () => cluster.observer.of(carrier)?.paused === true);
+}
+
+/** Nobody has quorum for a while. The client's connection must survive that. */
+function quorumLoss(lengthMs: number, cut: Cut = cutOff): MirrorFault {
+  return async (scene) => {
+    const { cluster, cluster: { client, observer }, carrier } = scene;
+    const { connections } = client;
+    await cutAll(scene, cut);
+    await sleep(lengthMs);
+    const wasPaused = observer.of(carrier)?.paused;
+    await cluster.network.heal();
+    const [healedMs, rows] = [performance.now(), client.confirmed.length];
+    await cluster.until("a row is confirmed", () => client.confirmed.length > rows);
+    await cluster.recover();
+    assert.ok(wasPaused || lengthMs < DETECTION_MS, "the database was not paused");
+    assert.equal(client.connections, connections, "the client lost its connection");
+    return `writes went on ${Math.round(client.confirmed[rows]!.atMs - healedMs)} ms after the heal`;
+  };
+}
+
+/** The switch must kill the database without thawing it, and release the mirror. */
+function agentDies(cut: Cut): MirrorFault {
+  return async (scene) => {
+    const { cluster, carrier } = scene;
+    await cutAll(scene, cut);
+    await paused(scene);
+    // An answer may still be on its way to the client.
+    await sleep(1_000);
+    const rows = cluster.client.confirmed.length;
+    await carrier.run("systemctl kill --signal=KILL --kill-whom=main baton");
+    await cluster.drbd(carrier, /ro:Secondary|Unconfigured/);
+    assert.equal(cluster.client.confirmed.length, rows, "a row was confirmed without a lease");
+  };
+}
+
+/** The faults, by their names. None of them may cost a machine. */
+export const PAUSE_FAULTS: Readonly<Record<string, MirrorFault>> = {
+  "no-quorum-for-5s": quorumLoss(5_000),
+  "no-quorum-for-9s": quorumLoss(9_000),
+  "no-quorum-for-15s": quorumLoss(15_000),
+  "no-quorum-for-45s": quorumLoss(45_000),
+  "no-quorum-mirror-up": quorumLoss(15_000, cutInterconnect),
+  "agent-dies-in-pause": agentDies(cutOff),
+  "agent-dies-in-pause-mirror-up": agentDies(cutInterconnect),
+  async "pause-runs-out"(scene) {
+    await cutAll(scene, cutOff);
+    await paused(scene);
+    await scene.cluster.drbd(scene.carrier, /ro:Secondary|Unconfigured/);
+  },
+  async "takeover-from-paused-primary"(scene) {
+    const { cluster, cluster: { client, observer }, carrier, standby } = scene;
+    await cutInterconnect(cluster, carrier);
+    await paused(scene);
+    await cluster.serves(standby);
+    assert.ok(observer.all(carrier, /ro:Primary/), "the takeover has waited for the end of the pause");
+    // A writer outside the group is not frozen. Meanwhile both agents try to connect their copies again.
+    await carrier.run("setsid -f sh -c 'date >/data/late && sync /data/late && : >/run/late' >/dev/null 2>&1");
+    const fromMs = performance.now();
+    await sleep(2 * DETECTION_MS);
+    const stallMs = Math.round(client.outageSince(fromMs));
+    await cluster.recover();
+    await carrier.run("test ! -e /run/late");
+    return `the new primary stalled for at most ${stallMs} ms beside the paused one`;
+  },
+};
