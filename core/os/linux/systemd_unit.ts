@@ -8,6 +8,7 @@ import { rename } from "../../base/held_files.ts";
 import { checked } from "../exec.ts";
 import { readIfThere } from "../machine_files.ts";
 import { SERVICE_NAME, SERVICE_RESTART_MS, SERVICE_STOP_MS, type ServiceInstaller } from "../service_manager.ts";
+import { removeBars } from "./unit_bar.ts";
 
 const PATH = `/etc/systemd/system/${SERVICE_NAME}.service`;
 const FIRST_LINE = "# Written by baton install, which replaces this file. For your own settings: systemctl edit baton";
@@ -69,6 +70,7 @@ export const SYSTEMD: ServiceInstaller = {
     if (!await isInstalled()) return false;
     await checked(["systemctl", "disable", "--now", "--no-reload", SERVICE_NAME], { signal });
     await Deno.remove(PATH);
+    await removeBars();
     await checked(["systemctl", "daemon-reload"], { signal });
     return true;
   },
