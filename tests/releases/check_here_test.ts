@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { batonCommand } from "../baton.ts";
 import { eventually, freePorts, inFolder } from "../unit/agent/helpers.ts";
-import { executableOf, LATEST } from "./releases.ts";
+import { executableOf, FIRST, LATEST } from "./releases.ts";
 
 const WITNESS = `export default {
   kind: "quorum",
@@ -57,21 +57,23 @@ groups: { ${group("first")}, ${group("second")} }
     assert.equal(await Deno.readTextFile(torn), "{");
     await Deno.remove(torn);
 
-    const executable = await executableOf(LATEST);
-    const quiet = { cwd, env, stdin: "null", stdout: "null", stderr: "null" } as const;
-    const agent = new Deno.Command(executable, { args: ["run", "--server", "server1"], ...quiet }).spawn();
-    try {
-      await eventually(
-        "the agent answers",
-        () =>
-          fetch(`http://127.0.0.1:${status}/api/v1/status`).then(
-            async (answer) => await answer.text() !== "",
-            () => false,
-          ),
-      );
-      await check(new RegExp(`^${LATEST.name}$`));
-    } finally {
-      agent.kill("SIGTERM");
-      await agent.status;
+    for (const release of [FIRST, LATEST]) {
+      const executable = await executableOf(release);
+      const quiet = { cwd, env, stdin: "null", stdout: "null", stderr: "null" } as const;
+      const agent = new Deno.Command(executable, { args: ["run", "--server", "server1"], ...quiet }).spawn();
+      try {
+        await eventually(
+          "the agent answers",
+          () =>
+            fetch(`http://127.0.0.1:${status}/api/v1/status`).then(
+              async (answer) => await answer.text() !== "",
+              () => false,
+            ),
+        );
+        await check(new RegExp(`^${release.name}$`));
+      } finally {
+        agent.kill("SIGTERM");
+        await agent.status;
+      }
     }
   }));

@@ -1,5 +1,5 @@
 /**
- * The executable of the latest release beside today's, in one cluster: the upgrade of one server after the other,
+ * The executable of each release beside today's, in one cluster: the upgrade of one server after the other,
  * failovers and commands across the versions, and the way back. The service says who carries, not the agents.
  */
 import assert from "node:assert/strict";
@@ -11,7 +11,7 @@ import { buildExecutable } from "../build/executable.ts";
 import { countRequests, serveHttp } from "../e2e/counted_requests.ts";
 import { STANDARD } from "../e2e/times.ts";
 import { answerOf, carriesFirst, online, until } from "../e2e/waiting.ts";
-import { executableOf, LATEST } from "./releases.ts";
+import { executableOf, FIRST, LATEST } from "./releases.ts";
 
 const GROUP = "failover1";
 const WAIT = ["--wait", "240"];
@@ -21,7 +21,6 @@ let released, today;
 let built;
 
 Deno.test.beforeAll(async () => {
-  released = { path: await executableOf(LATEST), version: LATEST.name };
   built = await buildExecutable();
   today = { path: resolve(built.path), version: manifest.version };
 });
@@ -35,7 +34,7 @@ async function done(command) {
   return answer;
 }
 
-/** A cluster that the latest release has founded, and what an operator does with it. */
+/** A cluster that a release has founded, and what an operator does with it. */
 class MixedCluster {
   /** The machines that have today's version. */
   upgraded = new Set();
@@ -197,8 +196,13 @@ class MixedCluster {
   }
 }
 
-for (const [kind, title] of [["witness", "two servers and a witness"], ["three", "three servers"]]) {
-  Deno.test(`${LATEST.name} beside today's version: ${title}`, async (t) => {
+const KINDS = [["witness", "two servers and a witness"], ["three", "three servers"]];
+
+for (const [release, kind, title] of [FIRST, LATEST].flatMap((release) => KINDS.map((kind) => [release, ...kind]))) {
+  Deno.test(`${release.name} beside today's version: ${title}`, async (t) => {
+    released = { path: await executableOf(release), version: release.name };
+    // 0.2.0 has the same cluster version as today's code.
+    const canRise = release === FIRST;
     const folder = await Deno.makeTempDir({ prefix: "baton-mixed-" });
     const cluster = await DemoCluster.make(kind, folder, released.path, STANDARD);
     const mixed = new MixedCluster(cluster);
@@ -212,11 +216,13 @@ for (const [kind, title] of [["witness", "two servers and a witness"], ["three",
         if (three) await mixed.drain(three);
       });
       await step("a standby is upgraded", () => mixed.unnoticed(one, () => mixed.replace(two, today)));
-      await step("the version does not rise beside the release", async () => {
-        const { status, text } = await two.baton("raise-version");
-        assert.equal(status, 1, text);
-        assert.match(text, /Upgrade\s+Baton\s+on\s+server1/);
-      });
+      if (canRise) {
+        await step("the version does not rise beside the release", async () => {
+          const { status, text } = await two.baton("raise-version");
+          assert.equal(status, 1, text);
+          assert.match(text, /Upgrade\s+Baton\s+on\s+server1/);
+        });
+      }
       await step("a failover to today's version", async () => {
         await mixed.failOver(one, two);
         await mixed.tells(one, two);
@@ -239,7 +245,9 @@ for (const [kind, title] of [["witness", "two servers and a witness"], ["three",
         if (three) await mixed.unnoticed(two, () => mixed.replace(three, released));
       });
       await step("the release fails over as before", () => mixed.failOver(two, one));
-      if (!three) await step("an operator raises the version, and closes the way back", () => mixed.raise(one, two));
+      if (canRise && !three) {
+        await step("an operator raises the version, and closes the way back", () => mixed.raise(one, two));
+      }
     } finally {
       await cluster.close();
       await removeFolder(folder);

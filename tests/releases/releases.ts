@@ -18,14 +18,15 @@ export interface Release {
 }
 
 export const PREVIEW: Release = { name: "preview", commit: "32fdd5a", build: ["--runtime", "npm"] };
-export const LATEST: Release = {
+export const FIRST: Release = {
   name: "0.1.0",
   commit: "1ca70a40",
   build: ["--runtime", "registry", "--target", "linux-x64"],
 };
+export const LATEST: Release = { ...FIRST, name: "0.2.0", commit: "9929d76f" };
 
 /** All releases, the oldest first. */
-export const RELEASES: readonly Release[] = [PREVIEW, LATEST];
+export const RELEASES: readonly Release[] = [PREVIEW, FIRST, LATEST];
 
 /** Writes the source of a release into a folder. A shallow clone does not have it. */
 export async function unpack(release: Release, folder: string): Promise<void> {

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { recordText } from "../../core/agent/votes/witness_record.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
-import { LATEST, unpack } from "./releases.ts";
+import { FIRST, unpack } from "./releases.ts";
 
 Deno.test("0.1.0 reads a record with the mark of its cluster, and refuses one with the stamp of a later file", () =>
   inFolder(async (folder) => {
-    await unpack(LATEST, folder);
+    await unpack(FIRST, folder);
     const { readRecord } = await import(pathToFileURL(join(folder, "core/agent/votes/witness_record.ts")).href);
     const record = { epoch: 3, holder: "a", won: true, released: false, detectionMs: 3_000, writer: "w", write: 1 };
     assert.equal(readRecord(recordText(record, "0123456789abcdef")).record.holder, "a");

@@ -54,6 +54,13 @@ function recordIn(home: string, group: string) {
   return read.record;
 }
 
+/** Returns a record of the witness as today's code writes it back, with the mark of its cluster. */
+function rewritten(home: string, group: string): string {
+  const read = readRecord(textOf(home, "witness", group));
+  assert.ok("record" in read, JSON.stringify(read));
+  return recordText(read.record, read.mark);
+}
+
 for (const release of RELEASES) {
   const { name } = release;
 
@@ -77,7 +84,7 @@ for (const release of RELEASES) {
   stored(name, "the records of the witness", (home) => {
     for (const group of ["running", "stopped", "abandoned", "frozen"]) {
       const record = recordIn(home, group);
-      assert.equal(recordText(record), textOf(home, "witness", group).replace("servesMs", "detectionMs"));
+      assert.equal(rewritten(home, group), textOf(home, "witness", group).replace("servesMs", "detectionMs"));
       assert.deepEqual([record.holder, record.detectionMs], ["server1", 15_000]);
     }
     return Promise.resolve();
@@ -160,6 +167,6 @@ for (const release of RELEASES) {
     assert.partialDeepStrictEqual(state, written);
     const current = { server1: "volume-of-server1", server2: "volume-of-server2" };
     assert.deepEqual([state.data.mirrored?.current, recordIn(home, "mirrored").data?.current], [current, current]);
-    assert.equal(recordText(recordIn(home, "mirrored")), textOf(home, "witness", "mirrored"));
+    assert.equal(rewritten(home, "mirrored"), textOf(home, "witness", "mirrored"));
   });
 }

@@ -112,6 +112,8 @@ const carried = (group: string) =>
 /** Does with a cluster all that leaves something in a file. */
 async function operate(release: Release, one: Server, two: Server): Promise<void> {
   await one.stores("state.json", carried("running"));
+  // An agent writes its first records only some seconds after its start.
+  if (release !== PREVIEW) await one.stores("history.db-wal", /"kind":"online"/);
   await one.ask("fail", "machine");
   await one.stores("power.json", /reboot/);
   await one.stop();
@@ -131,6 +133,7 @@ async function operate(release: Release, one: Server, two: Server): Promise<void
   await two.ask("drain", "server2");
   await one.ask("freeze", "frozen", "--reason", "an upgrade");
   await one.stores("frozen.frozen.digest", /./);
+  await one.stores("history.db-wal", /"kind":"frozen"/);
 }
 
 /** Runs a cluster with these `groups` through a `scene`, and writes the archive `name`. */
