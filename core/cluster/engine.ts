@@ -36,6 +36,12 @@ import { voterSetOf } from "./votes/voter_set.ts";
 
 export type { EngineStart } from "./state.ts";
 
+/** Returns whether the event says that nothing of the group can act. */
+function provesFenced(event: Event, { name, epoch }: GroupRun): boolean {
+  const isFenced = event.type === "self-fenced" || (event.type === "emergency-stopped" && !event.failure);
+  return isFenced && event.group === name && event.epoch === epoch;
+}
+
 /** The engine of one server. */
 export class Engine {
   readonly #state: EngineState;
@@ -99,7 +105,7 @@ export class Engine {
     const mayRest = event.type === "heartbeat" && event.unchanged && this.#parts.peers.mutual(event.heartbeat.from);
     const sleptMs = resumeCheck.step(event);
     starts.stepped();
-    this.#watchLeases();
+    this.#watchLeases(event);
     if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);
     this.#handle(event);
     if (mayRest && this.#isAtRest()) return { commands: [], reasons: [], wakeMs: this.#state.starts.dueMs };
@@ -302,7 +308,7 @@ export class Engine {
       }
       case "switch-fired":
         // The switch takes the group down anyway. Nothing may start again under this epoch.
-        if (run.phase === "emergency-stop" || run.lost || !run.leased) return;
+        if (run.doomed || !run.leased) return;
         this.#parts.local.say(error({ kind: "switch-fired", group: run.name, epoch: run.epoch }));
         return run.emergencyStop({ kind: "switch-fired" });
       case "retimed":
@@ -315,6 +321,14 @@ export class Engine {
         return run.activated(event.resource, event.epoch, event.failure, finalActions);
       case "deactivated":
         return run.deactivated(event.resource, event.epoch, event.failure, finalActions);
+      case "self-fenced":
+        return run.selfFenced(event.epoch);
+      case "paused":
+        return run.pauseHeld(event.epoch);
+      case "pause-failed":
+        return run.pauseFailed(event.epoch, event.message);
+      case "resumed":
+        return run.resumed(event.epoch, event.failure);
       case "emergency-stopped":
         return run.emergencyStopped(event.epoch, event.failure, finalActions);
     }
@@ -368,10 +382,11 @@ export class Engine {
       this.#parts.groups.every(({ phase }) => phase === "online" || phase === "offline");
   }
 
-  #watchLeases(): void {
+  #watchLeases(event: Event): void {
     const { local, groups, leases, leaseReport, lateness, finalActions } = this.#parts;
     for (const run of groups) {
-      run.watchEmergencyStop(finalActions);
+      // A power action could not fence the group any sooner than this answer says it is.
+      if (!provesFenced(event, run)) run.watchEmergencyStop(finalActions);
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;
       const untilMs = run.lease ? leases.count(run.lease) : -Infinity;
       if (run.lease) shorten(run.lease, untilMs - local.nowMs);
@@ -379,9 +394,16 @@ export class Engine {
       const why = { kind: "lease-ended", group: run.name, why: leaseReport.explain(run.lease) } as const;
       if (run.lease) lateness.lost(run.lease, untilMs - run.timing.leaseMs);
       const switchAgoMs = switchActedMs(local.nowMs - untilMs, local.spec.timing.pauseMs);
-      local.say(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, switchAgoMs }));
-      run.emergencyStop(why);
+      const pauses = switchAgoMs === null && this.#shouldPause(run);
+      local.say(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, switchAgoMs, ...(pauses && { pauses }) }));
+      run.emergencyStop(why, pauses);
     }
+  }
+
+  /** A server whose answers come late would pause again and again, so it makes way for one that is ready. */
+  #shouldPause(run: GroupRun): boolean {
+    const { leave, lateness, alternatives } = this.#parts;
+    return run.canPause && !leave.leaving && !(lateness.slow && alternatives.backing(run).othersReady);
   }
 
   /** Stops all groups, frozen ones too, before a server starts them that can't know of this one (`presence.ts`). */
@@ -390,7 +412,7 @@ export class Engine {
     const is = presence.yields();
     if (is === undefined) return;
     for (const run of groups) {
-      if (run.phase === "emergency-stop" || run.lost || !(run.active || run.phase === "claiming")) continue;
+      if (run.doomed || !(run.active || run.phase === "claiming")) continue;
       local.say(error({ kind: "group-yielded", group: run.name, epoch: run.epoch, me: local.me, is }));
       run.emergencyStop({ kind: "server", server: local.me, is });
     }
@@ -398,6 +420,13 @@ export class Engine {
 
   #decide(): void {
     const { leave, groups, voter, standing, draining, freeze, decisions, monitors, fencing, witness } = this.#parts;
+    const { headStart, waivers, pauses, cleanups } = this.#parts;
+    headStart.watch();
+    for (const run of groups) {
+      waivers.watch(run);
+      cleanups.watch(run);
+      pauses.watch(run, leave.leaving);
+    }
     freeze.watch(leave.leaving);
     leave.proceed();
     for (const name of standing.freshResets()) {
@@ -438,7 +467,7 @@ export class Engine {
     if ((local.urgent || local.nowMs >= heartbeats.nextMs) && !resumeCheck.pending && !disk.brief) {
       // Before the first write there is no promise to wait, so a heartbeat could not count for anything.
       if (disk.written.detectionMs >= timing.detectionMs || heartbeats.sequence > 0) {
-        output.heartbeat = this.#heartbeat();
+        if (!this.#parts.waivers.keepsSilent) output.heartbeat = this.#heartbeat();
       }
       heartbeats.nextMs = local.nowMs + timing.intervalMs / (this.#isLeaseAtRisk() ? HURRY : 1);
     }
@@ -454,13 +483,14 @@ export class Engine {
 
   /**
    * Returns whether a long lease, here or at a server that this one votes for, has missed a confirmation and may still
-   * be saved. Then the first moment in which packets pass again must not be missed.
+   * be saved, or its group is paused. Then the first moment in which packets pass again must not be missed.
    */
   #isLeaseAtRisk(): boolean {
     const { local: { nowMs, me, spec }, groups, leases, peers, voter } = this.#parts;
     const dueMs = 2 * spec.timing.intervalMs + ROUND_TRIP_MS;
     return groups.some((run) => {
       const { holder, released } = voter.voteRecord(run.name);
+      if (run.paused || (holder !== null && peers.news(holder, run.name)?.paused && peers.fresh(holder))) return true;
       if (holder === null || released || run.frozen || !(run.spec.endsAtOnce || run.spec.stopTimeMs)) return false;
       const { leaseMs, killsFirst } = run.timing;
       const agoMs = nowMs - (holder === me ? leases.untilMs(run.lease) - leaseMs : peers.confirmedMs(holder));
@@ -473,7 +503,7 @@ export class Engine {
       this.#parts;
     const heartbeatMs = disk.brief ? disk.wakeMs : this.#state.heartbeats.nextMs;
     const times = [startedMs + spec.timing.detectionMs, witness.wakeMs()];
-    times.push(fencing.wakeMs(), disk.wakeMs);
+    times.push(fencing.wakeMs(), disk.wakeMs, this.#state.headStart.untilMs);
     for (const run of this.#parts.groups) {
       times.push(voter.opensAtMs(run.name), run.nextClaimMs, run.emergencyStopDeadlineMs);
       if (spec.tieBreaker) times.push(tieBreaker.supportsAtMs(this.#parts.waits.waitMs(run.name)));

@@ -27,6 +27,7 @@ import { Draining } from "./groups/draining.ts";
 import { Ending } from "./groups/ending.ts";
 import { Fitness } from "./groups/fitness.ts";
 import { GroupRun } from "./groups/group.ts";
+import { HeadStart } from "./groups/head_start.ts";
 import { Intents } from "./groups/intents.ts";
 import { Leave } from "./groups/leave.ts";
 import { Others } from "./groups/others.ts";
@@ -48,6 +49,8 @@ import { Monitors } from "./recovery/monitors.ts";
 import type { ClusterSpec } from "./spec.ts";
 import { StandingRequests } from "./standing_requests.ts";
 import type { EngineState } from "./state.ts";
+import { Cleanups } from "./stopping/cleanups.ts";
+import { Pauses } from "./stopping/pauses.ts";
 import { Terminations } from "./stopping/termination.ts";
 import { Absence } from "./votes/absence.ts";
 import { Ballot } from "./votes/ballot.ts";
@@ -62,6 +65,7 @@ import { Voter } from "./votes/voter.ts";
 import { VoterSet } from "./votes/voter_set.ts";
 import { Votes } from "./votes/votes.ts";
 import { VoteTransfer } from "./votes/vote_transfer.ts";
+import { Waivers } from "./votes/waivers.ts";
 import { Witness } from "./votes/witness.ts";
 import { WrittenVotes } from "./votes/written_votes.ts";
 
@@ -121,7 +125,8 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     state.monitors,
   );
   const others = new Others(local, peers, absence);
-  const precedence = new Precedence(local, peers, voter, intents, restraints);
+  const headStart = new HeadStart(state.headStart, local, peers, voter, votes, fencing);
+  const precedence = new Precedence(local, peers, voter, intents, restraints, headStart);
   const candidates = new Candidates(local, voter, intents, fitness, others, precedence);
   const dependencies = new Dependencies(state.dependencies, local, peers, intents, candidates, regrouping, groups);
   const draining = new Draining(state.draining, local, standing, intents, candidates, dependencies, groups);
@@ -209,6 +214,11 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     finalActions,
     monitors,
     ending,
+    alternatives,
+    headStart,
+    waivers: new Waivers(local, peers, voteTransfer, votes, groups),
+    pauses: new Pauses(local, peers, voteTransfer, fencing, leases, ballot, intents, copyFitness, alternatives),
+    cleanups: new Cleanups(local, candidates, alternatives, leave, finalActions, groups),
     queries: new Queries(peers, voter, voteTransfer, intents, standing, candidates, groups),
   };
 }

@@ -22,6 +22,7 @@ import { type DependenciesState, newDependencies } from "./groups/dependencies.t
 import { type DrainingState, newDraining } from "./groups/draining.ts";
 import { type EndingState, newEnding } from "./groups/ending.ts";
 import { type GroupState, newGroup } from "./groups/group_state.ts";
+import { type HeadStartState, newHeadStart } from "./groups/head_start.ts";
 import { type IntentsState, newIntents } from "./groups/intents.ts";
 import { type LeaveState, newLeave } from "./groups/leave.ts";
 import { newStarts, type StartsState } from "./groups/starts.ts";
@@ -101,6 +102,7 @@ export interface EngineState {
   standing: StandingState;
   draining: DrainingState;
   claims: ClaimsState;
+  headStart: HeadStartState;
   decisions: DecisionsState;
   dependencies: DependenciesState;
   starts: StartsState;
@@ -164,6 +166,7 @@ export function newState(start: EngineStart): EngineState {
     standing: newStanding(local),
     draining: newDraining(),
     claims: newClaims(),
+    headStart: newHeadStart(),
     decisions: newDecisions(),
     dependencies: newDependencies(),
     starts: newStarts(),

@@ -27,6 +27,7 @@ const LENGTHS: ReadonlySet<string> = new Set([
   "stopTimeMs",
   "wantedWaitMs",
   "waitsMs",
+  "askedForMs",
   "budgetMs",
   "forMs",
   "lastedMs",

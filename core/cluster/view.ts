@@ -135,6 +135,8 @@ export interface GroupView {
   voteRecord: VoteRecord;
   /** The freeze of the group. Left out: it is not frozen, and is not to be. */
   frozen?: FrozenView;
+  /** The pause of the group. `leftMs`: until `maxPause` ends it; null on another server. Left out: none is known. */
+  paused?: { server: string; leftMs: number | null };
   intent: Intent;
   /** True if no other server takes the group over by itself. */
   byHand: boolean;
@@ -337,7 +339,8 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   const states = new Map<string, GroupStatus | "unknown">(local.spec.servers.map((server) => {
     if (server === local.me) return [server, run.status] as const;
     const known = peers.fresh(server) && !peers.left(server);
-    return [server, known ? peers.news(server, run.name)?.status ?? "unknown" : "unknown"] as const;
+    const news = known ? peers.news(server, run.name) : undefined;
+    return [server, news?.paused ? "offline-pending" : news?.status ?? "unknown"] as const;
   }));
   // Beside a server that serves the group, another one may not have stopped yet.
   const serves = local.spec.servers.find((server) => states.get(server) === "online");
@@ -360,13 +363,14 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     known,
     lastKnown: known ? null : lastCarrier(parts, run, away.length > 0 ? away : absent),
     forMs: Math.max(0, Math.round(local.nowMs - run.sinceMs)),
-    leaseLeftMs: run.leased && untilMs > local.nowMs ? Math.round(untilMs - local.nowMs) : null,
+    leaseLeftMs: run.leased && !run.fenced && untilMs > local.nowMs ? Math.round(untilMs - local.nowMs) : null,
     took: run.took,
     uncutStopMs: uncutStopMs(run.timing, local.spec.emergencyStop),
     why: run.why,
     waiting,
     voteRecord: voter.voteRecord(run.name),
     ...(frozen ? { frozen } : {}),
+    ...pauseOf(parts, run),
     intent: reminders.intent(run.name),
     byHand: run.spec.failover === "manual",
     startAfter: (run.spec.startAfter ?? []).map(({ group }) => group),
@@ -391,6 +395,13 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
 export function witnessedCarrier(waiting: Why | null): string | null {
   const third = waiting?.kind === "too-few-agree" ? waiting.third : [];
   return third.find((why) => why.kind === "witness-waits")?.holder ?? null;
+}
+
+function pauseOf({ local, peers }: Parts, run: GroupRun): Pick<GroupView, "paused"> {
+  const leftMs = Math.max(0, Math.round(run.sinceMs + (run.spec.maxPauseMs ?? 0) - local.nowMs));
+  if (run.paused) return { paused: { server: local.me, leftMs } };
+  const server = local.others.find((other) => peers.fresh(other) && peers.news(other, run.name)?.paused);
+  return server === undefined ? {} : { paused: { server, leftMs: null } };
 }
 
 function frozenView({ local, disk, peers, reminders }: Parts, { name }: GroupRun): FrozenView | undefined {

@@ -179,8 +179,23 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
   "released": { meaning: "The group is completely down on this server, and another one may carry it." },
   "lease-lost": {
-    meaning: "No majority of votes has confirmed the lease of this server in time, so it stops its groups.",
+    meaning: "No majority of votes has confirmed the lease of this server in time, so it pauses or stops its groups.",
     todo: "Check the interconnect and the tie-breaker, and whether the machine stood still.",
+  },
+  "paused": {
+    meaning: "The lease has expired, so the processes of the group are frozen and its addresses are removed. It " +
+      "resumes if quorum returns within maxPause and no other server has taken it over.",
+    todo: "Restore the network between the servers, or to the witness.",
+  },
+  "resumed": { meaning: "The paused group runs again, with the same processes and connections." },
+  "pause-ended": {
+    meaning: "The paused group can't resume. Its processes are killed without running again, and it is cleaned up.",
+    todo: "See baton status for the server that starts it. If quorum returned too late, consider a longer maxPause.",
+  },
+  "cleanup-failed": {
+    meaning: "The group can't act any more, but something of it is left, so this server can't release it. The " +
+      "clean-up is repeated. If a standby keeps waiting for the group, the final action of the deactivation follows.",
+    todo: "Remove what the message names, such as a process that hangs in the kernel or a busy mount.",
   },
   "emergency-stopped": { meaning: "The emergency stop has succeeded: the group is completely down on this server." },
   "emergency-stop-failed": {

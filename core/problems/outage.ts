@@ -25,7 +25,9 @@ export function outageOf(seen: Seen, group: GroupView): Outage {
       ? { kind: "dual-active", carriers: by.carriers, servers: servers.map(({ name }) => name) }
       : { kind: "given-up", by };
   }
-  const busy = servers.find(({ status }) => status !== "unknown" && mayBeActive(status));
+  const { paused } = group;
+  const busy = servers.find(({ name, status }) => name !== paused?.server && status !== "unknown" && mayBeActive(status));
+  if (paused && !busy) return { kind: "paused", ...paused, votes: view.votes.quorum ? null : missingVotes(seen) };
   if (busy !== undefined) {
     const status = busy.status as Exclude<typeof busy.status, "unknown">;
     return { kind: "on-its-way", server: busy.name, status, waiting: null, away: [] };

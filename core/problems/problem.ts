@@ -111,6 +111,8 @@ export interface Frozen extends FrozenView {
 /** Why a group that should run is online nowhere. */
 export type Outage =
   | { kind: "no-majority"; votes: MissingVotes }
+  /** `leftMs`: until the pause ends; null if that is not known. `votes`: null if the viewing server has quorum. */
+  | { kind: "paused"; server: string; leftMs: number | null; votes: MissingVotes | null }
   /** Servers without memory vote only when they have heard others (`votes.unheard`). */
   | { kind: "first-start"; votes: MissingVotes }
   | { kind: "dual-active"; carriers: readonly Carrier[]; servers: string[] }

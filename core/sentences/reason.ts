@@ -12,6 +12,7 @@ import type { NotifyHappenings } from "../cluster/reasons/notify.ts";
 import type { OperatorWording } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
 import { fileWaitText, startFailureText, takenUpText } from "./file.ts";
+import { pauseSentences } from "./pause.ts";
 import { SERVICE_SENTENCES } from "./service.ts";
 import { SWITCH_SENTENCES } from "./switch.ts";
 import { carriersText, clause, comingText, predicate, STEPS, stepText, voters } from "./why.ts";
@@ -230,7 +231,8 @@ const SENTENCES: Wording<Happenings> = {
   "deactivation-failed": ({ resource, failure, again }) =>
     `Failed to stop the resource ${resource}. ${quoted(failure)}${again ? " It is tried again." : ""}`,
   "released": ({ group }) => `${group} is released.`,
-  "lease-lost": ({ group, why }) => `Emergency stop of ${group}: ${clause(why)}.`,
+  "lease-lost": ({ group, why, pauses }) => `${pauses ? "Pausing" : "Emergency stop of"} ${group}: ${clause(why)}.`,
+  ...pauseSentences(clause),
   "emergency-stopped": ({ group }) => `Everything of ${group} is down.`,
   "emergency-stop-failed": ({ group, why, again }) =>
     `The emergency stop of ${group} has failed: ${clause(why)}${again === undefined ? "" : `; ${clause(again)}`}.`,

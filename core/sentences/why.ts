@@ -18,6 +18,7 @@ import type {
 } from "../cluster/reasons/why.ts";
 import type { CopyState } from "../cluster/copies/copy.ts";
 import { ago, measured } from "../base/durations.ts";
+import { PAUSE_CLAUSES } from "./pause.ts";
 import { list, quoted, worded, type Wording } from "./words.ts";
 
 const CLAUSES: Wording<Whys> = {
@@ -39,6 +40,7 @@ const CLAUSES: Wording<Whys> = {
   "monitor-error": ({ monitor, failure, step }) =>
     `monitor ${monitor} is in error ${quoted(failure)}${step === undefined ? "" : `, ${stepText(step)}`}`,
   "lease-ended": ({ group, why }) => `the lease of ${group} has ended: ${clause(why)}`,
+  ...PAUSE_CLAUSES,
   "switch-fired": () => "the dead man's switch has fired",
   "stood-still": ({ forMs }) => `nothing ran on this server for ${measured(forMs)}`,
   "suspended": ({ forMs }) => `the machine was suspended for ${measured(forMs)}`,

@@ -200,7 +200,8 @@ export class Copies {
       ...(since === undefined ? {} : { since }),
     });
     this.local.urgent = true;
-    if (isSame) return;
+    // While writes are held, a smaller record is only a proposal. `goes-on-without` follows if a majority accepts it.
+    if (isSame || copy.held !== undefined) return;
     const whole = run.spec.servers.every((server) => current[server] !== undefined);
     const facts = { kind: "data-current", group, epoch, current: Object.keys(current) } as const;
     this.local.say(whole ? info(facts) : warning(facts));

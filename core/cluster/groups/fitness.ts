@@ -71,7 +71,7 @@ export class Fitness {
     if (run.leftover !== null) return { kind: "stuck", why: run.why };
     if (run.phase === "sweeping") return { kind: "sweeping", group: run.name };
     if (run.phase === "adopting") return { kind: "not-ready" };
-    if (run.phase === "stuck") return { kind: "stuck", why: run.why };
+    if (run.phase === "stuck" || run.failedCleanup) return { kind: "stuck", why: run.why };
     const yields = this.presence.yields();
     if (yields !== undefined) return yields;
     const file = run.active ? undefined : this.editions.unready(run.name);

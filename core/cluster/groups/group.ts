@@ -9,7 +9,7 @@
  * @module
  */
 import { assert } from "../assert.ts";
-import { isWon, type Lease, newLease, outdate } from "../votes/lease_record.ts";
+import { isWon, type Lease, newLease, outdate, waive } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
 import type { Local } from "../local.ts";
 import { type GroupHooks, type Phase, STATUS } from "./phase.ts";
@@ -62,7 +62,7 @@ export class GroupRun extends GroupFacts {
 
   get status(): GroupStatus {
     if (this.awaited) return "online-pending";
-    const status = this.phase === "emergency-stop" && this.state.emergency.withheld
+    const status = this.phase === "emergency-stop" && (this.state.emergency.withheld || this.failedCleanup)
       ? "offline-failure"
       : STATUS[this.phase];
     const failed = this.errors > 0 && this.local.nowMs < this.coolUntilMs;
@@ -271,15 +271,92 @@ export class GroupRun extends GroupFacts {
   }
 
   /**
-   * Begins the emergency stop, because the lease is gone or another server has the group. Everything must be down
-   * within the stop time, which begins now.
+   * Begins the emergency stop, because the lease is gone or another server has the group. It must be fenced
+   * within the stop time, which begins now. `pause`: by a pause, if it can have one. Otherwise this ends a pause.
    */
-  emergencyStop(why: Why): void {
+  emergencyStop(why: Why, pause = false): void {
+    if (this.pauseState && !pause) {
+      this.#endPause(why);
+      return this.#orderEmergencyStop();
+    }
     if (this.phase === "emergency-stop") return;
     if (!this.active) return this.release(why);
+    const pauses = pause && this.canPause;
+    if (this.paused && !pauses) this.#endPause(why);
     this.#enter("emergency-stop", why);
-    this.#emergency.begin(this.lease);
+    this.#emergency.begin(this.lease, pauses);
     this.#orderEmergencyStop();
+  }
+
+  /** True if the configuration allows a pause, all resources are up, and no start or stop is in flight. */
+  get canPause(): boolean {
+    const isUp = (this.phase === "online" || this.phase === "resuming") && this.raised === this.spec.resources.length;
+    return isUp && (this.spec.maxPauseMs ?? 0) > 0 && this.lease !== null && !this.lease.isUnseen;
+  }
+
+  selfFenced(epoch: number): void {
+    if (this.phase === "emergency-stop" && epoch === this.epoch) this.#emergency.fenced();
+  }
+
+  pauseHeld(epoch: number): void {
+    if (!this.pauseState || epoch !== this.epoch) return;
+    this.#emergency.fenced();
+    this.pauseState.isHeld = true;
+    this.local.say(warning({ kind: "paused", group: this.name, epoch, limitMs: this.spec.maxPauseMs ?? 0 }));
+  }
+
+  pauseFailed(epoch: number, message: string): void {
+    if (!this.paused || epoch !== this.epoch) return;
+    const why: Why = { kind: "pause-failed", failure: { message } };
+    // The order to resume has replaced the one under which the agent cleans up.
+    if (this.phase === "resuming") this.emergencyStop(why);
+    else this.#endPause(why);
+  }
+
+  #endPause(why: Why): void {
+    this.state.emergency.pause = null;
+    this.state.why = why;
+    this.local.urgent = true;
+    this.local.say(error({ kind: "pause-ended", group: this.name, epoch: this.epoch, why }));
+  }
+
+  /** Lets a paused group run again. From now on it needs its lease. */
+  unpause(): void {
+    assert(this.pauseState?.isHeld === true, "only a group that is held paused resumes");
+    this.#enter("resuming", this.why);
+    this.local.order({ do: "resume", group: this.name, epoch: this.epoch });
+  }
+
+  resumed(epoch: number, failure: Failure | undefined): void {
+    if (!this.paused || epoch !== this.epoch) return;
+    if (failure) return this.emergencyStop({ kind: "resume-failed", failure });
+    if (this.phase !== "resuming" || !this.lease) return;
+    this.lease.endedMs = null;
+    delete this.lease.next;
+    const forMs = Math.round(this.local.nowMs - this.state.emergency.sinceMs);
+    this.local.say(info({ kind: "resumed", group: this.name, epoch, forMs }));
+    this.#enter("online", { kind: "resumed", forMs });
+    // A start that still waited for its monitors gets its grace anew.
+    if (this.state.startedFrom !== Infinity) this.#comeUp();
+  }
+
+  /** Sets whether the heartbeats of this step waive the lease. */
+  waive(waives: boolean): void {
+    if (waives !== this.waives) this.local.urgent = true;
+    this.state.emergency.waives = waives;
+    if (waives && this.lease) waive(this.lease, this.local.nowMs);
+  }
+
+  retryCleanup(): void {
+    if (this.failedCleanup) this.failedCleanup.retryMs = Infinity;
+    this.#orderEmergencyStop();
+  }
+
+  /** Leaves the remains of a fenced group as they are, because the agent ends. */
+  giveUpCleanup(): void {
+    this.state.lost = true;
+    this.#enter("stuck", this.why);
+    this.#emergency.fenced();
   }
 
   /** Lets the emergency stop go on as an ordinary one, because a majority has confirmed this server since it began. */
@@ -309,6 +386,11 @@ export class GroupRun extends GroupFacts {
 
   emergencyStopped(epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
     if (this.phase !== "emergency-stop" || epoch !== this.epoch) return;
+    if (failure && this.state.emergency.fence === "final") {
+      this.state.why = { kind: "cleanup-failed", group: this.name, failure };
+      this.local.urgent = true;
+      return this.#emergency.cleanupFailed(this.why, { group: this.name, epoch });
+    }
     if (failure) {
       return this.#emergencyStopFailed({ kind: "left-over", group: this.name, failure }, hooks);
     }
@@ -392,6 +474,7 @@ export class GroupRun extends GroupFacts {
   #enter(phase: Phase, why: Why): void {
     this.state.phase = phase;
     this.state.awaited = null;
+    this.#emergency.unfence();
     if (phase !== "online") this.state.frozen = false;
     this.state.leftover = null;
     this.state.why = why;
@@ -493,6 +576,10 @@ export class GroupRun extends GroupFacts {
   }
 
   #emergencyStopFailed(why: Why, hooks: GroupHooks): void {
+    if (this.paused) this.#endPause(why);
+    // Nobody holds the freeze any more, and the kill has failed. The stop time is long over.
+    if (this.fenced) this.state.emergency.deadlineMs = this.local.nowMs;
+    this.#emergency.unfence();
     const again = hooks.emergencyStopAgain(this.name, this.state.emergency.tries);
     if (again !== undefined) {
       // A try that fails early is answered when its time is over. Otherwise it would be repeated without end.

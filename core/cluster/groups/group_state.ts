@@ -5,7 +5,7 @@
  */
 import type { Lease } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
-import { type EmergencyStopState, newEmergencyStop } from "../stopping/emergency_stop.ts";
+import { type EmergencyStopState, type FailedCleanup, newEmergencyStop, type Pause } from "../stopping/emergency_stop.ts";
 import { Failures, type FailuresState, newFailures } from "../recovery/failures.ts";
 import type { Why } from "../reasons/why.ts";
 import type { GroupSpec } from "../spec.ts";
@@ -191,6 +191,35 @@ export class GroupFacts {
     return this.state.emergency.relaxations;
   }
 
+  /** True if the group is not down yet, but nothing of it can act. */
+  get fenced(): boolean {
+    return this.state.emergency.fence !== null;
+  }
+
+  /** True while the heartbeats waive its lease (`votes/waivers.ts`). */
+  get waives(): boolean {
+    return this.state.emergency.waives;
+  }
+
+  /** Its pause, until the order to resume; null if there is none. */
+  get pauseState(): Pause | null {
+    return this.state.emergency.pause;
+  }
+
+  /** True from the order to pause until the group runs again, or is killed. */
+  get paused(): boolean {
+    return this.pauseState !== null || this.phase === "resuming";
+  }
+
+  get failedCleanup(): FailedCleanup | null {
+    return this.state.emergency.cleanup;
+  }
+
+  /** True if an emergency stop takes the group down for good, or has failed to. */
+  get doomed(): boolean {
+    return this.lost || (this.phase === "emergency-stop" && !this.paused);
+  }
+
   get sentAway(): boolean {
     return this.state.sentAway;
   }
@@ -216,6 +245,7 @@ export class GroupFacts {
 
   /** Returns the state of the resource at `index`. */
   resourceStatus(index: number): GroupStatus {
+    if (this.phase === "resuming") return "offline-pending";
     if (this.phase === "activating" && index === this.raised - 1) return "online-pending";
     if ((this.phase === "deactivating" || this.phase === "emergency-stop") && index < this.raised) {
       return this.phase === "emergency-stop" || index === this.raised - 1 ? "offline-pending" : "online";

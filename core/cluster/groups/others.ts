@@ -30,14 +30,14 @@ export class Others {
 
   /**
    * Returns another server that has the group, or something of it; undefined if none is known. It looks at
-   * the `holder` first.
+   * the `holder` first. One that waives its lease is in nobody's way.
    */
   carrier(group: string, holder: string | null): { server: string; status: GroupStatus } | undefined {
     const held = holder === null ? undefined : this.status(holder, group);
-    if (held !== undefined) return { server: holder!, status: held };
+    if (held !== undefined && !this.peers.news(holder!, group)?.waives) return { server: holder!, status: held };
     for (const server of this.local.others) {
       const status = this.status(server, group);
-      if (status !== undefined) return { server, status };
+      if (status !== undefined && !this.peers.news(server, group)?.waives) return { server, status };
     }
     return undefined;
   }

@@ -21,8 +21,10 @@ export type Phase =
   /** The resources are up. The group is called online once its monitors have passed (`recovery/grace.ts`). */
   | "online"
   | "deactivating"
-  /** The lease is gone, and everything must go down quickly. */
+  /** The lease is gone, so the group is fenced quickly. Then it stays paused, or is cleaned up. */
   | "emergency-stop"
+  /** A paused group has its lease again, and the agent thaws it. */
+  | "resuming"
   /** A deactivation failed for good, so something may still be active. */
   | "stuck";
 
@@ -36,6 +38,7 @@ export const STATUS: Readonly<Record<Phase, GroupStatus>> = {
   online: "online",
   deactivating: "offline-pending",
   "emergency-stop": "offline-pending",
+  resuming: "offline-pending",
   stuck: "offline-failure",
 };
 

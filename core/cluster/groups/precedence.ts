@@ -5,6 +5,7 @@
  * @module
  */
 import type { GroupRun } from "./group.ts";
+import type { HeadStart } from "./head_start.ts";
 import type { Intents } from "./intents.ts";
 import type { Local } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
@@ -20,11 +21,12 @@ export class Precedence {
     private readonly voter: Voter,
     private readonly intents: Intents,
     private readonly restraints: Restraints,
+    private readonly headStart: HeadStart,
   ) {}
 
   /** Returns why this server gives others more time before it claims; undefined if it does not. */
   whyWait(run: GroupRun, chosenMs: number): Why | undefined {
-    return this.#unheardBefore(run) ?? this.#unsettledBefore(run, chosenMs);
+    return this.#unheardBefore(run) ?? this.#unsettledBefore(run, chosenMs) ?? this.headStart.waitsFor(run);
   }
 
   /** Returns the servers that placement would prefer to this one if they were well. */

@@ -4,6 +4,7 @@
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
+import type { GroupStatus } from "../groups/status.ts";
 import type { Parts } from "../parts.ts";
 import { alike } from "../votes/vote_record.ts";
 import type { GroupNews, Heartbeat } from "./message.ts";
@@ -37,12 +38,22 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
     third: furtherVote.supports,
     detectionMs: Math.min(detectionPromise.waitsMs, disk.written.detectionMs),
     signs: presence.news(),
+    waivers: true,
     ...(local.noPower ? { noPower: true } : {}),
     ...(asked === undefined ? {} : { standing: asked }),
     ...(version === undefined ? {} : { version }),
     ...(editions === undefined ? {} : { editions: { ...editions, stage: parts.retiming.stage } }),
     ...parts.replacements.news(),
   };
+}
+
+/**
+ * Beside a tie-breaker, a server that has rightly taken the group over stops it if it hears that the former holder may
+ * be active (`votes/dual_active.ts`). So a fenced holder that may have a successor reports what one that sweeps does.
+ */
+function statusOf({ local, leases }: Parts, run: GroupRun): GroupStatus {
+  const mayHaveSuccessor = run.fenced && local.spec.tieBreaker && leases.renewedUntilMs(run.lease) <= local.nowMs;
+  return mayHaveSuccessor ? "offline" : run.status;
 }
 
 function newsOf(parts: Parts, run: GroupRun): GroupNews {
@@ -53,11 +64,13 @@ function newsOf(parts: Parts, run: GroupRun): GroupNews {
     voteRecord,
     idle: run.phase === "offline",
     open: voteTransfer.votes.length > 0 && voter.open(run.name),
-    status: run.status,
+    status: statusOf(parts, run),
     ...fitness.news(run),
     intent: reminders.intent(run.name),
     served: intents.served(run.name),
   };
+  if (run.paused) news.paused = true;
+  if (run.waives) news.waives = true;
   if (!alike(voteRecord, memory)) news.promise = memory;
   const pins = disk.pins(run.name);
   if (Object.keys(pins).length > 0) news.pins = pins;

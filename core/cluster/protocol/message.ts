@@ -56,6 +56,8 @@ export interface Heartbeat {
    * it for all.
    */
   noPower?: true;
+  /** True if the sender, as a voter, understands `waives`. Left out: it is of an earlier release. */
+  waivers?: true;
   /**
    * Drained servers, suspended monitors and reset groups, so that every server knows what an operator has asked one of
    * them. Left out: nobody has asked for any, or the sender is of an earlier version.
@@ -175,6 +177,13 @@ export interface GroupNews {
   /** The epoch that the sender asks for. Left out: it asks for none. */
   claim?: number;
   status: GroupStatus;
+  /** True if the group is paused at the sender, so that voters answer quickly. Left out: it is not. */
+  paused?: true;
+  /**
+   * True if the group is fenced at the sender, which counts no confirmation of this heartbeat or an earlier one
+   * (`votes/waivers.ts`). Left out: it may count them.
+   */
+  waives?: true;
   /** True if the sender could carry the group; otherwise `why` is the reason. */
   ready: boolean;
   why?: Condition;

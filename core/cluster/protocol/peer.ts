@@ -20,6 +20,10 @@ export interface Peer {
   takenMs: number;
   /** True if this server has stood still for an unknown time, and has taken in no heartbeat since. */
   lost: boolean;
+  /** When its silence last began anew without a heartbeat, for example because this server got another vote. */
+  anewMs: number;
+  /** Since when its heartbeats waive a lease (`votes/waivers.ts`); Infinity if the latest one does not. */
+  waivesMs: number;
   /** When it last confirmed a later heartbeat than before. */
   advancedMs: number;
   /** When the first heartbeat of the current unbroken run was taken in. */
@@ -62,6 +66,8 @@ export function newPeer(name: string, bornMs: number, moreMs: number): Peer {
     bornMs,
     takenMs: -Infinity,
     lost: false,
+    anewMs: -Infinity,
+    waivesMs: Infinity,
     sinceMs: Infinity,
     advancedMs: -Infinity,
     candidate: null,

@@ -79,6 +79,7 @@ export class Peers {
     if (peer.heartbeat && peer.heartbeat.incarnation !== heartbeat.incarnation) {
       peer.former = [...peer.former, peer.heartbeat.incarnation].slice(-MAX_FORMER);
     }
+    this.#followPauses(peer, heartbeat);
     peer.heartbeat = heartbeat;
     if (this.confirmedMs(peer.name) > before) {
       peer.advancedMs = this.local.nowMs;
@@ -92,6 +93,29 @@ export class Peers {
     this.#countSilence();
     peer.silent = false;
     return heartbeat;
+  }
+
+  /** Notes waivers, and answers news of a pause at once: each round trip until it resumes is downtime. */
+  #followPauses(peer: Peer, { groups }: Heartbeat): void {
+    let waives = false;
+    for (const { name } of this.local.spec.groups) {
+      const news = groups[name];
+      if (news?.waives) waives = true;
+      if (!news?.paused) continue;
+      const before = this.fresh(peer.name) ? peer.heartbeat?.groups[name] : undefined;
+      if (!before?.paused || before.waives !== news.waives) this.local.urgent = true;
+    }
+    peer.waivesMs = waives ? Math.min(peer.waivesMs, this.local.nowMs) : Infinity;
+  }
+
+  /**
+   * Returns from when the waivers in the latest heartbeat of `name` count. It gets an interval to hear the answer and
+   * resume. Infinity if the heartbeat may be older than a confirmation by a vote that has come here since.
+   */
+  waivedAtMs(name: string): number {
+    const peer = this.peers.get(name);
+    if (!peer || this.confirmedMs(name) <= peer.anewMs) return Infinity;
+    return peer.waivesMs + this.local.spec.timing.intervalMs;
   }
 
   /** Counts the silence of all servers from the time that this server has promised (`detection_promise.ts`). */
@@ -354,6 +378,7 @@ export class Peers {
     for (const peer of this.peers.values()) {
       peer.heardMs = this.local.nowMs + this.detectionPromise.moreMs;
       peer.lost = true;
+      peer.anewMs = this.local.nowMs;
     }
   }
 }

@@ -2,7 +2,7 @@
  * Handles a time longer than a lease in which nothing has run on this server: a stopped process, a stolen CPU, a
  * suspended machine. Everything that it carried is over, and another server may rightly have it.
  *
- * With a tie-breaker, the server neither sends nor reads heartbeats until everything is down here. Otherwise the others
+ * With a tie-breaker, the server neither sends nor reads heartbeats until everything is fenced here. Otherwise the others
  * would hear of a carrier that no longer is one, and both would stop. For them this server is only away a little
  * longer, like after a few lost packets, and for at most the time that stopping may take. With sound votes it speaks at
  * once, so that a majority can let it stay on (`stopping/last_resort.ts`).
@@ -89,7 +89,7 @@ export class ResumeCheck {
 
   /** True if the server has just woken up and something may still be up. */
   get pending(): boolean {
-    return this.local.nowMs < this.state.untilMs && this.groups.some(({ leased }) => leased);
+    return this.local.nowMs < this.state.untilMs && this.groups.some(({ leased, fenced }) => leased && !fenced);
   }
 
   /** Checks whether everything is down. Then the server speaks and listens again, whatever comes up later. */
@@ -115,7 +115,7 @@ export class ResumeCheck {
       // What was sent before confirms nothing now, also for a group that stops already.
       run.doubtLease();
       if (!run.leased && run.phase !== "claiming") continue;
-      run.emergencyStop({ kind: "suspended", forMs: Math.round(forMs) });
+      run.emergencyStop({ kind: "suspended", forMs: Math.round(forMs) }, true);
     }
   }
 
@@ -131,8 +131,11 @@ export class ResumeCheck {
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;
       const why: Why = { kind: "stood-still", forMs: Math.round(forMs) };
       const switchAgoMs = switchActedMs(forMs - leaseMs, pauseMs);
-      this.local.say(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, switchAgoMs }));
-      run.emergencyStop(why);
+      // The switch of a group with a long lease has not acted yet.
+      const pauses = run.canPause && switchActedMs(forMs - run.timing.leaseMs, pauseMs) === null;
+      const how = pauses ? { switchAgoMs: null, pauses } : { switchAgoMs };
+      this.local.say(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, ...how }));
+      run.emergencyStop(why, pauses);
     }
   }
 }

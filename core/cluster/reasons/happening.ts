@@ -9,6 +9,7 @@
 import type { DrillHappenings } from "./drill.ts";
 import type { FileWait, StartFailure, TakenUp } from "./file.ts";
 import type { NotifyHappenings } from "./notify.ts";
+import type { PauseHappenings } from "./pause.ts";
 import type { SwitchHappenings } from "./switch.ts";
 import type { Said, Union } from "./kinds.ts";
 import type { ReasonCode } from "./code.ts";
@@ -108,7 +109,7 @@ interface GroupHappenings {
   "group-yielded": { group: string; epoch: number; me: string; is: Condition };
   "emergency-stop-relaxed": { group: string; epoch: number };
   "emergency-stop-resumed": { group: string; epoch: number; why: Why };
-  "lease-lost": OfGroup & { why: Why; switchAgoMs: number | null };
+  "lease-lost": OfGroup & { why: Why; switchAgoMs: number | null; pauses?: true };
   "emergency-stopped": OfGroup;
   /** `again`: why the emergency stop is tried again. Left out: the machine ends. */
   "emergency-stop-failed": OfGroup & { why: Why; again?: Why };
@@ -399,6 +400,7 @@ export interface Happenings
     AgentHappenings,
     DrillHappenings,
     NotifyHappenings,
+    PauseHappenings<Why>,
     SwitchHappenings,
     MemoryHappenings,
     SafeguardHappenings,

@@ -5,6 +5,7 @@
  */
 import type { CopyState } from "../copies/copy.ts";
 import type { Said, Union } from "./kinds.ts";
+import type { PauseWhys } from "./pause.ts";
 
 /**
  * The condition of a server. It does not contain the server's name. So the same condition can stand in a list of
@@ -350,7 +351,7 @@ interface RefusalWhys {
 
 /** The kinds of {@linkcode Why}, and their facts. */
 export interface Whys
-  extends GroupWhys, FreezeWhys, ClaimWhys, WaitWhys, PlacementWhys, VoteWhys, FenceWhys, FinalWhys, RefusalWhys {}
+  extends GroupWhys, FreezeWhys, ClaimWhys, WaitWhys, PlacementWhys, VoteWhys, FenceWhys, FinalWhys, PauseWhys, RefusalWhys {}
 
 /** A reason. */
 export type Why = Union<Whys>;

@@ -23,6 +23,8 @@ export interface RecoveryHands {
   targetActive(target: RecoveryTarget): boolean;
   /** Returns whether the start command of the resource has succeeded here, and its group is not on its way down. */
   hasStarted(resource: { group: string; resource: string }): boolean;
+  /** Returns whether the target is paused here. Then its checks would fail, and mean nothing. */
+  targetPaused(target: RecoveryTarget): boolean;
   /** Returns a group of the target that is frozen here. Then nothing is recovered. */
   frozen(target: RecoveryTarget): string | undefined;
   /** Returns whether the target is on its way up or down. Then recovery waits. */

@@ -112,6 +112,7 @@ export class FinalActions implements GroupHooks {
     const { nowMs } = this.local;
     const { leftover, relaxedMs } = run;
     if (leftover !== null) return this.#watchLeftovers(run, leftover === "seen");
+    if (run.fenced || run.paused) return;
     if (run.phase === "emergency-stop" && isCurable(run.why) && !this.leave.power) {
       if (mayRelax(nowMs, run.relaxations, this.alternatives.lateBacking(run))) run.relax();
     } else if (run.phase === "deactivating" && nowMs - relaxedMs >= patienceMs(run.timing)) {

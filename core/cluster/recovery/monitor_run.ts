@@ -90,6 +90,7 @@ export class MonitorRun {
   get wanted(): boolean {
     if (this.spec.servers && !this.spec.servers.includes(this.local.me)) return false;
     if (this.hands.suspended(this.spec.name)) return false;
+    if (this.hands.targetPaused(this.spec.recovery.target)) return false;
     if (this.spec.checks) return this.hands.hasStarted(this.spec.checks);
     return this.spec.timing === "always" || this.hands.targetActive(this.spec.recovery.target);
   }

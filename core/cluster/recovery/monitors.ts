@@ -116,6 +116,11 @@ export class Monitors implements RecoveryHands {
     return run !== undefined && isOnline(run) && (target.kind === "group" || run.carries(target.resource));
   }
 
+  targetPaused(target: RecoveryTarget): boolean {
+    if (target.kind === "group" || target.kind === "resource") return this.#byName.get(target.group)?.paused ?? false;
+    return this.groups.some(({ paused }) => paused) && !this.groups.some(isOnline);
+  }
+
   frozen(target: RecoveryTarget): string | undefined {
     const groups = target.kind === "local-server" ? this.groups : this.#targets(target);
     return groups.find(({ frozen }) => frozen)?.name;
@@ -123,7 +128,7 @@ export class Monitors implements RecoveryHands {
 
   targetMoving(target: RecoveryTarget): boolean {
     return this.#targets(target).some(({ phase }) =>
-      phase === "activating" || phase === "deactivating" || phase === "emergency-stop" || phase === "claiming"
+      phase === "activating" || phase === "deactivating" || phase === "emergency-stop" || phase === "claiming" || phase === "resuming"
     );
   }
 

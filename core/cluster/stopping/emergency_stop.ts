@@ -1,6 +1,9 @@
 /**
- * The time of an emergency stop. Everything of a group must be down within a share of the stop time. If it is not, and
- * the machine may stay on (`last_resort.ts`), the next try has the same time.
+ * The time of an emergency stop. A group must be fenced within a share of the stop time. If it is not, and
+ * the machine may stay on (`last_resort.ts`), the next try has the same time. Once it is fenced there is no deadline.
+ *
+ * The time does not grow by `pauseMs` if the agent has noticed the end of the lease at once. The machine may just as well
+ * stand still right before the deadline, and its switch and its watchdog with it.
  *
  * @module
  */
@@ -25,8 +28,40 @@ export interface Again {
   withheld: boolean;
 }
 
+/** A pause, from its order on (`pauses.ts`). */
+export interface Pause {
+  /** True once the agent has confirmed the freeze. */
+  isHeld: boolean;
+  /** When it began: the latest known epoch, and the incarnation that held each vote for the group. */
+  before: { epoch: number; votes: Map<string, string> } | null;
+  /** How long the server has had quorum without resuming, and up to when that is counted; null without quorum. */
+  askedForMs: number;
+  askedMs: number | null;
+}
+
+/** A clean-up that has failed (`cleanups.ts`). */
+export interface FailedCleanup {
+  failures: number;
+  /** When it is repeated; Infinity while it runs. */
+  retryMs: number;
+  /** Since when it keeps the group from a server that is ready; null if it does not. */
+  blocksSinceMs: number | null;
+  /** True once its final action was called for. */
+  isEscalated: boolean;
+}
+
+/** The first and the longest wait before a clean-up is repeated, in milliseconds. It doubles with each failure. */
+const RETRY_MS = 1_000;
+const MAX_RETRY_MS = 15_000;
+
 /** The progress of an emergency stop. */
 export interface EmergencyStopState {
+  /** Null while something of the group may act. `frozen` holds only if the kill that ends the pause succeeds. */
+  fence: "frozen" | "final" | null;
+  /** True while the heartbeats waive the lease (`votes/waivers.ts`). */
+  waives: boolean;
+  pause: Pause | null;
+  cleanup: FailedCleanup | null;
   /** When the current try is over; Infinity if there is none. */
   deadlineMs: number;
   /** When the first try began, and how many there have been. */
@@ -45,6 +80,10 @@ export interface EmergencyStopState {
 /** Returns the state before the first emergency stop. */
 export function newEmergencyStop(): EmergencyStopState {
   return {
+    fence: null,
+    waives: false,
+    pause: null,
+    cleanup: null,
     deadlineMs: Infinity,
     sinceMs: Infinity,
     tries: 0,
@@ -69,8 +108,34 @@ export class EmergencyStop {
   }
 
   /** The order for the current try. */
-  get order(): { budgetMs: number; again?: true } {
-    return { budgetMs: this.budgetMs, ...(this.state.tries > 1 ? { again: true } : {}) };
+  get order(): { budgetMs: number; again?: true; pause?: true } {
+    const { tries, fence, pause } = this.state;
+    return { budgetMs: this.budgetMs, ...(tries > 1 && !fence ? { again: true } : {}), ...(pause && { pause: true }) };
+  }
+
+  /** Notes that nothing of the group can act. */
+  fenced(): void {
+    this.state.fence = this.state.pause ? "frozen" : "final";
+    this.state.deadlineMs = Infinity;
+    this.state.failure = undefined;
+    this.state.withheld = false;
+  }
+
+  /** Plans the next clean-up. If they fail for hours, it tells the journal ever more rarely. */
+  cleanupFailed(why: Why, group: { group: string; epoch: number }): void {
+    const cleanup = this.state.cleanup ??= { failures: 0, retryMs: Infinity, blocksSinceMs: null, isEscalated: false };
+    const inMs = Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** cleanup.failures);
+    cleanup.failures += 1;
+    cleanup.retryMs = this.local.nowMs + inMs;
+    if (Number.isInteger(Math.log2(cleanup.failures))) {
+      this.local.say(error({ kind: "cleanup-failed", ...group, why, inMs }));
+    }
+  }
+
+  /** Forgets the fence and all that depends on it. */
+  unfence(): void {
+    this.state.fence = this.state.pause = this.state.cleanup = null;
+    this.state.waives = false;
   }
 
   /**
@@ -89,7 +154,8 @@ export class EmergencyStop {
   }
 
   /** Begins, whatever `lease` would still allow, because that lease is over. */
-  begin(lease: Pick<Lease, "endedMs"> | null): void {
+  begin(lease: Pick<Lease, "endedMs"> | null, pauses = false): void {
+    if (pauses) this.state.pause = { isHeld: false, before: null, askedForMs: 0, askedMs: null };
     this.state.sinceMs = this.local.nowMs;
     if (lease) lease.endedMs = this.state.sinceMs;
     this.state.tries = 0;

@@ -1,6 +1,6 @@
 /**
- * Decides what happens to a group that is still up after its lease ended, or after its agent did: it gets more time, or
- * the machine ends.
+ * Decides what happens to a group that is not fenced after its lease ended, or after its agent did: it gets more time, or
+ * the machine ends. None of this applies to a group that is fenced (`cleanups.ts`), or is being paused (`pauses.ts`).
  *
  * ## Why the machine may stay on
  *
@@ -69,7 +69,7 @@ export const MOST_RELAXATIONS = 3;
 const LEAST_PATIENCE_MS = 30_000;
 
 /** The reasons for an emergency stop that leave no doubt about the carrier once it is confirmed. */
-const CURABLE: readonly Why["kind"][] = ["lease-ended", "stood-still", "suspended", "switch-fired"];
+const CURABLE: readonly Why["kind"][] = ["lease-ended", "stood-still", "suspended", "switch-fired", "pause-failed"];
 
 /** The votes for a group that is on its way down. */
 export interface Backing {

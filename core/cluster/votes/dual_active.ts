@@ -29,7 +29,7 @@ export class DualActive {
   receive(heartbeat: AdmittedHeartbeat): void {
     for (const run of this.groups) {
       const news = heartbeat.groups[run.name];
-      if (!run.active || !news) continue;
+      if (!run.active || run.fenced || !news) continue;
       const settled = this.#settled(run, heartbeat.from);
       // A group in an emergency stop stops anyway, but it must not start again by itself if the other one does not.
       if (!this.#clash(run, heartbeat.from, news) || (run.phase === "emergency-stop" && settled)) continue;

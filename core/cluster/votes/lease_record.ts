@@ -46,6 +46,8 @@ export interface Lease {
   wonMs: number | null;
   /** When the lease ended, on this server's clock. Later confirmations only say that nobody else has the group. */
   endedMs: number | null;
+  /** Nothing that was sent up to this time confirms it (`waivers.ts`). */
+  waivedMs?: number;
 }
 
 /** Returns the lease of a claim before anybody was asked. */
@@ -88,8 +90,15 @@ export function isWon({ wonMs }: Pick<Lease, "wonMs">): boolean {
 }
 
 /** Notes that a vote has confirmed what was sent at `sentMs`. */
-export function confirm({ confirmedMs }: Lease, vote: string, sentMs: number): void {
-  put(confirmedMs, vote, sentMs);
+export function confirm({ confirmedMs, waivedMs = -Infinity }: Lease, vote: string, sentMs: number): void {
+  if (sentMs > waivedMs) put(confirmedMs, vote, sentMs);
+}
+
+/** Gives up all confirmations of what was sent up to `nowMs`, including those that are still to come. */
+export function waive(lease: Lease, nowMs: number): void {
+  lease.waivedMs = lease.endedMs = nowMs;
+  lease.confirmedMs.clear();
+  delete lease.heldMs;
 }
 
 /** Notes a time, unless a later one is there. */

@@ -30,6 +30,11 @@
  *
  * For these, `detectionMs` above is a longer wait of the group (`protocol/group_waits.ts`).
  *
+ * ## Paused groups
+ *
+ * "Stopped" above means fenced: unable to act (`stopping/pauses.ts`). A fenced holder may spare the voters their wait
+ * (`waivers.ts`).
+ *
  * ## Frozen groups
  *
  * The silence of a server to which a group is pinned means nothing (`freeze/pins.ts`).
@@ -47,7 +52,7 @@ import type { Peers } from "../protocol/peers.ts";
 import { info } from "../reasons.ts";
 import type { Condition, Why } from "../reasons/why.ts";
 import { unheardBy, vouchFor } from "./forgetful.ts";
-import { emptyVoteRecord, learn, recalled, type VoteRecord } from "./vote_record.ts";
+import { emptyVoteRecord, isPromisedTo, learn, recalled, type VoteRecord } from "./vote_record.ts";
 import type { Phase } from "../groups/phase.ts";
 import { mayBeActive } from "../groups/status.ts";
 
@@ -233,7 +238,16 @@ export class Voter {
     if (claimant !== this.local.me && this.state.unswept.has(group)) return false;
     const { holder, released } = this.voteRecord(group);
     if (holder === null || released || holder === claimant) return true;
+    if (this.local.nowMs >= this.#waivedAtMs(group, holder)) return true;
     return holder !== this.local.me && this.peers.silentMs(holder) >= this.#waitMs(group, holder);
+  }
+
+  /** Returns from when the waiver of a holder ends the promise to it (`waivers.ts`); Infinity if it has given none. */
+  #waivedAtMs(group: string, holder: string): number {
+    const news = this.peers.news(holder, group);
+    // A late heartbeat says nothing of an epoch that this voter has learned in another way.
+    if (!news?.waives || !isPromisedTo(this.voteRecord(group), holder, news.voteRecord.epoch)) return Infinity;
+    return news.voteRecord.holder === holder ? this.peers.waivedAtMs(holder) : Infinity;
   }
 
   /** Returns whether this voter would give the group to anybody now. */
@@ -260,7 +274,8 @@ export class Voter {
       : this.local.startedMs + this.local.spec.timing.detectionMs;
     if (holder === null || released) return abstainsUntilMs;
     if (holder === this.local.me) return Infinity;
-    return Math.max(abstainsUntilMs, this.peers.silentAtMs(holder, this.#waitMs(group, holder)));
+    const silentAtMs = this.peers.silentAtMs(holder, this.#waitMs(group, holder));
+    return Math.max(abstainsUntilMs, Math.min(silentAtMs, this.#waivedAtMs(group, holder)));
   }
 
   /** True if this server has heard everybody since its disk was new. `vote_transfer.ts` notes this. */

@@ -348,6 +348,7 @@ export class Witness {
       const isOver = mine && run.phase === "offline" && this.voter.unheard().length === 0;
       return isOver ? { ...record, released: true } : undefined;
     }
+    if (run.waives) return undefined;
     // A deleted record may have named the next holder.
     if (lease.endedMs !== null && record === null) return undefined;
     // Most sweeps are over at once.
@@ -358,7 +359,7 @@ export class Witness {
       const known = record.pins ?? {};
       const pinned = together(known, this.disk.pins(run.name)) !== known;
       const recorded = latest(record.data, this.disk.data(run.name)) !== record.data;
-      return record.won !== won || pinned || recorded || this.#needed(lease) ? wanted : undefined;
+      return record.won !== won || pinned || recorded || this.#needed(lease, run.paused) ? wanted : undefined;
     }
     // The winner of an epoch may always write it: no other server can have won the same epoch, and the holder of an
     // earlier one is passive.
@@ -367,10 +368,12 @@ export class Witness {
   }
 
   /** Returns whether the last confirmation by the servers alone is older than a healthy heartbeat allows. */
-  #needed(lease: Lease): boolean {
+  #needed(lease: Lease, isPaused: boolean): boolean {
     if (!isWon(lease)) return false;
     const { intervalMs } = this.local.spec.timing;
     if (this.local.nowMs - this.leases.confirmedMs(lease, WITNESS_VOTE) < intervalMs) return false;
+    // A server that has restarted confirms a lease, but is not enough to resume (`stopping/pauses.ts`).
+    if (isPaused) return true;
     const servers = this.leases.majority(lease, WITNESS_VOTE);
     return this.local.nowMs - servers.confirmedMs > 2 * intervalMs + ROUND_TRIP_MS;
   }

@@ -36,6 +36,10 @@ const GROUP = z.object({
     missing: z.array(text("a server that is heard and does not remember the freeze")),
     leftMs: z.nullable(ms("how long it should still last; negative: it should have ended; null: nobody has said it")),
   })),
+  paused: z.optional(z.object({
+    server: text("the server on which the group is paused; its status there is offline-pending"),
+    leftMs: z.nullable(ms("how long the pause may still last; null on another server")),
+  })),
   intent: z.object({
     version: z.number(),
     run: z.boolean().check(z.describe("true when the group should be online")),

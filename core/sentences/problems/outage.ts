@@ -1,4 +1,5 @@
 /** The words for each reason why a group that should run is down. */
+import { measured } from "../../base/durations.ts";
 import { lacksData } from "../../cluster/copies/copy_fitness.ts";
 import type { Discard, MissingVotes, Outage, Unfenced } from "../../problems/problem.ts";
 import { asker, carriersText, clause, told } from "../why.ts";
@@ -13,6 +14,16 @@ export function outageWords(cause: Outage, group: string): Told {
   switch (cause.kind) {
     case "no-majority":
       return { what, why: votesText(cause.votes), todo: votesTodo(cause.votes) };
+    case "paused": {
+      const { server, leftMs, votes } = cause;
+      const inTime = leftMs === null ? "in time" : `within ${measured(leftMs)}`;
+      return {
+        what: `${group} is paused on ${server}`,
+        why: `Its lease has expired. It resumes if a majority confirms ${server} ${inTime}, unless another server has ` +
+          `taken it over.${votes ? ` ${votesText(votes)}` : ""}`,
+        todo: votes ? votesTodo(votes) : [`wait a moment; if it lasts: baton status on ${server}`],
+      };
+    }
     case "first-start":
       return firstStartWords(cause.votes, group);
     case "dual-active":

@@ -1,0 +1,68 @@
+/**
+ * Gives the holder of a group a head start after an outage in which this server had no quorum either.
+ *
+ * The holder has probably paused the group. Links don't all heal at the same moment, and a standby that reached the
+ * witness first would restart a service that could have gone on. A standby that has kept its quorum, as in an ordinary
+ * failover, does not wait. Waiting is always safe.
+ *
+ * @module
+ */
+import type { Local } from "../local.ts";
+import type { Peers } from "../protocol/peers.ts";
+import type { Why } from "../reasons/why.ts";
+import type { Fencing } from "../stopping/fencing.ts";
+import { LOST_HEARTBEATS } from "../timing.ts";
+import type { Voter } from "../votes/voter.ts";
+import type { Votes } from "../votes/votes.ts";
+import type { GroupRun } from "./group.ts";
+
+/** The head start as a share of the lease. It covers a witness request that times out, a read, a write, and slack. */
+const HEAD_START_SHARE = 0.6;
+
+/** The latest loss of quorum. */
+export interface HeadStartState {
+  /** When it began; null if this server has quorum. */
+  lostMs: number | null;
+  /** When the head start after it ends. */
+  untilMs: number;
+}
+
+/** Returns the state of a server that has not lost its quorum. */
+export function newHeadStart(): HeadStartState {
+  return { lostMs: null, untilMs: -Infinity };
+}
+
+/** The head start that one server gives. */
+export class HeadStart {
+  constructor(
+    private readonly state: HeadStartState,
+    private readonly local: Local,
+    private readonly peers: Peers,
+    private readonly voter: Voter,
+    private readonly votes: Votes,
+    private readonly fencing: Fencing,
+  ) {}
+
+  /** Runs in every step. */
+  watch(): void {
+    const { nowMs, majority, spec: { groups, timing } } = this.local;
+    // Where the fence stands in for a vote, every failover begins without quorum.
+    if (this.fencing.countsVotes || !groups.some(({ maxPauseMs }) => maxPauseMs)) return;
+    if (this.votes.visible(undefined, majority).length < majority) return void (this.state.lostMs ??= nowMs);
+    // A slow witness drops out of sight between its answers. That must not put a takeover off again and again.
+    if (nowMs - (this.state.lostMs ?? nowMs) >= LOST_HEARTBEATS * timing.intervalMs) {
+      this.state.untilMs = nowMs + HEAD_START_SHARE * timing.leaseMs;
+    }
+    this.state.lostMs = null;
+  }
+
+  /** Returns why this server does not claim the group yet; undefined if its holder can't be about to resume. */
+  waitsFor(run: GroupRun): Why | undefined {
+    const leftMs = Math.ceil(this.state.untilMs - this.local.nowMs);
+    const { maxPauseMs } = run.spec;
+    const { holder, released } = this.voter.voteRecord(run.name);
+    if (leftMs <= 0 || !maxPauseMs || holder === null || released || this.fencing.stopped(holder)) return undefined;
+    const mayBePaused = this.peers.quietMs(holder) < run.timing.detectionMs + maxPauseMs;
+    return mayBePaused ? { kind: "may-resume", server: holder, leftMs } : undefined;
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * Decides what follows when a group is fenced and its clean-up has failed.
+ *
+ * Nothing of the group can act, so safety asks for nothing, and the clean-up is repeated. But the group is not released
+ * meanwhile. Only if that keeps it from a server that is ready does the final action of the deactivation follow.
+ *
+ * @module
+ */
+import type { Candidates } from "../groups/candidates.ts";
+import type { GroupRun } from "../groups/group.ts";
+import type { Leave } from "../groups/leave.ts";
+import type { Local } from "../local.ts";
+import type { Alternatives } from "../recovery/alternatives.ts";
+import type { FinalActions } from "../recovery/final_actions.ts";
+import type { GroupFinalAction } from "../spec.ts";
+import { patienceMs } from "./last_resort.ts";
+
+/** The final actions, the mildest first. */
+const BY_HARM: readonly GroupFinalAction[] = ["none", "stop-group", "stop-service", "reboot", "shutdown"];
+
+/** The failed clean-ups of one server. */
+export class Cleanups {
+  constructor(
+    private readonly local: Local,
+    private readonly candidates: Candidates,
+    private readonly alternatives: Alternatives,
+    private readonly leave: Leave,
+    private readonly finalActions: FinalActions,
+    private readonly groups: readonly GroupRun[],
+  ) {}
+
+  /** Runs in every step. */
+  watch(run: GroupRun): void {
+    const { failedCleanup: cleanup } = run;
+    if (cleanup === null) return;
+    const { nowMs } = this.local;
+    if (!this.#keepsFromOthers(run)) cleanup.blocksSinceMs = null;
+    else cleanup.blocksSinceMs ??= nowMs;
+    const isOverdue = cleanup.failures > 1 && nowMs - (cleanup.blocksSinceMs ?? nowMs) >= patienceMs(run.timing);
+    if (isOverdue && !cleanup.isEscalated) {
+      cleanup.isEscalated = true;
+      this.finalActions.resourceFailed(run.name, finalActionOf(run), "deactivation", run.why);
+    }
+    // The leave would wait for ever. The dead man's switch, or the end of the machine, does the rest.
+    if (this.leave.leaving && this.groups.every((other) => !other.leased || other.failedCleanup !== null)) {
+      run.giveUpCleanup();
+      this.leave.force(run.why, null);
+    } else if (nowMs >= cleanup.retryMs) run.retryCleanup();
+  }
+
+  #keepsFromOthers(run: GroupRun): boolean {
+    return !run.waives && !this.candidates.isTaken(run) && this.alternatives.backing(run).othersReady;
+  }
+}
+
+/** Returns the mildest final action of the resources, because any of them may be the one that is left. */
+function finalActionOf({ spec, raised }: GroupRun): GroupFinalAction {
+  const actions = spec.resources.slice(0, raised).map(({ deactivateFinalAction }) => deactivateFinalAction);
+  return BY_HARM.find((action) => actions.includes(action)) ?? "none";
+}

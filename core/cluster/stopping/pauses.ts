@@ -1,0 +1,138 @@
+/**
+ * Decides when a paused group resumes, and when its pause ends.
+ *
+ * A pause is an emergency stop that fences by freezing. It has the same deadline, so the proof in `votes/voter.ts`
+ * holds with "can't act" in place of "has stopped". The server releases nothing, and keeps its epoch e.
+ *
+ * ## Why a group that resumes is active nowhere else
+ *
+ * It resumes only when a majority has confirmed e by what was sent since the pause began. The tie-breaker does not
+ * count. That is a lease like any other (`last_resort.ts`), and it is watched from the order to resume on.
+ *
+ * ## Why no other server has had it meanwhile
+ *
+ * The frozen processes hold caches, locks and open transactions, so this matters too, and the lease does not prove it.
+ * A voter can have had the group and confirm e afterwards: if it has lost its disk since, or if it had never heard of e
+ * and won an earlier epoch with a tie-breaker. So call a vote *unbroken* if
+ *
+ * - one incarnation held it and named e both before the pause and in a confirmation since. Its record only grows, and a
+ *   yes to another server would have raised it beyond e. Or
+ * - it is the witness, and has accepted a write since. A yes would have left a later epoch there, which the holder
+ *   never replaces, and without a lease it does not create a deleted record again.
+ *
+ * The group resumes only if the other votes, with the tie-breaker, are no majority. Then no claim can have won. Where
+ * a fence stands in for a vote, it counts as one more of the others: a hibernated machine looks stopped.
+ *
+ * So nobody else has written to a mirror. The copy here can still have failed; if it lacks writes, the pause ends.
+ *
+ * ## Why a pause does not hold up a takeover
+ *
+ * Without quorum the server waives its lease (`votes/waivers.ts`). With quorum it resumes within a round trip, or gives
+ * up after a short time. That time adds up over the pause, so a flapping link can't renew it.
+ *
+ * @module
+ */
+import type { CopyFitness } from "../copies/copy_fitness.ts";
+import type { GroupRun } from "../groups/group.ts";
+import type { Intents } from "../groups/intents.ts";
+import { isUpOrStarting } from "../groups/status.ts";
+import type { Local } from "../local.ts";
+import type { Peers } from "../protocol/peers.ts";
+import type { Why } from "../reasons/why.ts";
+import type { Alternatives } from "../recovery/alternatives.ts";
+import type { Ballot } from "../votes/ballot.ts";
+import type { Leases } from "../votes/lease.ts";
+import type { Lease } from "../votes/lease_record.ts";
+import { WITNESS_VOTE } from "../votes/vote_names.ts";
+import { isPromisedTo } from "../votes/vote_record.ts";
+import type { VoteTransfer } from "../votes/vote_transfer.ts";
+import type { Pause } from "./emergency_stop.ts";
+import type { Fencing } from "./fencing.ts";
+
+/** The pauses of one server. */
+export class Pauses {
+  constructor(
+    private readonly local: Local,
+    private readonly peers: Peers,
+    private readonly voteTransfer: VoteTransfer,
+    private readonly fencing: Fencing,
+    private readonly leases: Leases,
+    private readonly ballot: Ballot,
+    private readonly intents: Intents,
+    private readonly copies: CopyFitness,
+    private readonly alternatives: Alternatives,
+  ) {}
+
+  /** Runs in every step, from the one in which the pause begins. */
+  watch(run: GroupRun, leaving: boolean): void {
+    const { pauseState: pause, lease } = run;
+    if (pause === null || lease === null) return;
+    const { nowMs } = this.local;
+    pause.before ??= { epoch: this.ballot.latestEpoch(run.name), votes: this.#promising(lease, null) };
+    if (pause.askedMs !== null) pause.askedForMs += nowMs - pause.askedMs;
+    pause.askedMs = run.waives ? null : nowMs;
+    const obstacle = this.#obstacle(run, pause.before.epoch, leaving);
+    if (obstacle !== undefined) return run.emergencyStop(obstacle);
+    const isConfirmed = nowMs < this.leases.renewedUntilMs(lease) && this.#isUnbroken(lease, pause.before.votes);
+    if (pause.isHeld && isConfirmed) return run.unpause();
+    const overdue = this.#overdue(run, pause);
+    if (overdue !== undefined) run.emergencyStop(overdue);
+  }
+
+  /** Returns why the group must not resume, whatever the votes say; undefined if it may. */
+  #obstacle(run: GroupRun, knownEpoch: number, leaving: boolean): Why | undefined {
+    const { me, others } = this.local;
+    if (leaving) return { kind: "leaves", server: me };
+    for (const server of others) {
+      const status = this.peers.fresh(server) ? this.peers.news(server, run.name)?.status : undefined;
+      if (status !== undefined && isUpOrStarting(status)) return { kind: "carried", server, status };
+    }
+    const epoch = this.ballot.latestEpoch(run.name);
+    if (epoch > knownEpoch || !this.ballot.stands(run)) return { kind: "claimed-elsewhere", epoch };
+    // Without its own disk a server can go on over the mirror.
+    const is = this.copies.broken(run);
+    if (is !== undefined && is.kind !== "copy") return { kind: "server", server: me, is };
+    // With quorum it resumes first, and so stops gracefully.
+    const { run: wanted, by } = this.intents.of(run.name);
+    return !wanted && run.waives ? { kind: "stopped", by } : undefined;
+  }
+
+  /** Returns why the pause has lasted too long; undefined if it has not. */
+  #overdue(run: GroupRun, { askedForMs }: Pause): Why | undefined {
+    const { nowMs, spec: { timing: { leaseMs, intervalMs } } } = this.local;
+    const { maxPauseMs = 0 } = run.spec;
+    if (nowMs - run.sinceMs >= maxPauseMs) return { kind: "pause-expired", limitMs: maxPauseMs };
+    // One packet keeps a vote in sight for the time of a lease. If nobody waits, that alone must not end the pause.
+    const withinMs = this.alternatives.backing(run).othersReady ? leaseMs / 2 : leaseMs + intervalMs;
+    return askedForMs >= withinMs ? { kind: "pause-unconfirmed", withinMs } : undefined;
+  }
+
+  /** Returns whether too few votes can have gone to another server since they were as in `before`. */
+  #isUnbroken(lease: Lease, before: ReadonlyMap<string, string>): boolean {
+    const sinceMs = lease.endedMs ?? Infinity;
+    let others = this.local.totalVotes + (this.fencing.countsVotes ? 1 : 0);
+    for (const [vote, incarnation] of this.#promising(lease, sinceMs)) {
+      if (before.get(vote) === incarnation) others -= 1;
+    }
+    if (this.leases.confirmedMs(lease, WITNESS_VOTE) > sinceMs) others -= 1;
+    return others < this.local.majority;
+  }
+
+  /**
+   * Returns the votes of servers that name the epoch, each with the incarnation that holds it. With `sinceMs`, only
+   * those that have confirmed a later heartbeat.
+   */
+  #promising(lease: Lease, sinceMs: number | null): Map<string, string> {
+    const { me, others, incarnation } = this.local;
+    const votes = new Map<string, string>();
+    for (const server of others) {
+      const heartbeat = this.peers.heartbeat(server);
+      const record = heartbeat?.groups[lease.group]?.voteRecord;
+      if (!heartbeat || !record || !isPromisedTo(record, me, lease.epoch)) continue;
+      if (sinceMs !== null && this.leases.confirmedMs(lease, server) <= sinceMs) continue;
+      for (const vote of heartbeat.votes) votes.set(vote, heartbeat.incarnation);
+    }
+    for (const vote of this.voteTransfer.votes) votes.set(vote, incarnation);
+    return votes;
+  }
+}
