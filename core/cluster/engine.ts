@@ -395,7 +395,9 @@ export class Engine {
       if (run.lease) lateness.lost(run.lease, untilMs - run.timing.leaseMs);
       const switchAgoMs = switchActedMs(local.nowMs - untilMs, local.spec.timing.pauseMs);
       const pauses = switchAgoMs === null && this.#shouldPause(run);
-      local.say(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, switchAgoMs, ...(pauses && { pauses }) }));
+      local.say(
+        error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, switchAgoMs, ...(pauses && { pauses }) }),
+      );
       run.emergencyStop(why, pauses);
     }
   }

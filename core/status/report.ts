@@ -51,6 +51,8 @@ export interface GroupReport {
   state: Place["state"];
   /** True if it is online, and nothing shows that it does not serve its clients. */
   serving: boolean;
+  /** True if it is paused, and may resume. Its `state` is `stopping` meanwhile. */
+  paused?: true;
   servers: string[];
   /** The server that had the group when the asked server last knew it; null if the place is known. */
   lastKnown: string | null;
@@ -154,6 +156,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
         name: group.name,
         state,
         serving: serves(status, group),
+        ...(group.paused && state === "stopping" ? { paused: true } : {}),
         servers,
         lastKnown: state === "unknown" ? group.lastKnown?.server ?? null : null,
         // The server itself knows this from before its agent was looked at.

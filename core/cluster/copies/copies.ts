@@ -70,6 +70,8 @@ export interface CopiesState {
   outdated: Set<string>;
   /** Groups that are active here, and whose record names this copy because an operator has chosen it. */
   chosen: Set<string>;
+  /** Groups whose latest record is not in the journal yet. */
+  untold: Set<string>;
   /** Group -> when this server last had the lease of it. */
   carriedMs: Map<string, number>;
 }
@@ -82,6 +84,7 @@ export function newCopies(): CopiesState {
     discards: new Map(),
     outdated: new Set(),
     chosen: new Set(),
+    untold: new Set(),
     carriedMs: new Map(),
   };
 }
@@ -150,8 +153,10 @@ export class Copies {
         const whole = run.spec.servers.every((server) => current[server] !== undefined);
         if (whole && run.phase === "online") this.local.data.trust(run.name);
         this.#resume(run, copy, written);
+        this.#tell(run, copy);
       } else if (run.phase === "offline") {
         this.state.chosen.delete(run.name);
+        this.state.untold.delete(run.name);
         this.#outdate(run.name, copy);
       }
     }
@@ -200,8 +205,14 @@ export class Copies {
       ...(since === undefined ? {} : { since }),
     });
     this.local.urgent = true;
-    // While writes are held, a smaller record is only a proposal. `goes-on-without` follows if a majority accepts it.
-    if (isSame || copy.held !== undefined) return;
+    if (!isSame) this.state.untold.add(group);
+  }
+
+  /** Tells the journal of a new record. While writes are held, it is only a proposal that may never find a majority. */
+  #tell(run: GroupRun, { held }: Copy): void {
+    const { name: group, epoch } = run;
+    if ((held !== undefined && this.state.resumed.get(group) !== held) || !this.state.untold.delete(group)) return;
+    const { current = {} } = this.local.data.of(group) ?? {};
     const whole = run.spec.servers.every((server) => current[server] !== undefined);
     const facts = { kind: "data-current", group, epoch, current: Object.keys(current) } as const;
     this.local.say(whole ? info(facts) : warning(facts));

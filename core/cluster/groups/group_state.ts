@@ -5,7 +5,12 @@
  */
 import type { Lease } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
-import { type EmergencyStopState, type FailedCleanup, newEmergencyStop, type Pause } from "../stopping/emergency_stop.ts";
+import {
+  type EmergencyStopState,
+  type FailedCleanup,
+  newEmergencyStop,
+  type Pause,
+} from "../stopping/emergency_stop.ts";
 import { Failures, type FailuresState, newFailures } from "../recovery/failures.ts";
 import type { Why } from "../reasons/why.ts";
 import type { GroupSpec } from "../spec.ts";

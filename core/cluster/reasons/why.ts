@@ -351,7 +351,17 @@ interface RefusalWhys {
 
 /** The kinds of {@linkcode Why}, and their facts. */
 export interface Whys
-  extends GroupWhys, FreezeWhys, ClaimWhys, WaitWhys, PlacementWhys, VoteWhys, FenceWhys, FinalWhys, PauseWhys, RefusalWhys {}
+  extends
+    GroupWhys,
+    FreezeWhys,
+    ClaimWhys,
+    WaitWhys,
+    PlacementWhys,
+    VoteWhys,
+    FenceWhys,
+    FinalWhys,
+    PauseWhys,
+    RefusalWhys {}
 
 /** A reason. */
 export type Why = Union<Whys>;

@@ -128,7 +128,8 @@ export class Monitors implements RecoveryHands {
 
   targetMoving(target: RecoveryTarget): boolean {
     return this.#targets(target).some(({ phase }) =>
-      phase === "activating" || phase === "deactivating" || phase === "emergency-stop" || phase === "claiming" || phase === "resuming"
+      phase === "activating" || phase === "deactivating" || phase === "emergency-stop" || phase === "claiming" ||
+      phase === "resuming"
     );
   }
 

@@ -20,6 +20,7 @@ function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpe
   const hands: RecoveryHands = {
     frozen: () => undefined,
     targetActive: () => state.active,
+    targetPaused: () => false,
     targetMoving: () => state.moving,
     sharedWith: () => state.shared,
     suspended: () => false,
