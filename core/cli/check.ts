@@ -12,6 +12,7 @@ import { runFlag } from "./flags.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
 import { folded, styleFor } from "./style.ts";
+import { stopTimeWarnings } from "../config/group_times.ts";
 
 /** The command. */
 export const check: Command = {
@@ -64,7 +65,7 @@ well; 1 warnings or unknowns, or no agent answered; 2 errors.`,
 /** `text` is the content of the file. */
 function describe(options: Options, config: ClusterConfig, text: string): void {
   const { path, cluster, servers, groups, monitors } = config;
-  const warnings = warningLines(path, text, config.warnings);
+  const warnings = warningLines(path, text, [...config.warnings, ...stopTimeWarnings(config)]);
   const facts = [...describeTiming(config), ...describeVote(config), ...describeFence(config)];
   const data = {
     file: path,

@@ -19,7 +19,7 @@ import { type Cursor, parseYaml } from "./document.ts";
 import { EXCLUSIONS_SHAPE, readExclusions } from "./dependencies.ts";
 import { FENCE_SHAPE, fencedVoteWarnings, readFence } from "./fence.ts";
 import { MONITORS_SHAPE, monitorTraps, readMonitors, withGrace } from "./monitors.ts";
-import { checkStopTimes, killStopMs, stopTimeWarnings } from "./group_times.ts";
+import { checkStopTimes, killStopMs } from "./group_times.ts";
 import { checkHealthy, GROUPS_SHAPE, readGroups } from "./groups.ts";
 import { checkListeners, HTTPS_SHAPE, readHttps } from "./https.ts";
 import { LAST_SERVER_SHAPE, readLastServer } from "./last_server.ts";
@@ -264,11 +264,7 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
       ...oldKeyWarnings((path) => path.reduce<Cursor | undefined>((at, key) => at?.get(key), top)?.keyPlace.keyPath),
     ],
   };
-  config.warnings.push(
-    ...monitorTraps(written.get("monitors"), config),
-    ...stopLoadWarnings(config),
-    ...stopTimeWarnings(config),
-  );
+  config.warnings.push(...monitorTraps(written.get("monitors"), config), ...stopLoadWarnings(config));
   return config;
 }
 

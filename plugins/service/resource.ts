@@ -26,6 +26,7 @@ const service: ResourcePlugin<ServiceOptions> = {
 
   async prepare({ options, signal, os }) {
     await os.holdAtShutdown?.(options.service, signal);
+    await os.prepareFence?.(options.service, signal);
   },
 
   async activate({ options, signal, os, log }) {

@@ -473,11 +473,9 @@ export class GroupOrders {
     let isFenced = false;
     let answered = Promise.resolve();
     const report = (progress: StopProgress) => {
-      if (progress.kind === "fenced") {
-        isFenced = true;
-        this.#guard.fenced();
-        watchdog?.fenced(group, true);
-      }
+      isFenced = progress.kind !== "pause-failed";
+      if (progress.kind === "fenced") this.#guard.fenced();
+      watchdog?.fenced(group, isFenced);
       // The engine may still be in the step that gave the order.
       answered = answered.then(() => signal.aborted ? undefined : this.answer(eventOf(progress, group, epoch)));
     };

@@ -85,7 +85,7 @@ function groupRow(group: GroupReport, { at }: StatusReport, style: Style, wide: 
     : { text: servers.join(", ") || "none" };
   return [
     { text: name },
-    state(is === "online" && !group.serving ? "failing" : is, style),
+    state(group.paused ? "paused" : is === "online" && !group.serving ? "failing" : is, style),
     where,
     { text: since === null ? "not known" : sinceText(since, Date.parse(at)) },
     is === "unknown"

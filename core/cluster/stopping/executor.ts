@@ -199,6 +199,8 @@ class StopRun {
 
   *pause(): Phase {
     const message = this.#freeze() ?? (yield* this.#hold());
+    // From now on only the kill counts.
+    this.#isFenced = false;
     this.port.report({ kind: "pause-failed", message });
   }
 
@@ -219,10 +221,11 @@ class StopRun {
   /** Returns why the pause has to end. */
   *#hold(): Phase<string> {
     const unconfirmed = yield* this.#failureOf(this.#beginBy({ do: "confirm-freeze" }, this.#times.confirmUntilMs));
-    if (!unconfirmed) this.port.report({ kind: "paused" });
-    const failure = unconfirmed ?? (yield* this.#failureOf(this.#begin({ do: "hold" }, Infinity)));
+    if (unconfirmed) return `the freeze was not confirmed: ${unconfirmed.message}`;
+    this.port.report({ kind: "paused" });
+    const failure = yield* this.#failureOf(this.#begin({ do: "hold" }, Infinity));
     this.#times = timesOf(this.request, this.port.nowMs());
-    return unconfirmed ? `the freeze was not confirmed: ${unconfirmed.message}` : failure?.message ?? "it was not held";
+    return failure?.message ?? "it was not held";
   }
 
   *removeAddresses(): Phase {
@@ -307,7 +310,7 @@ class StopRun {
       if (this.#failures.size === 0) this.#failures.set(undefined, NO_TIME);
       return;
     }
-    const longestMs = Math.max(FORCE_MS, ...this.request.resources.map(({ timeoutMs }) => timeoutMs));
+    const longestMs = Math.max(0, ...this.request.resources.map(({ timeoutMs }) => timeoutMs));
     const members = this.#begin({ do: "reap-members" }, longestMs);
     yield* this.#unblock(members);
     if (members.failure) return void this.#failures.set(undefined, members.failure);

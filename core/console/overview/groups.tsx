@@ -14,7 +14,9 @@ export function Groups({ summary: { groups, at }, act }: { summary: Summary; act
         rows={sorted.map((group) => [
           group.name,
           <span key="state">
-            <State word={group.state === "online" && !group.serving ? "failing" : group.state} />{" "}
+            <State
+              word={group.paused ? "paused" : group.state === "online" && !group.serving ? "failing" : group.state}
+            />{" "}
             {group.frozen && <State word="frozen" />}
           </span>,
           placeText(group),

@@ -211,7 +211,7 @@ Deno.test("emergency stop: a service whose stop hangs is killed and asked again"
   try {
     const budgetMs = Math.floor(TIMING.stopMs * EMERGENCY_STOP_SHARE);
     await orders.carryOut({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders.ticket());
-    assert.deepEqual(answers, [{ type: "emergency-stopped", group: "g", epoch: 1 }]);
+    assert.deepEqual(answers, ["self-fenced", "emergency-stopped"].map((type) => ({ type, group: "g", epoch: 1 })));
     assert.deepEqual(said, ["stop", "kill", "stop"]);
     assert.equal(await Deno.readTextFile(join(dir, "services", "db")), "stopped");
   } finally {
@@ -235,7 +235,7 @@ Deno.test("emergency stop: a process that can't be killed is a failure with its 
     await activate(script("app", "true", "true"));
     os.killMarked = () => Promise.resolve(["nfsd (process 77)"]);
     const { failure } = await emergencyStop();
-    assert.equal(failure, "can't be killed: nfsd (process 77)");
+    assert.equal(failure, "killed, but still there: nfsd (process 77)");
   }));
 
 Deno.test("emergency stop: marks differ with the folder, the server and the group", () => {

@@ -12,7 +12,7 @@ timerTest("an order that waited for the disk while a later one was given is not 
     await orders.carryOut(emergencyStop(500), late);
     await orders.carryOut(up("app"), early);
     assert.deepEqual(said, ["down app emergency-stop"]);
-    assert.deepEqual(answers.map(({ type }) => type), ["emergency-stopped"]);
+    assert.deepEqual(answers.map(({ type }) => type), ["self-fenced", "emergency-stopped"]);
   });
 });
 
@@ -129,7 +129,7 @@ timerTest(
       void order(up("app"));
       await sleep(5);
       await order(emergencyStop(1_000));
-      assert.deepEqual(answers, [{ type: "emergency-stopped", group: "g", epoch: 1 }]);
+      assert.deepEqual(answers, ["self-fenced", "emergency-stopped"].map((type) => ({ type, group: "g", epoch: 1 })));
       assert.equal(on, false);
       await sleep(350);
       assert.equal(on, false);

@@ -57,7 +57,7 @@ async function halfStarted(
     const start = `setsid sh -c 'echo $$ >"$1/pid"; exec sleep 30' stray "$1" & ` +
       'until test -s "$1/pid"; do sleep 0.05; done; exit 7';
     const options = { start: ["sh", "-c", start, "app", dir], stop: ["sh", "-c", stop, "app", dir] };
-    const app = resource("app", script as Partial<ResourcePlugin<never>> as ResourcePlugin, {
+    const app = resource("app", { ...script, stopTraits: undefined } as ResourcePlugin, {
       options: new Map([["server1", options]]),
     });
     const told: Happening[] = [];

@@ -4,6 +4,7 @@ import { hasBooted } from "../../../core/agent/groups/group_startup.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { recording, withOrders } from "./group_orders_bench.ts";
 import { contextsOn, FakeOs, group, inFolder, resource } from "./helpers.ts";
+import script from "../../../plugins/script/resource.ts";
 
 Deno.test("a sweep takes down everything, addresses first, and tells what is left", async () => {
   const said: string[] = [];
@@ -61,7 +62,7 @@ Deno.test("a stop command that fails counts only if the group may be up, or some
   const { signal } = new AbortController();
   const told: string[] = [];
   const fails = { deactivate: () => Promise.reject(new Error("no pid file")) };
-  const web = resource("web", fails, { type: "script" });
+  const web = resource("web", { ...fails, stopTraits: script.stopTraits });
   const failure = { code: 99, message: "web: no pid file" };
   const extras = { report: ({ kind }: { kind: string }) => told.push(kind) };
   await withOrders(

@@ -3,8 +3,16 @@ import assert from "node:assert/strict";
 import { StandbyProbe } from "../../../core/agent/standby_probe.ts";
 import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
+import vip from "../../../plugins/aws-vip/resource.ts";
+import exec from "../../../plugins/exec/resource.ts";
+import filesystem from "../../../plugins/filesystem/resource.ts";
+import { ocfResource } from "../../../plugins/ocf/resource.ts";
+import script from "../../../plugins/script/resource.ts";
+import service from "../../../plugins/service/resource.ts";
 
 const IP = "10.1.0.20";
+const pgsql = ocfResource("ocf:heartbeat:pgsql", { metaData: { parameters: [], actions: new Map() } });
+const TYPES = { service, filesystem, exec, script, "aws-vip": vip, "ocf:heartbeat:pgsql": pgsql };
 
 /** A standby of a group with one resource of `type`. */
 function standby(type: string) {
@@ -17,7 +25,11 @@ function standby(type: string) {
     return { status: machine.says };
   };
   const nics = async () => [{ addresses: (await check()).status === "normal" ? [{ ip: IP }] : [] }];
-  const common = { type, options: new Map([["b", { service: "db", ip: IP, path: "/data" }]]), plugin: { check } };
+  const common = {
+    type,
+    options: new Map([["b", { service: "db", ip: IP, path: "/data" }]]),
+    plugin: { check, stopTraits: TYPES[type]?.stopTraits },
+  };
   const monitor = { ...common, name: "rw", recovery: { target: { kind: "resource", group: "g", resource: "r" } } };
   const lines: object[] = [];
   const probe = new StandbyProbe({

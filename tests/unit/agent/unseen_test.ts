@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { up, withOrders } from "./group_orders_bench.ts";
 import { FakeOs, resource } from "./helpers.ts";
+import service from "../../../plugins/service/resource.ts";
 
 const PACKET = { from: "127.0.0.1", host: "127.0.0.1", port: 1, bytes: "" };
 const KILLS_FIRST = { stopMs: 680, pauseMs: 1_000, killsFirst: true, stopTimeMs: 0 };
@@ -29,7 +30,7 @@ async function started(one, members, timing = KILLS_FIRST) {
   return result;
 }
 
-const unit = resource("db", { guard }, { type: "service" });
+const unit = resource("db", { guard, stopTraits: service.stopTraits });
 
 Deno.test("a unit that holds its processes keeps the long lease, and its switch may release it", async () => {
   const { events, releases } = await started(unit, ["postgres (process 7)", "ssh (process 8)"]);
@@ -50,7 +51,10 @@ Deno.test("such a unit keeps the lease that its stopTime gives it", async () => 
 });
 
 Deno.test("a resource that can say that it is down needs no member, and its release waits for that word", async () => {
-  const ocf = resource("db", { guard, isDown: () => Promise.resolve([["probe", "db"]]) }, { type: "ocf:own:db" });
+  const ocf = resource("db", {
+    stopTraits: () => ({ fencedBy: "stop", programs: true, probed: true }),
+    stopPlan: () => Promise.resolve({ stop: [["stop"]], probe: [["probe", "db"]] }),
+  });
   const { releases, release } = await started(ocf, [], { stopMs: 3_970, pauseMs: 1_000 });
   assert.deepEqual([releases, JSON.parse(release.command.at(-1))], [true, [["probe", "db"]]]);
 });

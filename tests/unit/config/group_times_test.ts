@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { groupTiming } from "../../../core/cluster/timing.ts";
 import { describeTiming } from "../../../core/config/describe_timing.ts";
-import { describeRelease } from "../../../core/config/group_times.ts";
+import { describeRelease, stopTimeWarnings } from "../../../core/config/group_times.ts";
 import { toSpec } from "../../../core/config/spec.ts";
 import { problemsOf, read, yaml } from "./fakes.ts";
+import { exampleLoader } from "./examples.ts";
+import { fromText } from "./from_text.ts";
 
 const VIP = "vip: { type: aws-vip, ip: 10.1.0.20, vpc: v, eni: eni-1 }";
 const SCRIPT = "app: { type: script, start: [a], stop: [b] }";
@@ -35,14 +37,51 @@ Deno.test("group times: check prints them, and refuses a wait that no voter woul
   assert.match((await problemsOf(file(SCRIPT, "stopTime: 595s,"))).join(), /stopTime: .*write 588s or less/);
 });
 
+/** Reads a group of built-in types. */
+const real = (resources, keys = "") =>
+  fromText(file(resources.join(", "), keys).replace("targets", "addresses"), exampleLoader);
+const SERVICE = "db: { type: service, service: db }";
+const FLOATING = "ip: { type: floating-ip, ip: 10.0.0.9 }";
+const MIRROR = (mode) => `data: { type: mirror-disk, dataPartition: /dev/sdf, mountPoint: /data, mode: ${mode} }`;
+const NFS = "nfs: { type: filesystem, device: '10.0.0.5:/export', path: /data }";
+
 Deno.test("group times: check promises no early release for what exists only in a cloud", async () => {
   const config = await read(file(VIP));
   const [group] = config.groups;
   const servers = [...config.servers, { ...config.servers[0], name: "server3" }];
-  const said = (type) => {
-    const resources = [{ ...group.resources[0], type, plugin: { guard: () => Promise.resolve([]) } }];
+  const said = async (type) => {
+    const resources = [{ ...group.resources[0], plugin: await exampleLoader(type, "resource") }];
     return describeRelease({ ...config, servers, quorum: [] }, { ...group, resources });
   };
-  assert.match(said("aws-vip"), /takes it as soon as it is down/);
-  for (const type of ["aws-eip", "aws-dns", "aws-ebs"]) assert.match(said(type), /waits 10 s, .* can't take down vip/);
+  assert.match(await said("aws-vip"), /takes it as soon as it is down/);
+  for (const type of ["aws-eip", "aws-dns", "aws-ebs"]) {
+    assert.match(await said(type), /waits 10 s, .* can't take down vip/);
+  }
+});
+
+Deno.test("group times: which groups pause, which have the long lease, and which get a warning", async () => {
+  for (
+    const [resources, keys, expected] of [
+      [[SERVICE, FLOATING], "", [60_000, 8_290, 0]],
+      [[SERVICE, FLOATING], "maxPause: 5m,", [300_000, 8_290, 0]],
+      [[SERVICE, FLOATING], "maxPause: 0,", [undefined, 8_290, 0]],
+      [[SERVICE, FLOATING], "stopTime: 5s,", [undefined, 8_290, 0]],
+      [[MIRROR("sync"), SERVICE], "", [60_000, 8_290, 0]],
+      [[MIRROR("sync"), SERVICE], "maxPause: 0s,", [undefined, 5_000, 0]],
+      [[MIRROR("async"), SERVICE], "", [undefined, 5_000, 1]],
+      [[NFS, SERVICE], "", [undefined, 5_000, 1]],
+      [[SCRIPT, FLOATING], "", [undefined, 5_000, 1]],
+      [[SCRIPT, FLOATING], "stopTime: 5s,", [undefined, 8_290, 0]],
+    ]
+  ) {
+    const config = await real(resources, keys);
+    const [group] = toSpec(config).groups;
+    const found = [group.maxPauseMs, groupTiming(config, group).leaseMs, stopTimeWarnings(config, false).length];
+    assert.deepEqual(found, expected, `${keys} ${resources}`);
+  }
+});
+
+Deno.test("group times: on Windows a service gets that warning too", async () => {
+  const [warning] = stopTimeWarnings(await real([SERVICE, FLOATING]), true);
+  assert.match(warning, /^groups\.g: db can't be paused, .* killed, and the machine reset .* stopTime: 30s$/);
 });

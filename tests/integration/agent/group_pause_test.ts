@@ -1,0 +1,94 @@
+/** Pausing and resuming through the orders of a group, on a simulated machine with a real dead man's switch. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { GroupOrders } from "../../../core/agent/groups/group_orders.ts";
+import { markOf } from "../../../core/agent/groups/leftover_processes.ts";
+import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
+import floatingIp from "../../../plugins/floating-ip/resource.ts";
+import service from "../../../plugins/service/resource.ts";
+import { emergencyStop, up } from "../../unit/agent/group_orders_bench.ts";
+import { contextsOn, eventually, group, inFolder, resource } from "../../unit/agent/helpers.ts";
+import { programsEnded } from "../os/until.ts";
+
+const TIMING = { stopMs: 60_000, pauseMs: 60_000, killsFirst: true };
+const RESUME = { do: "resume", group: "g", epoch: 1 };
+const on = (options) => ({
+  options: new Map([["server1", options]]),
+  activateTimeoutMs: 60_000,
+  deactivateTimeoutMs: 60_000,
+});
+
+function whilePaused(work) {
+  return inFolder(async (dir) => {
+    const [addresses, file] = [join(dir, "nics", "eth0", "addresses"), join(dir, "services", "db")];
+    for (const folder of [addresses, join(dir, "services")]) await Deno.mkdir(folder, { recursive: true });
+    await Deno.writeTextFile(file, "stopped");
+    const world = { leaseMs: 60_000, obstruction: undefined };
+    const contexts = Object.assign(contextsOn(new SimulatedOs(dir, () => {})), { leaseLeftMs: () => world.leaseMs });
+    const resources = [
+      resource("disk", {
+        stopTraits: () => ({ fencedBy: "exclusive-storage", storage: true }),
+        obstruction: () => Promise.resolve(world.obstruction),
+      }, on({})),
+      resource("db", service, on({ service: "db" })),
+      resource("ip", floatingIp, on({ ip: "10.0.0.9", nic: "eth0", probe: 1, announcements: 0 })),
+    ];
+    const answers = [];
+    const answer = ({ type, failure, message = failure?.message }) =>
+      answers.push(message ? `${type}: ${message}` : type);
+    const orders = new GroupOrders(group(...resources), contexts, () => TIMING, answer, {
+      mark: markOf(dir, "server1", "g"),
+    });
+    const order = (one) => orders.carryOut(one, orders.ticket());
+    const state = () => [Deno.readTextFileSync(file), [...Deno.readDirSync(addresses)].length];
+    try {
+      for (const { name } of resources) await order(up(name));
+      answers.length = 0;
+      const pause = order({ ...emergencyStop(45_000), pause: true });
+      assert.deepEqual(state(), ["paused", 0], "before anything is awaited");
+      await eventually("it is paused", () => answers.length === 2);
+      assert.deepEqual(answers.splice(0), ["self-fenced", "paused"]);
+      await work({ order, state, answers, world, pause, file });
+    } finally {
+      await orders.close();
+      await orders.disarm();
+      await programsEnded();
+      contexts.close();
+    }
+  });
+}
+
+Deno.test("pause: a resume restores the address and the service", () =>
+  whilePaused(async ({ order, state, answers }) => {
+    await order(RESUME);
+    assert.deepEqual([answers, state()], [["resumed"], ["running", 1]]);
+  }));
+
+Deno.test("pause: a second pause that overtakes a resume does not forget the address", () =>
+  whilePaused(async ({ order, state }) => {
+    await Promise.all([order(RESUME), order({ ...emergencyStop(45_000), pause: true }), order(RESUME)]);
+    assert.deepEqual(state(), ["running", 1]);
+  }));
+
+Deno.test("pause: nothing is thawed without a lease", () =>
+  whilePaused(async ({ order, state, answers, world }) => {
+    world.leaseMs = 0;
+    await order(RESUME);
+    assert.deepEqual([answers, state()], [["resumed: its lease has expired again"], ["paused", 0]]);
+  }));
+
+Deno.test("pause: a thaw by somebody else ends in a kill, after which nothing resumes", () =>
+  whilePaused(async ({ order, state, answers, pause, file }) => {
+    await Deno.writeTextFile(file, "running");
+    await pause;
+    await order(RESUME);
+    assert.match(answers.join(), /^pause-failed: somebody.*,self-fenced,emergency-stopped,resumed: .* killed$/);
+    assert.deepEqual(state(), ["stopped", 0]);
+  }));
+
+Deno.test("pause: a resource that is in the way of a takeover ends it", () =>
+  whilePaused(async ({ state, answers, world, pause }) => {
+    world.obstruction = "another server wants it";
+    await pause;
+    assert.deepEqual([answers[0], state()], ["pause-failed: disk: another server wants it", ["stopped", 0]]);
+  }));
