@@ -20,7 +20,7 @@ const SHAPES: Readonly<Record<Tone, string>> = {
 const TONES: Readonly<Record<string, Tone>> = {
   ...{ ok: "good", online: "good", normal: "good", reached: "good" },
   ...{ warning: "warn", critical: "bad", error: "bad", down: "bad", failed: "bad", failing: "bad", silent: "bad" },
-  ...{ starting: "busy", stopping: "busy" },
+  ...{ starting: "busy", stopping: "busy", paused: "warn" },
   ...{ notice: "wanted", stopped: "wanted", suspended: "wanted", frozen: "wanted", drained: "wanted", left: "wanted" },
 };
 

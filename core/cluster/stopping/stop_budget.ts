@@ -9,12 +9,12 @@
  *     stops      23/40  stop scripts and services, in reverse order. Each gets its part of what is left, so that one that
  *                       hangs leaves the others theirs. Too short: a stop that needs longer is cut off.
  *     kill       1/10   SIGKILL for what was cut off, and for other processes of the group that still run. Too short: what
- *                       is left does not count as down.
+ *                       has not got the signal is not fenced.
  *     again      3/20   what was cut off, or failed, is asked once more, now that nothing of it runs: only its own word
  *                       counts as down. Too short: a final action although everything is down.
  *     grace      1/20   for plugins that notice late that their time is over.
  *
- * If something is still up, the final action follows. It has the rest of the stop time. If the agent can't do this
+ * If the group is not fenced, the final action follows. It has the rest of the stop time. If the agent can't do this
  * work, the dead man's switch does it, with the same shares of {@linkcode switchMs}.
  *
  * `stop-service` does not turn the machine off: it ends the agent, and the switch begins anew. So the agent has half
