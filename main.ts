@@ -1,6 +1,6 @@
 import process from "node:process";
 import { HOST_COMMAND } from "./core/drop_ins/protocol.ts";
-import { RELEASE_COMMAND, SWITCH_COMMAND } from "./core/base/own_command.ts";
+import { DEACTIVATE_COMMAND, RELEASE_COMMAND, SWITCH_COMMAND } from "./core/base/own_command.ts";
 import { takeExporter } from "./core/base/telemetry.ts";
 
 if (import.meta.main) {
@@ -12,6 +12,7 @@ if (import.meta.main) {
   if (first === HOST_COMMAND) Deno.exit(await (await import("./core/drop_ins/main.ts")).main());
   if (first === SWITCH_COMMAND) Deno.exit(await (await import("./core/os/windows/switch_main.ts")).main(rest));
   if (first === RELEASE_COMMAND) Deno.exit(await (await import("./core/os/send_release.ts")).main(rest));
+  if (first === DEACTIVATE_COMMAND) Deno.exit(await (await import("./core/cli/deactivate_drop_in.ts")).main());
   const { FEATURES } = await import("./core/features/registry.ts");
   const hidden = first?.startsWith("__") && FEATURES.map(({ hidden }) => hidden?.[first]).find(Boolean);
   if (hidden) Deno.exit(await hidden(rest));

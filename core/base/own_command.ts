@@ -12,6 +12,8 @@ export const SWITCH_COMMAND = "__deadmans-switch";
 export const SWITCH_LAUNCH = "launch";
 /** The hidden command with which a dead man's switch sends its release. */
 export const RELEASE_COMMAND = "__release";
+/** The hidden command with which a dead man's switch stops a drop-in resource. */
+export const DEACTIVATE_COMMAND = "__deactivate";
 /** The hidden command that WinDRBD starts. */
 export const WINDRBD_COMMAND = "__windrbd";
 /** The hidden command that simulates for the console. */

@@ -39,6 +39,15 @@ export interface DropInState {
   outdated: string | null;
 }
 
+/** The member `origin` of a drop-in's proxy: all that is needed to deactivate it without the agent. */
+export interface DropInOrigin {
+  file: string;
+  settings: PluginSettings;
+  deactivateCommand: readonly [string, ...string[]];
+  /** Returns {@linkcode DropIn.added}. */
+  addedOptions(): Record<string, unknown>;
+}
+
 /** A drop-in of one agent. */
 export class DropIn {
   calls = 0;

@@ -13,13 +13,13 @@ import { fileURLToPath } from "node:url";
 import { every } from "../base/callbacks.ts";
 import { pause, until } from "../base/deadline.ts";
 import { Fault } from "../base/fault.ts";
-import { FORM, ownCommand } from "../base/own_command.ts";
+import { DEACTIVATE_COMMAND, FORM, ownCommand } from "../base/own_command.ts";
 import type { Happening } from "../cluster/reasons/happening.ts";
 import type { Plugin, PluginContext, PluginKind, PluginLog } from "../plugin/contract.ts";
 import { DEFAULT_SETTINGS, NOTHING_ALLOWED, type PluginSettings } from "../plugin/settings.ts";
 import { importedFiles } from "../plugin/stripped_copy.ts";
 import { incompatibility } from "./declaration.ts";
-import { DropIn, type DropInState, fingerprintOf } from "./drop_in.ts";
+import { DropIn, type DropInOrigin, type DropInState, fingerprintOf } from "./drop_in.ts";
 import type { HostPipeParts } from "./host_pipe.ts";
 import { HostProcess } from "./host_process.ts";
 import { HostSupervisor } from "./host_supervisor.ts";
@@ -53,6 +53,8 @@ const MEASURE_MS = 250;
 const URGENT_PAUSE_MS = 1_000;
 /** The time that a replaced host gets to finish its calls, in milliseconds. */
 const RETIRE_MS = 60_000;
+/** Resolved early: once an upgrade has replaced the executable, the system no longer reports a usable path. */
+const DEACTIVATE = ownCommand([DEACTIVATE_COMMAND]);
 
 /** The drop-ins of one agent. */
 export class DropIns {
@@ -180,9 +182,11 @@ export class DropIns {
   }
 
   #proxy(dropIn: DropIn, kind: PluginKind): Plugin {
-    const { type, latest: declaration = dropIn.declaration, file } = dropIn;
+    const { type, latest: declaration = dropIn.declaration, file, settings } = dropIn;
     if (declaration.kind !== kind) throw new Error(`${file}: ${type} is a ${declaration.kind}, not a ${kind}`);
-    return proxyOf(type, declaration, (method, context, args) => this.#call(dropIn, method, context, args));
+    const origin: DropInOrigin = { file, settings, deactivateCommand: DEACTIVATE, addedOptions: () => dropIn.added };
+    const proxy = proxyOf(type, declaration, (method, context, args) => this.#call(dropIn, method, context, args));
+    return Object.assign(proxy, { origin });
   }
 
   async #call(dropIn: DropIn, method: string, context: PluginContext | undefined, args: unknown[]): Promise<unknown> {

@@ -37,6 +37,11 @@ export function childEnvironment(
   return { ...Object.fromEntries(Object.entries(own).filter(([name]) => wanted(name))), ...more };
 }
 
+/** Returns the secrets that {@linkcode childEnvironment} leaves out. */
+export function secretEnvironment(): Record<string, string> {
+  return Object.fromEntries(Object.entries(Deno.env.toObject()).filter(([name]) => SECRET.test(name)));
+}
+
 /** Returns the common variables of `own`, and `more`. */
 export function commonEnvironment(
   more: Readonly<Record<string, string>> = {},

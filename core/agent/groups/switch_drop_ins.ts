@@ -1,0 +1,43 @@
+/**
+ * Gives a drop-in resource without `guard` a stop command for the dead man's switch: a hidden command of this program
+ * that calls the drop-in's `deactivate` (`core/cli/deactivate_drop_in.ts`).
+ *
+ * @module
+ */
+import type { AwsConfig, ResourceConfig } from "../../config/config.ts";
+import type { DropInOrigin } from "../../drop_ins/drop_in.ts";
+import { secretEnvironment } from "../../os/environment.ts";
+import type { CommandLine } from "../../os/exec.ts";
+import type { Contexts } from "../contexts.ts";
+
+/** The standard input of the hidden command, as JSON. After an upgrade a later release reads it, so only add to it. */
+export interface DeactivateOrder extends Pick<DropInOrigin, "file" | "settings"> {
+  type: string;
+  name: string;
+  group: string;
+  server: string;
+  servers: readonly string[];
+  options: Record<string, unknown>;
+  timeoutMs: number;
+  aws: AwsConfig;
+  /** The variables of the agent that the switch does not inherit. */
+  env: Record<string, string>;
+}
+
+/** Returns the stop command and its input, which may contain secrets; undefined if the resource needs none. */
+export function dropInStop(
+  { plugin, type, name, group, options, deactivateTimeoutMs }: ResourceConfig,
+  servers: readonly string[],
+  { server, aws, discovery }: Contexts,
+): { stop: CommandLine[]; input: string } | undefined {
+  const { origin } = plugin as { origin?: DropInOrigin };
+  if (origin === undefined || plugin.guard !== undefined) return undefined;
+  const { file, settings, deactivateCommand } = origin;
+  const order: DeactivateOrder = {
+    ...{ file, settings, type, name, group, server, servers, aws },
+    options: { ...origin.addedOptions(), ...discovery.fill(options, server) },
+    timeoutMs: deactivateTimeoutMs,
+    env: secretEnvironment(),
+  };
+  return { stop: [deactivateCommand], input: JSON.stringify(order) };
+}

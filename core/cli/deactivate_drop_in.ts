@@ -1,0 +1,42 @@
+/**
+ * The hidden command with which a dead man's switch stops a drop-in resource that has no `guard`. It stands in for the
+ * agent: the drop-in runs in a host with its usual permissions, and without a lease, as during self-fencing.
+ *
+ * @module
+ */
+import { Contexts } from "../agent/contexts.ts";
+import { withMark } from "../agent/groups/leftover_processes.ts";
+import type { DeactivateOrder } from "../agent/groups/switch_drop_ins.ts";
+import { Fault } from "../base/fault.ts";
+import { DropIns } from "../drop_ins/drop_ins.ts";
+import { MARK_VARIABLE } from "../os/marked_processes.ts";
+import { createOs } from "../os/mod.ts";
+import { deactivateContext } from "../plugin/context.ts";
+import type { PluginLog, ResourcePlugin } from "../plugin/contract.ts";
+import { trustDropIn } from "./trust.ts";
+
+const LOG: PluginLog = { debug() {}, info() {}, warn: (text) => console.error(text) };
+
+/** Runs the hidden command. Returns the exit status. */
+export async function main(): Promise<number> {
+  const order: DeactivateOrder = await new Response(Deno.stdin.readable).json();
+  const { type, name, group, server, servers } = order;
+  for (const [variable, value] of Object.entries(order.env)) Deno.env.set(variable, value);
+  const dropIns = new DropIns({ log: () => LOG, trust: trustDropIn });
+  const contexts = new Contexts(server, await createOs(), order.aws, () => LOG, () => 0);
+  try {
+    const plugin = await dropIns.load(type, "resource", order.file, order.settings) as ResourcePlugin;
+    const subject = { name, group, servers, options: new Map([[server, order.options]]) };
+    const context = contexts.of(subject, AbortSignal.timeout(order.timeoutMs));
+    const mark = Deno.env.get(MARK_VARIABLE);
+    await plugin.deactivate(deactivateContext(mark ? withMark(context, mark, name) : context, "emergency-stop"));
+    return 0;
+  } catch (error) {
+    console.error(error instanceof Error ? error.message : String(error));
+    // Changes in the cloud are left to the next active server. A power action would not make them either.
+    return error instanceof Fault && error.symptom === "no-lease" ? 0 : 1;
+  } finally {
+    contexts.close();
+    await dropIns.close();
+  }
+}
