@@ -20,7 +20,7 @@ place_of() {
     integration/cli/@(endless|output_width|progress) | integration/cluster/adopt_chain | integration/config/every_key | \
       integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|windows_volumes) | \
       integration/plugins/@(mirror_way_out|nagios) | integration/task_help) echo integration ;;
-    integration/agent/members | integration/os/switch_last_resort) echo integration ;;
+    integration/agent/members | integration/os/switch_@(fencing|last_resort)) echo integration ;;
     integration/*) echo gate-integration ;;
 
     e2e/@(cli|emergency_stop|exit_status|failover|freeze|maintenance|restart|witness_partition)) echo gate-agents ;;

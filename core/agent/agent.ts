@@ -145,7 +145,6 @@ export class Agent {
       contexts: this.#contexts,
       seal: (group) => this.#interconnect?.seal(engine.switchRelease(group)) ?? [],
       edition: (group) => `${engine.switchRelease(group)?.epoch} ${parts.keys.edition}`,
-      isDropIn: (type) => parts.dropIns?.states().some((dropIn) => dropIn.type === type) ?? false,
       watchdog,
       background: this.#background,
       handle,

@@ -15,14 +15,15 @@ import { deactivateContext } from "../plugin/context.ts";
 import type { PluginLog, ResourcePlugin } from "../plugin/contract.ts";
 import { trustDropIn } from "./trust.ts";
 
+/** Generous, since the switch has its own time limit for this command. */
+const LOAD_MS = 120_000;
 const LOG: PluginLog = { debug() {}, info() {}, warn: (text) => console.error(text) };
 
 /** Runs the hidden command. Returns the exit status. */
 export async function main(): Promise<number> {
   const order: DeactivateOrder = await new Response(Deno.stdin.readable).json();
   const { type, name, group, server, servers } = order;
-  for (const [variable, value] of Object.entries(order.env)) Deno.env.set(variable, value);
-  const dropIns = new DropIns({ log: () => LOG, trust: trustDropIn });
+  const dropIns = new DropIns({ log: () => LOG, trust: trustDropIn, loadMs: LOAD_MS });
   const contexts = new Contexts(server, await createOs(), order.aws, () => LOG, () => 0);
   try {
     const plugin = await dropIns.load(type, "resource", order.file, order.settings) as ResourcePlugin;

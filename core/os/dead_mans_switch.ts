@@ -142,7 +142,7 @@ export class ArmedSwitch implements DeadMansSwitch {
   }
 
   hurry(): void {
-    this.#say(LINES.hurry());
+    void this.#insist(LINES.hurry());
   }
 
   fenced(): void {
@@ -161,8 +161,8 @@ export class ArmedSwitch implements DeadMansSwitch {
     return this.#insist(LINES.other());
   }
 
-  excuse(count: number): Promise<void> {
-    return this.#insist(LINES.excuse(count));
+  excuse(resource: number, isDown = true): Promise<void> {
+    return this.#insist(LINES.excuse(resource, isDown));
   }
 
   disarm(): Promise<void> {

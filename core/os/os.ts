@@ -7,12 +7,16 @@
  *
  * @module
  */
+import type { FormerSwitchPlan } from "../compat/switch_plan.ts";
 import type { Cgroups } from "./linux/cgroups.ts";
 import type { ExecResult } from "./exec_result.ts";
 import type { Nic } from "./machine_state.ts";
 import type { ServiceControl } from "./service_control.ts";
+import type { SwitchPlan } from "./switch_plan.ts";
 import type { Volumes } from "./volumes.ts";
 import type { WatchdogDevice } from "./watchdog.ts";
+
+export type { SwitchPlan };
 
 /** The names of the implementations. */
 export type OsName = "linux" | "windows" | "simulated";
@@ -96,58 +100,11 @@ export interface Os extends ServiceControl {
    * Starts the dead man's switch: a small process that carries out `plan` as soon as the agent is gone, or has not
    * reported in time that it lives. It first kills the programs that the agent was running.
    */
-  deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch>;
+  deadMansSwitch(plan: SwitchPlan | FormerSwitchPlan): Promise<DeadMansSwitch>;
 }
 
 /** Programs with their arguments; never text for a shell. */
 type CommandLines = readonly (readonly [string, ...string[]])[];
-
-/** The actions of a dead man's switch in their order, with their time limits in milliseconds. */
-export interface SwitchPlan {
-  /** The name of the group, shown in the process list. */
-  group: string;
-  /** Removes addresses; all at once. */
-  off: CommandLines;
-  offMs: number;
-  /** Runs stop scripts and stops services, one after the other, each within `stopMs`. */
-  stop: CommandLines;
-  stopMs: number;
-  /** For each command of `stop`, the resource whose members end after it; empty if there is none. */
-  owners?: readonly string[];
-  /**
-   * The time that the commands of `stop` and their members have together beyond `stopMs`, as far as the deadline
-   * leaves it beside `sharesMs`, which is the time of all other steps.
-   */
-  poolMs?: number;
-  sharesMs?: number;
-  /** The part of `poolMs` that is no rest of a lease. A switch that fires too late for its deadline has only this. */
-  stopTimeMs?: number;
-  /** Without such time, it acts as after {@linkcode DeadMansSwitch.hurry}. */
-  killsFirst?: boolean;
-  /** Kills, each within `killMs`; then everything that belongs to `mark` is killed. */
-  kill: CommandLines;
-  mark?: string;
-  killMs: number;
-  /** The time for each command of `stop` that failed and runs once more. */
-  againMs: number;
-  /** The time for each command of `stop` when little time is left: see {@linkcode DeadMansSwitch.hurry}. */
-  hurriedMs: number;
-  /** The time for a last try of each command of `off` and `stop` that failed, and for the last search for `mark`. */
-  overtimeMs: number;
-  /**
-   * Ends the machine within `withinMs` if the group is not down at the deadline. Until then the switch tries again and
-   * again. The file `later` may move the deadline: it has the process id of the switch and a time in hundredths of a
-   * second since the boot.
-   */
-  lastResort?: { ways: CommandLines; otherWays?: CommandLines; withinMs: number; later?: string };
-  /** The file with the process id of the switch. When the group is down, the switch writes `down` into it instead. */
-  pidFile?: string;
-  /**
-   * Runs last, within `overtimeMs`, with `input` as its standard input. But only if the agent has died while the switch
-   * was settled, and all commands of `off` and `stop` have succeeded.
-   */
-  release?: { command: CommandLines[number]; env: Record<string, string>; input: string };
-}
 
 /** A dead man's switch that is armed. */
 export interface DeadMansSwitch {
@@ -167,13 +124,13 @@ export interface DeadMansSwitch {
   reseal(input: string): void;
   /** From now on the switch fires unless the agent calls again within `ms`. Before the first call it waits for ever. */
   alive(ms: number): void;
-  /** Sets the deadline, by which the group has to be down, to `ms` from now. */
+  /** Sets the deadline, by which the group has to be fenced, to `ms` from now. */
   deadline?(ms: number): void;
   /**
-   * Says that the first `count` commands of `stop` belong to resources that are down, so their failure is no reason for
-   * the last resort. Resolves when the switch will learn this even if the agent dies.
+   * Says whether the resource with this index in the plan is known to be down, so that a failure of its stop is no
+   * reason for the last resort. Resolves when the switch will learn this even if the agent dies.
    */
-  excuse?(count: number): Promise<void>;
+  excuse?(resource: number, isDown?: boolean): Promise<void>;
   /** Lets the last resort take the `otherWays`: the agent has begun that end of the machine itself. */
   yieldWays?(): Promise<void>;
   /** Reports that nothing of the group can act any more, so the switch needs no last resort. */

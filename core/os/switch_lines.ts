@@ -25,8 +25,9 @@ const MAX_WAIT_MS = 99_999_999;
  *     hurry            the stop time runs already: kill before asking to stop
  *     fenced           the agent has fenced the group: no last resort is needed
  *     calm             takes both back
- *     by 123456        the deadline, in ticks since the boot: the group is down by then, or the last resort follows
- *     excuse 2         so many of the first stop commands belong to resources that are down
+ *     by 123456        the deadline, in ticks since the boot: the group is fenced by then, or the last resort follows
+ *     down 2           the resource with this index is known to be down
+ *     up 2             not any more
  *     other            the last resort takes its other ways
  *     settled          the agent has nothing in flight: release the group if the agent dies
  *     unsettled        not any more
@@ -47,7 +48,7 @@ export const LINES = {
   fenced: () => line("fenced"),
   calm: () => line("calm"),
   by: (uptimeMs: number) => line(`by ${ticks(uptimeMs)}`),
-  excuse: (count: number) => line(`excuse ${count}`),
+  excuse: (resource: number, isDown: boolean) => line(`${isDown ? "down" : "up"} ${resource}`),
   other: () => line("other"),
   settle: (settled: boolean) => line(settled ? "settled" : "unsettled"),
   /** `input` is ASCII without white space. */

@@ -140,8 +140,15 @@ export function osSuite(title: string, create: () => Promise<OsSubject>, without
   });
 
   run("the dead man's switch arms and disarms", async ({ os }) => {
-    const times = { offMs: 1_000, stopMs: 1_000, killMs: 1_000, againMs: 1_000, hurriedMs: 100, overtimeMs: 1_000 };
-    const guard = await os.deadMansSwitch({ group: "g", off: [], stop: [["false"]], kill: [], ...times });
+    const resource = {
+      name: "r",
+      fencedBy: "stop",
+      address: false,
+      timeoutMs: 1_000,
+      stop: [["false"]],
+      kill: [],
+    } as const;
+    const guard = await os.deadMansSwitch({ group: "g", resources: [resource], sharesMs: 1_000, overtimeMs: 1_000 });
     assert.ok(guard.pid > 0);
     await guard.disarm();
     await guard.disarm();

@@ -57,7 +57,13 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/base": { "core/os/windows/win32": "all" },
   // Only the edges use it, so that no word of an earlier release gets into the engine.
   "core/compat": { "core/base": "all", "core/cluster": "all", "core/agent": "types" },
-  "core/os": { "core/base": "all", "core/compat": "all", "core/os/windows/win32": "all" },
+  "core/os": {
+    // The dead man's switch runs the stop plan.
+    "core/cluster": ["executor", "stop_budget", "stop_plan"].map((name) => `core/cluster/stopping/${name}.ts`),
+    "core/base": "all",
+    "core/compat": "all",
+    "core/os/windows/win32": "all",
+  },
   "core/aws": { "core/base": "all" },
   "core/plugin": {
     "core/base": "all",

@@ -9,7 +9,7 @@
  *     the end of the lease + pause   the switch kills what the agent was running, then does what an emergency stop does, in the
  *                                     same order and the same shares: addresses, stops, kill, once more
  *     ... + switchMs of the stop time that has ended (`core/cluster/stopping/stop_budget.ts`)
- *     ... + the rest of it            the last resort, if the group is not down: what `emergencyStop` says
+ *     ... + the rest of it            the last resort, if the group is not fenced: what `emergencyStop` says
  *
  * Together that is lease + pause + stop after a heartbeat that a majority has confirmed, which is the left side of the
  * safety inequality (`core/cluster/timing.ts`): an agent that is paused for ever is not worse than one that runs. The
@@ -25,6 +25,9 @@
  * as long as the emergency stop lasts, so that the two don't run one stop action beside each other; if it is paused in
  * the middle of that, the switch takes over. It knows that the stop time runs already, and kills before it asks
  * anything to stop. That costs the `pause` until the switch notices; an agent that dies in the middle loses nothing.
+ *
+ * A pause and the clean-up last beyond the deadline. The agent has reported the group as fenced by then, so a switch
+ * that fires has no last resort. It kills before it runs a stop command, because that would thaw a frozen service.
  *
  * When the agent wakes up, its first step sees that the lease has ended and makes an emergency stop. A switch that has
  * ended by itself while the lease lasts was killed by somebody: it is armed again.
@@ -55,12 +58,16 @@ import {
   SWITCH_NEWS,
   switchBudget,
 } from "../../cluster/stopping/stop_budget.ts";
+import { inStopOrder } from "../../cluster/stopping/stop_plan.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
+import type { CommandLine } from "../../os/exec.ts";
 import type { DeadMansSwitch, SwitchPlan } from "../../os/os.ts";
 import type { ReleaseOrder, ReleasePacket } from "../../os/send_release.ts";
+import type { SwitchResource } from "../../os/switch_plan.ts";
 import type { StopCommands } from "../../plugin/contract.ts";
-import { stopCommandsOf, traitsOf } from "../../plugin/stop_plan.ts";
+import { isDropIn, stopCommandsOf, traitsOf } from "../../plugin/stop_plan.ts";
 import type { Contexts } from "../contexts.ts";
+import { dropInStop } from "./switch_drop_ins.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
 
 /** The least time that is worth starting a stop command for. */
@@ -92,8 +99,6 @@ export interface SwitchExtras {
   releases?: ReleaseParts;
 }
 
-type Commands = readonly (readonly [string, ...string[]])[];
-
 /** The guard of one group. */
 export class GroupSwitch {
   #armed: DeadMansSwitch | null = null;
@@ -114,11 +119,14 @@ export class GroupSwitch {
   #deadlineMs = -Infinity;
   /** The armed switch, once it has fired. */
   #fired: DeadMansSwitch | null = null;
-  /** The resource of each stop command in the latest plan. */
-  #stopped: readonly string[] = [];
-  /** The resources that are known to be down, and the number of stop commands that the switch excuses for that. */
+  /** The resources in the plan of the armed switch. */
+  #resources: readonly string[] = [];
+  /** The resources that are known to be down. */
   readonly #down = new Set<string>();
-  #excused = 0;
+  /** The state of self-fencing, which a switch has to learn if it is armed meanwhile. */
+  readonly #holds = new Set<ReturnType<typeof every>>();
+  #isHurried = false;
+  #isFenced = false;
   /** The resources for which the switch can't vouch, whatever their starts leave, and after what these have left. */
   #unseen = new Map<string, Blindness>();
   readonly #unseenNow = new Map<string, Blindness>();
@@ -159,14 +167,15 @@ export class GroupSwitch {
   /** Arms the switch unless it is armed. */
   arm(signal: AbortSignal): Promise<void> {
     return this.#next(async () => {
+      // A start follows, so earlier self-fencing is over.
+      if (this.#isHurried || this.#isFenced) this.#calm();
       if (!this.#armed) await this.#armAnew(signal);
     });
   }
 
   /** Lets the switch go by the lease again after an emergency stop. Replaces one that has fired. */
   confirm(signal: AbortSignal): Promise<void> {
-    this.#armed?.calm?.();
-    this.live();
+    this.#calm();
     return this.#next(async () => {
       if (this.#armed === null || this.#armed === this.#fired) await this.#replace(signal);
     });
@@ -194,7 +203,7 @@ export class GroupSwitch {
     signal.throwIfAborted();
     this.#needed.abort();
     this.#needed = new AbortController();
-    if (plan.off.length + plan.stop.length > 0) await this.#set(plan);
+    if (plan.resources.some(({ stop }) => stop.length > 0)) await this.#set(plan);
   }
 
   /**
@@ -228,17 +237,15 @@ export class GroupSwitch {
 
   /** Notes whether a resource is known to be down. Resolves when the switch will know that. */
   async note(resource: string, isDown: boolean): Promise<void> {
+    if (isDown === this.#down.has(resource)) return;
     if (isDown) this.#down.add(resource);
     else this.#down.delete(resource);
-    await this.#excuse();
+    await this.#excuse(resource);
   }
 
-  async #excuse(): Promise<void> {
-    const first = this.#stopped.findIndex((resource) => !this.#down.has(resource));
-    const count = first < 0 ? this.#stopped.length : first;
-    if (count === this.#excused || !this.#armed?.excuse) return;
-    this.#excused = count;
-    await atMost(PIPE_MS, this.#armed.excuse(count));
+  async #excuse(resource: string): Promise<void> {
+    const index = this.#resources.indexOf(resource);
+    if (index >= 0 && this.#armed?.excuse) await atMost(PIPE_MS, this.#armed.excuse(index, this.#down.has(resource)));
   }
 
   /** True if it matters what the start of a resource leaves, because the switch might release the group. */
@@ -290,14 +297,20 @@ export class GroupSwitch {
   hold(): () => void {
     const { pauseMs } = this.#timing;
     const sendLease = () => this.#sendLease(pauseMs, 0);
-    if (this.extras.emergencyStop !== "stop-service") this.#armed?.hurry();
+    this.#isHurried = this.extras.emergencyStop !== "stop-service";
+    if (this.#isHurried) this.#armed?.hurry();
     sendLease();
     const timer = every("the word to a switch", Math.max(1, Math.floor(pauseMs / HOLDS)), sendLease);
-    return () => clearInterval(timer);
+    this.#holds.add(timer);
+    return () => {
+      this.#holds.delete(timer);
+      clearInterval(timer);
+    };
   }
 
   /** Reports that the group is fenced, addresses included. If the switch fires now, it only kills and cleans up. */
   fenced(): void {
+    this.#isFenced = true;
     this.#armed?.fenced?.();
   }
 
@@ -307,9 +320,15 @@ export class GroupSwitch {
    */
   resume(): boolean {
     if (this.hasFired || (Number.isFinite(this.#firesMs) && performance.now() >= this.#firesMs)) return false;
-    this.live();
-    this.#armed?.calm?.();
+    this.#calm();
     return true;
+  }
+
+  #calm(): void {
+    // The new deadline comes first: the old one may be long past.
+    this.live();
+    this.#isHurried = this.#isFenced = false;
+    this.#armed?.calm?.();
   }
 
   /** Disarms the switch if it is armed, also by an order that is still in flight. */
@@ -332,11 +351,16 @@ export class GroupSwitch {
       this.extras.report?.({ kind: "switch-tied", group: this.group.name, message: armed.tied });
     }
     this.#firesMs = this.#deadlineMs = -Infinity;
-    this.#excused = 0;
+    this.#resources = plan.resources.map(({ name }) => name);
+    if (this.#isHurried) armed.hurry();
+    if (this.#isFenced) armed.fenced?.();
     this.live();
     this.#watch(armed, plan, this.#needed.signal).catch(() => {});
     // This may fail, and the switch stays armed all the same.
-    await Promise.all([this.#excuse(), this.extras.switches?.add(this.group.name, armed.pid)]);
+    await Promise.all([
+      ...[...this.#down].map((name) => this.#excuse(name)),
+      this.extras.switches?.add(this.group.name, armed.pid),
+    ]);
   }
 
   /** Arms a new switch when somebody has killed this one, and reports one that has fired. */
@@ -359,8 +383,9 @@ export class GroupSwitch {
     for (let told = false;;) {
       try {
         return await this.#next(async () => {
-          // Without a lease, the next step takes the group down.
-          if (needed.aborted || this.#armed || !(this.contexts.leaseLeftMs(this.group.name) > 0)) return;
+          // Without a lease, the next step takes the group down, unless it is paused.
+          const staysUp = this.contexts.leaseLeftMs(this.group.name) > 0 || this.#holds.size > 0;
+          if (needed.aborted || this.#armed || !staysUp) return;
           await this.#set(plan);
         });
       } catch (error) {
@@ -390,42 +415,34 @@ export class GroupSwitch {
    */
   async #plan(signal: AbortSignal): Promise<SwitchPlan> {
     const { name, resources } = this.group;
-    const reversed = resources.toReversed();
-    const commanded = new Set<string>();
-    const stopped: ResourceConfig[] = [];
-    const plans = new Map<ResourceConfig, Required<StopCommands>>();
-    for (const resource of reversed) {
-      const { options, deactivateTimeoutMs, keepsLeftovers } = resource;
-      const subject = { name: resource.name, options, group: name, deactivateTimeoutMs, keepsLeftovers };
-      const work = (within: AbortSignal) => stopCommandsOf(resource.plugin, this.contexts.of(subject, within));
-      const own = await bounded(signal, resource.activateTimeoutMs, work);
-      plans.set(resource, own);
-      if (own.stop.length > 0) commanded.add(resource.name);
-      if (!resource.plugin.address) stopped.push(...own.stop.map(() => resource));
-    }
-    const of = (which: keyof StopCommands, address: boolean): Commands =>
-      [...plans].flatMap(([{ plugin }, own]) => (plugin.address ?? false) === address ? own[which] : []);
-    const [off, stop, kill] = [of("stop", true), of("stop", false), of("kill", false)];
     const { emergencyStop = "shutdown", mark, releases, switches } = this.extras;
     const { server } = this.contexts;
-    const isDropIn = (type: string) => releases?.isDropIn(type) ?? false;
-    this.#unseen = new Map(resources.flatMap(({ name, type }) => {
-      const blindness = blindnessOf({ isDropIn: isDropIn(type), hasCommand: commanded.has(name) });
+    const planned: SwitchResource[] = [];
+    const probes: CommandLine[] = [];
+    for (const resource of resources) {
+      const { probe, ...own } = await this.#planOf(resource, signal);
+      planned.push(own);
+      probes.unshift(...probe);
+    }
+    this.#unseen = new Map(resources.flatMap(({ name, plugin }) => {
+      const hasCommand = planned.some((one) => one.name === name && one.stop.length > 0);
+      const blindness = blindnessOf({ isDropIn: isDropIn(plugin), hasCommand });
       return blindness ? [[name, blindness]] : [];
     }));
     const sealed = releases && mark ? releaseOf(this.group, { server, mark }, releases) : undefined;
-    const release = sealed && this.#unseen.size === 0 ? withChecks(sealed, of("probe", false)) : undefined;
+    const release = sealed && this.#unseen.size === 0 ? withChecks(sealed, probes) : undefined;
     this.#releases = sealed !== undefined;
     this.#planned = releases?.edition(name);
-    this.#stopped = stopped.map(({ name }) => name);
-    const owners = stopped.map((one, at) =>
-      traitsOf(one, server).programs && !one.keepsLeftovers && stopped[at + 1] !== one ? one.name : ""
-    );
+    // A drop-in without `guard` is not counted: earlier releases have started its group with these times.
+    const stop = planned.flatMap(({ address, input, stop }) => address || input !== undefined ? [] : stop);
     const timing = this.#timing;
-    const budget = switchBudget(timing, emergencyStop, { stops: stop.length, kills: kill.length });
-    const { stopMs, sharesMs: wholeMs } = budget;
+    const { sharesMs: wholeMs, poolMs, stopTimeMs, overtimeMs } = switchBudget(timing, emergencyStop, {
+      stops: 1,
+      kills: 1,
+    });
+    const { stopsMs } = emergencyStopBudget(wholeMs);
+    const stopMs = Math.floor(stopsMs / stop.length);
     if (stop.length > 0 && stopMs < MIN_COMMAND_MS && !timing.stopTimeMs && !timing.killsFirst) {
-      const { stopsMs } = emergencyStopBudget(wholeMs);
       throw new Fault(
         FAULT_CODES.internal,
         `the dead man's switch of ${name} would have ${measured(stopMs)} for each of ${stop.length} stop commands ` +
@@ -442,13 +459,26 @@ export class GroupSwitch {
     }
     return {
       group: name,
-      off,
-      stop,
-      owners,
-      kill,
-      ...budget,
+      resources: inStopOrder(planned),
+      ...{ sharesMs: wholeMs, poolMs, stopTimeMs, overtimeMs },
       ...defined({ mark, release, lastResort: this.#lastResort(), pidFile: switches?.filesOf(name).pidFile }),
       ...(timing.killsFirst ? { killsFirst: true } : {}),
+    };
+  }
+
+  async #planOf(resource: ResourceConfig, signal: AbortSignal): Promise<SwitchResource & Required<StopCommands>> {
+    const { group, contexts, extras: { mark } } = this;
+    const { name, plugin, options, deactivateTimeoutMs, keepsLeftovers } = resource;
+    const subject = { name, options, group: group.name, deactivateTimeoutMs, keepsLeftovers };
+    const work = (within: AbortSignal) => stopCommandsOf(plugin, contexts.of(subject, within));
+    const { occupies, ...traits } = traitsOf(resource, contexts.server, group.resources);
+    const fence = occupies?.kind === "service" && mark ? contexts.os.serviceFence?.(occupies.name, mark) : undefined;
+    return {
+      ...{ name, address: plugin.address ?? false, timeoutMs: deactivateTimeoutMs },
+      ...traits,
+      ...await bounded(signal, resource.activateTimeoutMs, work),
+      ...dropInStop(resource, group.servers, contexts),
+      ...defined({ keepsLeftovers, fenceFile: fence?.file }),
     };
   }
 
@@ -461,7 +491,8 @@ export class GroupSwitch {
     const ways = this.contexts.os.powerCommands?.(action, reason);
     const otherWays = this.contexts.os.powerCommands?.(action === "reboot" ? "shutdown" : "reboot", reason);
     const withinMs = powerMs(this.#timing.stopMs, this.#timing.stopTimeMs);
-    return ways && { ways, withinMs, ...defined({ otherWays, later: switches?.filesOf(name).later }) };
+    const files = { later: switches?.filesOf(name).later, reasonFile: switches?.reasonFileOf(name) };
+    return ways && { action, ways, withinMs, ...defined({ otherWays, ...files }) };
   }
 }
 
@@ -476,7 +507,6 @@ export interface ReleaseParts {
   seal(group: string): ReleasePacket[];
   /** Returns a text that changes when a release has to be sealed anew: with the epoch, or with a key. */
   edition(group: string): string;
-  isDropIn(type: string): boolean;
 }
 
 /** Returns the release of a group; undefined if the others would ignore it. */

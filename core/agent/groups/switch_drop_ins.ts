@@ -20,16 +20,14 @@ export interface DeactivateOrder extends Pick<DropInOrigin, "file" | "settings">
   options: Record<string, unknown>;
   timeoutMs: number;
   aws: AwsConfig;
-  /** The variables of the agent that the switch does not inherit. */
-  env: Record<string, string>;
 }
 
-/** Returns the stop command and its input, which may contain secrets; undefined if the resource needs none. */
+/** Returns the stop command with its input and variables, which may be secret; undefined if the resource needs none. */
 export function dropInStop(
   { plugin, type, name, group, options, deactivateTimeoutMs }: ResourceConfig,
   servers: readonly string[],
   { server, aws, discovery }: Contexts,
-): { stop: CommandLine[]; input: string } | undefined {
+): { stop: CommandLine[]; input: string; env: Record<string, string> } | undefined {
   const { origin } = plugin as { origin?: DropInOrigin };
   if (origin === undefined || plugin.guard !== undefined) return undefined;
   const { file, settings, deactivateCommand } = origin;
@@ -37,7 +35,6 @@ export function dropInStop(
     ...{ file, settings, type, name, group, server, servers, aws },
     options: { ...origin.addedOptions(), ...discovery.fill(options, server) },
     timeoutMs: deactivateTimeoutMs,
-    env: secretEnvironment(),
   };
-  return { stop: [deactivateCommand], input: JSON.stringify(order) };
+  return { stop: [deactivateCommand], input: JSON.stringify(order), env: secretEnvironment() };
 }

@@ -29,6 +29,11 @@ export class SwitchPidFiles {
     return { pidFile: this.#path(group), later: this.#path(group, "deadline") };
   }
 
+  /** Returns the file in which a group's switch leaves the reason for its power action. It outlives the switch. */
+  reasonFileOf(group: string): string {
+    return this.#path(group, "reason");
+  }
+
   /** Moves the deadline of a switch that has fired to `ms` from now, if that is later. Never rejects. */
   async postpone(group: string, pid: number, ms: number): Promise<void> {
     const text = `${pid} ${ticks(uptimeMs() + ms)}`;

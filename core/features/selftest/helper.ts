@@ -37,10 +37,12 @@ export async function main([role, folder = ""]: string[]): Promise<number> {
 async function dieArmed(folder: string): Promise<void> {
   const os = await createOs();
   await os.prepareSwitches?.(folder);
+  const stop = [ownCommand([SELFTEST_COMMAND, "fired", folder])];
   const { tied } = await os.deadMansSwitch({
     group: "selftest",
-    ...{ off: [], stop: [ownCommand([SELFTEST_COMMAND, "fired", folder])], kill: [] },
-    ...{ offMs: STEP_MS, stopMs: STEP_MS, killMs: STEP_MS, againMs: STEP_MS, hurriedMs: STEP_MS, overtimeMs: STEP_MS },
+    resources: [{ name: "selftest", fencedBy: "stop", address: false, timeoutMs: STEP_MS, stop, kill: [] }],
+    sharesMs: 2 * STEP_MS,
+    overtimeMs: STEP_MS,
   });
   print(`armed ${tied ?? ""}`);
   Deno.kill(Deno.pid, "SIGKILL");

@@ -76,8 +76,9 @@ export class Job implements Disposable {
     for (const pid of pids) withProcess(pid, MAY.give, give);
   }
 
-  kill(): void {
-    kernel32().TerminateJobObject(this.handle, KILLED);
+  /** Returns whether Windows terminates its processes. */
+  kill(): boolean {
+    return Boolean(kernel32().TerminateJobObject(this.handle, KILLED));
   }
 
   [Symbol.dispose](): void {
@@ -117,7 +118,7 @@ export function jobOfMark(mark: string): Job {
 
 /** Kills a program and all that it has started. */
 export function killProgram(pid: number): void {
-  for (const [job, of] of nameless) if (of === pid) return job.kill();
+  for (const [job, of] of nameless) if (of === pid) return void job.kill();
   using job = Job.open(pid);
   job?.kill();
 }

@@ -81,7 +81,7 @@ export function usageOfProcess(pid: number): { memoryMb: number; cpuMs: number }
   });
 }
 
-/** Kills one process, if it still runs. */
-export function killProcess(pid: number): void {
-  withProcess(pid, MAY.end, (process) => kernel32().TerminateProcess(process, KILLED));
+/** Kills one process, if it still runs. Returns whether Windows has begun to terminate it. */
+export function killProcess(pid: number): boolean {
+  return Boolean(withProcess(pid, MAY.end, (process) => kernel32().TerminateProcess(process, KILLED)));
 }

@@ -199,18 +199,25 @@ export async function killService(name: string, signal: AbortSignal): Promise<vo
 
 async function killOne(name: string, signal: AbortSignal): Promise<void> {
   const status = await withService(name, MAY.look, signal, statusOf);
+  let isReached = !status || status.number("dwCurrentState") === STATE.stopped;
   try {
-    if (status && status.number("dwCurrentState") !== STATE.stopped) await removeRecovery(name, signal);
+    if (!isReached) await removeRecovery(name, signal);
   } finally {
     let pids = await membersOf(name, signal);
     const own = pids.length === 0 && status ? await until(processOf(status), signal) : undefined;
-    if (own !== undefined && isShared(status!)) killProcess(own);
+    if (own !== undefined && isShared(status!)) isReached = killProcess(own);
     else if (own !== undefined) pids = await until(serviceMembers(name, own), signal);
-    for (; pids.length > 0; pids = await until(serviceMembers(name), signal)) {
-      pids.forEach(killProcess);
-      await pause(LOOK_MS, signal);
+    isReached ||= pids.length > 0;
+    // A terminated process can't act, however long it takes to exit. It may just have started a child.
+    const killed = new Set<number>();
+    while (pids.length > 0) {
+      for (const pid of pids) if (killProcess(pid)) killed.add(pid);
+      if (!pids.every((pid) => killed.has(pid))) await pause(LOOK_MS, signal);
+      pids = (await until(serviceMembers(name), signal)).filter((pid) => !killed.has(pid));
     }
   }
+  // Success counts as fencing. A driver has no process, and that of a starting service may not be known yet.
+  if (!isReached) throw new Error(`the service ${name} is not stopped, and has no process that could be killed`);
 }
 
 /** Returns the processes of a service. One that shares its process has none of its own. */

@@ -73,7 +73,14 @@ async function launch(): Promise<Pipes> {
 async function arm({ pipe, output }: Pipes, plan: SwitchPlan): Promise<DeadMansSwitch> {
   const sent = pipe.write(new TextEncoder().encode(`${JSON.stringify(plan)}\n`));
   const [pid] = await answer({ pipe, output }, Promise.all([reportedPid(output, "armed"), sent]));
-  return new ArmedSwitch(pid, pipe, output, () => killProcess(pid), sharesOwnJob(pid) ? TIED : undefined, plan.mark);
+  return new ArmedSwitch(
+    pid,
+    pipe,
+    output,
+    () => void killProcess(pid),
+    sharesOwnJob(pid) ? TIED : undefined,
+    plan.mark,
+  );
 }
 
 async function answer<T>({ pipe, output }: Pipes, awaited: Promise<T>): Promise<T> {

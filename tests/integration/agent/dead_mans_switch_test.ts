@@ -119,6 +119,31 @@ timerTest("a switch that has fired beside the agent is not armed again, although
   contexts.close();
 });
 
+timerTest("a pause keeps a switch that knows of it, and is not resumed once the switch is due", async () => {
+  const said: string[] = [];
+  const os = new class extends Deadly {
+    override async deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
+      const words = ["hurry", "fenced", "calm"].map((word) => [word, () => said.push(word)]);
+      return { ...await super.deadMansSwitch(plan), ...Object.fromEntries(words) };
+    }
+  }();
+  const { lease, guard, contexts } = guarded(os);
+  await guard.arm(signal);
+  lease.leftMs = -1_000;
+  const letGo = guard.hold();
+  guard.fenced();
+  os.ends[0]!();
+  await sleep(1_000);
+  letGo();
+  lease.leftMs = 500;
+  assert.equal(guard.resume(), true);
+  assert.deepEqual([said, os.alive.at(-1)], [["hurry", "fenced", "hurry", "fenced", "calm"], 590]);
+  await sleep(600);
+  assert.equal(guard.resume(), false);
+  await guard.disarm();
+  contexts.close();
+});
+
 /** A machine that has no process left for a while. */
 class Poor extends Deadly {
   poor = false;
@@ -163,7 +188,7 @@ timerTest("a group that is down needs no new switch", async () => {
   contexts.close();
 });
 
-timerTest("the plan has the order and the shares of a fence, and each command its part", async () => {
+timerTest("the plan has the resources in their stop order, and the time of self-fencing", async () => {
   const os = new FakeOs();
   const contexts = new Contexts("server1", os as unknown as Os, { callTimeoutMs: 1 }, () => quiet, () => 500);
   const off = (name: string, more = {}) =>
@@ -171,25 +196,20 @@ timerTest("the plan has the order and the shares of a fence, and each command it
   const kill = () => Promise.resolve([["kill", "db"]] as const);
   const resources = group(off("disk"), off("ip"), off("db", { kill }));
   const timing = { pauseMs: 300, stopMs: 1_490 };
-  for (
-    const [emergencyStop, times] of [
-      ["shutdown", { offMs: 139, stopMs: 321, killMs: 111, againMs: 83, hurriedMs: 61, overtimeMs: 1_490 }],
-      ["stop-service", { offMs: 93, stopMs: 214, killMs: 74, againMs: 55, hurriedMs: 61, overtimeMs: 1_490 }],
-    ] as const
-  ) {
+  for (const emergencyStop of ["shutdown", "stop-service"] as const) {
     const guard = new GroupSwitch(resources, contexts, () => timing, { emergencyStop, mark: ":m:" });
     await guard.arm(signal);
     assert.deepEqual(os.plans.at(-1), {
       group: "g",
-      off: [["off", "ip"]],
-      stop: [["off", "db"], ["off", "disk"]],
-      kill: [["kill", "db"]],
+      resources: ["ip", "db", "disk"].map((name) => ({
+        ...{ name, fencedBy: "stop", address: name === "ip", timeoutMs: resources.resources[0]!.deactivateTimeoutMs },
+        ...{ stop: [["off", name]], kill: name === "db" ? [["kill", "db"]] : [] },
+      })),
       mark: ":m:",
-      owners: ["", ""],
       poolMs: 0,
       stopTimeMs: 0,
       sharesMs: emergencyStop === "shutdown" ? 1_117 : 745,
-      ...times,
+      overtimeMs: 1_490,
     });
     await guard.disarm();
   }

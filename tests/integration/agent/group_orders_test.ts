@@ -38,8 +38,8 @@ timerTest("the switch is armed before the first activation and disarmed after th
       "down disk stop",
       "disarm",
     ]);
-    assert.deepEqual(os.plans.map(({ off, stop }) => ({ off, stop })), [
-      { off: [["off", "ip"]], stop: [["off", "app"], ["off", "disk"]] },
+    assert.deepEqual(os.plans.map(({ resources }) => resources.flatMap(({ stop }) => stop)), [
+      [["off", "ip"], ["off", "app"], ["off", "disk"]],
     ]);
   }, os);
 });

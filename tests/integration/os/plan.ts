@@ -1,18 +1,16 @@
-import type { SwitchPlan } from "../../../core/os/os.ts";
+import type { SwitchPlan, SwitchResource } from "../../../core/os/switch_plan.ts";
 
-/** A plan of a switch that only has stop commands, `ms` for each. */
-export function stops(stop: SwitchPlan["stop"], ms: number, more: Partial<SwitchPlan> = {}): SwitchPlan {
-  return {
-    group: "g",
-    off: [],
-    offMs: ms,
-    stop,
-    stopMs: ms,
-    kill: [],
-    killMs: ms,
-    againMs: ms,
-    hurriedMs: ms,
-    overtimeMs: ms,
-    ...more,
-  };
+/** Returns a resource that only its stop fences, unless `more` says otherwise. */
+export function planned(
+  name: string,
+  stop: SwitchResource["stop"],
+  more: Partial<SwitchResource> = {},
+): SwitchResource {
+  return { name, fencedBy: "stop", address: false, timeoutMs: 60_000, stop, kill: [], ...more };
+}
+
+/** Returns the plan of a switch with one resource for each stop command, which gets at least `ms`. */
+export function stops(stop: SwitchResource["stop"], ms: number, more: Partial<SwitchPlan> = {}): SwitchPlan {
+  const resources = stop.map((command, at) => planned(`r${at}`, [command], { programs: true }));
+  return { group: "g", resources, sharesMs: 2 * ms * Math.max(1, stop.length), overtimeMs: ms, ...more };
 }

@@ -31,7 +31,7 @@ function afterDeath(shell, { stop, lines = () => "", ways = ["echo power >>log"]
       later,
     };
     const { command: [program, ...args], env, plan } = posixGuard(
-      stops(stop.map(command), NEVER_MS, { lastResort, pidFile, ...more }),
+      stops(stop.map(command), NEVER_MS, { lastResort, pidFile, sharesMs: 0, ...more }),
       shell,
     );
     const child = new Deno.Command(program, { args, env, stdin: "piped", stdout: "piped" }).spawn();
@@ -84,7 +84,9 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       const [mark, stopped, power] = [`:${crypto.randomUUID()}:`, join(dir, "stopped"), join(dir, "power")];
       const stop = ["sh", "-c", 'sleep 600 & touch "$0"; sleep 0.1; exit 1', stopped] as const;
       const lastResort = { ways: [["touch", power] as const], withinMs: 20_000 };
-      const armed = await startDeadMansSwitch(posixGuard(stops([stop], NEVER_MS, { mark, lastResort }), shell));
+      const armed = await startDeadMansSwitch(
+        posixGuard(stops([stop], NEVER_MS, { mark, lastResort, sharesMs: 1_500 }), shell),
+      );
       try {
         armed.deadline!(1_500);
         armed.alive(1);
@@ -114,7 +116,8 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
     }));
 
   Deno.test(`${shell}: the stop of a resource that is down may fail, and no other`, async () => {
-    const lines = (ms: number) => () => LINES.excuse(1) + within(ms);
+    const lines = (ms: number) => () =>
+      LINES.excuse(0, true) + LINES.excuse(1, true) + LINES.excuse(1, false) + within(ms);
     await afterDeath(shell, { stop: ["false", "true"], lines: lines(NEVER_MS) }, async ({ ended, read }) => {
       await ended;
       assert.deepEqual([await read("log"), await read("pid")], ["", "down"]);
@@ -150,33 +153,6 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       assert.equal(await read("log"), "power\n");
     }));
 
-  Deno.test(`${shell}: with a pool, the members of a resource end by themselves before the next stop`, async () => {
-    const mark = `:${crypto.randomUUID()}:`;
-    const start = `(until [ -e "$0/go" ]; do sleep 0.05; done; sleep 0.2; echo ended >>"$0/log") >/dev/null 2>&1 &`;
-    await afterDeath(shell, {
-      stop: ["until [ -e started ]; do sleep 0.05; done; touch go", "echo next >>log"],
-      lines: () => LINES.hurry() + within(NEVER_MS),
-      ...{ mark, owners: ["db", ""], stopMs: 1, poolMs: NEVER_MS, killsFirst: true },
-    }, async ({ ended, read, dir }) => {
-      await exec(["sh", "-c", start, dir], { env: { BATON_MARK: mark, BATON_RESOURCE: "db" }, signal });
-      await Deno.writeTextFile(join(dir, "started"), "");
-      await ended;
-      assert.deepEqual([await read("log"), await marked(mark, signal)], ["ended\nnext\n", []]);
-      assert.ok(!existsSync(cgroupOf(mark) ?? ""));
-    });
-  });
-
-  Deno.test(`${shell}: without time for a pool, a switch that kills first does so`, () =>
-    inFolder(async (dir) => {
-      const note = (word: string) => ["sh", "-c", `echo ${word} >>"$0/log"`, dir];
-      await afterDeath(shell, {
-        stop: [`echo stop >>"${dir}/log"`],
-        lines: () => within(NEVER_MS),
-        ...{ kill: [note("kill")], poolMs: 2_000, sharesMs: NEVER_MS, killsFirst: true },
-      }, ({ ended }) => ended);
-      assert.equal(await Deno.readTextFile(join(dir, "log")), "kill\nstop\n");
-    }));
-
   Deno.test({
     name: `${shell}: a switch kills what only its cgroup shows`,
     ignore: lacks("the cgroups of a switch", "root and cgroups of version 2", cgroupOf(":a:") !== undefined),
@@ -187,6 +163,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       await eventually("it is alone", async () => /^sleep [^,]*$/.test((await marked(mark, signal)).join()));
       await afterDeath(shell, { stop: ["true"], lines: () => within(NEVER_MS), mark }, ({ ended }) => ended);
       assert.deepEqual(await marked(mark, signal), []);
+      assert.ok(!existsSync(cgroupOf(mark)!));
     },
   });
 }

@@ -1,111 +1,245 @@
+/** One table of stop plans, carried out with real processes by the executor and by the shell. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
+import { type CommandLine, exec } from "../../../core/os/exec.ts";
 import { type GuardShell, posixGuard } from "../../../core/os/guard_script.ts";
-import { exec } from "../../../core/os/exec.ts";
-import { MARK_VARIABLE, marked } from "../../../core/os/marked_processes.ts";
-import type { SwitchPlan } from "../../../core/os/os.ts";
+import { removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
+import { uptimeMs } from "../../../core/os/machine_facts.ts";
+import { killMarked, marked } from "../../../core/os/marked_processes.ts";
+import { LINES } from "../../../core/os/switch_lines.ts";
+import type { SwitchPlan, SwitchResource } from "../../../core/os/switch_plan.ts";
+import { SwitchRun, type SwitchState } from "../../../core/os/switch_run.ts";
+import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { planned } from "./plan.ts";
 
-/** Lets a switch with this plan fire; resolves with the lines of its log and how long it took, in milliseconds. */
-async function fire(
-  shell: GuardShell,
-  planOf: (log: string) => SwitchPlan,
-  hurry = false,
-): Promise<{ lines: string[]; ms: number }> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-plan-" });
-  try {
-    const log = join(folder, "log");
-    const guard = await startDeadMansSwitch(posixGuard(planOf(log), shell));
-    const startedMs = performance.now();
-    if (hurry) guard.hurry();
-    guard.alive(1);
-    // The switch does not keep the event loop going by itself.
-    const waiting = setInterval(() => {}, 1_000);
-    await guard.ended;
-    clearInterval(waiting);
-    const ms = performance.now() - startedMs;
-    await guard.disarm();
-    return { lines: (await Deno.readTextFile(log)).trim().split("\n"), ms };
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
+const NEVER_MS = 600_000;
+const signal = new AbortController().signal;
+
+/** A resource. Its stop logs its name, and its kill `kill-NAME`; then they run this shell text. */
+type Row = Partial<Omit<SwitchResource, "stop" | "kill">> & { stop?: string | string[]; kill?: string };
+
+interface Case {
+  resources: Record<string, Row>;
+  plan?: Partial<SwitchPlan>;
+  state?: Partial<SwitchState>;
+  /** The deadline from now. With one, the switch has a last resort. */
+  withinMs?: number;
+  /** Shell text that a member of `app` runs. */
+  member?: string;
+  log: RegExp;
+  ends: "down" | "up" | "power";
+  reason?: string;
 }
 
-const TIMES = { offMs: 400, stopMs: 400, killMs: 400, againMs: 400, hurriedMs: 400, overtimeMs: 400 };
+const IP = { address: true, fencedBy: "address" } as const;
+const SERVICE = { fencedBy: "processes", kill: "" } as const;
+const SCRIPT = { programs: true } as const;
+const MIRROR = { fencedBy: "exclusive-storage", storage: true } as const;
+const SOON = { withinMs: 1_500, plan: { sharesMs: 1_500, killsFirst: true } };
+const after = (word: string) => `until grep -qx ${word} log; do sleep 0.05; done`;
 
-for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardShell[]) {
-  Deno.test(`${shell}: addresses together, then stops, then kills, and only what failed twice more`, async () => {
-    const { lines } = await fire(shell, (log) => {
-      const note = (word: string, more = "") => ["sh", "-c", `${more} echo ${word} >>"$0"`, log] as const;
-      return {
-        group: "g",
-        ...TIMES,
-        off: [note("slow-address", "sleep 0.2;"), note("quick-address")],
-        stop: [note("stop-1"), ["sh", "-c", 'echo stop-2 >>"$0"; exit 1', log], note("stop-3")],
-        kill: [note("kill")],
-      };
-    });
-    assert.deepEqual(lines, [
-      "quick-address",
-      "slow-address",
-      "stop-1",
-      "stop-2",
-      "stop-3",
-      "kill",
-      "stop-2",
-      "stop-2",
-    ]);
+const CASES: Record<string, Case> = {
+  "addresses go first and together, then the stops in order, and nothing is killed": {
+    resources: { a: { ...IP, stop: after("b") }, b: { ...IP, stop: after("a") }, db: SERVICE, disk: MIRROR },
+    log: /^(a b|b a) db disk$/,
+    ends: "down",
+  },
+  "with lease left, a group that is otherwise killed stops gracefully": {
+    resources: { db: SERVICE },
+    plan: { killsFirst: true, poolMs: 60_000 },
+    withinMs: NEVER_MS,
+    log: /^db$/,
+    ends: "down",
+  },
+  "without lease left it is killed first": {
+    resources: { db: SERVICE, disk: MIRROR },
+    plan: { killsFirst: true, poolMs: 60_000 },
+    withinMs: 15_000,
+    log: /^kill-db db disk$/,
+    ends: "down",
+  },
+  "a group that may be frozen is killed first, even with lease left": {
+    resources: { db: SERVICE },
+    plan: { poolMs: 60_000 },
+    state: { hurried: true },
+    withinMs: NEVER_MS,
+    log: /^kill-db db$/,
+    ends: "down",
+  },
+  "a fenced group that is long past its deadline costs no machine": {
+    resources: { ip: { ...IP, stop: "false" }, db: SERVICE, disk: MIRROR },
+    state: { hurried: true, fenced: true },
+    withinMs: -30_000,
+    log: /^(ip )*kill-db (ip )*db disk$/,
+    ends: "up",
+  },
+  "the clean-up of killed processes may outlast the deadline": {
+    resources: { db: { ...SERVICE, stop: "sleep 2" }, disk: MIRROR },
+    ...SOON,
+    log: /^kill-db db disk$/,
+    ends: "down",
+  },
+  "a routed address and exclusive storage cost no machine": {
+    resources: { vip: { ...IP, fencedBy: "routed-address", stop: "false" }, disk: { ...MIRROR, stop: "false" } },
+    ...SOON,
+    log: /vip.* disk/,
+    ends: "up",
+  },
+  "a floating address that stays does": {
+    resources: { ip: { ...IP, stop: "false" } },
+    ...SOON,
+    log: /^ip ip/,
+    ends: "power",
+  },
+  "so does a failing script, and the reason has its last lines and no argument": {
+    resources: { db: SERVICE, app: { ...SCRIPT, stop: "seq 6 >&2; echo out; printf '$(x) held' >&2; exit 7" } },
+    ...SOON,
+    log: /^kill-db app app/,
+    ends: "power",
+    reason:
+      "action shutdown\nresource app\ncommand sh\nstatus 7\nstderr 3\nstderr 4\nstderr 5\nstderr 6\nstderr $(x) held\n",
+  },
+  "a hanging stop does not hold up the action that the agent has chosen": {
+    resources: { app: { ...SCRIPT, stop: "until [ -e power ]; do sleep 0.05; done; kill -9 $$" } },
+    ...SOON,
+    state: { otherWays: true },
+    log: /^app/,
+    ends: "power",
+    reason: "action reboot\nresource app\ncommand sh\nstatus 137\n",
+  },
+  "the stop of a resource that is known to be down may fail": {
+    resources: { db: SCRIPT, app: { ...SCRIPT, stop: "false" } },
+    state: { excused: new Set([1]) },
+    withinMs: NEVER_MS,
+    log: /^db app$/,
+    ends: "down",
+  },
+  "a hanging command leaves the next its turn, and only what has failed is repeated": {
+    resources: { app: { stop: ["grep -qx kill-app log || sleep 600", "echo second >>log"], kill: "" } },
+    plan: { sharesMs: 3_000 },
+    log: /^app app second kill-app app$/,
+    ends: "down",
+  },
+  "storage waits for the kill of a service that has not stopped": {
+    resources: { db: { ...SERVICE, stop: "grep -qx kill-db log" }, disk: { storage: true } },
+    log: /^db kill-db disk kill-db db$/,
+    ends: "down",
+  },
+  "storage stays under a service that can be neither stopped nor killed": {
+    resources: { db: { ...SERVICE, stop: "false", kill: "false" }, disk: { storage: true }, mirror: MIRROR },
+    log: /^db kill-db db kill-db db$/,
+    ends: "up",
+  },
+  "storage is forced when killed processes wait for it": {
+    resources: { db: { ...SERVICE, stop: after("kill-disk") }, disk: { ...MIRROR, kill: "" } },
+    state: { excused: new Set([0]), hurried: true },
+    log: /^db (kill-disk )+disk$/,
+    ends: "down",
+  },
+  "a clean-up that fails is repeated with force": {
+    resources: { disk: { ...MIRROR, stop: "grep -qx kill-disk log", kill: "" } },
+    log: /^disk kill-disk disk$/,
+    ends: "down",
+  },
+  "without a last resort it gives up on a script, kills its members and cleans up the rest": {
+    resources: { app: { ...SCRIPT, stop: "false" }, disk: MIRROR },
+    member: "sleep 600",
+    log: /^app app app disk$/,
+    ends: "up",
+  },
+  "with a stop time, members exit by themselves before the next stop": {
+    resources: { app: SCRIPT, next: {} },
+    member: `${after("app")}; sleep 0.3; echo exited >>log`,
+    plan: { poolMs: 60_000, stopTimeMs: 60_000, killsFirst: true },
+    state: { hurried: true },
+    log: /^app exited next$/,
+    ends: "down",
+  },
+  "on a machine that is too slow for the shares it is late, but leaves nothing": {
+    resources: { ip: { ...IP, stop: "sleep 0.3" }, app: { ...SCRIPT, stop: "sleep 0.3; echo done >>log" } },
+    member: "sleep 600",
+    plan: { sharesMs: 1 },
+    log: /done/,
+    ends: "down",
+  },
+  "a stop command gets its input and variables as they are": {
+    resources: { app: { stop: 'echo "$A" >>log; cat >>log', env: { A: "x y" }, input: "'a' $b\\\nc" } },
+    log: /^app x y 'a' \$b\\ c$/,
+    ends: "down",
+  },
+};
+
+/** Fires a switch, and returns whether it has found the group down. */
+type Runner = (plan: SwitchPlan, state: SwitchState) => Promise<boolean>;
+
+const byExecutor: Runner = async (plan, state) => {
+  const run = new SwitchRun(plan, state, {
+    hasMembers: async (mark) => (await marked(mark, signal)).length > 0,
+    killMembers: async (mark) => (await killMarked(mark, signal)).length === 0,
+    endMachine: async ([way]) => void await exec(way!, { signal }),
   });
+  return (await run.fire()).isDown;
+};
 
-  Deno.test(`${shell}: whatever hangs, the switch ends within its shares and the overtime`, async () => {
-    const { lines, ms } = await fire(shell, (log) => {
-      const hang = (word: string) => ["sh", "-c", `trap '' TERM; echo ${word} >>"$0"; sleep 20`, log] as const;
-      return { group: "g", ...TIMES, off: [hang("a"), hang("a")], stop: [hang("s")], kill: [hang("k")] };
-    });
-    assert.deepEqual(lines.filter((line) => line !== "a"), ["s", "k", "s", "s"]);
-    assert.deepEqual(lines.slice(0, 2), ["a", "a"]);
-    // What hangs does so for 20 s; the rest is for programs that start slowly on a machine with much else to do.
-    assert.ok(ms >= 1_950 && ms < 8_000, `${ms} ms of 2000`);
-  });
+const byShell = (shell: GuardShell): Runner => async (plan, state) => {
+  const { command: [program, ...args], env, plan: text } = posixGuard(plan, shell);
+  const child = new Deno.Command(program, { args, env, stdin: "piped", stdout: "piped" }).spawn();
+  const [input, output] = [child.stdin.getWriter(), child.stdout.getReader()];
+  const lines = [
+    state.hurried && LINES.hurry(),
+    state.fenced && LINES.fenced(),
+    state.otherWays && LINES.other(),
+    state.deadlineMs && LINES.by(state.deadlineMs),
+    ...[...state.excused].map((resource) => LINES.excuse(resource, true)),
+  ];
+  await input.write(new TextEncoder().encode(text + lines.filter(Boolean).join("")));
+  await Deno.writeTextFile(plan.pidFile!, new TextDecoder().decode((await output.read()).value).match(/\d+/)![0]);
+  await input.close();
+  while (!(await output.read()).done);
+  await child.status;
+  return await Deno.readTextFile(plan.pidFile!) === "down";
+};
 
-  for (const hurry of [false, true]) {
-    Deno.test(`${shell}: on a machine too slow for its shares it is late, but leaves nothing (hurry: ${hurry})`, async () => {
-      const [mark, signal] = [`:${crypto.randomUUID()}:`, AbortSignal.timeout(60_000)];
-      await exec(["sh", "-c", "sleep 30 >/dev/null 2>&1 &"], { env: { [MARK_VARIABLE]: mark }, signal });
-      assert.equal((await marked(mark, signal)).length, 1);
-      const { lines } = await fire(shell, (log) => ({
-        group: "g",
-        ...{ offMs: 1, stopMs: 1, killMs: 1, againMs: 1, hurriedMs: 1, overtimeMs: 20_000 },
-        off: [["sh", "-c", 'sleep 0.3; echo address >>"$0"', log]],
-        stop: [["sh", "-c", 'sleep 0.3; echo stop >>"$0"', log]],
-        kill: [],
-        mark,
-      }), hurry);
-      assert.deepEqual([lines.toSorted(), await marked(mark, signal)], [["address", "stop"], []]);
-    });
+const RUNNERS = { executor: byExecutor, bash: byShell("/bin/bash"), sh: byShell("/bin/sh") };
+
+for (const [title, one] of Object.entries(CASES)) {
+  for (const [runner, fire] of Object.entries(RUNNERS)) {
+    Deno.test(`${runner}: ${title}`, () =>
+      inFolder(async (dir) => {
+        const mark = `:${crypto.randomUUID()}:`;
+        const command = (
+          text: string,
+        ): CommandLine => ["env", "KEY=secret", "sh", "-c", `cd "$0" || exit; ${text}`, dir];
+        const read = (name: string) => Deno.readTextFile(join(dir, name)).catch(() => "");
+        const resources = Object.entries(one.resources).map(([name, { stop = "", kill, ...traits }]) =>
+          planned(name, [stop].flat().map((text) => command(`echo ${name} >>log; ${text}`)), {
+            ...traits,
+            kill: kill === undefined ? [] : [command(`echo kill-${name} >>log; ${kill}`)],
+          })
+        );
+        const ways = [command("echo off >power")];
+        const lastResort = { action: "shutdown", ways, withinMs: 100, reasonFile: join(dir, "reason") } as const;
+        const env = { BATON_MARK: mark, BATON_RESOURCE: "app" };
+        try {
+          if (one.member) await exec(command(`(${one.member}) >/dev/null 2>&1 &`), { env, signal });
+          const isDown = await fire({
+            ...{ group: "g", resources, mark, sharesMs: 20_000, overtimeMs: 20_000, pidFile: join(dir, "pid") },
+            ...one.withinMs && { lastResort },
+            ...one.plan,
+          }, {
+            ...{ hurried: false, fenced: false, otherWays: false, excused: new Set() },
+            deadlineMs: one.withinMs ? uptimeMs() + one.withinMs : 0,
+            ...one.state,
+          });
+          assert.match((await read("log")).trim().replaceAll("\n", " "), one.log);
+          assert.equal(await read("power") ? "power" : isDown ? "down" : "up", one.ends);
+          if (one.ends === "power") await eventually("the reason", async () => await read("reason") !== "");
+          else assert.deepEqual([await read("reason"), await marked(mark, signal)], ["", []]);
+          if (one.reason) assert.equal(await read("reason"), `format 1\n${one.reason}`);
+        } finally {
+          await killMarked(mark, signal);
+          await removeEmptyCgroups(mark);
+        }
+      }));
   }
-
-  Deno.test(`${shell}: when the stop time runs already it kills first, and asks the stops only for what is left`, async () => {
-    const { lines, ms } = await fire(
-      shell,
-      (log) => {
-        const note = (word: string, more = "") => ["sh", "-c", `echo ${word} >>"$0"; ${more}`, log] as const;
-        const stop = [note("stop-1", "sleep 20"), note("stop-2")];
-        return {
-          group: "g",
-          ...TIMES,
-          stopMs: 5_000,
-          hurriedMs: 200,
-          off: [note("address")],
-          stop,
-          kill: [note("kill")],
-        };
-      },
-      true,
-    );
-    assert.deepEqual(lines.toSorted(), ["address", "kill", "stop-1", "stop-1", "stop-2"]);
-    assert.ok(lines.indexOf("kill") < lines.indexOf("stop-1") && lines.indexOf("stop-1") < lines.indexOf("stop-2"));
-    // Not the stop time of 5 s, nor the 20 s of the stop that hangs.
-    assert.ok(ms < 4_500, `${ms} ms`);
-  });
 }

@@ -10,7 +10,7 @@ import type { SwitchPlan } from "../../../core/os/os.ts";
 import type { ReleaseOrder } from "../../../core/os/send_release.ts";
 import { LINES } from "../../../core/os/switch_lines.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
-import { stops } from "./plan.ts";
+import { planned, stops } from "./plan.ts";
 
 /** No claim about how long anything takes. In milliseconds. */
 const PATIENCE_MS = 60_000;
@@ -41,7 +41,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
   Deno.test(`${shell}: a switch releases its group when the agent has died with nothing in flight`, async () => {
     assert.deepEqual(await afterDeath(shell, SETTLED), ["stopped", "released"]);
     assert.deepEqual(await afterDeath(shell, SETTLED + LINES.alive(PATIENCE_MS)), ["stopped", "released"]);
-    assert.deepEqual(await afterDeath(shell, SETTLED, { kill: [["false"]] }), ["stopped", "released"]);
+    const resources = [planned("db", [["true"]], { kill: [["false"]] })];
+    assert.deepEqual(await afterDeath(shell, SETTLED, { resources, killsFirst: true }), ["released"]);
     assert.deepEqual(await afterDeath(shell, ""), ["stopped"]);
     assert.deepEqual(await afterDeath(shell, SETTLED + UNSETTLED), ["stopped"]);
   });
@@ -63,9 +64,12 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
   });
 
   Deno.test(`${shell}: a switch releases nothing if an address or a service may be left`, async () => {
-    assert.deepEqual(await afterDeath(shell, SETTLED, { off: [["true"], ["false"]] }), ["stopped"]);
-    assert.deepEqual(await afterDeath(shell, SETTLED, { stop: [["true"]] }), ["released"]);
-    assert.deepEqual(await afterDeath(shell, SETTLED, { stop: [["true"], ["false"]] }), [""]);
+    const kinds = [{}, { address: true, fencedBy: "routed-address" }, { fencedBy: "processes", kill: [["true"]] }];
+    for (const more of kinds) {
+      const plan = (last: string) => ({ resources: [planned("r", [["true"], [last]], more)] });
+      assert.deepEqual(await afterDeath(shell, SETTLED, plan("true")), ["released"]);
+      assert.deepEqual(await afterDeath(shell, SETTLED, plan("false")), [""]);
+    }
   });
 
   Deno.test(`${shell}: a switch that fires beside its agent says so, and releases nothing`, () =>

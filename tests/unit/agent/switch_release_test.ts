@@ -9,7 +9,7 @@ import { eventually, FakeOs, resource } from "./helpers.ts";
 const PACKET = { from: "10.0.0.1", host: "10.0.0.2", port: 7710, bytes: "AA==" };
 const EXTRAS: GroupOrdersExtras = {
   mark: ":g:",
-  releases: { seal: () => [PACKET], edition: () => "", isDropIn: (type) => type === "own" },
+  releases: { seal: () => [PACKET], edition: () => "" },
 };
 
 async function releaseOf(resources: ResourceConfig[], extras = EXTRAS): Promise<unknown> {
@@ -28,7 +28,7 @@ Deno.test("a switch gets a release only if it has a command for each resource, a
   });
   assert.equal(await releaseOf([app, resource("eip", { guard: () => Promise.resolve([]) })]), null);
   assert.equal(await releaseOf([app, resource("unguarded", {})]), null);
-  assert.equal(await releaseOf([app, { ...vip, type: "own" }]), null);
+  assert.equal(await releaseOf([app, { ...vip, plugin: { ...vip.plugin, remote: {} } }]), null);
   assert.equal(await releaseOf([app], { ...EXTRAS, releases: { ...EXTRAS.releases!, seal: () => [] } }), null);
 });
 

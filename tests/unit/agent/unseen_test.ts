@@ -12,7 +12,7 @@ const guard = () => Promise.resolve([["stop"]]);
 async function started(one, members, timing = KILLS_FIRST) {
   const os = Object.assign(new FakeOs(), { serviceMembers: () => Promise.resolve(members) });
   const told = [];
-  const releases = { seal: () => [PACKET], edition: () => "", isDropIn: () => false };
+  const releases = { seal: () => [PACKET], edition: () => "" };
   const extras = { mark: ":m:", releases, report: ({ kind, blindness }) => told.push(`${kind} ${blindness?.kind}`) };
   let result;
   await withOrders(

@@ -8,6 +8,7 @@ import { Job, killProgram } from "../../../core/os/windows/jobs.ts";
 import { withProcess } from "../../../core/os/windows/processes.ts";
 import { library, wide } from "../../../core/os/windows/win32/library.ts";
 import { programFinding } from "../../../core/plugin/program_finding.ts";
+import { planned, stops } from "../../integration/os/plan.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";
 
 const said = async (...command: [string, ...string[]]) => (await os.exec(command, { signal })).stdout;
@@ -93,16 +94,12 @@ test("hosts that are silent leave the threads for files free", async () => {
 test("a switch carries out a plan of any length when no line comes, and none when it is disarmed", async (folder) => {
   const [mark, log] = [crypto.randomUUID(), `${folder}\\log`];
   const note = (word: string) => ["cmd", "/c", "echo", word, ">>", log] as const;
-  const times = {
-    offMs: 30_000,
-    stopMs: 30_000,
-    killMs: 30_000,
-    againMs: 30_000,
-    hurriedMs: 30_000,
-    overtimeMs: 30_000,
-  };
   const stop = [note("stop"), [...note("fails"), "&", "exit", "1"]] as const;
-  const plan = { group: "g".repeat(100_000), mark, off: [note("address")], stop, kill: [note("kill")], ...times };
+  const resources = [
+    planned("ip", [note("address")], { address: true }),
+    planned("app", stop, { programs: true, kill: [note("kill")] }),
+  ];
+  const plan = stops([], 60_000, { group: "g".repeat(100_000), mark, resources });
   await (await os.deadMansSwitch(plan)).disarm();
   await os.exec(["tool", "daemon", "x"], { env: { BATON_MARK: mark }, signal });
   const running = os.exec(["tool", "sleep"], { signal });
@@ -115,6 +112,7 @@ test("a switch carries out a plan of any length when no line comes, and none whe
     "fails",
     "kill",
     "fails",
+    "kill",
     "fails",
   ]);
   assert.deepEqual([(await running).status, await os.marked(mark, signal), armed.tied], [137, [], undefined]);
@@ -122,10 +120,10 @@ test("a switch carries out a plan of any length when no line comes, and none whe
 
 test("a switch on a machine too slow for its shares is late, but leaves nothing", async (folder) => {
   const log = `${folder}\\log`;
-  const times = { offMs: 1, stopMs: 1, killMs: 1, againMs: 1, hurriedMs: 1, overtimeMs: 30_000 };
   const off = [["cmd", "/c", "echo", "address", ">", log]] as const;
   const stop = [["cmd", "/c", "echo", "stop", ">", `${log}2`]] as const;
-  const armed = await os.deadMansSwitch({ group: "g", off, stop, kill: [], ...times });
+  const resources = [planned("ip", off, { address: true }), planned("app", stop)];
+  const armed = await os.deadMansSwitch(stops([], 30_000, { resources, sharesMs: 1 }));
   armed.alive(1);
   await armed.ended;
   assert.match(await Deno.readTextFile(log) + await Deno.readTextFile(`${log}2`), /address\s+stop/);
@@ -133,11 +131,10 @@ test("a switch on a machine too slow for its shares is late, but leaves nothing"
 
 test("a switch takes the last resort at its deadline, unless that has moved or its group is down", async (folder) => {
   const [power, later, pidFile] = ["power", "later", "pid"].map((name) => `${folder}\\${name}`);
-  const ms = 30_000;
-  const times = { offMs: ms, stopMs: ms, killMs: ms, againMs: ms, hurriedMs: ms, overtimeMs: ms };
-  const lastResort = { ways: [writeCommand(power, "off")], withinMs: 1_000, later };
+  const reasonFile = `${folder}\\reason`;
+  const lastResort = { action: "shutdown", ways: [writeCommand(power, "off")], withinMs: 1_000, later, reasonFile };
   const fire = async (stop: [string, ...string[]], isMoved: boolean) => {
-    const plan = { group: "g", off: [], stop: [stop], kill: [], lastResort, pidFile, ...times };
+    const plan = stops([stop], 30_000, { lastResort, pidFile, sharesMs: 3_000 });
     const armed = await os.deadMansSwitch(plan);
     await Deno.writeTextFile(pidFile, String(armed.pid));
     if (isMoved) await Deno.writeTextFile(later, `${armed.pid} ${ticks(uptimeMs() + 600_000)}`);
@@ -154,4 +151,5 @@ test("a switch takes the last resort at its deadline, unless that has moved or i
   const failing = await fire(["cmd", "/c", "exit", "1"], false);
   await failing.ended;
   assert.deepEqual([await Deno.readTextFile(pidFile), await Deno.readTextFile(power)], [String(failing.pid), "off"]);
+  assert.match(await Deno.readTextFile(reasonFile), /^format 1\naction shutdown\nresource r0\ncommand cmd\nstatus 1/);
 });
