@@ -6,6 +6,7 @@ import { clusterFile, install, installService, withJournal } from "./lab/baton.t
 import type { Guest } from "./lab/guest.ts";
 import { Guests } from "./lab/guests.ts";
 import { programs } from "./lab/programs.ts";
+import { type Call, serviceCalls } from "./lab/service_calls.ts";
 
 /** An agent has started or left within this, also on a busy machine. In milliseconds. */
 const SLOW_MS = 120_000;
@@ -201,14 +202,7 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     cp /bin/sleep /opt/docker
     systemctl enable woken.socket real needy`);
 
-  /** Makes the calls of `programs/service_calls.ts`, and compares their answers. */
-  const calls = (name: string, ...pairs: [call: string, answer: RegExp][]) =>
-    test.step(name, async () => {
-      const words = pairs.map(([call]) => `'${call}'`).join(" ");
-      const lines = (await guest.run(`/host/deno run -A /host/service_calls.js ${words}`, 3 * SLOW_MS)).split("\n");
-      const wrong = pairs.flatMap(([call, answer], at) => answer.test(lines[at] ?? "") ? [] : `${call}: ${lines[at]}`);
-      assert.deepEqual(wrong, []);
-    });
+  const calls = serviceCalls(test, guest);
   const [done, ok, none] = [/^done$/, /^0$/, /^1$/];
 
   await calls(
@@ -279,7 +273,7 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     ["members boxed", /^docker \(process \d+\)$/],
     ["start handed", done],
     ["members handed", /^$/],
-    ...["boxed", "handed"].flatMap((unit) => [
+    ...["boxed", "handed"].flatMap((unit): Call[] => [
       [`switchKill ${unit}`, ok],
       [`switchKill ${unit}`, ok],
       [`switchStop ${unit}`, ok],

@@ -23,6 +23,8 @@ import { pause } from "../../base/deadline.ts";
 /** The name of the child that holds paused processes. `unit_stop.sh` knows it too. */
 const PAUSED = "baton-paused";
 const CONFIRM_POLL_MS = 2;
+/** So many threads or processes are handled between two turns of the event loop. A turn for each is slow under load. */
+const BATCH = 32;
 /** A fork that was under way can add a process while the list is worked through, so it is read up to this often. */
 const ROUNDS = 4;
 
@@ -55,17 +57,17 @@ export function processesOf(cgroup: string): number[] {
 export async function confirmFrozen(cgroup: string, signal: AbortSignal): Promise<void> {
   const all = tree(cgroup);
   const isReported = () => all.length === 1 && read(cgroup, "cgroup.events").includes("frozen 1");
-  for (const thread of all.flatMap((one) => ids(one, "cgroup.threads"))) {
-    if (isReported()) break;
-    signal.throwIfAborted();
-    while (await isRunnable(thread)) await pause(CONFIRM_POLL_MS, signal);
+  const waiting = all.flatMap((one) => ids(one, "cgroup.threads"));
+  while (waiting.length > 0 && !isReported()) {
+    waiting.push(...waiting.splice(0, BATCH).filter(isRunnable));
+    if (waiting.length > 0) await pause(CONFIRM_POLL_MS, signal);
   }
   if (!isFrozen(cgroup) && isPopulated(cgroup)) throw new Error(`${basename(cgroup)} was thawed by another program`);
 }
 
-async function isRunnable(thread: number): Promise<boolean> {
+function isRunnable(thread: number): boolean {
   // Unlike `stat`, this file does not wait for a thread that is blocked in `execve`.
-  return /^State:\s+R/m.test(await Deno.readTextFile(`/proc/${thread}/status`).catch(ignoreGone) ?? "");
+  return /^State:\s+R/m.test(unlessGone(() => Deno.readTextFileSync(`/proc/${thread}/status`)) ?? "");
 }
 
 /** Moves the processes of a frozen cgroup into frozen children. */
@@ -76,9 +78,12 @@ export async function secure(cgroup: string, signal: AbortSignal): Promise<void>
       signal.throwIfAborted();
       Deno.mkdirSync(child, { recursive: true });
       freeze(child);
-      for (const pid of pids) {
-        await Deno.writeTextFile(join(child, "cgroup.procs"), String(pid), { create: false }).catch(ignoreGone);
+      while (pids.length > 0) {
+        // The first move waits for all processors; those that follow it at once do not.
+        const [first, ...rest] = pids.splice(0, BATCH);
+        await Deno.writeTextFile(join(child, "cgroup.procs"), String(first), { create: false }).catch(ignoreGone);
         signal.throwIfAborted();
+        for (const pid of rest) write(child, "cgroup.procs", pid);
       }
     }
   }

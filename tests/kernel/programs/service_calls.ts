@@ -2,15 +2,18 @@
  * Calls the service manager of a guest. Each argument is a call, "VERB NAME", and gets one line of output. One runtime
  * makes many calls, because it starts slowly in a guest.
  */
-import { pause, withDeadline } from "../../../core/base/deadline.ts";
+import { pause, until, withDeadline } from "../../../core/base/deadline.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { Systemd } from "../../../core/os/linux/systemd.ts";
+import { removeBars } from "../../../core/os/linux/unit_bar.ts";
 
 const systemd = new Systemd();
 const run = async (command: readonly [string, ...string[]], signal: AbortSignal) => {
   const { status, stdout, stderr } = await exec(command, { signal });
   return `${status} ${stdout}${stderr}`;
 };
+const fenceOf = (name: string) => systemd.serviceFence(name, ":lab:");
+const holds = new Map<string, { abort: AbortController; reason: Promise<string | undefined> }>();
 
 const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unknown>> = {
   start: (name, signal) => systemd.startService(name, signal),
@@ -30,6 +33,27 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   async untilDown(name, signal) {
     while ((await systemd.serviceHealth(name, signal)).state !== "down") await pause(100, signal);
   },
+  starting: (name, signal) => fenceOf(name).refresh("starting", signal),
+  async activate(name, signal) {
+    await fenceOf(name).refresh("starting", signal);
+    await systemd.startService(name, signal);
+    await fenceOf(name).refresh("running", signal);
+  },
+  async pause(name, signal) {
+    fenceOf(name).freeze();
+    await fenceOf(name).confirm(signal);
+    const abort = new AbortController();
+    holds.set(name, { abort, reason: fenceOf(name).hold(abort.signal).catch(() => undefined) });
+  },
+  held: async (name, signal) => await until(holds.get(name)!.reason, signal),
+  /** Answers with the reason if the hold had already ended. */
+  async resume(name) {
+    holds.get(name)!.abort.abort();
+    fenceOf(name).thaw();
+    return await holds.get(name)!.reason;
+  },
+  kill: (name) => Promise.resolve(fenceOf(name).kill()),
+  removeBars,
   sh: (script, signal) => run(["sh", "-c", script], signal),
 };
 
@@ -40,3 +64,5 @@ for (const call of Deno.args) {
   );
   console.log(String(said ?? "done").trim().replaceAll("\n", " "));
 }
+// A pause that is still held stays, as after the death of an agent.
+Deno.exit();
