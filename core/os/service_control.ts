@@ -36,6 +36,6 @@ export interface ServiceControl extends Fencing {
   stopService(service: string, signal: AbortSignal, options?: StopOptions): Promise<void>;
   /** Returns the command line that does the same without the agent. */
   stopServiceCommand(service: string, options?: StopOptions): readonly [string, ...string[]];
-  /** Returns the command line that kills the processes of a service that does not stop. */
+  /** Returns the command line that kills the processes of a service that does not stop. Success means fenced. */
   killServiceCommand(service: string): readonly [string, ...string[]];
 }

@@ -133,6 +133,7 @@ Deno.test("systemd: a fenced service can't act", async (test) => {
     ...does("start helper", "activate kernel"),
     ["pause kernel", /^threw .*without a process/],
     ["kill kernel", /^false$/],
+    ["switchKill kernel", /^1 .*: kernel.service$/],
     ...does(NO_TRACE),
   );
 

@@ -274,8 +274,9 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     ["start handed", done],
     ["members handed", /^$/],
     ...["boxed", "handed"].flatMap((unit): Call[] => [
-      [`switchKill ${unit}`, ok],
-      [`switchKill ${unit}`, ok],
+      [`switchKill ${unit}`, /^1 a kill does not end/],
+      // The stop may have finished by now.
+      [`switchKill ${unit}`, /^0$|^1 a kill does not end/],
       [`switchStop ${unit}`, ok],
       [`sh test -e /run/${unit}`, ok],
     ]),

@@ -8,6 +8,8 @@
 #   MOUNTS   the possible mount points of cgroups
 #   CLIENTS  the programs that only ask another manager to run a service
 #
+# A kill succeeds only if it has fenced the service: all of its processes were sent SIGKILL, and its stop is queued.
+#
 # Time is short, so this uses built-ins where it can. Lists are split at spaces on purpose, with globbing off.
 # shellcheck disable=SC2086
 set -f
@@ -16,13 +18,14 @@ action=$1 service=$2 hold=$3 bars=$4 mounts=$5 clients=$6
 units='' cgroups=''               # the family, triggers first
 killable='' killable_cgroups=''   # those that a kill ends
 fenced='' fenced_cgroups=''       # those that were paused or killed before (unit_fence.ts)
+unreached='' parents=''          # those whose work a kill does not end; those that may only group their parts
 kin='' up='' mode=replace
 
 # Asks systemd about units and records them. Sets `up` if one is not down.
 show() {
   shown=$(systemctl show -p Id,LoadState,ActiveState,Job,ControlGroup,ConsistsOf,TriggeredBy,Triggers \
-    -p RemainAfterExit,ControlPID,FreezerState -- "$@") || exit 1
-  id='' cgroup='' near='' triggers='' remains='' freezer=''
+    -p RemainAfterExit,ControlPID,MainPID,FreezerState -- "$@") || exit 1
+  id='' cgroup='' near='' triggers='' remains='' freezer='' parts='' main=0
   while IFS= read -r line; do
     value=${line#*=}
     case $line in
@@ -31,12 +34,14 @@ show() {
       ActiveState=*) state=$value ;;
       Job=*) job=$value ;;
       ControlGroup=*) cgroup=$value ;;
-      ConsistsOf=* | TriggeredBy=*) near="$near $value" ;;
+      MainPID=*) main=$value ;;
+      ConsistsOf=*) near="$near $value" parts=$value ;;
+      TriggeredBy=*) near="$near $value" ;;
       Triggers=*) triggers=$value ;;
       RemainAfterExit=*) remains=$value ;;
       ControlPID=*) control=$value ;;
       FreezerState=*) freezer=$value ;;
-      '') record; id='' cgroup='' near='' triggers='' remains='' freezer='' ;;
+      '') record; id='' cgroup='' near='' triggers='' remains='' freezer='' parts='' main=0 ;;
     esac
   done <<END
 $shown
@@ -70,8 +75,13 @@ record() {
   cgroups="$cgroups $cgroup"
   if is_fenced; then
     fenced="$fenced $id" fenced_cgroups="$fenced_cgroups $cgroup"
-  elif [ "$action" != kill ] || runs_elsewhere; then
+  elif [ "$action" != kill ]; then
     return
+  elif runs_elsewhere; then
+    if [ -n "$parts" ] && [ -z "$pids" ]; then parents="$parents $id"; else unreached="$unreached $id"; fi
+    return
+  elif has_escaped; then
+    unreached="$unreached $id"
   fi
   killable="$killable $id" killable_cgroups="$killable_cgroups $cgroup"
 }
@@ -94,18 +104,40 @@ is_fenced() {
 
 # Succeeds if another manager runs the service of the current unit. A kill would end only its client or its stop command,
 # and systemd would call the unit down while the service lives. Such a unit has a client, or stays active with no
-# process outside the session of its stop command.
+# process outside the session of its stop command. Also sets `logins` and `ppids` for `has_escaped`.
 runs_elsewhere() {
+  logins='' ppids='' empty=$remains
   [ "$up" = "$id" ] && [ -n "$cgroup" ] || return 1
   members $cgroup
   for pid in $pids; do
     { IFS= read -r stat <"/proc/$pid/stat"; } 2>/dev/null || continue
     program=${stat#*\(}
     case " $clients " in *" ${program%\)*} "*) return 0 ;; esac
+    case ${program%\)*} in su | runuser | sudo) logins="$logins $pid" ;; esac
     set -- ${stat##*\) }
-    [ "$4" = "$control" ] || remains=''
+    ppids="$ppids $2"
+    [ "$4" = "$control" ] || empty=''
   done
-  [ "$remains" = yes ]
+  [ "$empty" = yes ]
+}
+
+# Succeeds if the current unit is no service (a mount, for example), or if its main process or the child of a `su` is
+# outside its cgroup.
+has_escaped() {
+  [ "$up" = "$id" ] || return 1
+  case $id in
+    *.service) ;;
+    *.target) [ -z "$parts" ]; return ;;
+    *.socket | *.timer | *.path) return 1 ;;
+    *) return 0 ;;
+  esac
+  case " 0 $pids " in *" $main "*) ;; *) [ ! -e "/proc/$main" ] || return 0 ;; esac
+  # Its start may be handing the work on.
+  [ "$state:$remains" != activating:yes ] || return 0
+  for pid in $logins; do
+    case " $ppids " in *" $pid "*) ;; *) return 0 ;; esac
+  done
+  return 1
 }
 
 # Sets `folders` and `pids` to those of the given cgroups and their descendants.
@@ -140,16 +172,26 @@ kill_fenced() {
 # Queues the stop first, or systemd would take the kill of a unit without a bar for a crash, and might restart it.
 # Stop commands are killed too, and may begin only after a round. An account that may not signal may still ask systemd.
 kill_units() {
-  [ -z "$up" ] || systemctl stop --no-block --job-mode=$mode -- $units
+  [ -z "$up" ] || systemctl stop --no-block --job-mode=$mode -- $units || unreached=$units
+  signalled=''
   for _ in 1 2 3 4 5 6 7 8; do
     members $killable_cgroups
     [ -n "$killable" ] && [ -n "$up$pids" ] || return 0
-    { [ -n "$pids" ] && kill -s KILL $pids; } 2>/dev/null || systemctl kill --signal=SIGKILL -- $killable 2>/dev/null
+    # A large service takes seconds to exit, and can't act meanwhile.
+    [ "$action" = kill ] && all_signalled && return 0
+    if { [ -n "$pids" ] && kill -s KILL $pids; } 2>/dev/null || systemctl kill --signal=SIGKILL -- $killable 2>/dev/null
+    then signalled=$pids; fi
     up=''
     show $killable
   done
-  # A fenced service may take its time to exit.
-  [ -n "$fenced" ]
+  return 1
+}
+
+all_signalled() {
+  for pid in $pids; do
+    case " $signalled " in *" $pid "*) ;; *) return 1 ;; esac
+  done
+  [ -n "$pids" ]
 }
 
 show "$service" "$hold" shutdown.target
@@ -169,8 +211,15 @@ done
 # Before any stop, because systemd would thaw them.
 kill_fenced
 if [ "$action" = kill ]; then
-  kill_units
-  exit
+  kill_units || exit 1
+  # Debian's postgresql only groups its parts. nfs-server has parts too, but its stop commands end kernel threads.
+  if [ -n "$parents" ]; then
+    shown=$(systemctl show -p ExecStop,ExecStopPost -- $parents) || exit 1
+    case $shown in *path=*) unreached="$unreached$parents" ;; esac
+  fi
+  [ -n "$unreached" ] || exit 0
+  echo "a kill does not end the work of:$unreached" >&2
+  exit 1
 fi
 [ -z "$fenced" ] || kill_units
 if ! systemctl stop --job-mode=$mode -- $units; then
