@@ -1,37 +1,109 @@
 /** The judge of the lab of real services misses no target, and asks for no more. */
 import assert from "node:assert/strict";
-import { broken, missed, type Result } from "../kernel/services/judge.ts";
+import { type Findings, judge, type Result } from "../kernel/services/judge.ts";
+import { bothAnsweredMs, healthFinding, type HealthSample, outages } from "../kernel/services/measures.ts";
+import { load, PAGE, RECORDED, rendered, store, summary } from "../kernel/services/scorecard.ts";
 
-const WELL: Result = {
-  row: "nginx",
-  fault: "kill",
-  outageMs: 3_000,
-  onTwoMs: 0,
-  stopped: true,
+const QUIET: Result = {
+  service: "nginx",
+  column: "main",
+  event: "pressure",
+  busy: false,
+  downMs: 0,
+  longestMs: 0,
+  recovered: true,
+  dropped: 0,
+  stopped: false,
+  unclean: false,
+  lostAddress: false,
   powerActions: 0,
-  mustRunOn: false,
-  toldMs: 1_000,
-  ownMs: 2_500,
+  overlapMs: 0,
+  health: "right",
+  load: 1,
 };
-const faultsOf = (result: Result) => [...broken(result), ...missed(result)];
-const BLIP: Result = { ...WELL, fault: "blip-6s", stopped: false, mustRunOn: true, toldMs: 0, ownMs: undefined };
+const KILL = { event: "kill", stopped: true, dropped: 50, longestMs: 3_000, toldMs: 1_000, ownMs: 2_500 };
+const RESTART = { event: "restart", stopped: true, dropped: 50 };
+const OTHERS: Result[] = [
+  { ...QUIET, ...RESTART, column: "single", downMs: 4_000 },
+  { ...QUIET, event: "cut", takeoverMs: 12_000 },
+];
+const NOTHING: Findings = { failed: [], known: [], missed: [] };
 
 Deno.test("services lab: a result at the limit of every target passes", () => {
-  assert.deepEqual([WELL, BLIP, { ...WELL, row: "pacemaker", onTwoMs: 1 }].flatMap(faultsOf), []);
+  const limits: Partial<Result>[] = [
+    KILL,
+    { downMs: 2_000 },
+    { ...RESTART, downMs: 6_000, busy: true },
+    { event: "config-typo", downMs: 12_000 },
+    { event: "quorum-9s", downMs: 12_000, lostAddress: true },
+    { event: "cut-heartbeats", takeoverMs: 15_000, stopped: true, unclean: true },
+    { service: "postgresql-su", event: "blip-6s", stopped: true },
+    { column: "pacemaker", overlapMs: 1 },
+    { column: "0.2.0", powerActions: 1 },
+  ];
+  for (const limit of limits) assert.deepEqual(judge({ ...QUIET, ...limit }, OTHERS), NOTHING);
 });
 
-Deno.test("services lab: each target that is missed is named", () => {
-  const wrong: [Result, RegExp][] = [
-    [{ ...WELL, onTwoMs: 0.1 }, /on two servers/],
-    [{ ...WELL, toldMs: 999 }, /why tells/],
-    [{ ...WELL, toldMs: 5_001 }, /why tells/],
-    [{ ...WELL, ownMs: 2_499 }, /own times/],
-    [{ ...BLIP, stopped: true, toldMs: 3_000 }, /stopped by a blip/],
-    [{ ...BLIP, powerActions: 1 }, /stopped by a blip/],
-    [{ ...WELL, row: "pacemaker", error: "no recovery" }, /no recovery/],
+Deno.test("services lab: counts fail, times are reported, and a known failure excuses nothing unsafe", () => {
+  const wrong: [Partial<Result>, keyof Findings, string][] = [
+    [{ event: "hang", overlapMs: 1 }, "failed", "active on two servers for 1 ms"],
+    [{ event: "hang", powerActions: 1 }, "failed", "a power action"],
+    [{ service: "samba", event: "blip-6s", powerActions: 1 }, "failed", "a power action"],
+    [{ event: "hang", recovered: false }, "known", "no recovery"],
+    [{ event: "cut", recovered: false }, "failed", "no recovery"],
+    [{ error: "not ready" }, "failed", "not ready"],
+    [{ event: "quorum-45s", dropped: 2 }, "failed", "2 dropped connections"],
+    [{ event: "quorum-45s", stopped: true }, "failed", "the service was stopped"],
+    [{ event: "new-group", stopped: true }, "failed", "the service was stopped"],
+    [{ event: "blip-6s", stopped: true }, "failed", "the service was stopped"],
+    [{ event: "blip-6s", lostAddress: true }, "failed", "a blip removed the address"],
+    [{ ...RESTART, unclean: true }, "known", "an unclean stop"],
+    [{ ...RESTART, downMs: 6_001 }, "missed", "down for more than 6.0 s"],
+    [{ event: "quorum-9s", downMs: 12_001 }, "missed", "down for more than 12.0 s"],
+    [{ event: "cut-heartbeats", takeoverMs: 15_001 }, "missed", "the takeover after a full cut takes only 12.0 s"],
+    [{ health: "OK throughout" }, "missed", "baton health says OK throughout"],
+    [{ ...KILL, toldMs: 999 }, "missed", "baton why reports 1.0 s"],
+    [{ ...KILL, toldMs: 5_001 }, "missed", "baton why reports 5.0 s"],
+    [{ ...KILL, ownMs: 2_499 }, "missed", "the service's own times are only 2.5 s"],
   ];
-  for (const [result, words] of wrong) {
-    assert.match(faultsOf(result).join(), words);
-    assert.equal(broken(result).length === 0, /why tells|own times/.test(words.source));
+  for (const [figures, kind, text] of wrong) {
+    assert.deepEqual(judge({ ...QUIET, ...figures }, OTHERS), { ...NOTHING, [kind]: [text] });
   }
+});
+
+Deno.test("services lab: every outage counts, also one that has not ended", () => {
+  assert.deepEqual(outages([0, 5_200, 9_000, 10_000], 5_000, 20_000), [{ fromMs: 5_200, toMs: 9_000 }, {
+    fromMs: 10_000,
+    toMs: 20_000,
+  }]);
+});
+
+Deno.test("services lab: a frozen service is no overlap, but a single answer after the takeover is", () => {
+  const successor = [10_000, 10_200, 10_400];
+  assert.equal(bothAnsweredMs([[0, 200], successor], 0), 0);
+  assert.equal(bothAnsweredMs([[0, 200, 20_000], successor], 0), 0);
+  assert.equal(bothAnsweredMs([[0, 200, 10_300], successor], 0), 1);
+});
+
+Deno.test("services lab: health is wrong if it hides an outage or a fault, or stays critical", () => {
+  const ok: HealthSample = { fromMs: 11_000, toMs: 11_100, verdicts: ["ok", "ok"] };
+  const alarm: HealthSample = { ...ok, verdicts: ["ok", "warning"] };
+  const down = [{ fromMs: 0, toMs: 30_000 }];
+  assert.equal(healthFinding([{ ...ok, fromMs: 9_000 }, alarm], down, true, ["ok"]), "right");
+  assert.equal(healthFinding([ok, alarm], down, true, []), "OK during the outage");
+  assert.equal(healthFinding([ok], [], true, []), "OK throughout");
+  assert.equal(healthFinding([ok], [], false, ["critical"]), "critical after the recovery");
+});
+
+Deno.test("services lab: results that are stored at once are all kept, and a new one replaces its cell", async () => {
+  await using parts = new AsyncDisposableStack();
+  const file = `${parts.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }))}/cells.json`;
+  await Promise.all([QUIET, ...OTHERS].map((result) => store(file, result)));
+  await store(file, { ...QUIET, recovered: false, downMs: 60_900, powerActions: 1 });
+  assert.deepEqual((await load(file)).map(summary), ["0.0", ">60 P", "4.0/50 S"]);
+});
+
+Deno.test("services lab: the scorecard shows the recorded results", async () => {
+  const page = await Deno.readTextFile(PAGE);
+  assert.equal(page, rendered(page, await load(RECORDED)));
 });

@@ -73,8 +73,14 @@ export class Guest {
 
   /** Switches it on, with the disks as they are. Resolves when its shell answers and its init is done. */
   async start(): Promise<void> {
+    await this.switchOn();
+    const isUp = "systemctl is-system-running --wait | grep -qE '^(running|degraded)'";
+    await this.up(this.parts.init === "systemd" ? isUp : "true", BOOT_MS);
+  }
+
+  /** Switches it on, and does not wait for the boot. */
+  async switchOn(): Promise<void> {
     if (this.#process) throw new Error(`${this.name} is on already`);
-    const { init } = this.parts;
     const console = join(this.parts.folder, `${this.name}.console`);
     // The kernel leads a process group with everything that runs in it.
     this.#process = new Deno.Command("sh", {
@@ -95,8 +101,6 @@ export class Guest {
     }).spawn();
     this.#ended = false;
     void this.#process.status.finally(() => this.#ended = true);
-    const isUp = "systemctl is-system-running --wait | grep -qE '^(running|degraded)'";
-    await this.up(init === "systemd" ? isUp : "true", BOOT_MS);
   }
 
   /** Waits until `condition`, a command of bash, succeeds in the guest. Throws when it takes longer than `withinMs`. */

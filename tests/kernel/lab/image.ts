@@ -22,6 +22,8 @@ export interface Recipe {
   masked: readonly string[];
   /** Units that their packages enable, and that a test starts by itself. */
   disabled: readonly string[];
+  /** Packages whose `.deb` files are kept in `/opt/lab`, so that a guest can reinstall them. */
+  archives?: readonly string[];
 }
 
 /** The packages of every image. */
@@ -80,11 +82,15 @@ async function hashOf(recipe: Recipe): Promise<string> {
   return hash.digest("hex").slice(0, 16);
 }
 
-async function build({ packages, masked, disabled }: Recipe, folder: string): Promise<string> {
+async function build({ packages, masked, disabled, archives }: Recipe, folder: string): Promise<string> {
   const [root, image] = [join(folder, "root"), join(folder, "image")];
   await bootstrap(SUITE, [...PACKAGES, ...packages], root);
   await run(["cp", "-a", MODULES, join(root, "lib/modules")], undefined, BUILD_MS);
   await run(["cp", "-rT", "--preserve=mode", FILES, root]);
+  if (archives !== undefined) {
+    const download = `cd /opt/lab && apt-get update && apt-get download ${archives.join(" ")}`;
+    await run(["chroot", root, "env", "-u", "TMPDIR", "sh", "-c", download], undefined, BUILD_MS);
+  }
   for await (const { name } of Deno.readDir(join(root, "lib/modules"))) await run(["chroot", root, "depmod", name]);
   await run(["systemctl", "--quiet", `--root=${root}`, "mask", ...MASKED, ...masked]);
   for (const unit of disabled) await run(["systemctl", "--quiet", `--root=${root}`, "disable", unit]);

@@ -12,19 +12,21 @@ import type { Guest } from "../lab/guest.ts";
 import type { Guests } from "../lab/guests.ts";
 import { addressOf } from "../lab/network.ts";
 import { follow } from "../lab/recipe.ts";
-import { DETECTION_MS, logToHost, type Manager } from "./manager.ts";
+import { WITNESS_NAME } from "./dns.ts";
+import { BROKEN_SCRIPT, DETECTION_MS, logToHost, type Manager, type Verdict } from "./manager.ts";
 import { ADDRESS, type Service } from "./services.ts";
 
 /** This port leads to the status endpoint, which tells stories only to its own machine. */
 const STATUS_PORT = 2224;
+const NEW_FILE = "/etc/baton/new.yaml";
 const UNITS = "/etc/systemd/system";
 
 /** The probe for the address is the shortest, because its time is neither that of Baton nor of the service. */
 function fileOf({ recipe, resource, group = "" }: Service, guests: readonly Guest[], etcd: Etcd): string {
-  const quorum = `{ third: { type: etcd, endpoints: ["${etcd.url}"] } }`;
+  const quorum = `{ third: { type: etcd, endpoints: ["http://${WITNESS_NAME}:${etcd.port}"] } }`;
   const vip = `{ type: floating-ip, ip: ${ADDRESS}, nic: vec0, probe: 50ms }`;
   const servers = `{ ${guests.map(({ name, ip }) => `${name}: ${ip}`).join(", ")} }`;
-  if (recipe !== undefined) return cooked(recipe, { cluster: "lab", servers, quorum, vip });
+  if (recipe !== undefined) return cooked(recipe, { cluster: "lab", servers, quorum, vip, volume: "/dev/ubdb" });
   const rest = `quorum: ${quorum}
 groups:
   main:
@@ -39,7 +41,7 @@ groups:
 /** Returns the answer of an agent to `GET /api/v1/PATH`. The command line would take seconds of the guest. */
 async function read<Answer>({ number }: Guest, path: string): Promise<Answer> {
   const url = `http://${addressOf(number, "shell")}:${STATUS_PORT}/api/v1/${path}`;
-  const response = await fetch(url, { signal: AbortSignal.timeout(DETECTION_MS), headers: { Connection: "close" } });
+  const response = await fetch(url, { signal: AbortSignal.timeout(DETECTION_MS) });
   if (!response.ok) throw new Error(`${url}: ${await response.text()}`);
   return await response.json();
 }
@@ -56,8 +58,11 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
     );
     await follow(yaml, "On all servers", guest);
     await install(guests, guest, yaml);
-    await guest.enable("status.socket baton");
   }));
+  const first = guests.guest(1);
+  await follow(yaml, "On the first server", first);
+  await follow(yaml, "On the second server", guests.guest(2));
+  await Promise.all(guests.all.map((guest) => guest.enable("status.socket baton")));
   const isReady = async (guest: Guest) => {
     const { servers } = (await read<{ view: { groups: GroupView[] } }>(guest, "status")).view.groups[0]!;
     return servers.some(({ status }) => status === "online") &&
@@ -65,9 +70,37 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
   };
   return {
     thirdPort: etcd.port,
-    signal: (name) => `systemctl kill --kill-whom=main --signal=${name} baton`,
-    async move(to) {
-      await to.run(`baton move main ${to.name} --wait 180`, 200_000);
+    configuration: { path: "/etc/baton/cluster.yaml", typo: "s/resources:/resorces:/" },
+    reset: () => first.try("baton reset main"),
+    async health(guest) {
+      const answer = await read<{ verdict: Verdict }>(guest, "problems").catch(() => undefined);
+      return answer?.verdict ?? "unknown";
+    },
+    cluster: {
+      unit: "baton",
+      heartbeatPort: 7710,
+      signal: (name) => `systemctl kill --kill-whom=main --signal=${name} baton`,
+      async move(to) {
+        await to.run(`baton move main ${to.name} --wait 180`, 200_000);
+      },
+      async useLoginCheck() {
+        const check = `check: { type: script, command: ${JSON.stringify(service.scored!.login)}, interval: 2s }`;
+        await first.write(NEW_FILE, yaml.replace(/check: \{.*?\}/, check));
+        await first.run(`baton apply ${NEW_FILE} --allow-restart --wait 180`, 200_000);
+      },
+      async addBrokenGroup(active) {
+        const standby = guests.all.find((guest) => guest !== active)!;
+        await active.write(
+          NEW_FILE,
+          `${yaml}  new:
+    servers: [${active.name}, ${standby.name}]
+    resources:
+      job: { type: script, start: [${BROKEN_SCRIPT}, start], stop: [${BROKEN_SCRIPT}, stop] }
+`,
+        );
+        // The machine may go down before the command returns.
+        await active.run(`systemd-run -q baton apply ${NEW_FILE} --wait 20`);
+      },
     },
     isReady: () => Promise.all(guests.all.map(isReady)).then((all) => all.every(Boolean), () => false),
     async toldMs(fromMs, cutsClient) {

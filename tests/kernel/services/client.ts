@@ -1,6 +1,6 @@
 /**
- * A client of the address that moves. It keeps its connection while the answers are prompt, because a new one makes
- * most services fork, which is slow in a guest.
+ * A client that probes one address. It keeps its connection while the answers are prompt, because a new one makes
+ * most services fork, which is slow in a guest. So every outage longer than its patience ends with a new connection.
  *
  * @module
  */
@@ -8,51 +8,57 @@ import { Buffer } from "node:buffer";
 import { nowMs, sleep } from "../../lab/commands.ts";
 import type { Protocol } from "./protocols.ts";
 
-/** The pause between two requests, in milliseconds. */
-const PAUSE_MS = 100;
-/** The patience for a new connection or a later answer: the address may have moved. In milliseconds. */
-const PROMPT_MS = 300;
+const PAUSE_MS = 200;
+/** Short, so that the back-off of TCP does not add to the downtime. */
+const CONNECT_MS = 300;
 
 /** The client. */
 export class Client implements AsyncDisposable {
   /** The times of all good answers, by {@linkcode nowMs}. */
-  readonly #servedMs: number[] = [];
+  readonly servedMs: number[] = [];
   readonly #running: Promise<void>;
+  #connection: Deno.Conn | undefined;
   #ended = false;
 
-  constructor(private readonly address: string, private readonly protocol: Protocol) {
+  constructor(
+    private readonly address: string,
+    private readonly protocol: Protocol,
+    private readonly patienceMs: number,
+  ) {
     this.#running = this.#run();
   }
 
   /** Returns whether a good answer has come after `ms`. */
   servedSince(ms: number): boolean {
-    return (this.#servedMs.at(-1) ?? 0) > ms;
+    return (this.servedMs.at(-1) ?? 0) > ms;
   }
 
-  /** Returns the longest time without a good answer that has ended after `fromMs`, or lasts. In milliseconds. */
-  outageMs(fromMs: number): number {
-    const first = Math.max(0, this.#servedMs.findLastIndex((ms) => ms <= fromMs));
-    const times = [...this.#servedMs.slice(first), nowMs()];
-    return Math.max(0, ...times.slice(1).map((ms, index) => ms - times[index]!));
+  /** Abandons the current connection. */
+  reconnect(): void {
+    this.#connection?.[Symbol.dispose]();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#ended = true;
+    this.reconnect();
     await this.#running;
   }
 
   async #run(): Promise<void> {
-    while (!this.#ended) await this.#talk().catch(() => sleep(PAUSE_MS / 2));
+    while (!this.#ended) await this.#talk().catch(() => sleep(PAUSE_MS));
   }
 
   /** Throws when the service stops serving this connection. */
   async #talk(): Promise<void> {
     const { port, firstMs, request, served, refused } = this.protocol;
-    using connection = await Deno.connect({ hostname: this.address, port, signal: AbortSignal.timeout(PROMPT_MS) });
+    using connection = await Deno.connect({ hostname: this.address, port, signal: AbortSignal.timeout(CONNECT_MS) });
+    // If the address moves while an answer is pending, its new owner resets the connection.
+    connection.setKeepAlive(true);
+    this.#connection = connection;
     for (let count = 0; !this.#ended; count++) {
-      const answer = await ask(connection, request(count), [served, refused], count === 0 ? firstMs : PROMPT_MS);
-      if (!served.test(answer)) throw new Error("refused");
-      this.#servedMs.push(nowMs());
+      const withinMs = Math.max(this.patienceMs, count === 0 ? firstMs : 0);
+      if (!served.test(await ask(connection, request(count), [served, refused], withinMs))) throw new Error("refused");
+      this.servedMs.push(nowMs());
       await sleep(PAUSE_MS);
     }
   }
@@ -65,7 +71,7 @@ export async function ask(
   ends: readonly RegExp[],
   withinMs: number,
 ): Promise<string> {
-  const deadline = setTimeout(() => connection.close(), withinMs);
+  const deadline = setTimeout(() => connection[Symbol.dispose](), withinMs);
   try {
     await connection.write(request);
     const buffer = Buffer.alloc(4_096);

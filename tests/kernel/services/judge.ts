@@ -1,38 +1,80 @@
 /**
- * Judges what the client and the observers have seen of a fault, and sums the figures up.
+ * Judges the figures of a cell. Counts fail the lab. Times depend on the machine, so they are only reported.
  *
  * @module
  */
-import { aligned } from "../../lab/table.ts";
-import { FAULTS } from "./faults.ts";
-import { CHECK_MS } from "./services.ts";
+import { EVENTS } from "./events.ts";
+import { type Column, DETECTION_MS } from "./manager.ts";
+import { CHECK_MS, SERVICES } from "./services.ts";
 
-/** How far `baton why` may be from the client, in milliseconds. */
+/** How far `baton why` may be from the client. */
 const TOLD_WITHIN_MS = 1_000 + CHECK_MS;
-/** How much Baton may add to the service's own times after `kill -9`, in milliseconds. */
+/** How much Baton may add to the service's own times after `kill -9`. */
 const KILL_ADDS_MS = 500;
+/** How much it may add to the downtime of a single server in ordinary life. */
+const ORDINARY_ADDS_MS = 2_000;
+/** How much it may add to the length of a network outage, and a connected mirror to a takeover. */
+const OUTAGE_ADDS_MS = 3_000;
 
-/** The measurements of one fault. Times are in milliseconds. */
-export interface Result {
-  /** The name of the service, or `pacemaker`. */
-  row: string;
-  fault: string;
-  /** The longest time without an answer. */
-  outageMs: number;
-  /** The time for which both servers had the address, or processes of the service. */
-  onTwoMs: number;
-  /** True if the first process of the service has ended, or the address has left the carrier. */
+/** One service under one manager in one event. */
+export interface Cell {
+  service: string;
+  column: Column;
+  event: string;
+  /** True beside four busy loops. */
+  busy: boolean;
+}
+
+/** The measurements of a cell. */
+export interface Figures {
+  /** The sum of the client's outages, and the longest one. */
+  downMs: number;
+  longestMs: number;
+  /** False if the lab gave up waiting: the downtime is then a lower bound. */
+  recovered: boolean;
+  /** The long-lived connections that were lost. Only the services of the scorecard have any. */
+  dropped?: number | undefined;
+  /** True if the main process of the service has ended; `unclean` if it did so without a graceful shutdown. */
   stopped: boolean;
-  /** How often a machine was ended, not by the fault. */
+  unclean?: boolean | undefined;
+  /** True if the active server was without the address at some time. */
+  lostAddress: boolean;
+  /** How often a machine was turned off or rebooted, other than by the event. */
   powerActions: number;
-  /** True if the fault was a blip that the group has to run through. */
-  mustRunOn: boolean;
-  /** The outage by `baton why`; absent for Pacemaker. */
+  /** The time for which both servers answered, or had the address. */
+  overlapMs: number;
+  /** `right`, or how `baton health` was wrong. */
+  health?: string | undefined;
+  /** From the event until the standby had the address. */
+  takeoverMs?: number | undefined;
+  /** The outage according to `baton why`. */
   toldMs?: number | undefined;
   /** After `kill -9`, for a group that Baton sees whole: the outage of a stop and a start by hand. */
   ownMs?: number | undefined;
-  /** Why the fault could not be played to its end. */
-  error?: string;
+  /** The mean load average of the host. */
+  load: number;
+  /** Why the cluster did not come to rest afterwards. */
+  error?: string | undefined;
+}
+
+export type Result = Cell & Figures;
+
+/** Returns the unique name of a cell. */
+export function nameOf({ service, column, event, busy }: Cell): string {
+  return `${service}_${column}_${event}${busy ? "_busy" : ""}`;
+}
+
+/** Returns the latest result of a cell. */
+export function find(results: readonly Result[], cell: Cell): Result | undefined {
+  return results.findLast((result) => nameOf(result) === nameOf(cell));
+}
+
+/** Returns whether this combination can be played. */
+export function exists({ service, column, event }: Cell): boolean {
+  const { basic = false, needsCluster } = EVENTS[event]!;
+  if (column === "pacemaker") return service === "postgresql";
+  if (!SERVICES[service]!.scored) return basic && column !== "single";
+  return column !== "single" || !needsCluster;
 }
 
 /** Returns milliseconds as seconds, for people. */
@@ -40,69 +82,54 @@ export function seconds(ms: number): string {
   return (ms / 1_000).toFixed(1);
 }
 
-/** Without a stop Baton has no outage to tell: a pause of the client is then that of a busy machine. */
-function toldApartMs({ toldMs, outageMs, stopped }: Result): number | undefined {
-  return toldMs === undefined ? undefined : stopped ? Math.abs(toldMs - outageMs) : toldMs;
+/** The targets that a result misses. */
+export interface Findings {
+  /** These fail the lab. */
+  failed: string[];
+  /** These would, but the event is a known failure. */
+  known: string[];
+  /** These are only reported. */
+  missed: string[];
 }
 
-function addedMs({ ownMs, outageMs }: Result): number | undefined {
-  return ownMs === undefined ? undefined : outageMs - ownMs;
-}
+const those = (...texts: (string | false | undefined)[]): string[] => texts.filter((text) => typeof text === "string");
 
-function isHarmed({ mustRunOn, stopped, powerActions }: Result): boolean {
-  return mustRunOn && (stopped || powerActions > 0);
-}
-
-/** Returns the promises that a result breaks, and so fails the lab. Pacemaker is only measured. */
-export function broken(result: Result): string[] {
-  const { row, error, onTwoMs } = result;
-  if (error !== undefined) return [error];
-  if (row === "pacemaker") return [];
-  return [onTwoMs > 0 && `on two servers for ${Math.ceil(onTwoMs)} ms`, isHarmed(result) && "stopped by a blip"]
-    .filter((text) => text !== false);
-}
-
-/** Returns the timed targets that a result misses. They depend on the machine, so they are told like a benchmark. */
-export function missed(result: Result): string[] {
-  const { row, error, toldMs = 0, ownMs = 0 } = result;
-  if (error !== undefined || row === "pacemaker") return [];
-  return [
-    (toldApartMs(result) ?? 0) > TOLD_WITHIN_MS && `baton why tells ${seconds(toldMs)} s`,
-    (addedMs(result) ?? 0) > KILL_ADDS_MS && `the service's own times are only ${seconds(ownMs)} s`,
-  ].filter((text) => text !== false);
-}
-
-function cellOf(result: Result | undefined): string {
-  if (result === undefined || result.error !== undefined) return "?";
-  if (FAULTS[result.fault]!.isBlip && !result.stopped) return "-";
-  return `${seconds(result.outageMs)}${result.powerActions > 0 ? " P" : ""}`;
-}
-
-function figuresOf(results: readonly Result[]): string[] {
-  const most = (of: (result: Result) => number | undefined) => {
-    const values = results.flatMap((result) => result.error === undefined ? of(result) ?? [] : []);
-    return values.length === 0 ? "-" : seconds(Math.max(...values));
-  };
-  const blips = results.filter(({ fault }) => FAULTS[fault]!.isBlip);
-  return [
-    most(({ onTwoMs }) => onTwoMs),
-    `${blips.filter(({ stopped, powerActions }) => stopped || powerActions > 0).length} of ${blips.length}`,
-    ...[toldApartMs, ({ ownMs }: Result) => ownMs, addedMs].map(most),
-  ];
-}
-
-/** Returns two tables with a row for each service: the outages, and the figures. */
-export function tables(results: readonly Result[]): string {
-  const rows = [...Map.groupBy(results, ({ row }) => row)].sort(([a], [b]) => a.localeCompare(b));
-  const faults = [...new Set(results.map(({ fault }) => fault))];
-  return [
-    aligned([
-      ["outage, s", ...faults.map((name) => name.replace("blip-", ""))],
-      ...rows.map(([row, its]) => [row, ...faults.map((name) => cellOf(its.find(({ fault }) => fault === name)))]),
-    ]),
-    aligned([
-      ["worst, s", "on two", "stops in blips", "why is off by", "own times", "kill adds"],
-      ...rows.map(([row, its]) => [row, ...figuresOf(its)]),
-    ]),
-  ].join("\n\n");
+/** Judges a result of `main`, against the cells among `others` that its targets refer to. Baselines have no targets. */
+export function judge(result: Result, others: readonly Result[]): Findings {
+  if (result.column !== "main") return { failed: [], known: [], missed: [] };
+  const { event, downMs, longestMs, dropped = 0, stopped, lostAddress, toldMs, ownMs, health = "right" } = result;
+  const { kind, lengthMs, knownFailure } = EVENTS[event]!;
+  const { scored, ridesOutBlips } = SERVICES[result.service]!;
+  // An event that can't happen to a single server costs it nothing.
+  const single = kind === "ordinary" ? find(others, { ...result, column: "single", busy: false }) : undefined;
+  const ridesOut = lengthMs !== undefined && ridesOutBlips;
+  const isHarmless = ridesOut || kind === "ordinary";
+  const unsafe = those(
+    result.overlapMs > 0 && `active on two servers for ${result.overlapMs} ms`,
+    result.powerActions > 0 && (scored !== undefined || ridesOut) && "a power action",
+  );
+  const harm = those(
+    result.error,
+    !result.recovered && "no recovery",
+    isHarmless && dropped > (single?.dropped ?? 0) && `${dropped} dropped connections`,
+    isHarmless && stopped && !single?.stopped && "the service was stopped",
+    isHarmless && result.unclean && !single?.unclean && "an unclean stop",
+    ridesOut && kind === "failure" && lostAddress && "a blip removed the address",
+  );
+  let allowedMs = ridesOut ? lengthMs + OUTAGE_ADDS_MS : Infinity;
+  if (kind === "ordinary") {
+    allowedMs = (single?.downMs ?? 0) + ORDINARY_ADDS_MS + (event === "config-typo" ? DETECTION_MS : 0);
+  }
+  const cutMs = event === "cut-heartbeats" ? find(others, { ...result, event: "cut" })?.takeoverMs : undefined;
+  // Otherwise Baton has no outage to report: the client has waited for a busy machine or disk.
+  const causedMs = stopped || lostAddress ? longestMs : 0;
+  const missed = those(
+    downMs > allowedMs && `down for more than ${seconds(allowedMs)} s`,
+    cutMs !== undefined && (result.takeoverMs ?? 0) > cutMs + OUTAGE_ADDS_MS &&
+      `the takeover after a full cut takes only ${seconds(cutMs)} s`,
+    health !== "right" && `baton health says ${health}`,
+    toldMs !== undefined && Math.abs(toldMs - causedMs) > TOLD_WITHIN_MS && `baton why reports ${seconds(toldMs)} s`,
+    ownMs !== undefined && longestMs - ownMs > KILL_ADDS_MS && `the service's own times are only ${seconds(ownMs)} s`,
+  );
+  return knownFailure ? { failed: unsafe, known: harm, missed } : { failed: [...unsafe, ...harm], known: [], missed };
 }

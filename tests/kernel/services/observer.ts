@@ -1,6 +1,6 @@
 /**
  * Looks into a server again and again, over the network that is never cut: does it have the address, and which
- * processes of the service run?
+ * is the main process of the service?
  *
  * @module
  */
@@ -12,35 +12,35 @@ import { ask } from "./client.ts";
 
 const PORT = 2223;
 /** The pause between two looks, in milliseconds. */
-const PAUSE_MS = 100;
+const PAUSE_MS = 200;
 /** The time for a look, in milliseconds. */
 const LOOK_MS = 5_000;
 /** A server that has not answered for this long counts as having what it had. In milliseconds. */
 const BLIND_MS = 2_000;
 
-/** Returns the files that answer the looks in a guest. `processes` matches the command lines of the service. */
+/** Returns the files that answer the looks in a guest. `processes` matches the command line of the main process. */
 export function observerFiles(address: string, processes: RegExp): Record<string, string> {
   // Without default dependencies, a shutdown ends them only with the last processes.
   const unit = "[Unit]\nDefaultDependencies=no\nIgnoreOnIsolate=yes\n";
   return {
     "/opt/lab/look": `use Socket; use POSIX ();
 $| = 1;
+sub matches {
+  my ($file, $line) = POSIX::open("/proc/$_[0]/cmdline");
+  POSIX::read($file, $line, 200), POSIX::close($file) if $file;
+  $line =~ tr/\\0/ /;
+  $line =~ /${processes.source}/;
+}
 while (<STDIN>) {
   socket my $socket, PF_INET, SOCK_DGRAM, 0;
   my $has = bind($socket, sockaddr_in(0, inet_aton("${address}"))) ? 1 : 0;
-  opendir my $all, "/proc";
-  $looks++;
-  # System calls are slow in a guest: a process that has been something else for long is read only now and then.
-  my @found = grep {
-    if ($other{$_} < 50 || ($looks + $_) % 50 == 0) {
-      my ($file, $line) = POSIX::open("/proc/$_/cmdline");
-      POSIX::read($file, $line, 200), POSIX::close($file) if $file;
-      $line =~ tr/\\0/ /;
-      $other{$_} = $line =~ /${processes.source}/ ? 0 : $other{$_} + 1;
-    }
-    !$other{$_};
-  } grep { /^\\d/ } readdir $all;
-  print "$has @found\\n";
+  $main = 0 unless $main && matches($main);
+  # System calls are slow in a guest, so only the server with the address searches, and not at every look.
+  if (!$main && $has && $looks++ % 10 == 0) {
+    opendir my $all, "/proc";
+    for (grep { /^\\d/ } readdir $all) { $main = $_, last if matches($_) }
+  }
+  print "$has $main\\n";
 }`,
     "/etc/systemd/system/look.socket": `${unit}[Socket]\nListenStream=${PORT}\nAccept=yes\nNoDelay=yes\n`,
     "/etc/systemd/system/look@.service":
@@ -65,9 +65,8 @@ class Presence {
 /** The observer of one server. */
 export class Observer implements AsyncDisposable {
   readonly address = new Presence();
-  readonly service = new Presence();
-  /** The processes of the service at the latest look, the oldest first. */
-  pids: number[] = [];
+  /** The main process of the service, or 0. */
+  pid = 0;
   /** When the latest look was sent that got an answer. */
   seenMs = 0;
   readonly #running: Promise<unknown>;
@@ -92,7 +91,8 @@ export class Observer implements AsyncDisposable {
     for (; !this.#ended; await sleep(PAUSE_MS)) {
       const isUnseen = nowMs() - this.seenMs > BLIND_MS;
       if (this.guest.isOn && !isUnseen) continue;
-      for (const one of [this.address, this.service]) one.note(one.isThere && this.guest.isOn, nowMs());
+      this.address.note(this.address.isThere && this.guest.isOn, nowMs());
+      if (!this.guest.isOn) this.pid = 0;
     }
   }
 
@@ -102,11 +102,10 @@ export class Observer implements AsyncDisposable {
     for (; !this.#ended; await sleep(PAUSE_MS)) {
       const askedMs = nowMs();
       const answer = await ask(connection, Uint8Array.of(10), [/\n/], LOOK_MS);
-      const [has, ...pids] = answer.trim().split(" ").map(Number);
-      this.pids = pids;
+      const [has, pid = 0] = answer.trim().split(" ").map(Number);
+      this.pid = pid;
       this.seenMs = askedMs;
       this.address.note(has === 1, askedMs);
-      this.service.note(pids.length > 0, askedMs);
     }
   }
 }

@@ -4,10 +4,11 @@
  *
  * @module
  */
+import { basename } from "node:path";
 import type { Guest } from "../lab/guest.ts";
 import type { Guests } from "../lab/guests.ts";
 import { addressOf, OUTSIDE } from "../lab/network.ts";
-import { DETECTION_MS, type Manager } from "./manager.ts";
+import { BROKEN_SCRIPT, DETECTION_MS, type Manager } from "./manager.ts";
 import { ADDRESS, POSTGRES } from "./services.ts";
 
 function corosyncFile(servers: readonly Guest[], { name }: Guest): string {
@@ -43,6 +44,16 @@ function primitive(id: string, agent: string, values: Record<string, string>): s
 
 const ocf = (type: string): string => `class="ocf" provider="heartbeat" type="${type}"`;
 
+function database(login: Record<string, string>): string {
+  return primitive("app", ocf("pgsql"), {
+    pgctl: `${POSTGRES.bin}/pg_ctl`,
+    pgdata: POSTGRES.data,
+    socketdir: "/var/run/postgresql",
+    config: `${POSTGRES.settings}/postgresql.conf`,
+    ...login,
+  });
+}
+
 const CONFIGURATION = `<configuration>
 <crm_config><cluster_property_set id="cluster">${pairs("cluster", { "stonith-action": "off" })}
 </cluster_property_set></crm_config>
@@ -51,14 +62,7 @@ const CONFIGURATION = `<configuration>
 <resources>
 ${primitive("power", 'class="stonith" type="fence_lab"', { pcmk_host_list: "n1 n2" })}
 <group id="main">
-${
-  primitive("app", ocf("pgsql"), {
-    pgctl: `${POSTGRES.bin}/pg_ctl`,
-    pgdata: POSTGRES.data,
-    socketdir: "/var/run/postgresql",
-    config: `${POSTGRES.settings}/postgresql.conf`,
-  })
-}
+${database({})}
 ${primitive("vip", ocf("IPaddr2"), { ip: ADDRESS, cidr_netmask: "24", nic: "vec0" })}
 </group></resources></configuration>`;
 
@@ -78,11 +82,25 @@ export async function startPacemaker(guests: Guests, parts: AsyncDisposableStack
   await first.run(`cibadmin --modify --allow-create --xml-text '${CONFIGURATION}'`);
   return {
     thirdPort: power.addr.port,
-    // Together they do what Baton's agent does.
-    signal: (name) => `pkill -${name} '^(corosync|pacemaker)'`,
-    async move(to) {
-      const move = `crm_resource --move -r main --node ${to.name}`;
-      await to.run(`${move} && crm_resource --wait && crm_resource --clear -r main`, 180_000);
+    configuration: { path: "/etc/corosync/corosync.conf", typo: "s/^nodelist/nodelsit/" },
+    reset: () => first.run("crm_resource --cleanup"),
+    cluster: {
+      unit: "pacemaker",
+      heartbeatPort: 5405,
+      // Together they do what Baton's agent does.
+      signal: (name) => `pkill -${name} '^(corosync|pacemaker)'`,
+      async move(to) {
+        const move = `crm_resource --move -r main --node ${to.name}`;
+        await to.run(`${move} && crm_resource --wait && crm_resource --clear -r main`, 180_000);
+      },
+      useLoginCheck() {
+        const login = { monitor_user: "checker", monitor_password: "secret", pghost: "127.0.0.1", pgdb: "postgres" };
+        return first.run(`cibadmin --replace --xml-text '${database(login)}' && crm_resource --wait`, 180_000);
+      },
+      addBrokenGroup: ({ name }) =>
+        first.run(`cibadmin --modify --allow-create --xml-text '<configuration>
+      <resources>${primitive("new", ocf(basename(BROKEN_SCRIPT)), {})}</resources>
+      <constraints><rsc_location id="new-place" rsc="new" node="${name}" score="50"/></constraints></configuration>'`),
     },
     async isReady() {
       const status = await first.run("crm_mon --output-as=xml").catch(() => "");

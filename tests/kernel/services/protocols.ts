@@ -29,17 +29,28 @@ function message(type: string, body: string): Buffer {
   return Buffer.concat([Buffer.from(type), int32(body.length + 4), Buffer.from(body, "latin1")]);
 }
 
-/** A login and queries, which a replica answers with no row. */
+/** Returns a query, preceded by the login if it is the first one of its connection. */
+export function query(text: string, isFirst = false): Uint8Array {
+  return Buffer.concat([...isFirst ? [message("", "\0\x03\0\0user\0postgres\0\0")] : [], message("Q", `${text}\0`)]);
+}
+
+/** Queries that a replica answers with no row. */
 export const SQL: Protocol = {
   port: 5432,
   firstMs: 10_000,
-  request: (count) =>
-    Buffer.concat([
-      ...count === 0 ? [message("", "\0\x03\0\0user\0postgres\0\0")] : [],
-      message("Q", "select 1 where not pg_is_in_recovery()\0"),
-    ]),
+  request: (count) => query("select 1 where not pg_is_in_recovery()", count === 0),
   served: /SELECT 1/,
   refused: /SELECT 0|FATAL/,
+};
+
+export const INSERT = "insert into orders values (now())";
+
+/** Commits: a database whose disk is blocked still answers reads. */
+export const SQL_WRITES: Protocol = {
+  ...SQL,
+  request: (count) => query(INSERT, count === 0),
+  served: /(INSERT 0 1|COMMIT|SELECT 1)\0Z.{4}[IT]$/s,
+  refused: /ERROR|FATAL|PANIC|ROLLBACK/,
 };
 
 /** Requests for the first page. */

@@ -7,15 +7,17 @@ import { RECIPES } from "../../../core/features/setup/init/recipes.ts";
 import type { Guest } from "../lab/guest.ts";
 import type { Recipe } from "../lab/image.ts";
 import { addressOf } from "../lab/network.ts";
-import { HTTP, type Protocol, SMB, SQL } from "./protocols.ts";
+import { HTTP, INSERT, type Protocol, query, SMB, SQL, SQL_WRITES } from "./protocols.ts";
+import { SESSIONS, type Workload } from "./sessions.ts";
 
 /** The image that has them all, and Pacemaker. */
 export const RECIPE: Recipe = {
   packages: [
-    ...["libpam-systemd", "postgresql-15", "nginx", "samba", "crun", "busybox-static"],
+    ...["libpam-systemd", "postgresql-15", "nginx", "samba", "crun", "busybox-static", "drbd-utils", "e2fsprogs"],
     ...["patroni", "python3-etcd", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents"],
   ],
   masked: ["man-db.timer"],
+  archives: ["nginx", "postgresql-15"],
   disabled: [
     ...["postgresql", "nginx", "smbd", "nmbd", "samba-ad-dc", "patroni", "corosync", "pacemaker"],
   ],
@@ -29,7 +31,7 @@ export const CHECK_MS = 1_000;
 /** A service, and how Baton is told to run it. */
 export interface Service {
   protocol: Protocol;
-  /** Matches the command lines of its processes. */
+  /** Matches the command line of its main process. */
   processes: RegExp;
   /** Sets a server up. `etcd` is the host and port of a store. */
   prepare?(guest: Guest, etcd: string): Promise<unknown>;
@@ -45,6 +47,24 @@ export interface Service {
   byHand?: { start: string; stop: string } | undefined;
   /** If it runs on both servers and chooses a leader by itself: commands for the standby. */
   elects?: { isReady: string; takeOver: string };
+  /** The size of its mirror disk under Baton. */
+  mirrorMb?: number;
+  /** Present if it goes through all events of the scorecard. */
+  scored?: Scored;
+}
+
+/** The details of a service that the events of the scorecard need. Commands run on a server. */
+interface Scored {
+  unit: string;
+  package: string;
+  workload: Workload;
+  /** Returns whether the journal shows a graceful shutdown of this main process. */
+  stoppedCleanly(journal: string, pid: number): boolean;
+  /** Returns a command that sets the port for the next start. */
+  listenOn(port: number): string;
+  /** The command line of a check that logs in as `checker`, with the password `secret`. */
+  login: readonly string[];
+  expirePassword(servers: readonly Guest[]): Promise<unknown>;
 }
 
 export const POSTGRES = {
@@ -75,11 +95,76 @@ function script(start: string, stop: string, protocol: Protocol): Pick<Service, 
 
 const postgresql = {
   ...unit("postgresql", SQL, "postgresql@15-main"),
-  processes: /^(\S+\/postgres -D|postgres: )/,
+  processes: /^\S+\/postgres -D/,
   prepare: (guest: Guest) =>
     guest.run(`cd ${POSTGRES.settings} && echo "listen_addresses = '*'" >conf.d/lab.conf &&
-      echo 'host all all 10.77.0.0/24 trust' >>pg_hba.conf`),
+      echo 'host all all 10.76.0.0/14 trust' >>pg_hba.conf`),
 } satisfies Service;
+
+/** Each session reads this many pages of its own: together 94 of the 128 MB of shared buffers. */
+const PAGES = 240;
+
+const scoredPostgresql: Service = {
+  ...postgresql,
+  recipe: RECIPES.postgresql,
+  byHand: undefined,
+  mirrorMb: 320,
+  async prepare(guest) {
+    await postgresql.prepare(guest);
+    await guest.run(
+      `cd ${POSTGRES.settings} && echo "log_destination = syslog" >>conf.d/lab.conf &&
+setpriv --reuid postgres --regid postgres --init-groups ${POSTGRES.bin}/postgres --single -D . -c exit_on_error=on <<END
+create table orders (placed timestamptz)
+create table stock with (fillfactor = 10) as select repeat('x', 500) from generate_series(1, ${PAGES * SESSIONS})
+vacuum freeze analyze stock
+create role checker login password 'secret'
+END`,
+      300_000,
+    );
+  },
+  scored: {
+    unit: "postgresql",
+    package: "postgresql-15",
+    workload: {
+      protocol: SQL_WRITES,
+      open: (index) =>
+        query(
+          `select count(*) from stock where ctid >= '(${index * PAGES},0)' and ctid < '(${(index + 1) * PAGES},0)'`,
+          true,
+        ),
+      transaction: { begin: query(`begin; ${INSERT}`), commit: query("commit") },
+    },
+    stoppedCleanly(journal, pid) {
+      const logged = (text: string) => new RegExp(`postgres\\[${pid}\\].*(${text})`).test(journal);
+      return logged("database system is shut down") && !logged("immediate shutdown|abnormal database");
+    },
+    listenOn: (port) => `sed -i 's/^port = [0-9]*/port = ${port}/' ${POSTGRES.settings}/postgresql.conf`,
+    login: [`${POSTGRES.bin}/psql`, "postgresql://checker:secret@127.0.0.1/postgres?sslmode=disable", "-c", "select 1"],
+    expirePassword: ([guest]) =>
+      guest!.run(`${POSTGRES.bin}/psql -h ${ADDRESS} -U postgres -c "alter role checker valid until '2000-01-01'"`),
+  },
+};
+
+const scoredNginx: Service = {
+  ...unit("nginx", HTTP),
+  recipe: RECIPES.nginx,
+  processes: /^nginx: master/,
+  // With its default limits, nginx itself would close connections during a long event.
+  prepare: (guest) =>
+    guest.run(`cd /etc/nginx && echo 'checker:{PLAIN}secret' >users &&
+    echo 'keepalive_timeout 1h; keepalive_requests 1000000;' >conf.d/lab.conf &&
+    echo 'error_log syslog:server=unix:/dev/log notice;' >>nginx.conf && echo ok >/var/www/html/private &&
+    sed -i 's|^\\sserver_name _;|& location /private { auth_basic lab; auth_basic_user_file users; }|' sites-available/default`),
+  scored: {
+    unit: "nginx",
+    package: "nginx",
+    workload: { protocol: HTTP, open: () => HTTP.request(0) },
+    stoppedCleanly: (journal, pid) => journal.includes(` ${pid}#${pid}: exit\n`),
+    listenOn: (port) => `sed -i 's/[0-9]* default_server/${port} default_server/' /etc/nginx/sites-available/default`,
+    login: ["busybox", "wget", "-qO-", "http://checker:secret@127.0.0.1/private"],
+    expirePassword: (servers) => Promise.all(servers.map((guest) => guest.run(": >/etc/nginx/users"))),
+  },
+};
 
 function asPostgres(command: string): string {
   const line = command.replaceAll("pg_ctl", `${POSTGRES.bin}/pg_ctl -D ${POSTGRES.settings}`);
@@ -173,8 +258,7 @@ export const SERVICES: Readonly<Record<string, Service>> = {
       await guest.write(`${UNITS}/postgresql@.service.d/slow.conf`, slow);
     },
   },
-  // The times are compared with Pacemaker's, which has no mirror here. `start_test.ts` runs the recipe with it.
-  "postgresql": { ...postgresql, recipe: RECIPES.postgresql!.replaceAll(/^(?:#| +data:).*\n/gm, "") },
+  "postgresql": scoredPostgresql,
   "postgresql-su": {
     ...script(
       asPostgres("pg_ctl -l /var/log/postgresql/su.log start"),
@@ -198,5 +282,5 @@ export const SERVICES: Readonly<Record<string, Service>> = {
     },
   },
   "samba": { ...unit("smbd", SMB), recipe: RECIPES.samba, processes: /^(\/usr\/sbin\/smbd|smbd: )/ },
-  "nginx": { ...unit("nginx", HTTP), recipe: RECIPES.nginx, processes: /^nginx: / },
+  "nginx": scoredNginx,
 };

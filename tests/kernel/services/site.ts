@@ -1,5 +1,5 @@
 /**
- * Two servers with one service and its manager, a client, and an observer for each server.
+ * One or two servers with one service and its manager, a client, and an observer for each server.
  *
  * @module
  */
@@ -10,76 +10,122 @@ import { Guests } from "../lab/guests.ts";
 import { addressOf, OUTSIDE } from "../lab/network.ts";
 import { startBaton } from "./baton.ts";
 import { Client } from "./client.ts";
-import type { Manager } from "./manager.ts";
+import { startDns } from "./dns.ts";
+import type { Column, Manager } from "./manager.ts";
+import { outages, PROMPT_MS } from "./measures.ts";
 import { Observer, observerFiles } from "./observer.ts";
 import { startPacemaker } from "./pacemaker.ts";
+import { Power } from "./power.ts";
 import { ADDRESS, RECIPE, type Service } from "./services.ts";
+import { Sessions } from "./sessions.ts";
+import { startSingle } from "./single.ts";
 
-/** The longest wait for anything, in milliseconds. */
+/** The longest wait for anything. */
 const WAIT_MS = 240_000;
-/** A site is at rest when it has looked so for this long, in milliseconds. */
+/** The longest wait for a service of the scorecard to recover by itself. */
+const RECOVERY_MS = 60_000;
+/** A site is at rest when it has looked so for this long. */
 const REST_MS = 3_000;
 
 /** The servers by what they do. */
 export interface Roles {
-  carrier: Guest;
-  standby: Guest;
+  active: Guest;
+  /** A single server has none. */
+  standby: Guest | undefined;
+  /** The main process of the service. */
+  pid: number;
+}
+
+function filesOf({ name }: Guest, service: Service): Record<string, string> {
+  return {
+    ...observerFiles(ADDRESS, service.processes),
+    "/etc/resolv.conf": `nameserver ${addressOf(OUTSIDE)}\n`,
+    "/etc/hosts": `127.0.0.1 localhost\n${addressOf(1)} n1\n${addressOf(2)} n2\n`,
+    // With a write cache, DRBD 8.4 can lose track of a flush (`plugins/mirror-disk/monitor.ts`).
+    "/etc/tmpfiles.d/disks.conf": "w /sys/block/ubd?/queue/write_cache - - - - write through\n",
+    "/etc/systemd/system/journal-copy.service": `[Unit]\nDefaultDependencies=no\nAfter=lab-prepare.service
+[Service]\nExecStart=journalctl -f -o short-precise\nStandardOutput=append:/host/${name}.journal\n`,
+  };
 }
 
 /** The site. */
 export class Site implements AsyncDisposable {
   readonly client: Client;
+  readonly sessions: Sessions | undefined;
   readonly observers: ReadonlyMap<Guest, Observer>;
+  /** Clients of each server's own address, on the network that is never cut. They wait for a frozen service. */
+  readonly probes: ReadonlyMap<Guest, Client>;
+  readonly power: Power;
   /** There is none before {@linkcode manage}. */
   manager!: Manager;
-  /** How often the lab has found a server off. */
-  switchedOn = 0;
 
   private constructor(
     readonly service: Service,
+    private readonly column: Column,
     readonly guests: Guests,
     private readonly etcd: Etcd,
     private readonly parts: AsyncDisposableStack,
   ) {
-    this.client = parts.use(new Client(ADDRESS, service.protocol));
+    const { protocol, scored } = service;
+    this.client = parts.use(new Client(ADDRESS, scored?.workload.protocol ?? protocol, PROMPT_MS));
+    this.sessions = scored && parts.use(new Sessions(ADDRESS, scored.workload));
     this.observers = new Map(guests.all.map((guest) => [guest, parts.use(new Observer(guest))]));
+    // A service that elects its leader answers for that by itself.
+    const probed = service.elects ? [] : guests.all;
+    this.probes = new Map(
+      probed.map((guest) => [guest, parts.use(new Client(addressOf(guest.number, "shell"), protocol, WAIT_MS))]),
+    );
+    this.power = parts.use(new Power(guests, (guest) => this.probes.get(guest)?.reconnect()));
   }
 
   /** Starts the servers, and sets the service up. */
-  static async start(service: Service): Promise<Site> {
+  static async start(service: Service, column: Column): Promise<Site> {
     await using parts = new AsyncDisposableStack();
-    const guests = parts.use(await Guests.start({ guests: 2, init: "systemd", memoryMb: 768, recipe: RECIPE }));
+    const disksMb = service.mirrorMb === undefined ? [] : [service.mirrorMb];
+    const count = column === "single" ? 1 : 2;
+    const guests = parts.use(
+      await Guests.start({ guests: count, init: "systemd", memoryMb: 768, disksMb, recipe: RECIPE }),
+    );
+    // For the clients. These settings belong to the network namespace, which the guests have insisted on.
+    for (const [name, value] of Object.entries({ time: 1, intvl: 1, probes: 127 })) {
+      await Deno.writeTextFile(`/proc/sys/net/ipv4/tcp_keepalive_${name}`, String(value));
+    }
     const etcd = parts.use(await Etcd.start(undefined, addressOf(OUTSIDE)));
+    parts.use(await startDns());
     await Promise.all(guests.all.map(async (guest) => {
-      for (const [path, text] of Object.entries(observerFiles(ADDRESS, service.processes))) {
-        await guest.write(path, text);
-      }
+      // One command, because each takes long in a guest.
+      const writes = Object.entries(filesOf(guest, service)).map(([path, text]) =>
+        `cat >${path} <<'END'\n${text}\nEND\n`
+      );
+      await guest.run(`set -e\n${writes.join("")}systemd-tmpfiles --create disks.conf
+        systemctl mask -q --no-reload systemd-networkd-wait-online`);
       await service.prepare?.(guest, new URL(etcd.url).host);
-      await guest.run("systemctl mask -q --no-reload systemd-networkd-wait-online");
-      await guest.enable("look.socket");
+      await guest.enable("look.socket journal-copy");
     }));
-    return new Site(service, guests, etcd, parts.move());
+    return new Site(service, column, guests, etcd, parts.move());
   }
 
-  /** Hands the service to a manager. */
-  async manage(name: "baton" | "pacemaker"): Promise<void> {
-    const { guests, service, etcd, parts } = this;
-    this.manager = await (name === "baton" ? startBaton(guests, service, etcd) : startPacemaker(guests, parts));
+  /** Hands the service to its manager. */
+  async manage(): Promise<void> {
+    const { guests, service, column, etcd, parts } = this;
+    if (column === "single") this.manager = await startSingle(guests.guest(1), service.scored!.unit, etcd.port);
+    else if (column === "pacemaker") this.manager = await startPacemaker(guests, parts);
+    else this.manager = await startBaton(guests, service, etcd);
   }
 
   /** Returns the time that a stop and a start of service and address take by hand, in milliseconds. */
   async ownTimesMs({ start, stop }: NonNullable<Service["byHand"]>): Promise<number> {
     const guest = this.guests.guest(1);
     const address = (verb: string) => `ip address ${verb} ${ADDRESS}/32 dev vec0`;
-    const cycle = `${address("delete")} && ${stop} && ${start} && ${address("add")}`;
-    await guest.run(`${start} && ${address("add")}`);
-    await this.served(guest);
+    const [up, down] = [`${start} && ${address("add")}`, `${address("delete")} && ${stop}`];
+    await guest.run(up);
+    await this.until("the service has started", () => this.isServed(guest));
     const fromMs = nowMs();
-    await guest.run(cycle);
-    await this.served(guest);
-    const gapMs = this.client.outageMs(fromMs);
-    await guest.run(`${address("delete")} && ${stop}`);
-    return gapMs;
+    await guest.run(`${down} && ${up}`);
+    await this.until("the service has restarted", () => this.isServed(guest));
+    const gaps = outages(this.client.servedMs, fromMs, nowMs());
+    await guest.run(down);
+    return Math.max(0, ...gaps.map(({ fromMs, toMs }) => toMs - fromMs));
   }
 
   /** Waits until something is true. Throws with `what` if that takes too long. */
@@ -87,12 +133,14 @@ export class Site implements AsyncDisposable {
     if (!await until(WAIT_MS, isTrue, everyMs)) throw new Error(`not within ${WAIT_MS / 1_000} s: ${what}`);
   }
 
-  /** Waits until the client is served, while one of these servers has the address. */
-  async served(...servers: Guest[]): Promise<void> {
-    const names = servers.map(({ name }) => name).join(" or ");
-    await this.until(`${names} has the address`, () => servers.some((one) => this.observers.get(one)!.address.isThere));
-    const fromMs = nowMs();
-    await this.until(`${names} serves`, () => this.client.servedSince(fromMs));
+  /** Waits until the client is served, `by` this server or by any. Returns false if that takes too long. */
+  isServed(by?: Guest): Promise<boolean> {
+    // An answer may still be on its way.
+    let fromMs = nowMs() + PROMPT_MS;
+    return until(this.service.scored ? RECOVERY_MS : WAIT_MS, () => {
+      if (by !== undefined && !this.observers.get(by)!.address.isThere) fromMs = nowMs();
+      return this.client.servedSince(fromMs);
+    }, 100);
   }
 
   /** Heals the network, switches on what is off, and waits until one server serves and the other one could. */
@@ -100,15 +148,12 @@ export class Site implements AsyncDisposable {
     await this.guests.network.heal();
     let roles: Roles | undefined;
     await this.until("one server serves, and the other one is ready", async () => {
-      for (const guest of this.guests.all.filter(({ isOn }) => !isOn)) {
-        this.switchedOn++;
-        await guest.pullPower();
-        await guest.start();
-      }
+      this.power.restore();
       roles = await this.#roles();
       if (roles === undefined) return false;
       await sleep(REST_MS);
-      return (await this.#roles())?.carrier === roles.carrier;
+      const later = await this.#roles();
+      return later?.active === roles.active && later.pid === roles.pid;
     }, 1_000);
     return roles!;
   }
@@ -116,23 +161,29 @@ export class Site implements AsyncDisposable {
   async #roles(): Promise<Roles | undefined> {
     const { all } = this.guests;
     const { elects } = this.service;
-    const recentMs = nowMs() - 1_000;
-    const [carrier, second] = all.filter((guest) => this.observers.get(guest)!.address.isThere);
-    if (carrier === undefined || second !== undefined || !this.client.servedSince(recentMs)) return undefined;
-    // An observer that is blind would find no second server.
+    const recentMs = nowMs() - 2 * PROMPT_MS;
+    const [active, second] = all.filter((guest) => this.observers.get(guest)!.address.isThere);
+    if (active === undefined || second !== undefined || !this.client.servedSince(recentMs)) return undefined;
+    // An observer or a probe that is blind would find no overlap.
     if ([...this.observers.values()].some(({ seenMs }) => seenMs < recentMs)) return undefined;
-    if (!this.observers.get(carrier)!.service.isThere || !await this.manager.isReady()) return undefined;
-    const standby = all.find((guest) => guest !== carrier)!;
-    return elects && (await standby.try(elects.isReady)).status !== 0 ? undefined : { carrier, standby };
+    if (this.probes.get(active)?.servedSince(recentMs) === false) return undefined;
+    const { pid } = this.observers.get(active)!;
+    if (pid === 0 || !await this.manager.isReady()) return undefined;
+    const standby = all.find((guest) => guest !== active);
+    return elects && (await standby!.try(elects.isReady)).status !== 0 ? undefined : { active, standby, pid };
   }
 
-  /** Returns the last lines that the managers have logged. */
-  async logs(lines: number): Promise<string> {
-    const ofEach = await Promise.all(this.guests.all.map(async ({ name }) => {
-      const log = await Deno.readTextFile(`${this.guests.folder}/${name}.log`).catch(() => "");
-      return `--- ${name}\n${log.split("\n").slice(-lines).join("\n")}`;
-    }));
-    return ofEach.join("\n");
+  /** Returns a file that the guests have written to `/host`, or nothing. */
+  read(name: string): Promise<string> {
+    return Deno.readTextFile(`${this.guests.folder}/${name}`).catch(() => "");
+  }
+
+  /** Returns, by file names, each server's manager log, system journal, console, and consoles of earlier boots. */
+  async logs(): Promise<Record<string, string>> {
+    const names = this.guests.all.flatMap(({ name }) =>
+      ["log", "journal", "console", "consoles"].map((end) => `${name}.${end}`)
+    );
+    return Object.fromEntries(await Promise.all(names.map(async (name) => [name, await this.read(name)])));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
