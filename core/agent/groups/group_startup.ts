@@ -89,8 +89,8 @@ async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<b
       deadlineAtMs = nowMs + ms;
       await switches.postpone(group, pid, ms);
     }
-    // A switch that outlives its time and its deadline hangs.
-    if (nowMs > deadlineAtMs + ownMs) break;
+    // A switch that outlives its deadline and the timeouts of its clean-up hangs.
+    if (nowMs > deadlineAtMs + ownMs + 2 * usualMs) break;
     if (nowMs > failsAtMs && !parts.frozen) {
       failsAtMs = nowMs + SWEEP_AGAIN_MS;
       const message = "the dead man's switch of the agent before this one has not got the group down";

@@ -294,6 +294,8 @@ class StopRun {
     const others = needed.filter(({ address }) => !address);
     const shareMs = this.request.timing?.killsFirst ? 0 : Infinity;
     for (const [index, resource] of others.entries()) {
+      const canRun = (above: PlannedResource) => hasProcesses(above) && this.#unfenced().includes(above);
+      if (resource.storage && others.slice(0, index).some(canRun)) continue;
       yield* this.#wait([this.#stopBy(resource, this.#turnEndsMs(confirmUntilMs, others.length - index, shareMs))]);
     }
     for (const resource of needed.filter(({ address }) => address)) {

@@ -124,3 +124,8 @@ Deno.test("executor: a sweep goes on after a failure, and retries a stop without
   });
   assert.deepEqual([log.filter((line) => line === "stop script").length, left], [2, ["db"]]);
 });
+
+Deno.test("executor: storage is not stopped under a service that survives its kill and its stop", () => {
+  const { log, left } = run("graceful", ["db", "nfs"], { "kill! db": "no", "kill db": "fails", "stop db": "fails" });
+  assert.deepEqual([log.includes("stop nfs"), left], [false, ["db"]]);
+});
