@@ -25,7 +25,7 @@ power_action='' power_ways='' other_action='' other_ways='' way_time=0 later_fil
 release_command='' release_input='' release_time=0
 # The fields of the current entry.
 resource=0 name='' shown='' fenced_by='' by_others='' address='' storage='' programs='' awaits_members=''
-stop_command='' stop_input='' stop_variables='' kill_commands='' fence_file='' in_batch='' normal_time=0
+stop_command='' stop_input='' stop_variables='' stop_folder='' kill_commands='' fence_file='' in_batch='' normal_time=0
 
 IFS= read -r count || exit 1
 text=''
@@ -336,6 +336,7 @@ run_stop() (
     fi
   fi
   [ -z "$stop_variables" ] || eval "export $stop_variables"
+  cd "${stop_folder:-.}" || true
   eval "set -- $stop_command"
   if [ -n "$stop_input" ]; then printf %s "$stop_input" | execute "$@" 2>&8 8>&-; else execute "$@" 2>&8 8>&-; fi
 )

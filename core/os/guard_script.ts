@@ -95,6 +95,7 @@ function entrySettings(entry: SwitchEntry, at: number): Settings {
     awaits_members: entry.awaitsMembers,
     stop_input: entry.input,
     stop_variables: assignments(entry.env ?? {}),
+    stop_folder: entry.cwd,
     fence_file: entry.fenceFile,
     in_batch: batchRemoval(entry).length > 0,
     normal_time: ticksOf(entry.timeoutMs),

@@ -15,6 +15,8 @@ export interface SwitchResource extends PlannedResource {
   /** The standard input of its stop commands, and further variables. Neither shows in the process list. */
   input?: string;
   env?: Readonly<Record<string, string>>;
+  /** Their working folder. */
+  cwd?: string;
   /** `ServiceFence.file` of its service. */
   fenceFile?: string;
   /** A graceful stop does not wait for its members. */

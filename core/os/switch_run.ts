@@ -195,7 +195,8 @@ export class SwitchRun {
     if (this.#groupFenced.signal.aborted && this.#failures.has(entry)) await this.#kill(entry, signal);
     // Addresses are removed while the members are killed, so their commands must not be members.
     const env = { ...entry.env, ...defined({ [MARK_VARIABLE]: entry.address ? undefined : this.plan.mark }) };
-    const outcome = entry.stop && await outcomeOf(entry.stop, { env, signal, ...defined({ stdin: entry.input }) });
+    const outcome = entry.stop &&
+      await outcomeOf(entry.stop, { env, signal, ...defined({ stdin: entry.input, cwd: entry.cwd }) });
     if (!outcome?.status) this.#failures.delete(entry);
     // A retry that is cut off says less than the failure before it.
     else if (outcome.status !== KILLED || !this.#failures.has(entry)) this.#failures.set(entry, outcome);

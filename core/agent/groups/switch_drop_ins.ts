@@ -7,7 +7,7 @@
 import type { AwsConfig, ResourceConfig } from "../../config/config.ts";
 import type { DropInOrigin } from "../../drop_ins/drop_in.ts";
 import { secretEnvironment } from "../../os/environment.ts";
-import type { CommandLine } from "../../os/exec.ts";
+import type { SwitchResource } from "../../os/switch_plan.ts";
 import type { Contexts } from "../contexts.ts";
 
 /** The standard input of the hidden command, as JSON. After an upgrade a later release reads it, so only add to it. */
@@ -27,7 +27,7 @@ export function dropInStop(
   { plugin, type, name, group, options, deactivateTimeoutMs }: ResourceConfig,
   servers: readonly string[],
   { server, aws, discovery }: Contexts,
-): { stop: CommandLine[]; input: string; env: Record<string, string> } | undefined {
+): Pick<SwitchResource, "stop" | "input" | "env" | "cwd"> | undefined {
   const { origin } = plugin as { origin?: DropInOrigin };
   if (origin === undefined || plugin.guard !== undefined) return undefined;
   const { file, settings, deactivateCommand } = origin;
@@ -36,5 +36,15 @@ export function dropInStop(
     options: { ...origin.addedOptions(), ...discovery.fill(options, server) },
     timeoutMs: deactivateTimeoutMs,
   };
-  return { stop: [deactivateCommand], input: JSON.stringify(order), env: secretEnvironment() };
+  return { stop: [deactivateCommand], input: JSON.stringify(order), env: secretEnvironment(), ...workingFolder() };
+}
+
+/** The drop-in's file, permissions and options may have relative paths. */
+function workingFolder(): { cwd?: string } {
+  try {
+    return { cwd: Deno.cwd() };
+  } catch {
+    // It has been removed.
+    return {};
+  }
 }

@@ -1,7 +1,7 @@
 /** The dead man's switch deactivates a drop-in resource that has no `guard`. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { GroupSwitch } from "../../../core/agent/groups/dead_mans_switch.ts";
 import { DropIns } from "../../../core/drop_ins/drop_ins.ts";
@@ -14,7 +14,7 @@ const signal = new AbortController().signal;
 
 /** Returns the plan of the switch for a drop-in with these members; undefined if none is armed. */
 async function planOf(dir: string, members: string): Promise<SwitchPlan | undefined> {
-  const file = join(dir, "flag.js");
+  const file = relative(".", join(dir, "flag.js"));
   const source = `export default { kind: "resource", description: "A flag.", options: {}, activate() {}, ${members} };`;
   await Deno.writeTextFile(file, source, { mode: 0o600 });
   const [os, dropIns] = [new FakeOs(), new DropIns({ log: () => quiet, loadMs: 60_000 })];
@@ -38,10 +38,11 @@ async function planOf(dir: string, members: string): Promise<SwitchPlan | undefi
 }
 
 async function stopWith(dir: string, body: string) {
-  const { stop: [command], input } = (await planOf(dir, `async deactivate(c) { ${body} }`))!.resources[0]!;
+  const { stop: [command], input, cwd } = (await planOf(dir, `async deactivate(c) { ${body} }`))!.resources[0]!;
+  assert.equal(cwd, Deno.cwd());
   assert.doesNotMatch(command!.join(" "), /hunter2/);
   const env = { BATON_SANDBOX: join(dir, "machine"), AWS_EC2_METADATA_DISABLED: "true" };
-  return await exec(command!, { stdin: input!, env, signal });
+  return await exec(command!, { stdin: input!, cwd, env, signal });
 }
 
 Deno.test("the switch's command calls deactivate with the options, which are in no argument", () =>

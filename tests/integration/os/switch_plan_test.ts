@@ -162,9 +162,11 @@ const CASES: Record<string, Case> = {
     log: /done/,
     ends: "down",
   },
-  "a stop command gets its input and variables as they are": {
-    resources: { app: { stop: 'echo "$A" >>log; cat >>log', env: { A: "x y" }, input: "'a' $b\\\nc" } },
-    log: /^app x y 'a' \$b\\ c$/,
+  "a stop command gets its input, variables and folder as they are": {
+    resources: {
+      app: { stop: 'echo "$A $OLDPWD" >>log; cat >>log', cwd: "/usr", env: { A: "x y" }, input: "'a' $b\\\nc" },
+    },
+    log: /^app x y \/usr 'a' \$b\\ c$/,
     ends: "down",
   },
 };
