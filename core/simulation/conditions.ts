@@ -23,6 +23,10 @@ export interface Conditions {
   sight?: Sight;
   /** The only group that is so slow. Left out: all are. */
   slowGroup?: string | undefined;
+  /** The time until killed processes have exited. Left out: none. */
+  exitMs?: number;
+  /** The time until a freeze takes effect. Left out: a few milliseconds. */
+  freezeMs?: number | undefined;
   /** The additional time of each sweep. Left out: none. */
   sweepMs?: number;
 }

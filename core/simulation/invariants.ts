@@ -46,6 +46,8 @@ export class Invariants {
   readonly #frozen = new Map<string, string>();
   /** Groups whose freeze only the witness still knows. It has the pin, but not the wish of the operator. */
   readonly #forgotten = new Set<string>();
+  /** Group -> the machine that activated something of it last. */
+  readonly #activated = new Map<string, Server>();
   #broken = false;
   /** Server -> the newest cluster version that any of its agents has spoken. */
   readonly #spoken = new Map<string, number>();
@@ -76,6 +78,7 @@ export class Invariants {
    * vote remembers no epoch, so with it this holds for each server by itself.
    */
   claimed(machine: Server, group: string, epoch: number): void {
+    this.#activated.set(group, machine);
     const key = machine.spec.tieBreaker || this.#forgetful ? `${group} on ${machine.name}` : group;
     const latest = this.#epochs.get(key);
     if (latest && (epoch < latest.epoch || (epoch === latest.epoch && latest.server !== machine.name))) {
@@ -86,6 +89,18 @@ export class Invariants {
     this.#epochs.set(key, { epoch, server: machine.name });
     const untilMs = machine.engine?.leaseUntilMs(group) ?? -Infinity;
     if (untilMs <= machine.clockMs) this.#break(`${machine.name} activates ${group} without a lease`);
+  }
+
+  /** Checks that paused processes run again only if no other server has had their group meanwhile. */
+  runsAgain(machine: Server, group: string): void {
+    const latest = this.#activated.get(group) ?? machine;
+    if (latest !== machine) this.#break(`${group} runs again on ${machine.name} after ${latest.name} has had it`);
+    this.check();
+  }
+
+  /** Checks the executor's word that a group is fenced. */
+  fenced(machine: Server, group: string, isTrue: boolean): void {
+    if (!isTrue) this.#break(`${machine.name} calls ${group} fenced while it can act`);
   }
 
   /**
@@ -201,15 +216,15 @@ export class Invariants {
   }
 
   /**
-   * Checks that each group and each resource has one carrier. Only an activation can break this, so the check runs
-   * then.
+   * Checks that each group and each resource can act on one server. Only an activation or a thaw can break this, so the
+   * check runs then.
    */
   check(): void {
     this.#broken = false;
     for (const { name } of this.world.spec.groups) {
       let carrier: Server | null = null;
       for (const machine of this.world.machines) {
-        if (!machine.active(name) && !machine.lingers(name)) continue;
+        if (!machine.acts(name)) continue;
         if (carrier) {
           this.#broken = true;
           return this.#break(`${name} is active on ${carrier.name} and ${machine.name} at once`, "two-carriers");

@@ -18,6 +18,7 @@ import {
   type Write,
 } from "../cluster/votes/durable.ts";
 import type { Conditions } from "./conditions.ts";
+import { previousEvent, previousHeartbeat, previousSpec } from "./previous_release.ts";
 import type { Random } from "./random.ts";
 import type { Scene, Server } from "./scene.ts";
 import { SlowProcessor } from "./slow_processor.ts";
@@ -56,6 +57,9 @@ export class Machine implements Server {
   /** The newest cluster version of the release that is installed, and of the one that runs. */
   installed = NEWEST_VERSION;
   speaks = NEWEST_VERSION;
+  /** True if 0.2.0 is installed, and if it runs. */
+  hasPrevious = false;
+  isPrevious = false;
   /** True if it is gone for good. */
   retired = false;
   /** The monitors that the engine has started. */
@@ -159,13 +163,26 @@ export class Machine implements Server {
     return (this.on.get(group)?.size ?? 0) > 0;
   }
 
-  lingers(group: string): boolean {
-    return this.#work.lingers(group);
+  acts(group: string): boolean {
+    return this.#work.acting(group).length > 0;
+  }
+
+  /** Lets somebody else thaw the services that are paused here. */
+  thaw(): void {
+    if (!this.asleep) this.#work.thaw();
+  }
+
+  get boots(): number {
+    return this.#boots;
+  }
+
+  get uptimeMs(): number {
+    return Math.max(this.world.nowMs, this.#asleepUntilMs) - this.#standstillMs;
   }
 
   *resources(): Iterable<[resource: string, group: string]> {
     for (const group of this.#work.groups) {
-      for (const resource of this.#work.running(group) ?? []) yield [resource, group];
+      for (const resource of this.#work.acting(group)) yield [resource, group];
     }
   }
 
@@ -199,8 +216,9 @@ export class Machine implements Server {
     this.#life += 1;
     this.#waiting = [];
     this.pausedUntilMs = -1;
-    this.engine = new Engine({
-      spec: this.spec,
+    this.isPrevious = this.hasPrevious;
+    this.engine = new (this.isPrevious ? this.world.previousEngine : Engine)({
+      spec: this.isPrevious ? previousSpec(this.spec) : this.spec,
       me: this.as,
       incarnation: `${this.name}-${this.succeeds ? "new-" : ""}${this.#life}`,
       durable: this.disk ?? emptyDurableState(),
@@ -323,8 +341,9 @@ export class Machine implements Server {
     return this.#processor.busy ? this.#processor.take(event) : this.#step(event);
   }
 
-  #step(event: Event): Output | undefined {
+  #step(happened: Event): Output | undefined {
     if (!this.engine) return undefined;
+    const event = this.isPrevious ? previousEvent(happened) : happened;
     const output = this.engine.step(event, this.clockMs);
     this.#spinCheck.stepped(this.name, output, this.clockMs);
     this.world.observe(this, event, output);
@@ -336,7 +355,9 @@ export class Machine implements Server {
     const atOnce = persist !== undefined && !torn && this.syncMs[1] <= 0;
     if (atOnce) this.disk = persist.state;
     else if (persist) this.#writing = persist;
-    if (output.heartbeat) this.world.broadcast(this, output.heartbeat);
+    if (output.heartbeat) {
+      this.world.broadcast(this, this.isPrevious ? previousHeartbeat(output.heartbeat) : output.heartbeat);
+    }
     for (const command of output.commands) {
       this.#carryOut(command);
       if (life !== this.#life) return output; // The machine is off now.
@@ -416,6 +437,8 @@ export class Machine implements Server {
         return this.#work.deactivate(command);
       case "emergency-stop":
         return this.#work.emergencyStop(command);
+      case "resume":
+        return this.#work.resume(command);
       case "guard":
         return this.#work.guard(command.group, command.armed);
       case "retime":

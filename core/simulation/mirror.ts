@@ -31,6 +31,8 @@ export class Mirror {
   #volumes = 0;
   #connected = true;
   #primary: string | null = null;
+  /** A fenced server that is still primary, and from which its successor has cut the link. */
+  #deposed: string | null = null;
   #promotion: Promotion | null = null;
   /** When the present change of the link takes effect; null if there is none. */
   #changesMs: number | null = null;
@@ -91,6 +93,10 @@ export class Mirror {
     }
     const [other] = this.servers.filter((server) => server !== machine.name) as [string];
     if (this.#primary === other) this.#disconnect();
+    if ([this.#primary, this.#promotion?.server].includes(other) && !this.#machine(other)?.acts(this.group)) {
+      this.#deposed = other;
+      this.#primary = null;
+    }
     this.#promotion = { server: machine.name, done };
     if (this.#connected) this.#begin();
     else this.#hold(machine.name);
@@ -147,7 +153,7 @@ export class Mirror {
   /** A blank disk takes the place of that of a server. Nobody takes out the only one that is any good. */
   replace(server: string): void {
     const disk = this.#disk(server);
-    if (!disk || this.#primary === server || this.#promotion?.server === server) return;
+    if (!disk || [this.#primary, this.#deposed, this.#promotion?.server].includes(server)) return;
     if (this.servers.every((other) => other === server || this.#isBad(other))) return;
     const other = this.servers.find((one) => one !== server)!;
     const notes = this.#machine(other)?.disk;
@@ -211,7 +217,7 @@ export class Mirror {
 
   /** Returns whether the two copies could talk to each other now. */
   #inReach(): boolean {
-    return !this.cut && this.servers.every((server) => {
+    return !this.cut && this.#deposed === null && this.servers.every((server) => {
       const machine = this.#machine(server);
       return machine?.powered && !machine.asleep;
     });
@@ -238,7 +244,7 @@ export class Mirror {
 
   /** The resource may have been stopped in any way. Writes that still wait are never confirmed. */
   #demote(): void {
-    for (const server of [this.#primary, this.#promotion?.server]) {
+    for (const server of [this.#primary, this.#deposed, this.#promotion?.server]) {
       if (server === undefined || server === null || this.#machine(server)?.carries(this.group, this.resource)) {
         continue;
       }
@@ -246,6 +252,7 @@ export class Mirror {
       disk.held = null;
       disk.waiting = [];
       if (this.#primary === server) this.#primary = null;
+      if (this.#deposed === server) this.#deposed = null;
       if (this.#promotion?.server === server) this.#promotion = null;
       this.#lookAll();
     }
@@ -333,7 +340,7 @@ export class Mirror {
   #write(server: string): void {
     const machine = this.#machine(server);
     const disk = this.#disk(server)!;
-    if (!machine?.powered || machine.asleep || disk.held !== null) return;
+    if (!machine?.powered || machine.asleep || disk.held !== null || !machine.acts(this.group)) return;
     const other = this.servers.find((one) => one !== server)!;
     // A write that no disk can take fails.
     const isTaken = this.#connected && this.#inReach() && this.#disk(other)!.state === "up-to-date";

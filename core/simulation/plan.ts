@@ -51,6 +51,10 @@ export interface Plan {
   trial?: boolean;
   /** True if files are applied and instances are replaced. Left out: no. */
   changes?: boolean;
+  /** True if the groups pause when their leases expire. Left out: no. */
+  pauses?: boolean;
+  /** True if a promise about pauses is tried at the end. Left out: no. */
+  outage?: boolean;
   /** When all faults stop. */
   quietMs: number;
   /** The actions in the order of time. */
@@ -68,6 +72,8 @@ const FLAGS = [
   "services",
   "trial",
   "changes",
+  "pauses",
+  "outage",
 ] as const;
 
 /** Rounds a time to the precision in which it is written: tenths of a millisecond. */

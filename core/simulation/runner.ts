@@ -312,6 +312,22 @@ const ACTS: Readonly<Record<string, Act>> = {
       for (const { name } of world.spec.groups) machine.trouble.sweep.set(name, params.number("fails", 0));
     }
   },
+  /** Sets how long killed processes take to `exit` and a `freeze` to take effect, and how many clean-ups fail. */
+  "self-fencing": ({ world, params, servers }) => {
+    for (const machine of servers()) {
+      const freezeMs = params.has("freeze") ? params.number("freeze") : undefined;
+      machine.manners = { ...machine.manners, exitMs: params.number("exit", 0), freezeMs };
+      for (const { name } of world.spec.groups) machine.trouble.cleanup.set(name, params.number("fails", 0));
+    }
+  },
+  /** Somebody thaws the paused services behind the back of the agent. */
+  "foreign-thaw": ({ servers }) => {
+    for (const machine of servers()) machine.thaw();
+  },
+  /** Installs 0.2.0 for the next agent of a server, or with `upgraded` this release again. */
+  "previous-release": ({ params, servers }) => {
+    for (const machine of servers()) machine.hasPrevious = !params.has("upgraded");
+  },
   /** Sends the request of an operator. */
   ask: (scene) => {
     const request = requestOf(scene);

@@ -46,10 +46,16 @@ export interface Server {
   readonly asleep: boolean;
   /** True if its agent is started with `--no-power`. */
   readonly noPower: boolean;
+  /** True if its agent is of 0.2.0, the last release without pauses. */
+  readonly isPrevious: boolean;
+  readonly boots: number;
+  /** The true time for which the machine has not stood still. */
+  readonly uptimeMs: number;
+  /** Returns whether something of the group is up here, fenced or not. */
   active(group: string): boolean;
-  /** Returns whether processes of the group have outlived its stop here. */
-  lingers(group: string): boolean;
-  /** Returns all resources that are up here, or linger. */
+  /** Returns whether something of the group can act here. That includes processes that have outlived its stop. */
+  acts(group: string): boolean;
+  /** Returns all resources that can act here. */
   resources(): Iterable<[resource: string, group: string]>;
   /** The place of the witness that it asks. */
   readonly place: number;

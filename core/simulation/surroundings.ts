@@ -1,3 +1,4 @@
+import type { Engine } from "../cluster/engine.ts";
 import type { Event, Output } from "../cluster/events.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Fence } from "./fence.ts";
@@ -9,6 +10,7 @@ import type { WorkScene } from "./work.ts";
 /** The world as a machine sees it. */
 export interface Surroundings extends WorkScene {
   readonly witness: WitnessStore;
+  readonly previousEngine: typeof Engine;
   readonly fence: Fence;
   readonly services: Services | null;
   /** The probability that a machine loses its power during a write to disk. */

@@ -1,19 +1,21 @@
 /**
  * The work of resources on one machine. It knows which resources are really up, and carries out the engine's commands.
  * The machine's manners determine how long the work takes and whether it fails. For each group only the latest command
- * counts.
+ * counts. All stops are runs of the real executor (`group_host.ts`).
  *
  * @module
  */
 import type { Command, Event, Failure } from "../cluster/events.ts";
-import { emergencyStopBudget, emergencyStopMs } from "../cluster/stopping/stop_budget.ts";
-import { type GroupTiming, groupTiming } from "../cluster/timing.ts";
+import { selfFencingMode, type StopFailure, type StopProgress } from "../cluster/stopping/executor.ts";
+import { emergencyStopMs } from "../cluster/stopping/stop_budget.ts";
+import { groupTiming } from "../cluster/timing.ts";
 import type { Cloud } from "./cloud.ts";
+import { DeadMansSwitch } from "./dead_mans_switch.ts";
+import { GroupHost, type StopJob } from "./group_host.ts";
 import type { Invariants } from "./invariants.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Random } from "./random.ts";
 import type { Scene, Server } from "./scene.ts";
-import { SlowStops, SlowSwitches } from "./slow_stops.ts";
 import { type ReleaseScene, SwitchReleases } from "./switch_release.ts";
 
 /** Work that fails the next few times, whatever the manners say: resource -> remaining failures. */
@@ -28,6 +30,8 @@ export interface Trouble {
   stall: Map<string, number>;
   /** Group -> how many more times its dead man's switch can't be armed. */
   guard: Map<string, number>;
+  /** Group -> remaining failures of its clean-up after it was fenced. */
+  cleanup: Map<string, number>;
 }
 
 /** The world as the work on a machine sees it. */
@@ -47,12 +51,18 @@ const SCRIPT_MS: readonly [number, number] = [10, 90];
 const SWEEP_AGAIN_MS = 1_000;
 /** The share of the stop time that a dead man's switch takes. */
 const SWITCH_SHARE = [0.05, 0.9] as const;
-/** A switch that hurries has finished after this share of the stop time. */
-const HURRIED_SHARE = 0.98;
+/** The duration of a thaw. */
+const RESUME_MS: [number, number] = [1, 9];
 /** The time after which a process that has woken up checks again whether it may send. */
 const LOOK_AGAIN_MS = 1;
 
-type Answer = Extract<Event, { type: "activated" | "deactivated" | "emergency-stopped" }>;
+type Answer = Extract<Event, { type: "activated" | "deactivated" | "emergency-stopped" | "resumed" }>;
+
+/** A group since its latest start or sweep. */
+interface Hosted {
+  host: GroupHost;
+  guard: DeadMansSwitch;
+}
 
 /** The work on the resources of a machine. */
 export class Work {
@@ -65,36 +75,32 @@ export class Work {
     script: new Map(),
     stall: new Map(),
     guard: new Map(),
+    cleanup: new Map(),
   };
   /** Frozen groups, whose dead man's switch is off. */
   readonly #unguarded = new Set<string>();
   /** Group -> the order to its dead man's switch that is in flight. */
   readonly #guarding = new Map<string, number>();
-  /** Group -> the resources of its latest start. */
-  readonly #started = new Map<string, Set<string>>();
+  readonly #hosted = new Map<string, Hosted>();
+  /** Group -> cancels the agent's run of the executor. */
+  readonly #runs = new Map<string, () => void>();
   readonly #orders = new Map<string, number>();
   /** Group -> its latest sweep. */
   readonly #sweeps = new Map<string, number>();
-  /** Group -> when the emergency stop that is in flight began, in true time. */
-  readonly #stopSinceMs = new Map<string, number>();
-  /** Group -> the times of its dead man's switch. */
-  readonly #timing = new Map<string, GroupTiming>();
   /** The groups whose switches this agent has armed. */
   readonly #armed = new Set<string>();
   readonly #releases: SwitchReleases;
-  readonly #stops: SlowStops;
-  readonly #switches: SlowSwitches;
   #orderCount = 0;
 
   constructor(private readonly machine: Server, private readonly world: WorkScene, private readonly random: Random) {
     this.#releases = new SwitchReleases(machine, world, (group) => this.switchOff(group, 0));
-    this.#stops = new SlowStops(machine, world);
-    this.#switches = new SlowSwitches(machine, world, this.#stops);
   }
 
   /** Cancels all orders. */
   abandon(): void {
     this.#orders.clear();
+    for (const cancel of this.#runs.values()) cancel();
+    this.#runs.clear();
     this.#guarding.clear();
     this.#armed.clear();
   }
@@ -105,9 +111,8 @@ export class Work {
     this.on.clear();
     this.#releases.clear();
     this.#unguarded.clear();
-    this.#stopSinceMs.clear();
-    this.#stops.clear();
-    this.#switches.clear();
+    for (const { guard } of this.#hosted.values()) guard.disarm();
+    this.#hosted.clear();
     drawTermination(this.machine, this.world);
   }
 
@@ -176,79 +181,89 @@ export class Work {
     });
   }
 
-  /** Returns the resources of a group that are up, or whose processes have outlived its stop. */
-  running(group: string): ReadonlySet<string> | undefined {
-    return this.lingers(group) ? this.#started.get(group) : this.on.get(group);
+  /** Returns the resources of a group that can act. */
+  acting(group: string): readonly string[] {
+    return this.#hosted.get(group)?.host.acting() ?? [];
   }
 
-  /** The groups that have been started here. */
+  /** The groups that may have something here. */
   get groups(): Iterable<string> {
-    return this.#started.keys();
+    return this.#hosted.keys();
+  }
+
+  /** Lets somebody else thaw all paused services. The agent or its switch has to kill them soon. */
+  thaw(): void {
+    for (const { host, guard } of this.#hosted.values()) host.thaw(guard.timing.leaseMs + 2 * guard.timing.pauseMs);
+  }
+
+  /** Returns the group on this machine. `anew`: as the present configuration has it, with nothing up. */
+  #of(group: string, anew = false): Hosted {
+    const known = this.#hosted.get(group);
+    if (known && !anew) return known;
+    known?.guard.disarm();
+    const { machine, world } = this;
+    const host = new GroupHost(machine.spec.groups.find(({ name }) => name === group)!, machine, world);
+    const hosted = { host, guard: new DeadMansSwitch(group, groupTiming(machine.spec, {}), host, machine, world) };
+    this.#hosted.set(group, hosted);
+    return hosted;
   }
 
   #arm(group: string): void {
-    if (this.machine.engine) this.#timing.set(group, this.machine.engine.timing(group));
+    if (this.machine.engine) this.#of(group).guard.timing = this.machine.engine.timing(group);
     this.#armed.add(group);
   }
 
-  /** Removes what an earlier process may have left of the group, after the switch of that process. */
+  /** Removes what an earlier process may have left of the group. It lets the switch of a slow service finish first. */
   sweep(group: string): void {
     const { life, manners: { sweepMs = 0 } } = this.machine;
+    const { host, guard } = this.#of(group);
     const order = ++this.#orderCount;
     this.#sweeps.set(group, order);
     const workMs = this.random.between(1, 120) + sweepMs;
-    this.#switches.outlive(group, () => {
-      if (life === this.machine.life) this.#sweep(group, workMs + this.#stops.ask(group), order);
-    });
+    const begin = () => void (life === this.machine.life && this.#sweep(group, workMs, order));
+    if (host.isSlow) guard.outlive(begin);
+    else begin();
   }
 
-  #sweep(group: string, inMs: number, order: number): void {
-    const { life } = this.machine;
-    this.machine.after(inMs, () => {
-      if (life !== this.machine.life || !this.machine.engine || this.#sweeps.get(group) !== order) return;
-      if (fails(this.trouble.sweep, group)) {
+  #sweep(group: string, workMs: number, order: number): void {
+    if (!this.machine.engine || this.#sweeps.get(group) !== order) return;
+    let isFailing: boolean | undefined;
+    const failure = { code: 5, message: "the address is still there" };
+    this.#run(group, {
+      mode: "sweep",
+      workMs,
+      failure: () => {
+        isFailing ??= fails(this.trouble.sweep, group);
+        if (isFailing) return failure;
+        // What is left of a frozen group that is not whole any more is removed.
+        if (this.#missing(group) === undefined) this.world.invariants.stops(this.machine, group);
+      },
+      done: (left) => {
+        if (left.length === 0) {
+          this.#clear(group);
+          return void this.machine.deliver({ type: "swept", group });
+        }
         this.#sweep(group, SWEEP_AGAIN_MS, order);
-        const failure = { code: 5, message: "the address is still there" };
         this.machine.deliver({ type: "swept", group, failure, ...(this.machine.active(group) ? { seen: true } : {}) });
-        return;
-      }
-      // What is left of a frozen group that is not whole any more is removed.
-      if (this.#missing(group) === undefined) this.world.invariants.stops(this.machine, group);
-      this.#clear(group);
-      this.machine.deliver({ type: "swept", group });
+      },
     });
   }
 
-  /**
-   * Turns everything of the group off. A dead man's switch of an earlier life can't reach resources that come up later.
-   */
+  /** Notes that the agent takes the group for down. */
   #clear(group: string): void {
-    this.on.delete(group);
+    if (!this.machine.active(group)) this.on.delete(group);
     this.#unguarded.delete(group);
     this.#guarding.delete(group);
-    this.#stopSinceMs.delete(group);
-    this.#stops.stoppedByAgent(group);
-    this.#switches.disarm(group);
+    this.#of(group).guard.disarm();
   }
 
-  /** Returns the times with which the switch of a group was armed. */
-  #timingOf(group: string): GroupTiming {
-    return this.#timing.get(group) ?? groupTiming(this.machine.spec, {});
-  }
-
-  /** Returns whether processes of the group have outlived its stop. */
-  lingers(group: string): boolean {
-    return this.#stops.lingers(group);
-  }
-
-  /** Tells the switches how long the leases last. Only those of slow services come near their deadlines. */
+  /** Tells the switches how long the leases last. */
   live(): void {
-    const { engine, manners } = this.machine;
-    if (!engine || manners.stopsMs === undefined) return;
-    for (const [group, resources] of this.on) {
-      if (resources.size > 0 && this.machine.spec.groups.some(({ name }) => name === group)) {
-        this.#switches.tell(group, this.#armed.has(group) ? this.#timingOf(group) : engine.timing(group));
-      }
+    const { engine, spec } = this.machine;
+    if (!engine) return;
+    for (const [group, { host, guard }] of this.#hosted) {
+      if (host.isDown || !spec.groups.some(({ name }) => name === group)) continue;
+      guard.tell(this.#armed.has(group) ? guard.timing : engine.timing(group));
     }
   }
 
@@ -262,45 +277,34 @@ export class Work {
     const { engine, clockMs, rate, spec: { groups } } = this.machine;
     this.live();
     for (const { name } of groups) {
-      const untilMs = engine?.leaseUntilMs(name) ?? Infinity;
-      if (!this.machine.active(name) || untilMs === Infinity) continue;
-      const inMs = Math.max(0, untilMs - clockMs + this.#timingOf(name).pauseMs) / rate;
+      const { host, guard } = this.#of(name);
+      // The agent holds the switch of a fenced group off without a lease.
+      const untilMs = Math.max(engine?.leaseUntilMs(name) ?? Infinity, guard.state === "fenced" ? clockMs : -Infinity);
+      if (host.isDown || untilMs === Infinity) continue;
+      const inMs = Math.max(0, untilMs - clockMs + guard.timing.pauseMs) / rate;
       if (inMs < ms) this.switchOff(name, inMs);
     }
   }
 
   /** Fires the dead man's switch of each group. */
   deadMansSwitch(): void {
-    for (const group of this.on.keys()) {
+    for (const [group, { host }] of this.#hosted) {
       const release = this.#releases.died(group);
-      this.switchOff(group, 0, this.#stops.isVouchedFor(group) ? release : undefined);
+      this.switchOff(group, 0, host.isVouchedFor ? release : undefined);
     }
   }
 
-  /**
-   * Fires the dead man's switch of `group` after `inMs`. It takes down the resources that were up when it was last
-   * told, within the stop time unless their service is slow. `then` follows if the switch itself has done that.
-   */
+  /** Fires the dead man's switch of `group` after `inMs`. `then` follows if the switch itself has taken it down. */
   switchOff(group: string, inMs: number, then = () => {}): void {
-    const resources = this.on.get(group);
-    if (!resources || resources.size === 0 || this.#unguarded.has(group)) return;
-    const timing = this.#timingOf(group);
-    const { stopMs } = timing;
-    // A switch that fires during the agent's emergency stop knows that the stop time already runs, and hurries.
-    const leftMs = (this.#stopSinceMs.get(group) ?? Infinity) + HURRIED_SHARE * stopMs - this.world.nowMs - inMs;
+    const hosted = this.#hosted.get(group);
+    if (!hosted || hosted.host.isDown || this.#unguarded.has(group)) return;
     const share = this.random.between(...SWITCH_SHARE);
     const down = () => {
-      if (resources.size === 0) return;
       this.world.note(this.machine, `The dead man's switch takes down ${group}.`);
-      resources.clear();
       then();
     };
-    if (!this.#stops.isSlow(group)) {
-      return this.machine.after(inMs + Math.min(share * stopMs, Math.max(0, leftMs)), down);
-    }
     const fire = () => {
-      if (resources.size === 0 || this.on.get(group) !== resources) return;
-      this.#switches.fire({ group, timing, hurries: this.#stopSinceMs.has(group), share, down });
+      if (!hosted.host.isDown && this.#hosted.get(group) === hosted) hosted.guard.fire(share, down);
     };
     // A successor that starts at once finds it at work.
     if (inMs === 0) fire();
@@ -310,23 +314,21 @@ export class Work {
   activate(command: Extract<Command, { do: "activate" }>): void {
     const { group, resource, epoch } = command;
     this.world.invariants.claimed(this.machine, group, epoch);
-    const resources = this.on.get(group) ?? new Set();
-    this.on.set(group, resources);
-    if (resources.size === 0) this.#unguarded.delete(group);
-    this.#stops.started(group);
-    if (resources.size === 0) this.#arm(group);
-    if (resources.size === 0 && command.attempt === 1) {
-      this.world.invariants.begins(this.machine, group, command.cause);
+    const isFirst = !this.machine.active(group);
+    const { host } = this.#of(group, isFirst);
+    this.on.set(group, host.up);
+    if (isFirst) {
+      this.#unguarded.delete(group);
+      this.#arm(group);
+      if (command.attempt === 1) this.world.invariants.begins(this.machine, group, command.cause);
     }
     // The resource may be active from the moment at which it is ordered.
-    if (resources.size === 0) this.#started.set(group, new Set());
-    this.#started.get(group)?.add(resource);
-    resources.add(resource);
+    host.start(resource);
     this.world.invariants.check();
     const failure = this.#failure(this.trouble.activate, resource, this.machine.manners.activateFails);
     const answer = (problem?: Failure) => {
       if (!problem && !this.#missing(group)) this.#releases.settle(group);
-      if (!problem && !address && !this.#stops.isVouchedFor(group)) this.machine.deliver({ type: "unseen", group });
+      if (!problem && !address && !host.isVouchedFor) this.machine.deliver({ type: "unseen", group });
       this.#answer({ type: "activated", group, resource, epoch }, problem);
     };
     const { cloud } = this.world;
@@ -368,42 +370,74 @@ export class Work {
     const { group, resource, epoch } = command;
     this.world.invariants.stops(this.machine, group);
     const failure = this.#failure(this.trouble.deactivate, resource, this.machine.manners.deactivateFails);
-    if (command.confirmed && this.#stopSinceMs.delete(group)) {
-      this.#switches.disarm(group);
+    const { guard } = this.#of(group);
+    if (command.confirmed && guard.state !== "calm") {
+      guard.disarm();
       this.live();
     }
-    const [from, to] = this.machine.manners.deactivateMs;
-    const slowMs = this.#stops.ask(group);
-    this.#later(group, [from + slowMs, to + slowMs], () => {
-      if (!failure) {
-        this.on.get(group)?.delete(resource);
-        this.#stops.stoppedByAgent(group);
-        if (!this.machine.active(group)) this.#switches.disarm(group);
-      }
-      this.#answer({ type: "deactivated", group, resource, epoch }, failure);
+    this.#run(group, {
+      mode: "planned",
+      only: resource,
+      workMs: this.random.between(...this.machine.manners.deactivateMs),
+      failure: () => failure,
+      done: (left) => {
+        if (left.length === 0 && !this.machine.active(group)) guard.disarm();
+        this.#answer({ type: "deactivated", group, resource, epoch }, failure ?? failureOf(left));
+      },
     });
   }
 
-  emergencyStop(command: Extract<Command, { do: "emergency-stop" }>): void {
-    const { group, epoch, budgetMs } = command;
-    this.world.invariants.stops(this.machine, group);
-    const [from, to] = this.machine.manners.emergencyStopShare;
-    this.#stopSinceMs.set(group, this.world.nowMs);
-    const slowMs = Math.min(this.#stops.ask(group), this.#killMs(group, budgetMs));
-    this.#later(group, [Math.max(from * budgetMs, slowMs), Math.max(to * budgetMs, slowMs)], () => {
-      this.#stops.kill(group);
-      this.#clear(group);
-      this.#answer({ type: "emergency-stopped", group, epoch });
+  emergencyStop({ group, epoch, budgetMs, pause }: Extract<Command, { do: "emergency-stop" }>): void {
+    const { machine } = this;
+    this.world.invariants.stops(machine, group);
+    const { host, guard } = this.#of(group);
+    const timing = machine.engine?.timing(group) ?? guard.timing;
+    const share = this.random.between(...machine.manners.emergencyStopShare);
+    if (guard.state === "calm") guard.state = "hurried";
+    let isFenced = false;
+    let isFailing: boolean | undefined;
+    // The engine may still be in the step that gave the order.
+    const soon = (then: () => void) => machine.after(0, () => current() && then());
+    const current = this.#run(group, {
+      mode: pause ? "pause" : host.mayBeFrozen ? "kill" : selfFencingMode(timing),
+      budgetMs: emergencyStopMs(budgetMs, machine.spec.emergencyStop, timing.stopTimeMs),
+      timing,
+      // An agent that finds the work of its switch done says so at once.
+      workMs: host.isDown ? 0 : share * budgetMs,
+      isPunctual: share <= 1,
+      failure: () =>
+        isFenced && (isFailing ??= fails(this.trouble.cleanup, group)) ? { code: 5, message: "it is busy" } : undefined,
+      report: (progress) => {
+        if (progress.kind === "fenced") {
+          isFenced = true;
+          guard.state = "fenced";
+          this.world.invariants.fenced(machine, group, host.isFenced);
+        }
+        soon(() => machine.deliver(eventOf(progress, group, epoch)));
+      },
+      done: (left) => {
+        if (left.length === 0) this.#clear(group);
+        soon(() => this.#answer({ type: "emergency-stopped", group, epoch }, failureOf(left)));
+      },
     });
   }
 
-  /** Returns the time until an emergency stop has killed a slow service; Infinity if it does not see it. */
-  #killMs(group: string, budgetMs: number): number {
-    if (!this.#stops.areSeen) return Infinity;
-    const timing = this.#timingOf(group);
-    const ownMs = emergencyStopMs(budgetMs, this.machine.spec.emergencyStop, timing.stopTimeMs);
-    const { addressesMs, stopsMs, killMs } = emergencyStopBudget(ownMs, timing);
-    return addressesMs + stopsMs + timing.stopTimeMs + killMs;
+  resume({ group, epoch }: Extract<Command, { do: "resume" }>): void {
+    const { host, guard } = this.#of(group);
+    const fail = (message: string) => this.#answer({ type: "resumed", group, epoch }, { code: 5, message });
+    const thaw = () => {
+      const refusal = host.resume();
+      if (refusal !== undefined) return fail(refusal);
+      guard.state = "calm";
+      this.world.invariants.runsAgain(this.machine, group);
+      this.#releases.settle(group);
+      this.#answer({ type: "resumed", group, epoch });
+    };
+    this.#later(
+      group,
+      RESUME_MS,
+      (current) => this.#whenPermitted(group, current, thaw, () => fail("the lease has ended")),
+    );
   }
 
   /** Runs a script of a monitor's recovery. */
@@ -429,15 +463,37 @@ export class Work {
 
   /** Does the work after a drawn time, unless a later order of the same group has come. */
   #later(group: string, [from, to]: [number, number], act: (current: () => boolean) => void): void {
-    const order = ++this.#orderCount;
-    const { life } = this.machine;
-    this.#orders.set(group, order);
-    this.#releases.unsettle(group);
-    const current = () => life === this.machine.life && this.#orders.get(group) === order;
+    const current = this.#order(group);
     this.machine.after(this.random.between(from, to), () => {
       if (current()) act(current);
     });
   }
+
+  #run(group: string, job: StopJob): () => boolean {
+    const current = this.#order(group);
+    this.#runs.set(group, this.#of(group).host.run(job));
+    return current;
+  }
+
+  /** Cancels the order before. Returns a function that tells whether the new one is still the latest. */
+  #order(group: string): () => boolean {
+    const order = ++this.#orderCount;
+    const { life } = this.machine;
+    this.#orders.set(group, order);
+    this.#runs.get(group)?.();
+    this.#releases.unsettle(group);
+    return () => life === this.machine.life && this.#orders.get(group) === order;
+  }
+}
+
+function eventOf(progress: StopProgress, group: string, epoch: number): Event {
+  if (progress.kind === "pause-failed") return { type: "pause-failed", group, epoch, message: progress.message };
+  return { type: progress.kind === "fenced" ? "self-fenced" : "paused", group, epoch };
+}
+
+function failureOf(left: readonly StopFailure[]): Failure | undefined {
+  const messages = left.map(({ resource = "its members", message }) => `${resource}: ${message}`);
+  return left.length === 0 ? undefined : { code: 5, message: messages.join("; ") };
 }
 
 /** Uses up one of the remaining failures of `name`. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { Engine } from "../cluster/engine.ts";
 import type { Event, Output } from "../cluster/events.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
@@ -12,6 +13,7 @@ import { acquainted } from "../cluster/votes/durable.ts";
 import { Cloud } from "./cloud.ts";
 import { CALM, type Conditions } from "./conditions.ts";
 import { Fence } from "./fence.ts";
+import { FenceInvariants } from "./fence_invariants.ts";
 import { type Broken, Invariants } from "./invariants.ts";
 import { Machine } from "./machine.ts";
 import { Mirror } from "./mirror.ts";
@@ -43,6 +45,9 @@ export class World implements Surroundings {
   /** Null if no service is simulated: then monitors only have the verdicts that somebody gives them. */
   services: Services | null = null;
   readonly invariants: Invariants;
+  readonly fenceInvariants: FenceInvariants = new FenceInvariants(this);
+  /** The engine of the servers that run 0.2.0 (`previous_release.ts`). */
+  previousEngine: typeof Engine = Engine;
   /** Services that fail. A service without an entry is well again. */
   readonly serviceFaults = new Set<ServiceFault>();
   /** The probability that a machine loses its power during a write to disk. */
@@ -228,7 +233,8 @@ export class World implements Surroundings {
     this.invariants.said(machine, output.reasons);
     this.invariants.versions(machine, output);
     this.invariants.heard(machine, output);
-    this.#patience.stepped(machine, output);
+    this.#patience.stepped(machine, event, output);
+    this.fenceInvariants.stepped(machine, event, output);
     this.services?.stepped(machine, event, output);
     if (!this.keepTrace) return;
     for (const reason of output.reasons) this.trace.push({ ms: this.nowMs, server: machine.name, reason });
@@ -335,14 +341,14 @@ class Patience {
   constructor(private readonly world: Scene) {}
 
   /** Checks the invariant after a step of an engine. */
-  stepped(machine: Server, { reasons, commands }: Output): void {
+  stepped(machine: Server, event: Event, { reasons, commands }: Output): void {
     const { engine, life } = machine;
     let stops = this.#stops.get(machine);
     if (stops?.life !== life) {
       this.#stops.set(machine, stops = { life, sinceMs: new Map(), relaxed: new Map(), ends: false });
     }
     for (const reason of reasons) {
-      if (reason.kind === "lease-lost") stops.sinceMs.set(reason.group, machine.clockMs);
+      if (reason.kind === "lease-lost" && !reason.pauses) stops.sinceMs.set(reason.group, machine.clockMs);
       else if (reason.kind === "won") stops.relaxed.delete(reason.group);
       else if (reason.kind === "emergency-stop-relaxed") {
         stops.relaxed.set(reason.group, (stops.relaxed.get(reason.group) ?? 0) + 1);
@@ -351,6 +357,7 @@ class Patience {
       // The clock has missed some time, so what it says of earlier heartbeats is wrong.
       else if (reason.kind === "suspended") stops.sinceMs.clear();
     }
+    if (event.type === "self-fenced") stops.sinceMs.delete(event.group);
     if (!engine || stops.ends || stops.sinceMs.size === 0) return;
     for (const command of commands) if (command.do === "deactivate") stops.sinceMs.delete(command.group);
     for (const [group, sinceMs] of stops.sinceMs) {

@@ -74,6 +74,7 @@ export function groupOf(words: Words, cluster: ClusterSpec): GroupSpec {
     "stop-at",
     "stop-timeout",
     "stop-time",
+    "max-pause",
   ]);
   const { options, plain } = words;
   return {
@@ -93,6 +94,7 @@ export function groupOf(words: Words, cluster: ClusterSpec): GroupSpec {
       : {}),
     ...(options.has("stop-time") ? { stopTimeMs: durationOf(options.get("stop-time")) } : {}),
     ...(plain.includes("ends-at-once") ? { endsAtOnce: true } : {}),
+    ...(options.has("max-pause") ? { endsAtOnce: true, maxPauseMs: durationOf(options.get("max-pause")) } : {}),
     ...startAfterOf(words),
     ...stopAfterOf(words),
     resources: namesOf(options, "resources", ["vip1", "app1"]).map((name) => ({

@@ -287,9 +287,11 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   fail: (world, { plain }) => {
     const [what, server = "", name = "", times = "1"] = plain;
     const { trouble } = world.machine(server);
-    const { activate: activation, deactivate: deactivation, sweep, script, stall, guard } = trouble;
-    const failures = { activation, deactivation, sweep, script, stall, guard }[what ?? ""];
-    if (!failures) throw new Error("usage: fail activation|deactivation|sweep|script|stall|guard SERVER NAME N times");
+    const { activate: activation, deactivate: deactivation, sweep, script, stall, guard, cleanup } = trouble;
+    const failures = { activation, deactivation, sweep, script, stall, guard, cleanup }[what ?? ""];
+    if (!failures) {
+      throw new Error("usage: fail activation|deactivation|sweep|script|stall|guard|cleanup SERVER NAME N times");
+    }
     failures.set(name, Number(times));
   },
   /** Stopping what is left without a lease takes longer than it may; `hang server1 off`: as long as ever again. */
@@ -315,6 +317,24 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     world.run(durationOf(time));
     world.heal();
   },
+  /** Nobody reaches anybody or anything, until `heal`. */
+  blackout: (world) => {
+    for (const [from, to] of ways(world, ["all", "all"])) world.cut(from, to);
+    for (const { name } of world.machines) {
+      world.tieBreakerReach(name, false);
+      world.witness.reach(name, false);
+    }
+    // The default timeout of the agent's requests.
+    world.witness.manners.limitMs = world.spec.timing.leaseMs / 4;
+  },
+  /** `exits server1 20s`: killed processes need so long to exit. */
+  exits: (world, { plain }) => void (world.machine(plain[0] ?? "").manners.exitMs = durationOf(plain[1])),
+  /** `freezes server1 5s`: a freeze needs so long to take effect. */
+  freezes: (world, { plain }) => void (world.machine(plain[0] ?? "").manners.freezeMs = durationOf(plain[1])),
+  /** Somebody thaws the paused services of a server. */
+  "foreign-thaw": (world, { plain }) => world.machine(plain[0] ?? "").thaw(),
+  /** The next agent of a server is of 0.2.0. */
+  "previous-release": (world, { plain }) => void (world.machine(plain[0] ?? "").hasPrevious = true),
   /** How long a write to a disk takes from here on: `disk server1 1500ms`, `disk server1 well`. */
   disk: (world, { plain }) => {
     const machine = world.machine(plain[0] ?? "");

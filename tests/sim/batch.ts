@@ -1,6 +1,7 @@
 /** Many histories, and the figures of what they came to. */
 import { history } from "./history.ts";
-import type { Kind } from "./kinds.ts";
+import type { Wish } from "./faults.ts";
+import { loadPreviousEngine } from "./previous_engine.ts";
 
 /** A seed that broke an invariant. */
 export interface Failure {
@@ -23,13 +24,9 @@ export interface Figures {
 }
 
 /** The task of a worker. */
-export interface Order {
+export interface Order extends Wish {
   first: number;
   seeds: number;
-  kind?: Kind;
-  mirrored?: boolean;
-  services?: boolean;
-  changes?: boolean;
 }
 
 /** Figures of no history. */
@@ -38,16 +35,20 @@ export function nothing(): Figures {
 }
 
 /** Runs `seeds` histories, one after the other. */
-export function runBatch({ first, seeds, kind, mirrored, services, changes }: Order): Figures {
+export async function runBatch({ first, seeds, ...wish }: Order): Promise<Figures> {
+  const previousEngine = wish.pauses ? await loadPreviousEngine() : undefined;
   const startedMs = performance.now();
   const figures = nothing();
   for (let seed = first; seed < first + seeds; seed++) {
-    const { plan, simulatedMs, heartbeats, violation, applied } = history(seed, { kind, mirrored, services, changes });
+    const { plan, simulatedMs, heartbeats, violation, applied, world } = history(seed, { ...wish, previousEngine });
     figures.seeds += 1;
     figures.simulatedMs += simulatedMs;
     figures.heartbeats += heartbeats;
     count(figures.kinds, plan.kind);
     for (const { what } of plan.actions) count(figures.faults, what);
+    for (const [what, times] of Object.entries(world.fenceInvariants.counts)) count(figures.faults, what, times);
+    if (plan.mirrored) count(figures.faults, "histories with mirrors");
+    if (plan.actions.some(({ what }) => what === "previous-release")) count(figures.faults, "histories with 0.2.0");
     if (applied > 0) count(figures.faults, "files that counted", applied);
     if (violation !== undefined) figures.failures.push({ seed, kind: plan.kind, violation });
   }

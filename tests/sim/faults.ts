@@ -18,6 +18,7 @@ import { drawFreezes } from "./freezes.ts";
 import { drawMirrorFaults, isMirrored } from "./mirror_faults.ts";
 import { drawNewGroup } from "./new_groups.ts";
 import { Overload } from "./overload.ts";
+import { drawPauses } from "./pause_faults.ts";
 import { drawReleases } from "./releases.ts";
 import { drawSlowStops } from "./slow_stops.ts";
 import { ServiceFaults } from "./service_faults.ts";
@@ -55,10 +56,15 @@ export interface Wish {
   services?: boolean | undefined;
   /** Only histories in which the file changes. Their services are slow too. */
   changes?: boolean | undefined;
+  /** Only histories whose groups pause. */
+  pauses?: boolean | undefined;
 }
 
 /** Draws the plan of a seed. */
-export function planOf(seed: number, { kind: only, mirrored, services: wished = false, changes }: Wish = {}): Plan {
+export function planOf(
+  seed: number,
+  { kind: only, mirrored, services: wished = false, changes, pauses }: Wish = {},
+): Plan {
   const random = new Random(seed ^ 0x9e3779b9);
   const drawn = random.pick(KINDS);
   const kind = only ?? drawn;
@@ -70,7 +76,8 @@ export function planOf(seed: number, { kind: only, mirrored, services: wished = 
   const faults = new Faults(kind, groups, random, draft);
   faults.draw(cloud, changes);
   const spec = clusterOf(kind, groups);
-  if (changes) return withChanges({ seed, kind, groups, cloud }, spec, faults.steady, draft);
+  const paused = drawPauses(seed, spec, draft, { steady: faults.steady, wished: pauses, changes: changes ?? false });
+  if (changes) return withChanges({ seed, kind, groups, cloud, ...paused }, spec, faults.steady, draft);
   misunderstand(spec, faults.steady, new Random(seed ^ 0x2545f491), draft);
   // An agent that stands still can't take a file as it runs, and is restarted.
   if (!faults.steady) drawNewGroup(seed, spec.servers, groups, draft);
@@ -84,7 +91,16 @@ export function planOf(seed: number, { kind: only, mirrored, services: wished = 
   new SlowFaults(spec, slow, draft.drawnFrom(slow)).overlay(faults.steady);
   const services = drawSlowServices(seed, spec, draft, wished);
   const timed = drawSlowStops(seed, spec.servers, draft, services.services ?? false) ? { timed: true } : {};
-  const head = { seed, kind, groups, cloud, ...timed, ...services, ...faults.steady ? {} : { surprises: true } };
+  const head = {
+    seed,
+    kind,
+    groups,
+    cloud,
+    ...timed,
+    ...services,
+    ...paused,
+    ...faults.steady ? {} : { surprises: true },
+  };
   const plan = draft.plan({ ...head, ...(slow.chance(GREY) ? { grey: true } : {}), ...maintained });
   if (!isMirrored(mirrored ? null : seed, plan.actions)) return plan;
   drawMirrorFaults(seed, draft);

@@ -2,6 +2,7 @@
  * One seed, one history: a cluster, a mix of faults drawn from the seed, safety asserted at every event, then quiet,
  * and liveness asserted after a bound computed from the timing.
  */
+import type { Engine } from "../../core/cluster/engine.ts";
 import { Runner } from "../../core/simulation/runner.ts";
 import type { Action, Plan } from "../../core/simulation/plan.ts";
 import { World } from "../../core/simulation/world.ts";
@@ -11,6 +12,8 @@ import { planOf, type Wish } from "./faults.ts";
 import { clusterOf, isKind } from "./kinds.ts";
 import { grey } from "./grey.ts";
 import { maintain } from "./maintenance.ts";
+import { withPauses } from "./pause_faults.ts";
+import { tryPause } from "./pause_trials.ts";
 import { quiet, settle } from "./quiet.ts";
 import { withSlowServices } from "./slow_services.ts";
 import { tryPromise } from "./trials.ts";
@@ -36,6 +39,8 @@ export interface PlayOptions {
   tolerant?: boolean;
   /** Called after everything that happens. */
   look?: (world: World) => void;
+  /** The real engine of 0.2.0. Left out: its servers run this one without what is new. */
+  previousEngine?: typeof Engine | undefined;
 }
 
 /** Runs the history of `seed`. */
@@ -44,14 +49,19 @@ export function history(seed: number, options: PlayOptions & Wish = {}): History
 }
 
 /** Runs a plan. */
-export function play(plan: Plan, { keepTrace = false, tolerant = false, look }: PlayOptions = {}): HistoryResult {
+export function play(
+  plan: Plan,
+  { keepTrace = false, tolerant = false, look, previousEngine }: PlayOptions = {},
+): HistoryResult {
   const { kind, groups, cloud, mirrored = false, timed = false } = plan;
   if (!isKind(kind)) throw new Error(`${kind} is no kind of cluster`);
-  const spec = clusterOf(kind, groups, { cloud, mirrored, timed });
+  const cluster = clusterOf(kind, groups, { cloud, mirrored, timed });
+  const spec = plan.pauses ? withPauses(cluster) : cluster;
   const file = plan.services ? withSlowServices(spec, plan.seed) : spec;
   const world = new World(plan.changes ? withDatabases(file) : file, plan.seed);
   const applies = plan.changes ? new Applies(world) : undefined;
   if (plan.services) world.openServices();
+  if (previousEngine) world.previousEngine = previousEngine;
   world.keepTrace = keepTrace;
   world.releases = { fails: 0.25, late: 0.2, recorded: 0.3, fires: plan.surprises ? 0.1 : 0 };
   if (plan.surprises) world.terminated = 0.3;
@@ -80,6 +90,10 @@ export function play(plan: Plan, { keepTrace = false, tolerant = false, look }: 
     }
     if (plan.trial) {
       tryPromise(world);
+      settle(world);
+    }
+    if (plan.outage) {
+      tryPause(world);
       settle(world);
     }
   } catch (thrown) {

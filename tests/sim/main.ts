@@ -9,6 +9,7 @@ import { planOf } from "./faults.ts";
 import { play } from "./history.ts";
 import { isKind, type Kind, KINDS } from "./kinds.ts";
 import { search } from "./pool.ts";
+import { loadPreviousEngine } from "./previous_engine.ts";
 import { shrink } from "./shrink.ts";
 import { tell } from "./tell.ts";
 import { taskOptions } from "../../sandbox/demo/task_options.ts";
@@ -18,7 +19,7 @@ const ENOUGH = 20;
 
 const USAGE = folded(
   `deno task sim [--seeds N] [--first SEED] [--kind KIND] [--mirrored]
-              [--services] [--changes] [--jobs J] [--json]
+              [--services] [--changes] [--pauses] [--jobs J] [--json]
 deno task sim --trace SEED | --plan FILE | --shrink SEED|FILE [--all]
 
 Runs many random histories of the real engine in virtual time.
@@ -29,6 +30,8 @@ Runs many random histories of the real engine in virtual time.
   --mirrored     only histories in which the data of the groups is mirrored
   --services     only histories whose services are slow to start and to stop
   --changes      only histories with such services, in which the file changes
+  --pauses       only histories whose groups pause; their servers of 0.2.0 run
+                 its real engine, which needs the history of git
   --jobs J       how many processes; default 1
   --json         print the figures as JSON
   --trace SEED   print the history of a seed
@@ -52,6 +55,7 @@ const args = taskOptions(USAGE, {
   mirrored: { type: "boolean", default: false },
   services: { type: "boolean", default: false },
   changes: { type: "boolean", default: false },
+  pauses: { type: "boolean", default: false },
   json: { type: "boolean", default: false },
   all: { type: "boolean", default: false },
 });
@@ -73,11 +77,12 @@ const kind: Kind | undefined = args.kind === undefined
   ? args.kind
   : wrong(`--kind ${args.kind}: the kinds are ${KINDS.join(", ")}`);
 
-const wish = { kind, mirrored: args.mirrored, services: args.services, changes: args.changes };
+const wish = { kind, mirrored: args.mirrored, services: args.services, changes: args.changes, pauses: args.pauses };
+const previousEngine = args.pauses ? await loadPreviousEngine() : undefined;
 
 /** Plays a plan and tells it. Returns the exit status. */
 function show(plan: Plan): number {
-  const { world, violation } = play(plan, { keepTrace: true });
+  const { world, violation } = play(plan, { keepTrace: true, previousEngine });
   console.log(formatPlan(plan));
   for (const line of tell(world.trace, { all: args.all })) console.log(line);
   console.log(violation ?? "all invariants held");
@@ -104,10 +109,7 @@ const figures = await search({
   seeds,
   jobs,
   enough: ENOUGH,
-  mirrored: args.mirrored,
-  services: args.services,
-  changes: args.changes,
-  ...(kind ? { kind } : {}),
+  ...wish,
   onFigures: ({ failures }) => {
     if (args.json) return;
     for (const { seed, kind, violation } of failures) console.log(`seed ${seed} (${kind}): ${violation}`);
@@ -123,7 +125,7 @@ else {
   const [worst] = figures.failures;
   const wished = [
     kind && ` --kind ${kind}`,
-    ...(["mirrored", "services", "changes"] as const).map((one) => args[one] && ` --${one}`),
+    ...(["mirrored", "services", "changes", "pauses"] as const).map((one) => args[one] && ` --${one}`),
   ];
   if (worst) {
     console.log(`make the first one short: deno task sim --shrink ${worst.seed}${wished.filter(Boolean).join("")}`);

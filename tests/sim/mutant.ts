@@ -22,6 +22,8 @@ export interface Mutant extends Fault {
   services?: true;
   /** True to draw only histories in which the file changes. */
   changes?: true;
+  /** True to draw only histories whose groups pause. */
+  pauses?: true;
   /**
    * A kept history (`tests/scenarios/histories`) that is played in the place of drawn ones, which would be too many.
    */

@@ -12,6 +12,7 @@ import { MUTANTS_OF_FREEZES } from "./mutants_of_freezes.ts";
 import { MUTANTS_OF_HISTORIES } from "./mutants_of_histories.ts";
 import { MUTANTS_OF_LOAD } from "./mutants_of_load.ts";
 import { MUTANTS_OF_OPERATORS } from "./mutants_of_operators.ts";
+import { MUTANTS_OF_PAUSES } from "./mutants_of_pauses.ts";
 import { MUTANTS_OF_RELEASES } from "./mutants_of_releases.ts";
 import { MUTANTS_OF_SERVICES } from "./mutants_of_services.ts";
 import { MUTANTS_OF_STOP_TIMES } from "./mutants_of_stop_times.ts";
@@ -37,6 +38,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MUTANTS_OF_FREEZES,
   ...MUTANTS_OF_CHANGES,
   ...MUTANTS_OF_COPIES,
+  ...MUTANTS_OF_PAUSES,
   ...MUTANTS_OF_RELEASES,
   ...MUTANTS_OF_STOP_TIMES,
   ...MUTANTS_OF_VERSIONS,
@@ -67,9 +69,9 @@ export const MUTANTS: readonly Mutant[] = [
     within: 3_000,
     file: "engine.ts",
     from:
-      "    this.#watchLeases();\n    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);\n    this.#handle(event);",
+      "    this.#watchLeases(event);\n    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);\n    this.#handle(event);",
     to:
-      "    this.#handle(event);\n    this.#watchLeases();\n    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);",
+      "    this.#handle(event);\n    this.#watchLeases(event);\n    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);",
   },
   {
     name: "half of the votes are a majority",
@@ -251,7 +253,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "a dead man's switch never fires",
     within: 200,
     file: "../simulation/work.ts",
-    from: "    if (!resources || resources.size === 0 || this.#unguarded.has(group)) return;\n",
+    from: "    if (!hosted || hosted.host.isDown || this.#unguarded.has(group)) return;\n",
     to: "    return;\n",
   },
   {

@@ -151,9 +151,9 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     name: "members: an agent does not wait for those that outlive the stop command",
     within: 200,
     services: true,
-    file: "../simulation/slow_stops.ts",
-    from: "returnsEarly && !this.areSeen ? 0",
-    to: "returnsEarly ? 0",
+    file: "stopping/executor.ts",
+    from: "if (!failure && programs) {",
+    to: "if (false) {",
   },
   {
     name: "members: the deadline of a switch leaves no time for its last resort",

@@ -32,6 +32,11 @@ export class NetworkFaults {
     this.#set(ways(left, right, true), side, inMs);
   }
 
+  /** Nobody hears anybody. */
+  blackout(): void {
+    this.#set(ways(this.#servers, this.#servers), []);
+  }
+
   isolate(server: string): void {
     const others = this.#servers.filter((other) => other !== server);
     this.#set(ways([server], others, true), others);

@@ -1,6 +1,6 @@
 /** Hands seeds to workers, a few at a time, so that none waits long for another. */
 import { add, type Figures, nothing, type Order, runBatch } from "./batch.ts";
-import type { Kind } from "./kinds.ts";
+import type { Wish } from "./faults.ts";
 
 /** Seeds that a worker gets at once. */
 const CHUNK = 50;
@@ -8,14 +8,10 @@ const CHUNK = 50;
 const DEADLINE_MS = 600_000;
 
 /** The histories to run. */
-export interface Search {
+export interface Search extends Wish {
   first: number;
   seeds: number;
   jobs: number;
-  kind?: Kind;
-  mirrored?: boolean;
-  services?: boolean;
-  changes?: boolean;
   /** No further seeds are handed out after so many violations. */
   enough: number;
   /** Hears of figures as they come in. */
@@ -24,20 +20,17 @@ export interface Search {
 
 /** Runs all seeds; returns the sum. */
 export async function search(
-  { first, seeds, jobs, kind, mirrored = false, services = false, changes = false, enough, onFigures }: Search,
+  { first, seeds, jobs, enough, onFigures, ...wish }: Search,
 ): Promise<Figures> {
   const sum = nothing();
   let next = first;
   const end = first + seeds;
-  async function work(run: (order: Order) => Figures | Promise<Figures>): Promise<void> {
+  async function work(run: (order: Order) => Promise<Figures>): Promise<void> {
     while (next < end && sum.failures.length < enough) {
       const order: Order = {
         first: next,
         seeds: Math.min(CHUNK, end - next),
-        mirrored,
-        services,
-        changes,
-        ...(kind ? { kind } : {}),
+        ...wish,
       };
       next += order.seeds;
       const figures = await run(order);

@@ -45,6 +45,7 @@ export function quiet(world: World, applies?: Applies): void {
   for (const machine of world.machines) {
     machine.manners = { ...CALM };
     machine.trouble.sweep.clear();
+    machine.trouble.cleanup.clear();
     machine.stepMs = 0;
     machine.relieve();
     // All have one key again.

@@ -125,7 +125,8 @@ function isOnline({ engine }: Machine, { name }: GroupSpec): boolean {
   return engine?.queries.status(name) === "online";
 }
 
-function isolate(world: World, { name }: Machine): void {
+/** Cuts a server off from all votes. */
+export function isolate(world: World, { name }: Machine): void {
   for (const other of world.machines) {
     world.cut(name, other.name);
     world.cut(other.name, name);
@@ -135,7 +136,7 @@ function isolate(world: World, { name }: Machine): void {
 }
 
 /** Lets time pass until a condition is met, for at most `mostMs`. Returns whether it is met. */
-function runUntil(world: World, mostMs: number, met: () => boolean): boolean {
+export function runUntil(world: World, mostMs: number, met: () => boolean): boolean {
   for (let leftMs = mostMs; leftMs > 0; leftMs -= LOOK_MS) {
     world.run(Math.min(LOOK_MS, leftMs));
     if (met()) return true;

@@ -6,4 +6,4 @@ const scope = self as unknown as {
   postMessage(answer: unknown): void;
 };
 
-scope.onmessage = ({ data }) => scope.postMessage(runBatch(data));
+scope.onmessage = async ({ data }) => scope.postMessage(await runBatch(data));

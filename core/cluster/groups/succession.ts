@@ -69,8 +69,11 @@ export class Succession {
     }
     if (released) return { kind: "released", server: holder, epoch };
     const is = this.absence.of(holder);
+    // A holder without quorum has waived its lease, and is not silent.
     const said = placement.kind === "next" &&
-      placement.before.some((passed) => passed.server === holder && passed.is.kind === is.kind);
+      placement.before.some((passed) =>
+        passed.server === holder && [is.kind, "sees-minority"].includes(passed.is.kind)
+      );
     return said ? null : { kind: "server", server: holder, is };
   }
 }

@@ -56,6 +56,9 @@ export function formatKept({ head, planLines }: Kept, told: readonly string[]): 
 const KEY: ReadonlySet<string> = new Set([
   "won",
   "lease-lost",
+  "resumed",
+  "pause-ended",
+  "cleanup-failed",
   "dual-active",
   "released",
   "vote-given",

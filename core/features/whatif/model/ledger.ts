@@ -1,8 +1,8 @@
 /**
  * The ledger: which servers really carried what, and when. It sees every server at every moment.
  *
- * A server *serves* a group if all its resources are up, the engine has said so, and the machine runs and is not cut
- * off from its clients. It *holds* a group if any of its resources may be up. The promise of one carrier is about
+ * A server *serves* a group if all its resources can act, the engine has said so, and the machine runs and is not cut
+ * off from its clients. It *holds* a group if any of its resources can act. The promise of one carrier is about
  * holding.
  *
  * @module
@@ -84,7 +84,8 @@ export class Ledger {
     return this.world.machines.filter((machine) => {
       const complete = machine.powered && (machine.on.get(group)?.size ?? 0) >= resources;
       if (!complete) announced.delete(machine.name);
-      if (!announced.has(machine.name)) return false;
+      const acting = [...machine.resources()].filter(([, of]) => of === group).length;
+      if (!announced.has(machine.name) || acting < resources) return false;
       return !this.circumstances.still(machine) && !this.circumstances.cutOff(machine);
     }).map(({ name }) => name);
   }
@@ -97,7 +98,7 @@ export class Ledger {
       const serving = this.serving(name);
       this.#carry(account, serving);
       this.#toggle(account.outages, serving.length === 0, () => ({ fromMs: nowMs, untilMs: null }));
-      this.#hold(account, this.world.machines.filter((machine) => machine.active(name)));
+      this.#hold(account, this.world.machines.filter((machine) => machine.acts(name)));
     }
     this.#latestMs = nowMs;
   }

@@ -1,0 +1,73 @@
+/**
+ * The invariants about groups that an engine knows to be fenced:
+ *
+ * - Their emergency stop does not fail, which would end the machine, and does not become an ordinary stop.
+ * - They are released only when everything is down.
+ * - A pause ends with `maxPause`, and when the server leaves. No monitor of the group runs during it.
+ *
+ * @module
+ */
+import type { Event, Output } from "../cluster/events.ts";
+import type { Scene, Server } from "./scene.ts";
+import { Violation } from "./trace.ts";
+
+/** The facts about one life of an agent. */
+interface Agent {
+  life: number;
+  leaves: boolean;
+  /** The groups whose latest order is an emergency stop, and those of them that are fenced. */
+  stopping: Set<string>;
+  fenced: Set<string>;
+  /** Group -> since when it is paused, on the clock of the machine. */
+  pausedMs: Map<string, number>;
+}
+
+/** Follows the fenced groups of all servers. */
+export class FenceInvariants {
+  /** The number of pauses that began, that ended with a thaw, and that ended with a kill. */
+  readonly counts = { "paused": 0, "resumed": 0, "pause-ended": 0 };
+  readonly #agents = new Map<Server, Agent>();
+
+  constructor(private readonly world: Scene) {}
+
+  /** Checks the invariants after a step of an engine. */
+  stepped(machine: Server, event: Event, { reasons, commands }: Output): void {
+    const { life, name } = machine;
+    let agent = this.#agents.get(machine);
+    if (agent?.life !== life) {
+      agent = { life, leaves: false, stopping: new Set(), fenced: new Set(), pausedMs: new Map() };
+      this.#agents.set(machine, agent);
+    }
+    const { stopping, fenced, pausedMs } = agent;
+    const forget = (group: string) => [stopping, fenced, pausedMs].forEach((groups) => groups.delete(group));
+    if (event.type === "self-fenced" && stopping.has(event.group)) fenced.add(event.group);
+    for (const { kind, group = "" } of reasons) {
+      if (kind === "paused" || kind === "resumed" || kind === "pause-ended") this.counts[kind] += 1;
+      if (kind === "leaving") agent.leaves = true;
+      else if (kind === "paused") pausedMs.set(group, machine.clockMs);
+      else if (kind === "pause-ended") pausedMs.delete(group);
+      else if (kind === "emergency-stop-failed" || kind === "emergency-stop-relaxed") {
+        if (fenced.has(group)) this.#break(`${name} treats ${group} as able to act, although it is fenced`);
+      } else if (kind === "released" || kind === "emergency-stopped") {
+        if (stopping.has(group) && machine.active(group)) this.#break(`${name} releases ${group} before it is down`);
+        forget(group);
+      }
+    }
+    for (const command of commands) {
+      if (command.do === "emergency-stop") stopping.add(command.group);
+      else if (command.do === "resume" || command.do === "deactivate") forget(command.group);
+    }
+    for (const [group, sinceMs] of pausedMs) {
+      const { maxPauseMs = 0 } = machine.spec.groups.find((one) => one.name === group) ?? {};
+      if (agent.leaves || machine.clockMs - sinceMs > maxPauseMs) this.#break(`${name} keeps ${group} paused too long`);
+      for (const { name: monitor, recovery: { target } } of machine.spec.monitors) {
+        if (!("group" in target) || target.group !== group || !machine.monitors.has(monitor)) continue;
+        this.#break(`a monitor of ${group} runs on ${name} during its pause`);
+      }
+    }
+  }
+
+  #break(what: string): never {
+    throw new Violation(`${what}, at ${this.world.nowMs.toFixed(1)} ms`);
+  }
+}

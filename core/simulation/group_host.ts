@@ -1,0 +1,307 @@
+/**
+ * One group on one machine, as the executor of stop plans finds it behind its port: what is up, what can act, and how
+ * long each step takes. It decides nothing.
+ *
+ * Processes that outlive a stop can act, with the exceptions that `docs/safety.md` names. Of a service that Baton can't
+ * see, a living agent has only the word of the stop command. After a switch, such a service has to end by itself within
+ * the time that the other servers wait. And a service that somebody else thaws runs until that is noticed.
+ *
+ * @module
+ */
+import type { Failure } from "../cluster/events.ts";
+import type { GroupSpec } from "../cluster/spec.ts";
+import {
+  runStop,
+  type StepFailure,
+  type StopFailure,
+  type StopProgress,
+  type StopRequest,
+  type StopStep,
+} from "../cluster/stopping/executor.ts";
+import { blindnessAfter, type Members } from "../cluster/stopping/sight.ts";
+import { inStopOrder, type PlannedResource, type StopTraits } from "../cluster/stopping/stop_plan.ts";
+import type { Sight } from "./conditions.ts";
+import type { Invariants } from "./invariants.ts";
+import type { Scene, Server } from "./scene.ts";
+
+/** The processes that an agent finds after the start of a service. */
+const SEEN: Members = { all: ["app (100)"], clients: [], outside: [], logins: [] };
+const MEMBERS: Readonly<Record<Sight, Members>> = {
+  seen: SEEN,
+  "no-member": { ...SEEN, all: [] },
+  "no-cgroup": { ...SEEN, outside: undefined },
+  client: { ...SEEN, clients: SEEN.all },
+  escaped: { ...SEEN, outside: SEEN.all },
+  login: { ...SEEN, logins: ["session-c1.scope"] },
+};
+
+/** The timeout of a stop without a deadline. */
+const STOP_TIMEOUT_MS = 1_800_000;
+/** The time until the kernel confirms a freeze, and until the agent notices that a pause has to end. */
+const [FREEZE_MS, NOTICE_MS] = [3, 10];
+/** A punctual stop uses at most this share of the timeout of its last try. */
+const PUNCTUAL_SHARE = 0.9;
+const UNSEEN = "Baton can't see all of its processes";
+
+/** One run of the executor, with what was drawn for it. */
+export interface StopJob extends Omit<StopRequest, "resources"> {
+  /** Left out: all resources. */
+  only?: string;
+  /** The time that its stop commands take together, unless the service is slow. */
+  workMs: number;
+  /** True if that work fits into the last try, however short that is. */
+  isPunctual?: boolean;
+  /** Returns the failure of a stop command that ends now. */
+  failure?(): Failure | undefined;
+  /** For a dead man's switch: returns when other servers may begin, in true time. It does not hang with the agent. */
+  othersMs?(): number;
+  report?(progress: StopProgress): void;
+  done(left: StopFailure[]): void;
+}
+
+interface Run {
+  job: StopJob;
+  /** When its work is done, on the clock of the host. */
+  readyMs: number;
+  hasKilled: boolean;
+}
+
+/** A step: its duration, and what happens at its end. */
+type Effect = [ms: number, end?: () => StepFailure | undefined | void];
+
+/** A group on a machine, from its start until it is down. */
+export class GroupHost {
+  /** The resources that are up, and those that have been. */
+  readonly up = new Set<string>();
+  readonly started = new Set<string>();
+  readonly #plan: PlannedResource[];
+  /** The resources that are up, but can't act. */
+  readonly #inert = new Map<string, "removed" | "frozen" | "thawed" | "killed" | "excluded">();
+  /** The resources that were told to freeze, whether or not that has taken effect. */
+  readonly #freezing = new Set<string>();
+  /** When a slow service that was asked to stop will be down, and until when it outlives its stop; in true time. */
+  #downMs: number | undefined;
+  #lingersMs = -Infinity;
+  #lingersInSight = false;
+  /** When killed processes have exited, in true time; undefined if none was killed. */
+  #exitsMs: number | undefined;
+  /** Why the pause can't be held, and the step that waits for that. */
+  #disturbed: string | undefined;
+  #endHold: (() => void) | undefined;
+
+  constructor(
+    private readonly spec: GroupSpec,
+    private readonly machine: Server,
+    private readonly world: Scene & { readonly invariants: Invariants },
+  ) {
+    this.#plan = inStopOrder(
+      spec.resources.map(({ name, address }, index) => ({
+        ...traitsOf(spec, index),
+        name,
+        address,
+        timeoutMs: STOP_TIMEOUT_MS,
+      })),
+    );
+  }
+
+  get isSlow(): boolean {
+    const { stopsMs, slowGroup = this.spec.name } = this.machine.manners;
+    return stopsMs !== undefined && slowGroup === this.spec.name;
+  }
+
+  /** True if the agent believes that it sees all processes. */
+  get isVouchedFor(): boolean {
+    return blindnessAfter(MEMBERS[this.#sight]) === undefined;
+  }
+
+  get #sight(): Sight {
+    return this.isSlow ? this.machine.manners.sight ?? "no-member" : "seen";
+  }
+
+  /** True if a pause has frozen something, or has tried to. */
+  get mayBeFrozen(): boolean {
+    return this.#freezing.size > 0;
+  }
+
+  /** True if nothing is left that Baton could know of. */
+  get isDown(): boolean {
+    return this.up.size === 0 && !this.#hasMembers;
+  }
+
+  /** True if nothing can act that Baton could know of, once the freezes in flight have taken effect. */
+  get isFenced(): boolean {
+    return [...this.up].every((name) => this.#inert.has(name) || this.#freezing.has(name)) && !this.#hasMembers;
+  }
+
+  get #hasMembers(): boolean {
+    return this.#lingersInSight && this.world.nowMs < this.#lingersMs;
+  }
+
+  /** Returns the resources that can act. */
+  acting(): string[] {
+    if (this.world.nowMs < this.#lingersMs) return [...this.started];
+    return [...this.up].filter((name) => !this.#inert.has(name));
+  }
+
+  start(resource: string): void {
+    this.up.add(resource);
+    this.started.add(resource);
+    this.#downMs = undefined;
+  }
+
+  /** Undoes a pause. Returns why it can't. */
+  resume(): string | undefined {
+    if (this.#exitsMs !== undefined) return "its processes have been killed";
+    if (this.#disturbed !== undefined) return this.#disturbed;
+    this.#inert.clear();
+    this.#freezing.clear();
+    return undefined;
+  }
+
+  /** Gives the agent a reason to end a pause. */
+  disturb(why: string): void {
+    this.#disturbed ??= why;
+    this.#endHold?.();
+  }
+
+  /** Lets somebody else thaw the processes. They count as acting unless they are killed within `withinMs`. */
+  thaw(withinMs: number): void {
+    for (const [name, state] of this.#inert) {
+      if (state !== "frozen") continue;
+      this.#inert.set(name, "thawed");
+      this.disturb("somebody has thawed it");
+      this.machine.after(withinMs, () => this.up.has(name) && this.#inert.get(name) === "thawed" && this.#wake(name));
+    }
+  }
+
+  #wake(name: string): void {
+    this.#inert.delete(name);
+    this.world.invariants.runsAgain(this.machine, this.spec.name);
+  }
+
+  /** Runs the executor. Returns a function that cancels it, with its steps. */
+  run(job: StopJob): () => void {
+    const { machine } = this;
+    const run: Run = { job, readyMs: machine.uptimeMs + job.workMs, hasKilled: false };
+    let isCancelled = false;
+    const call = (then: () => void): void => {
+      if (isCancelled) return;
+      if (machine.paused && !job.othersMs) this.world.after(machine.pausedForMs, () => call(then));
+      else then();
+    };
+    const resources = this.#plan.filter(({ name }) => name === (job.only ?? name))
+      .map((resource) => ({ ...resource, excused: !this.up.has(resource.name) }));
+    for (const { name, fencedBy } of job.budgetMs === undefined ? [] : resources) {
+      if (fencedBy === "exclusive-storage") this.#inert.set(name, "excluded");
+    }
+    const cancel = runStop({ ...job, resources }, {
+      nowMs: () => machine.uptimeMs,
+      after(ms, then) {
+        let isSet = true;
+        machine.after(ms, () => call(() => isSet && then()));
+        return () => isSet = false;
+      },
+      fence: (resource, how) => this.#fence(resource, how),
+      run: (step, { timeoutMs, graceMs = 0 }, done) => {
+        if (step.do === "hold") return this.#hold((message) => call(() => done({ message })));
+        const [ms, end] = this.#effect(step, run, timeoutMs);
+        machine.after(ms > timeoutMs ? timeoutMs + graceMs : Math.max(0, ms), () => {
+          if (isCancelled) return;
+          const failure = ms > timeoutMs ? { message: "it did not end in time" } : end?.() ?? undefined;
+          call(() => done(failure));
+        });
+      },
+      report: (progress) => job.report?.(progress),
+    }, job.done);
+    return () => {
+      isCancelled = true;
+      cancel();
+    };
+  }
+
+  #hold(end: (why: string) => void): void {
+    this.#endHold = () => {
+      this.#endHold = undefined;
+      this.machine.after(NOTICE_MS, () => end(this.#disturbed!));
+    };
+    if (this.#disturbed !== undefined) this.#endHold();
+  }
+
+  #fence(resource: string, how: "remove" | "freeze" | "kill"): string | undefined {
+    if (how === "remove") return void this.#inert.set(resource, "removed");
+    // Processes that are frozen or killed don't leave their cgroup any more.
+    const isInside = this.#inert.has(resource) || this.#freezing.has(resource);
+    if (!isInside && !this.isVouchedFor) return UNSEEN;
+    if (!isInside && this.#sight !== "seen") return undefined;
+    if (how === "freeze") return void this.#freezing.add(resource);
+    this.#inert.set(resource, "killed");
+    this.#killed();
+    return undefined;
+  }
+
+  #killed(): void {
+    this.#exitsMs ??= this.world.nowMs + (this.machine.manners.exitMs ?? 0);
+    this.#lingersMs = -Infinity;
+  }
+
+  #effect(step: Exclude<StopStep, { do: "hold" }>, run: Run, timeoutMs: number): Effect {
+    const { nowMs } = this.world;
+    switch (step.do) {
+      case "stop":
+        return this.#stop(this.#plan.find(({ name }) => name === step.resource)!, run, timeoutMs);
+      case "kill":
+        run.hasKilled = true;
+        return [0, () => ({ message: UNSEEN })];
+      case "await-members":
+      case "end-members":
+        return [this.#hasMembers ? this.#lingersMs - nowMs : 0];
+      case "kill-members":
+        run.hasKilled = true;
+        if (this.#sight === "seen" || this.#hasMembers) this.#killed();
+        return [0];
+      case "reap-members":
+        return [(this.#exitsMs ?? nowMs) - nowMs];
+      case "confirm-freeze":
+        return [this.machine.manners.freezeMs ?? FREEZE_MS, () => {
+          for (const name of this.#freezing) if (!this.#inert.has(name)) this.#inert.set(name, "frozen");
+        }];
+    }
+  }
+
+  #stop({ name, address, storage, programs }: PlannedResource, run: Run, timeoutMs: number): Effect {
+    const { job } = run;
+    const isService = !address && !storage && this.up.has(name);
+    // The service manager thaws a unit in order to stop it.
+    if (isService && this.#inert.get(name) === "frozen") this.#wake(name);
+    const isSeen = this.#sight === "seen";
+    const slowMs = isService ? this.#ask() : 0;
+    const returnsEarly = this.machine.manners.returnsEarly && (programs || !isSeen);
+    const mostMs = job.isPunctual && run.hasKilled ? PUNCTUAL_SHARE * timeoutMs : Infinity;
+    const workMs = Math.min(run.readyMs - this.machine.uptimeMs, mostMs);
+    const waitMs = returnsEarly ? 0 : slowMs;
+    return [job.mode === "planned" ? workMs + waitMs : Math.max(workMs, waitMs), () => {
+      const failure = job.failure?.();
+      if (failure) return { message: failure.message, cause: failure };
+      this.up.delete(name);
+      this.#inert.delete(name);
+      if (slowMs === 0 || this.#exitsMs !== undefined) return;
+      this.#lingersInSight = isSeen;
+      this.#lingersMs = Math.min(this.#downMs ?? -Infinity, isSeen ? Infinity : job.othersMs?.() ?? -Infinity);
+    }];
+  }
+
+  /** Asks the service to stop. Returns the time until it is down; 0 if it is not slow, or was killed. */
+  #ask(): number {
+    if (!this.isSlow || this.#exitsMs !== undefined) return 0;
+    const { nowMs } = this.world;
+    this.#downMs = Math.min(this.#downMs ?? Infinity, nowMs + this.machine.manners.stopsMs!);
+    return Math.max(0, this.#downMs - nowMs);
+  }
+}
+
+/** Returns the traits of a resource, as far as the times of its group tell them. The first one holds mirrored data. */
+function traitsOf({ resources, mirrored, endsAtOnce, maxPauseMs }: GroupSpec, index: number): StopTraits {
+  if (resources[index]!.address) return { fencedBy: "address" };
+  if (mirrored && index === 0) return { fencedBy: maxPauseMs ? "exclusive-storage" : "stop", storage: true };
+  return endsAtOnce ? { fencedBy: "processes" } : { fencedBy: "stop", programs: true };
+}

@@ -1,0 +1,108 @@
+/** A cluster that has come to rest gets one more outage, for which a pause promises more than safety. */
+import type { GroupSpec } from "../../core/cluster/spec.ts";
+import type { Machine } from "../../core/simulation/machine.ts";
+import type { Random } from "../../core/simulation/random.ts";
+import { Violation } from "../../core/simulation/trace.ts";
+import type { World } from "../../core/simulation/world.ts";
+import { isolate, runUntil } from "./trials.ts";
+
+type Trial = (world: World, holder: Machine, group: GroupSpec, random: Random) => void;
+
+/** Tries one promise. */
+export function tryPause(world: World): void {
+  const random = world.streams("pause trial");
+  const group = world.spec.groups.find(({ maxPauseMs, failback }) => maxPauseMs && failback === "manual");
+  // A fence ends a server that is cut off, as it is meant to.
+  if (!group || world.spec.fence || world.machines.length < 2) return;
+  const holder = world.machine(world.online(group.name)[0]!);
+  const { killsFirst } = holder.engine!.timing(group.name);
+  if (holder.isPrevious || !killsFirst) return;
+  world.witness.manners.limitMs = world.spec.timing.leaseMs / 4;
+  const { witness, tieBreaker, servers } = world.spec;
+  const isReady = ({ name, ready }: { name: string; ready: boolean }) => name !== holder.name && ready;
+  const hasStandby = holder.engine!.view().groups.find(({ name }) => name === group.name)!.servers.some(isReady);
+  const takeovers = witness || servers.length > 2 ? [deafHolder, lateReturn] : tieBreaker ? [lateReturn] : [];
+  random.pick([
+    blackout,
+    ...hasStandby ? takeovers : [],
+    ...tieBreaker && servers.length === 2 && !group.mirrored ? [weakVote] : [],
+  ])(world, holder, group, random);
+}
+
+/** Nobody has quorum for a while, and the links of the holder heal last. The same processes go on at once. */
+const blackout: Trial = (world, holder, { name }, random) => {
+  const { detectionMs, intervalMs } = world.spec.timing;
+  world.tell(`trial: nobody has quorum while ${holder.name} has ${name}`);
+  const before = epochOn(holder, name);
+  for (const machine of world.machines) isolate(world, machine);
+  world.run(random.between(detectionMs, 2 * detectionMs));
+  world.heal();
+  // A standby of 0.2.0 gives no head start.
+  if (isMixed(world)) return;
+  isolate(world, holder);
+  world.run(intervalMs);
+  world.heal();
+  if (!runUntil(world, intervalMs / 2, () => holder.acts(name)) || epochOn(holder, name) !== before) {
+    throw new Violation(`${name} does not resume on ${holder.name} as soon as quorum is back`);
+  }
+};
+
+/** The holder hears nothing, but is heard. Another server takes over as soon as from one that is silent. */
+const deafHolder: Trial = (world, holder, group) => {
+  world.tell(`trial: ${holder.name} hears nothing, and is still heard`);
+  isolate(world, holder);
+  for (const { name } of world.machines) world.mend(holder.name, name);
+  expectTakeover(world, holder, group, isMixed(world) ? 2 : 1);
+  world.heal();
+};
+
+/** The holder returns after a takeover. Its pause ends at once, and its successor is not disturbed. */
+const lateReturn: Trial = (world, holder, group) => {
+  const { intervalMs, leaseMs } = world.spec.timing;
+  world.tell(`trial: ${holder.name} is cut off until another server has ${group.name}`);
+  isolate(world, holder);
+  const successor = expectTakeover(world, holder, group, 1);
+  world.heal();
+  const isPaused = () => holder.engine?.view().groups.find(({ name }) => name === group.name)?.paused !== undefined;
+  world.run(2 * intervalMs);
+  if (isPaused()) throw new Violation(`${holder.name} keeps ${group.name} paused beside ${successor.name}`);
+  if (runUntil(world, leaseMs, () => !successor.acts(group.name))) {
+    throw new Violation(`${successor.name} stops ${group.name} when ${holder.name} returns`);
+  }
+};
+
+/** Only the tie-breaker comes back. The group starts anew as soon as it would have without a pause. */
+const weakVote: Trial = (world, holder, { name }) => {
+  world.tell(`trial: ${holder.name} gets only the tie-breaker back`);
+  const [before, waitMs] = [epochOn(holder, name), longestWaitMs(world)];
+  for (const machine of world.machines) isolate(world, machine);
+  world.run(waitMs);
+  world.tieBreakerReach(holder.name, true);
+  if (!runUntil(world, 1.5 * waitMs, () => holder.acts(name)) || epochOn(holder, name) === before) {
+    throw new Violation(`${name} does not start anew on ${holder.name} with the tie-breaker`);
+  }
+  world.heal();
+};
+
+/** Returns the detection time, or the longer wait that a server has promised after late answers. */
+function longestWaitMs({ machines }: World): number {
+  return Math.max(...machines.map(({ disk }) => disk?.detectionMs ?? 0));
+}
+
+function expectTakeover(world: World, holder: Machine, { name }: GroupSpec, detectionTimes: number): Machine {
+  const { intervalMs } = world.spec.timing;
+  const detectionMs = longestWaitMs(world);
+  const successor = () => world.machines.find((machine) => machine !== holder && machine.acts(name));
+  // Two standbys may claim at once, and try again.
+  const slackMs = world.machines.length > 2 ? detectionMs : 2 * intervalMs;
+  if (runUntil(world, detectionTimes * detectionMs + slackMs, () => successor() !== undefined)) return successor()!;
+  throw new Violation(`the pause on ${holder.name} delays the takeover of ${name}`);
+}
+
+function isMixed({ machines }: World): boolean {
+  return machines.some(({ isPrevious }) => isPrevious);
+}
+
+function epochOn({ disk }: Machine, group: string): number | undefined {
+  return disk?.voteRecords[group]?.epoch;
+}

@@ -1,0 +1,85 @@
+/** Pauses in a simulated cluster at the standard timing. */
+import assert from "node:assert/strict";
+import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
+import { World } from "../../../core/simulation/world.ts";
+import { clusterOf } from "../../sim/kinds.ts";
+import { isolate, runUntil } from "../../sim/trials.ts";
+
+const GROUP = "failover1";
+
+/** Returns two servers and a witness, with the group on the first. */
+function cluster({ mirrored = false, maxPauseMs = 60_000 } = {}): World {
+  const spec = clusterOf("two-and-witness", 1, { timing: TIMING_PRESETS.standard, mirrored });
+  const groups = spec.groups.map((group) => ({ ...group, endsAtOnce: true as const, maxPauseMs }));
+  const world = new World({ ...spec, killStopMs: 680, groups }, 1);
+  // The default timeout of the agent's requests.
+  world.witness.manners.limitMs = spec.timing.leaseMs / 4;
+  world.startAll();
+  world.run(30_000);
+  assert.deepEqual(world.online(GROUP), ["server1"]);
+  return world;
+}
+
+const LINKS: Readonly<Record<string, (world: World) => void>> = {
+  "the standby to the witness": (world) => world.witness.reach("server2", true),
+  "the holder to the witness": (world) => world.witness.reach("server1", true),
+  "the holder to the standby": (world) => world.mend("server1", "server2"),
+  "the standby to the holder": (world) => world.mend("server2", "server1"),
+  "all but the holder's way in": (world) => (world.witness.reach("server2", true), world.mend("server1", "server2")),
+};
+
+for (const mirrored of [false, true]) {
+  Deno.test(`pause: the same server goes on whichever link heals first${mirrored ? ", with a mirror" : ""}`, () => {
+    const world = cluster({ mirrored });
+    const [holder, mirror] = [world.machine("server1"), world.mirrors.get(GROUP)];
+    for (const forMs of [5_000, 9_000, 15_000, 45_000]) {
+      for (const [link, heal] of Object.entries(LINKS)) {
+        for (const machine of world.machines) isolate(world, machine);
+        if (mirror) mirror.cut = true;
+        world.run(forMs);
+        assert.equal(holder.acts(GROUP), forMs === 5_000);
+        heal(world);
+        world.run(1_000);
+        world.heal();
+        assert.ok(runUntil(world, 500, () => holder.acts(GROUP) && !mirror?.waits), `${forMs} ms, first ${link}`);
+        world.run(12_130);
+        assert.equal(holder.disk?.voteRecords[GROUP]?.epoch, 1, `${forMs} ms, first ${link}`);
+      }
+    }
+  });
+}
+
+Deno.test("pause: an ordinary failover takes as long as for a group that can't pause", () => {
+  const [withPause, without] = [60_000, 0].map((maxPauseMs) => {
+    const world = cluster({ maxPauseMs });
+    isolate(world, world.machine("server1"));
+    assert.ok(runUntil(world, 10_200, () => world.machine("server2").acts(GROUP)));
+    return world.nowMs;
+  });
+  assert.equal(withPause, without);
+});
+
+for (const type of ["self-fenced", "emergency-stopped", "tick"] as const) {
+  Deno.test(`self-fencing: ${type} in the step that finds the deadline over`, () => {
+    const { engine, clockMs } = cluster({ maxPauseMs: 0 }).machine("server1");
+    const expired = engine!.step({ type: "tick" }, engine!.leaseUntilMs(GROUP));
+    assert.ok(expired.commands.some((command) => command.do === "emergency-stop" && !command.pause));
+    const late = engine!.step(type === "tick" ? { type } : { type, group: GROUP, epoch: 1 }, clockMs + 10_000);
+    const commands = [...late.commands, ...engine!.step({ type: "tick" }, clockMs + 11_000).commands];
+    assert.equal(commands.some((command) => command.do === "power"), type === "tick");
+  });
+}
+
+Deno.test("self-fencing: a pause whose kill fails does not count as fenced", () => {
+  const world = cluster();
+  isolate(world, world.machine("server1"));
+  world.run(12_000);
+  const { engine, clockMs } = world.machine("server1");
+  const about = { group: GROUP, epoch: 1 };
+  engine!.step({ type: "pause-failed", ...about, message: "somebody has thawed it" }, clockMs);
+  const { commands } = engine!.step(
+    { type: "emergency-stopped", ...about, failure: { code: 1, message: "" } },
+    clockMs,
+  );
+  assert.ok(commands.some((command) => command.do === "power"));
+});
