@@ -34,6 +34,7 @@ import type { AgentApi, AgentParts, Extension, ExtensionHost } from "./extension
 import { FrozenDefinitions } from "./groups/frozen_definitions.ts";
 import { Groups } from "./groups/groups.ts";
 import { markOf } from "./groups/leftover_processes.ts";
+import { NewResources } from "./groups/new_resources.ts";
 import { Inbox } from "./interconnect/inbox.ts";
 import { Interconnect, interconnectOf } from "./interconnect/interconnect.ts";
 import { Isolation } from "./interconnect/isolation.ts";
@@ -45,6 +46,7 @@ import { Monitors } from "./monitors/monitors.ts";
 import { RecoveryScripts } from "./monitors/recovery_scripts.ts";
 import { Operations } from "./operations.ts";
 import { MachineEnd, PowerLog } from "./power/machine_end.ts";
+import { PowerReasons } from "./power/power_reasons.ts";
 import { openWatchdog, type Watchdog } from "./power/watchdog.ts";
 import { ServiceWatch } from "./service_watch.ts";
 import { StandbyProbe } from "./standby_probe.ts";
@@ -126,6 +128,7 @@ export class Agent {
         this.#followTiming(cloudCalls);
         this.#services.stepped();
         this.#probe.stepped();
+        if (core.newResources.observe(engine.state())) soon("the new resources", () => this.#tellNewResources());
         for (const one of this.#extensions) one.stepped?.();
       },
       dueMs: () => watchdog?.dueMs() ?? Infinity,
@@ -150,6 +153,7 @@ export class Agent {
       handle,
       timing: (group) => engine.timing(group),
       holds: (group) => engine.queries.holds(group),
+      sweeps: (group) => engine.queries.sweeps(group),
       adopts: (group) => engine.queries.adopts(group),
       thawed: (group) => engine.queries.intent(group)?.frozen === undefined,
       record,
@@ -197,7 +201,12 @@ export class Agent {
       handle,
       record,
     });
-    const machineEnd = new MachineEnd(parts, powerLog, () => this.#groups.powerWithinMs(this.#down()));
+    const machineEnd = new MachineEnd(
+      parts,
+      powerLog,
+      () => this.#groups.powerWithinMs(this.#down()),
+      core.powerReasons,
+    );
     this.#commands = new Commands({
       orders: this.#groups.orders,
       mirrors: { carryOut: (order) => this.#groups.orderCopy(order) },
@@ -213,6 +222,7 @@ export class Agent {
         },
       },
       background: this.#background,
+      sweep: (group) => void this.#background.spawn(this.#groups.sweepBlocked(group)),
       exit: (command) => this.#exit(command),
     });
     const { ask } = this;
@@ -316,7 +326,7 @@ export class Agent {
       dropIns.watch();
     }
     for (const one of extensions) one.start?.();
-    this.#driver.handle({ type: "tick" });
+    this.#tellNewResources();
     this.#background.spawn(this.#arbiters.start().then(this.journal.unprepared));
     const { signal } = this.#stop;
     this.#background.spawn(this.#probe.run(signal));
@@ -324,7 +334,12 @@ export class Agent {
     this.#background.spawn(this.core.state.folder.watch(this.journal.record, signal));
     const counted = (count: number) => void this.#driver.handle({ type: "power-actions", count });
     this.#background.spawn(this.core.powerLog.watch(counted, signal));
+    this.#background.spawn(this.core.powerReasons.report(this.journal.record, signal));
     for (const group of this.#groups.orders.keys()) this.#groups.startUp(group);
+  }
+
+  #tellNewResources(): void {
+    this.#driver.handle({ type: "new-resources", resources: this.core.newResources.spared });
   }
 
   async #extend(): Promise<void> {
@@ -349,6 +364,8 @@ export class Agent {
         this.#interconnect?.setPeers(interconnectOf(config, parts.server).peers);
         this.#arbiters.change(config, parts.server);
         // The engine hears of the file later in this step.
+        this.core.newResources.change(config);
+        soon("the new resources", () => this.#tellNewResources());
         soon("a new file", () => this.#extensions.forEach((one) => one.reconfigured?.()));
       },
       leave: (by, then) => {
@@ -450,7 +467,12 @@ export class Agent {
     await this.#background.settled();
     await this.parts.dropIns?.close();
     await this.#interconnect?.close();
-    await Promise.all([this.journal.flush(), this.core.marks.saved(), ...this.#extensions.map((one) => one.flush?.())]);
+    await Promise.all([
+      this.journal.flush(),
+      this.core.marks.saved(),
+      this.core.newResources.saved(),
+      ...this.#extensions.map((one) => one.flush?.()),
+    ]);
     await out;
   }
 }
@@ -463,6 +485,8 @@ interface AgentCore {
   state: StateFile;
   journal: Journal;
   powerLog: PowerLog;
+  powerReasons: PowerReasons;
+  newResources: NewResources;
   clock: SystemClock;
   engine: Engine;
   watchdog: Watchdog | undefined;
@@ -479,6 +503,7 @@ async function openCore(parts: AgentParts): Promise<AgentCore> {
     const powerLog = await PowerLog.open(stateDir);
     const journal = new Journal(stateDir, server, parts.onJournal);
     recalled.complaints.forEach(journal.warn);
+    const newResources = await NewResources.open(parts.config, recalled.state.voteRecords);
     const clock = new SystemClock();
     const boot = await bootOf(parts);
     const marks = await ClusterMark.open(() => parts.config, () => parts.keys.accepted, recalled.remembers);
@@ -491,7 +516,8 @@ async function openCore(parts: AgentParts): Promise<AgentCore> {
       timingInUse: () => engine.timingInUse,
       report: journal.warn,
     });
-    return { state, journal, powerLog, clock, engine, watchdog, marks };
+    const powerReasons = new PowerReasons(stateDir, server);
+    return { state, journal, powerLog, powerReasons, newResources, clock, engine, watchdog, marks };
   } catch (thrown) {
     await state.close();
     throw thrown;

@@ -30,6 +30,7 @@ export interface CommandReceivers {
   fencing: Pick<FenceRunner, "fenceServer">;
   machineEnd: Pick<MachineEnd, "carryOut">;
   background: Pick<Background, "spawn">;
+  sweep(group: string): void;
   /** Accepts the end of the agent. */
   exit(command: ExitCommand): () => void;
 }
@@ -60,6 +61,8 @@ export class Commands {
       }
       case "guard":
         return () => background.spawn(orders.get(command.group)!.guard(command.armed));
+      case "sweep":
+        return () => this.to.sweep(command.group);
       case "retime":
         return () => background.spawn(orders.get(command.group)!.retime(command.request));
       case "resume-writes":

@@ -123,6 +123,7 @@ export class Operations {
     }
     const refused = this.here(request);
     if (refused === undefined) return { on: me };
+    if (refused.kind === "is-blocked" && on === undefined) return await this.#pass(refused.server, request);
     const elsewhere = refused.kind === "monitor-not-running" || refused.kind === "monitor-not-forced";
     if (on === me || !elsewhere) return { on: me, refused };
     // The monitor runs where its target is active.

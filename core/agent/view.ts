@@ -100,8 +100,8 @@ export function unclearServers({ servers }: View): Map<string, string> {
 /** Returns the groups of which nothing is up on the viewing server. */
 export function downGroups({ groups }: View): string[] {
   const off = ["offline", "online-failure"];
-  return groups.filter(({ status, resources }) =>
-    [status, ...resources.map(({ status }) => status)].every((one) => off.includes(one))
+  return groups.filter(({ status, resources, blocked }) =>
+    blocked?.settled || [status, ...resources.map(({ status }) => status)].every((one) => off.includes(one))
   ).map(({ name }) => name);
 }
 
@@ -111,7 +111,7 @@ export function unguardedGroups(engine: Pick<Engine, "view" | "queries">): strin
   const down = downGroups(view);
   const { queries } = engine;
   return view.groups.map(({ name }) => name)
-    .filter((name) => down.includes(name) || queries.frozen(name) || queries.adopts(name));
+    .filter((name) => down.includes(name) || queries.frozen(name) || queries.adopts(name) || queries.sweeps(name));
 }
 
 // Lists what is configured for the status: names, types and the description of each type.

@@ -205,6 +205,9 @@ export class Engine {
         return monitors.judge(event.monitor, event.verdict);
       case "script-done":
         return monitors.ran(event.monitor, event.request, event.failure);
+      case "new-resources":
+        this.#state.blocks.newResources = event.resources;
+        return;
       case "power-actions":
         return finalActions.counted(event.count);
       case "adopted":
@@ -280,6 +283,14 @@ export class Engine {
       case "fail-monitor":
         local.refused = monitors.force(request.monitor, request.clear, request.by);
         return;
+      case "unblock": {
+        const { group, by } = request;
+        const run = this.#parts.groupByName.get(group);
+        local.refused = run
+          ? this.#parts.blocks.unblock(run, by)
+          : { kind: "no-group", group, groups: groups.map(({ name }) => name) };
+        return;
+      }
       case "discard": {
         const run = groups.find(({ name }) => name === request.group);
         local.refused = this.#parts.discards.ask(request, run);
@@ -316,7 +327,7 @@ export class Engine {
       case "unseen":
         return run.unseen();
       case "swept":
-        return run.swept(event.failure, event.seen === true);
+        return run.swept(event.failure, event.seen === true, event.resources);
       case "activated":
         return run.activated(event.resource, event.epoch, event.failure, finalActions);
       case "deactivated":
@@ -440,6 +451,7 @@ export class Engine {
     for (const run of groups) {
       if (run.phase === "sweeping" && run.spec.removed) this.#outlive(run);
       if (run.phase === "sweeping") run.holdWhileSweeping();
+      this.#parts.blocks.watch(run);
       this.#parts.finalActions.watch(run);
       draining.watch(run);
       decisions.decide(run, leave.leaving);

@@ -88,8 +88,11 @@ export type Event =
   /**
    * The remains of a group from an earlier process are removed, or could not be removed. `seen`: something of it is
    * seen running.
+   * `resources`: those that have failed, if the sweep has run.
    */
-  | { type: "swept"; group: string; failure?: Failure; seen?: true }
+  | { type: "swept"; group: string; failure?: Failure; seen?: true; resources?: readonly string[] }
+  /** All resources that have never been online and have the default final action (`groups/blocks.ts`). */
+  | { type: "new-resources"; resources: readonly string[] }
   /**
    * The agent has looked whether a frozen group still runs that an earlier agent left. `failure`: a resource is not
    * there; then `swept` follows.
@@ -182,6 +185,8 @@ export type OperatorRequest =
   | { op: "resume"; monitor: string; by: string }
   /** All servers forget the errors, the cool-down and the recovery steps of the group. */
   | { op: "reset"; group: string; by: string }
+  /** An operator has made sure that nothing of a blocked group runs on this server. */
+  | { op: "unblock"; group: string; by: string }
   /** Gives up the writes that only the copy of `server` has, so that another server can carry the group. */
   | { op: "discard"; group: string; server: string; by: string }
   /** The cluster uses the newest cluster version of this server from now on. */
@@ -226,6 +231,8 @@ export type Command =
    * Arms or disarms the dead man's switch and the watchdog of a group that is up. The answer to arming is `guarded`.
    */
   | { do: "guard"; group: string; armed: boolean }
+  /** Disarms the switch and the watchdog of a blocked group, and sweeps it until it is released. Answered by `swept`. */
+  | { do: "sweep"; group: string }
   /** Replaces the dead man's switch by one with the present times of the group. The answer is `retimed`. */
   | { do: "retime"; group: string; request: number }
   /** The mirror may go on without the copies that it has lost. `held` is the number of the event `copy`. */

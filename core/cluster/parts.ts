@@ -19,6 +19,7 @@ import { FreezeRequests } from "./freeze/freeze_requests.ts";
 import { PinVotes } from "./freeze/pin_votes.ts";
 import { Reminders } from "./freeze/reminders.ts";
 import { Queries } from "./queries.ts";
+import { Blocks } from "./groups/blocks.ts";
 import { Candidates } from "./groups/candidates.ts";
 import { Claims } from "./groups/claims.ts";
 import { Decisions } from "./groups/decisions.ts";
@@ -156,12 +157,13 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     editions,
     regrouping,
   );
-  const leave = new Leave(state.leave, local, peers, waits, voteTransfer, dependencies, groups);
+  const leave = new Leave(state.leave, local, peers, waits, voteTransfer, dependencies, groups, leases);
+  const pinVotes = new PinVotes(local, disk, written);
+  const blocks = new Blocks(state.blocks, local, disk, voter, leases, pinVotes);
   const alternatives = new Alternatives(local, peers, candidates, groups, leases);
-  const finalActions = new FinalActions(state.finalActions, local, intents, leave, groups, alternatives);
+  const finalActions = new FinalActions(state.finalActions, local, intents, leave, groups, alternatives, blocks);
   const monitors = new Monitors(state.monitors, local, groups, decisions, leave, finalActions);
   const freezeRequests = new FreezeRequests(local, peers, intents, groups);
-  const pinVotes = new PinVotes(local, disk, written);
   const freeze = new Freeze(state.freeze, local, leases, intents, pinVotes, groups);
   const ending = new Ending(state.ending, local, disk, groups);
   return {
@@ -195,6 +197,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     terminations: new Terminations(local, peers, presence, fencing),
     freeze,
     freezeRequests,
+    blocks,
     written,
     copies,
     discards,

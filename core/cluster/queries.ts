@@ -44,6 +44,11 @@ export class Queries {
     return this.groups.some(({ name, phase }) => name === group && phase === "adopting");
   }
 
+  /** Returns whether the engine waits for a sweep of the group. */
+  sweeps(group: string): boolean {
+    return this.groups.some(({ name, phase }) => name === group && phase === "sweeping");
+  }
+
   /** Returns whether all resources of a group are up here, and it only waits for its monitors. */
   inGrace(group: string): boolean {
     return this.groups.some(({ name, awaited }) => name === group && awaited?.resource === null);

@@ -6,6 +6,7 @@
  */
 import type { ReasonCode } from "./reasons/code.ts";
 import type { Happening, OperatorKind } from "./reasons/happening.ts";
+import { FAILED_STOP_CODES } from "./reasons/failed_stop.ts";
 import { NOTIFY_CODES } from "./reasons/notify.ts";
 import { SWITCH_CODES } from "./reasons/switch.ts";
 
@@ -124,6 +125,7 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | OperatorKin
   "watchdog-not-fed": "safeguard",
   "watchdog-withheld": "safeguard",
   ...SWITCH_CODES,
+  ...FAILED_STOP_CODES,
   "traffic-refused": "interconnect",
   "heartbeat-too-large": "interconnect",
   "packets-dropped": "interconnect",

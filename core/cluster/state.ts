@@ -16,6 +16,7 @@ import { type EditionsState, newEditions } from "./files/editions.ts";
 import { newReplacements, type ReplacementsState } from "./files/replacements.ts";
 import { type FencingState, newFencing } from "./stopping/fence_target.ts";
 import { type FreezeState, mayRun, newFreeze } from "./freeze/freeze.ts";
+import { type BlocksState, newBlocks } from "./groups/blocks.ts";
 import { type ClaimsState, newClaims } from "./groups/claims.ts";
 import { type DecisionsState, newDecisions } from "./groups/decisions.ts";
 import { type DependenciesState, newDependencies } from "./groups/dependencies.ts";
@@ -96,6 +97,7 @@ export interface EngineState {
   voteTransfer: VoteTransferState;
   fencing: FencingState;
   freeze: FreezeState;
+  blocks: BlocksState;
   copies: CopiesState;
   groups: GroupState[];
   intents: IntentsState;
@@ -160,6 +162,7 @@ export function newState(start: EngineStart): EngineState {
     voteTransfer: newVoteTransfer(local),
     fencing: newFencing(),
     freeze: newFreeze(),
+    blocks: newBlocks(),
     copies: newCopies(),
     groups: spec.groups.map(({ name }) => newGroup(name, start.nowMs, mayRun(local, name))),
     intents: newIntents(),

@@ -135,6 +135,11 @@ export interface GroupView {
   voteRecord: VoteRecord;
   /** The freeze of the group. Left out: it is not frozen, and is not to be. */
   frozen?: FrozenView;
+  /**
+   * The server on which a new resource has failed to stop. `settled`: that is the viewing server, and nothing else of the
+   * group is left there. Left out: the group is not blocked.
+   */
+  blocked?: { server: string; settled: boolean };
   /** The pause of the group. `leftMs`: until `maxPause` ends it; null on another server. Left out: none is known. */
   paused?: { server: string; leftMs: number | null };
   intent: Intent;
@@ -355,6 +360,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   const seesAll = parts.votes.visible().length >= local.majority && witnessedCarrier(waiting) === null;
   const known = away.length === 0 && (absent.length === 0 || seesAll);
   const frozen = frozenView(parts, run);
+  const blockedOn = local.pins.blockedOn(run.name);
   return {
     name: run.name,
     status: run.status,
@@ -370,6 +376,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     waiting,
     voteRecord: voter.voteRecord(run.name),
     ...(frozen ? { frozen } : {}),
+    ...(blockedOn && { blocked: { server: blockedOn, settled: run.blocked && parts.blocks.isSettled(run) } }),
     ...pauseOf(parts, run),
     intent: reminders.intent(run.name),
     byHand: run.spec.failover === "manual",

@@ -63,7 +63,8 @@ const DEACTIVATION_KEYS = {
     type: "string",
     oneOf: ["none", "stop-service", "shutdown", "reboot"],
     default: "shutdown",
-    description: "what to do if the resource can't be deactivated",
+    description: "what to do if the resource can't be deactivated; without this key, a resource that has never been " +
+      "online only blocks its group",
   },
   onTimeout: {
     type: "string",
@@ -203,6 +204,7 @@ export async function readResource(
       : { activateStallAction: activation.onTimeout }),
     deactivateRetries: deactivation?.retries ?? DEACTIVATION_KEYS.retries.default,
     deactivateFinalAction: deactivation?.finalAction ?? DEACTIVATION_KEYS.finalAction.default,
+    ...(deactivationAt?.get("finalAction") === undefined ? {} : { explicitFinalAction: true }),
     ...(deactivation === undefined || deactivation.onTimeout === "fail"
       ? {}
       : { deactivateStallAction: deactivation.onTimeout }),

@@ -33,6 +33,7 @@ const OF_RESOURCE = [
   "activateTimeoutMs",
   "deactivateTimeoutMs",
   "keepsLeftovers",
+  "explicitFinalAction",
 ] as const;
 /** The keys of a monitor that only the agent needs. */
 const OF_MONITOR = [

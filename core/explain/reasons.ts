@@ -153,6 +153,11 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     meaning: "A resource failed to stop, so it may still be active. The final action of its deactivation follows.",
     todo: "Type baton explain with the number in the brackets. If the final action is none, stop the resource by hand.",
   },
+  "blocked": {
+    meaning:
+      "A resource that has never been online failed to stop. The machine stays on, and its group starts nowhere.",
+    todo: "Fix the script, or apply a corrected file. If nothing of the group runs there: baton unblock GROUP --yes.",
+  },
   "leftovers": {
     meaning: "Processes of a group or monitor still run after the stop or the check has ended.",
     todo: "Let the script end its processes. If those of a resource should go on, write `leftovers: keep` for it.",

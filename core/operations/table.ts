@@ -401,6 +401,31 @@ heard all others since. So does a new machine with the name of the server.
     },
   }),
 
+  "unblock": operation({
+    id: "unblockGroup",
+    summary: "confirm that nothing of a blocked group runs",
+    description: "Make sure first: whatever still runs may then be active on two servers at once.",
+    fields: { group },
+    dryRun: false,
+    request: ({ group }, by) => ({ op: "unblock", group, by }),
+    command: {
+      help: `A group is blocked when a resource that has never been online fails to stop.
+Baton repeats the stop, and the block ends when that succeeds. If it can't
+succeed, make sure that nothing of the group runs on that server, and confirm it
+with this command. The group then starts again, unless you have stopped it.`,
+      consent: {
+        help: "nothing of the group runs there, I have made sure",
+        refusal: ({ group }) =>
+          `the cluster can't check this: whatever still runs of ${group} may be active on two servers at once. ` +
+          "Make sure that nothing does, then repeat the command with --yes",
+      },
+      on: "the server; default: the one on which it is blocked",
+      accepted: ({ group }) => `${group} is released after the next attempt to stop it`,
+      exit: "0 accepted, 1 refused, with the reason, 2 without --yes.",
+    },
+    journal: { "operator-unblocks": ({ group, by }) => `${by} confirms that nothing of ${group} runs here.` },
+  }),
+
   "raise-version": operation({
     id: "raiseVersion",
     summary: "end an upgrade: use the newest cluster version",

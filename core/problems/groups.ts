@@ -14,6 +14,7 @@ export function groupProblems(seen: Seen): Problem[] {
     const subject: Subject = { kind: "group", name: group.name };
     const online = group.servers.filter(({ status }) => status === "online").map(({ name }) => name);
     const [carrier] = online;
+    if (group.blocked && carrier === undefined) return [blockedProblem(seen, group, subject, group.blocked.server)];
     return [
       ...(online.length > 1 ? [problem("dual-active", subject, { servers: online })] : []),
       ...group.servers.filter(({ status }) => status === "offline-failure").map(({ name }) =>
@@ -25,6 +26,15 @@ export function groupProblems(seen: Seen): Problem[] {
         ...resourceProblems(seen, group),
       ]),
     ];
+  });
+}
+
+function blockedProblem(seen: Seen, { servers }: GroupView, subject: Subject, server: string): Problem {
+  const is = servers.find(({ name }) => name === server)?.why;
+  return problem("group-blocked", subject, {
+    server,
+    why: is?.kind === "stuck" ? is.why : null,
+    away: awayServer(seen, server),
   });
 }
 

@@ -26,7 +26,9 @@ export function outageOf(seen: Seen, group: GroupView): Outage {
       : { kind: "given-up", by };
   }
   const { paused } = group;
-  const busy = servers.find(({ name, status }) => name !== paused?.server && status !== "unknown" && mayBeActive(status));
+  const busy = servers.find(({ name, status }) =>
+    name !== paused?.server && status !== "unknown" && mayBeActive(status)
+  );
   if (paused && !busy) return { kind: "paused", ...paused, votes: view.votes.quorum ? null : missingVotes(seen) };
   if (busy !== undefined) {
     const status = busy.status as Exclude<typeof busy.status, "unknown">;

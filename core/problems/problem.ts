@@ -142,6 +142,8 @@ export interface Problems {
   "group-unknown": { lastKnown: string | null; agoMs: number | null; votes: MissingVotes; witnessed: string | null };
   /** Something of the group could not be stopped on `server`. */
   "group-stuck": { server: string };
+  /** A resource that has never been online has failed to stop. `why` is null if its server has not told it. */
+  "group-blocked": { server: string; why: Why | null; away: Away | null };
   "no-majority": { votes: MissingVotes };
   /** The agent ends when it can't remember its next vote. */
   "state-folder": { message: string };
@@ -229,6 +231,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "dual-active": "critical",
   "group-down": "critical",
   "group-stuck": "critical",
+  "group-blocked": "critical",
   "group-unknown": "critical",
   "no-majority": "critical",
   "state-folder": "critical",

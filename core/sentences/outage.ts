@@ -20,6 +20,8 @@ export interface Titled {
   drill: { by: string } | null;
   /** Resources that could not be started. */
   without: readonly string[];
+  /** True if it was only paused. */
+  resumed?: true;
 }
 
 /**
@@ -45,8 +47,9 @@ function rehearsedText(drill: Titled["drill"]): string {
   return drill === null ? "" : `, in a drill by ${drill.by}`;
 }
 
-function changeText({ group, from, drill, began }: Titled, to: string): string {
+function changeText({ group, from, drill, began, resumed }: Titled, to: string): string {
   const rehearsed = rehearsedText(drill);
+  if (resumed) return `${group} was paused on ${to} and resumed there${rehearsed}.`;
   if (from === null) return `${group} came online on ${to}.`;
   return from.server === to
     ? `${group} ${began?.how === "failed" ? "failed" : "went down"} on ${to} and came back there${rehearsed}.`

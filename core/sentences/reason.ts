@@ -11,6 +11,7 @@ import type { Said } from "../cluster/reasons/kinds.ts";
 import type { NotifyHappenings } from "../cluster/reasons/notify.ts";
 import type { OperatorWording } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
+import { failedStopSentences } from "./failed_stop.ts";
 import { fileWaitText, startFailureText, takenUpText } from "./file.ts";
 import { pauseSentences } from "./pause.ts";
 import { SERVICE_SENTENCES } from "./service.ts";
@@ -209,7 +210,10 @@ const SENTENCES: Wording<Happenings> = {
 
   // Groups.
   "swept": ({ group }) => `An earlier agent has left nothing of ${group}.`,
-  "sweep-failed": ({ group, failure }) => `What an earlier agent left of ${group} can't be removed. ${quoted(failure)}`,
+  "sweep-failed": ({ group, failure, blocked }) =>
+    blocked
+      ? `The stop of ${group} still fails, and is repeated. ${quoted(failure)}`
+      : `What an earlier agent left of ${group} can't be removed. ${quoted(failure)}`,
   "claim": ({ me, group, epoch, why }) => `${me} claims ${group} with epoch ${epoch}: ${clause(why)}.`,
   "claim-lost": ({ group, epoch, why }) => `The claim of ${group} with epoch ${epoch} is withdrawn: ${clause(why)}.`,
   "won": ({ me, group, epoch, why, votes, total }) =>
@@ -449,6 +453,7 @@ const SENTENCES: Wording<Happenings> = {
   "watchdog-withheld": ({ device }) =>
     `The watchdog ${device} is left alone because of --no-power: an agent that hangs resets nothing.`,
   ...SWITCH_SENTENCES,
+  ...failedStopSentences(clause),
 
   // Interconnect.
   "traffic-refused": ({ what, why, from, times }) =>

@@ -18,6 +18,7 @@ import type {
 } from "../cluster/reasons/why.ts";
 import type { CopyState } from "../cluster/copies/copy.ts";
 import { ago, measured } from "../base/durations.ts";
+import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";
 import { PAUSE_CLAUSES } from "./pause.ts";
 import { list, quoted, worded, type Wording } from "./words.ts";
 
@@ -25,7 +26,10 @@ const CLAUSES: Wording<Whys> = {
   // The reasons for which a group is where it is, or leaves.
   "agent-started": () => "the agent has just started",
   "never-active": () => "nothing of it has been active since the agent started",
-  "sweep-failed": ({ group, failure }) => `what an earlier agent left of ${group} can't be removed ${quoted(failure)}`,
+  "sweep-failed": ({ group, failure, blocked }) =>
+    blocked
+      ? `the stop of ${group} still fails ${quoted(failure)}`
+      : `what an earlier agent left of ${group} can't be removed ${quoted(failure)}`,
   "chosen": ({ placement, before }) => clause(placement) + (before === null ? "" : `; ${clause(before)}`),
   "start-failed": ({ resource, failure }) => `the resource ${resource} failed to start ${quoted(failure)}`,
   "stop-failed": ({ resource, failure }) => `the resource ${resource} failed to stop ${quoted(failure)}`,
@@ -41,6 +45,7 @@ const CLAUSES: Wording<Whys> = {
     `monitor ${monitor} is in error ${quoted(failure)}${step === undefined ? "" : `, ${stepText(step)}`}`,
   "lease-ended": ({ group, why }) => `the lease of ${group} has ended: ${clause(why)}`,
   ...PAUSE_CLAUSES,
+  ...FAILED_STOP_CLAUSES,
   "switch-fired": () => "the dead man's switch has fired",
   "stood-still": ({ forMs }) => `nothing ran on this server for ${measured(forMs)}`,
   "suspended": ({ forMs }) => `the machine was suspended for ${measured(forMs)}`,

@@ -35,6 +35,8 @@ export interface GroupStartupParts {
   leaseLeftMs(): number;
   /** Returns whether the vote record names this server as the holder that has not released the group. */
   holds(): boolean;
+  /** Returns whether an operator has ended the sweeps. */
+  excused?(): boolean;
   /** Resolves with whether the machine has booted since the agent before this one. */
   booted: Promise<boolean>;
   /** The `stopTime` of the file. */
@@ -62,7 +64,7 @@ export async function startUpGroup(group: string, orders: GroupOrders, parts: Gr
     const unswept = await orders.sweep(signal, (parts.holds() || parts.frozen !== undefined) && !booted && !isDown);
     if (signal.aborted) return;
     parts.handle({ type: "swept", group, ...unswept });
-    if (!unswept) break;
+    if (!unswept || parts.excused?.()) break;
     if (!await elapsed(SWEEP_AGAIN_MS, signal)) return;
   }
   await orders.prepare(signal, (failed) => parts.reportUnprepared(group, failed));

@@ -38,6 +38,8 @@ export interface GroupsParts extends ReleaseParts {
   timing(group: string): GroupTiming;
   /** Returns whether the vote record of this server names it as the holder that has not released the group. */
   holds(group: string): boolean;
+  /** Returns whether the engine waits for a sweep of the group. */
+  sweeps(group: string): boolean;
   /** Returns whether a group may still run here that is frozen. */
   adopts(group: string): boolean;
   /** Returns whether a group is not to be frozen any more. */
@@ -67,6 +69,8 @@ export class Groups {
   readonly #switches: SwitchPidFiles;
   /** Group -> what ends its start-up. */
   readonly #startUps = new Map<string, AbortController>();
+  /** The groups that were blocked under this agent. An earlier boot does not prove them down. */
+  readonly #blocked = new Set<string>();
   #booted: Promise<boolean> | undefined;
 
   constructor(private readonly parts: GroupsParts) {
@@ -115,6 +119,18 @@ export class Groups {
 
   /** Removes what a predecessor may have left of a group, and warms up. */
   startUp(name: string): void {
+    this.#copies?.run(name);
+    this.#sweep(name);
+  }
+
+  /** Disarms the switch of a blocked group, and sweeps the group until the engine releases it. */
+  async sweepBlocked(name: string): Promise<void> {
+    this.#blocked.add(name);
+    await this.orders.get(name)!.disarm();
+    this.#sweep(name);
+  }
+
+  #sweep(name: string): void {
     const { config, contexts, handle, record, background } = this.parts;
     this.#startUps.set(name, new AbortController());
     const signal = AbortSignal.any([this.parts.signal, this.#startUps.get(name)!.signal]);
@@ -122,7 +138,6 @@ export class Groups {
       this.#booted = hasBooted(config.stateDir, contexts.os.boot?.());
       if (contexts.os.cgroups) background.spawn(contexts.os.cgroups.removeEmpty());
     }
-    this.#copies?.run(name);
     const reportUnprepared = (group: string, failed: Unprepared) =>
       record([warning({ kind: "not-prepared", about: "started", group, ...failed })]);
     const file = config.groups.find((one) => one.name === name);
@@ -139,7 +154,8 @@ export class Groups {
         timing: () => this.parts.timing(name),
         leaseLeftMs: () => contexts.leaseLeftMs(name),
         holds: () => this.parts.holds(name),
-        booted: this.#booted,
+        excused: () => !this.parts.sweeps(name),
+        booted: this.#blocked.has(name) ? Promise.resolve(false) : this.#booted,
         stopTimeMs: file?.stopTimeMs,
         resources: file?.resources ?? [],
         signal,

@@ -37,6 +37,8 @@ export interface SweepWork {
 export interface Unswept {
   failure: Failure;
   seen?: true;
+  /** The resources that have failed. */
+  resources?: string[];
 }
 
 /** Resolves with undefined if none of the failures counts. */
@@ -46,6 +48,7 @@ export async function judgeSweep(
   signal: AbortSignal,
 ): Promise<Unswept | undefined> {
   const failures: string[] = [];
+  const resources: string[] = [];
   const causes = new Map<string, Pick<Failure, "code" | "symptom">>();
   let seen = false;
   for (const { resource: name, message, cause: error } of left) {
@@ -61,13 +64,14 @@ export async function judgeSweep(
       continue;
     }
     seen ||= runs === true;
+    resources.push(resource.name);
     failures.push(`${name}: ${message}`);
     causes.set(JSON.stringify(cause), cause);
   }
   if (failures.length === 0) return undefined;
   const [cause, ...others] = causes.values();
   const common = cause !== undefined && others.length === 0 ? cause : { code: FAULT_CODES.internal };
-  return { failure: { ...common, message: failures.join("; ") }, ...(seen ? { seen } : {}) };
+  return { failure: { ...common, message: failures.join("; ") }, resources, ...(seen ? { seen } : {}) };
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Ends the machine for a final action: notes the action first if it counts, then carries it out.
+ * Ends the machine for a final action: notes its reason, and the action if it counts, then carries it out.
  *
  * @module
  */
@@ -11,11 +11,14 @@ import { replaceSynced } from "../../base/synced_files.ts";
 import type { Command } from "../../cluster/events.ts";
 import { clause } from "../../sentences/why.ts";
 import type { AgentParts } from "../extension.ts";
+import type { PowerReasons } from "./power_reasons.ts";
 
 /** The time that the ways to turn the machine off share if nothing is up any more. */
 export const MAX_POWER_MS = 15_000;
 /** Noting a shutdown or reboot takes no longer than this. */
 const NOTE_MS = 500;
+/** The same for its reason alone. The write goes on beside the action. */
+const REASON_MS = 50;
 
 /** Ends the machine. */
 export class MachineEnd {
@@ -24,6 +27,7 @@ export class MachineEnd {
     private readonly log: PowerLog,
     /** Returns the time that each group that is up leaves for it, in milliseconds. */
     private readonly withinMs: () => readonly number[],
+    private readonly reasons?: Pick<PowerReasons, "save">,
   ) {}
 
   /**
@@ -38,8 +42,9 @@ export class MachineEnd {
     }
     const withinMs = Math.min(MAX_POWER_MS, ...this.withinMs());
     const startedMs = performance.now();
-    // A disk that hangs does not delay the end.
-    if (counts) await atMost(Math.min(NOTE_MS, withinMs / 4), this.log.recordAction(action));
+    // A disk that hangs does not delay the end: this wait is taken from the time of the action.
+    const noted = Promise.allSettled([this.reasons?.save(action, why), counts && this.log.recordAction(action)]);
+    await atMost(Math.min(counts ? NOTE_MS : REASON_MS, withinMs / 4), noted);
     await this.machine.os.power(action, reason, Math.max(0, withinMs - (performance.now() - startedMs)));
   }
 }

@@ -36,6 +36,9 @@ export function progressOf({ groups }: ToldView, name: string, wish: GroupReques
   if (isDone(group, wish, status)) return { is: "done", text: `${name} is ${status}${where}` };
   const replaced = replacement(group, wish);
   if (replaced !== undefined) return { is: "over", text: replaced, final: true };
+  if (group.blocked) {
+    return { is: "over", text: `${name} is blocked on ${group.blocked.server}: see baton status`, final: false };
+  }
   const failed = failure(group, wish, status, nowMs);
   if (failed !== undefined) return { is: "over", text: failed, final: false };
   const held = wish.op === "stop" || group.carrier !== null ? undefined : heldBy(group, groups);

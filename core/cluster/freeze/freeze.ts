@@ -96,6 +96,7 @@ export class Freeze {
   /** Takes the next step for each group. */
   watch(leaving: boolean): void {
     for (const run of this.groups) {
+      if (run.blocked) continue;
       const { me } = this.local;
       const pin = this.local.pins.of(run.name, me);
       if (isOn(pin)) this.#keep(run, pin, leaving);

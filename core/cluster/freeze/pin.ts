@@ -29,6 +29,18 @@ export const FORGOTTEN_BOOT = "forgotten";
 /** The boot of a pin that has ended because its server was off for certain. No machine has this boot. */
 export const OFF_BOOT = "off";
 
+/**
+ * The boot of a pin that blocks its group (`groups/blocks.ts`), and the one that its server writes once it is confirmed.
+ * No machine has these boots, so no release adopts such a group.
+ */
+export const BLOCK_BOOT = "blocked";
+export const BLOCK_CONFIRMED_BOOT = "blocked-confirmed";
+
+/** Returns whether the pin blocks its group, and is no freeze. */
+export function isBlock({ boot }: Pin): boolean {
+  return boot === BLOCK_BOOT || boot === BLOCK_CONFIRMED_BOOT;
+}
+
 /** Returns whether the group is pinned to the server. */
 export function isOn({ number }: Pin): boolean {
   return number % 2 === 1;

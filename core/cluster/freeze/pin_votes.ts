@@ -26,7 +26,7 @@ export class PinVotes {
    * Returns the votes that have written the pin beside a vote record with this server's name and epoch. `alone`: they
    * are all on the disk of this server, and would be lost with it.
    */
-  of(run: GroupRun, { number }: Pin): { votes: string[]; alone: boolean } {
+  of(run: Pick<GroupRun, "name" | "epoch">, { number }: Pin): { votes: string[]; alone: boolean } {
     return this.written.of(run, ({ pins }) => pins?.[this.local.me]?.number === number);
   }
 }

@@ -63,7 +63,18 @@ import { hasNext } from "../numbers.ts";
 import type { AdmittedHeartbeat } from "../protocol/message.ts";
 import type { ClusterSpec } from "../spec.ts";
 import type { DurableState } from "../votes/durable.ts";
-import { FORGOTTEN_BOOT, type GroupPins, isOn, NO_PIN, NO_PINS, OFF_BOOT, type Pin, together } from "./pin.ts";
+import {
+  type BLOCK_BOOT,
+  FORGOTTEN_BOOT,
+  type GroupPins,
+  isBlock,
+  isOn,
+  NO_PIN,
+  NO_PINS,
+  OFF_BOOT,
+  type Pin,
+  together,
+} from "./pin.ts";
 
 /** The data of a server that its pins depend on. */
 export interface PinsOwner {
@@ -95,10 +106,21 @@ export class Pins {
     return this.local.spec.servers.filter((server) => server !== but && isOn(all[server] ?? NO_PIN));
   }
 
-  /** Returns the server to which a group is pinned; undefined if there is none. A confirmed pin goes before others. */
+  /** Returns the server on which a group is frozen; undefined if there is none. A confirmed pin goes before others. */
   holder(group: string): string | undefined {
-    const servers = this.servers(group);
+    const servers = this.servers(group).filter((server) => !isBlock(this.of(group, server)));
     return servers.find((server) => this.of(group, server).boot !== undefined) ?? servers[0];
+  }
+
+  /** Returns the server on which a group is blocked, this one before others; undefined if there is none. */
+  blockedOn(group: string): string | undefined {
+    const servers = this.servers(group).filter((server) => isBlock(this.of(group, server)));
+    return servers.includes(this.local.me) ? this.local.me : servers[0];
+  }
+
+  /** Returns whether a group is pinned to `server` by a freeze, thawed or not. */
+  hasFreeze(server: string): boolean {
+    return this.local.spec.groups.some(({ name }) => isOn(this.of(name, server)) && !isBlock(this.of(name, server)));
   }
 
   /** Returns whether an operator wants the group to be frozen, wherever it is. */
@@ -139,16 +161,16 @@ export class Pins {
   }
 
   /** Pins the group to this server. Nothing follows from it before it is confirmed. */
-  begin(group: string): void {
+  begin(group: string, boot?: typeof BLOCK_BOOT): void {
     const { me } = this.local;
     const { number } = this.of(group, me);
     // The end of the pin needs a number too.
-    if (!isOn({ number }) && hasNext(number + 1)) this.#set(group, me, { number: number + 1 });
+    if (!isOn({ number }) && hasNext(number + 1)) this.#set(group, me, { number: number + 1, ...(boot && { boot }) });
   }
 
   /** Notes that the pin of this server is confirmed. */
-  confirm(group: string): void {
-    const { boot, me } = this.local;
+  confirm(group: string, boot = this.local.boot): void {
+    const { me } = this.local;
     if (boot !== undefined) this.#set(group, me, { number: this.of(group, me).number, boot });
   }
 

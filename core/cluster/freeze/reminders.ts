@@ -37,6 +37,12 @@ export class Reminders {
   intent(group: string): Intent {
     const intent = this.intents.of(group);
     const { frozen } = intent;
+    // A server that still has a removed group would store its default as a stop, and keep it down if it is added again.
+    if (
+      intent.version === 0 && !intent.run && this.local.spec.groups.some((one) => one.name === group && one.removed)
+    ) {
+      return { ...intent, run: true };
+    }
     const since = this.state.get(group);
     if (frozen?.forMs === undefined || since?.version !== intent.version) return intent;
     const lastedMs = Math.min(MAX_CLOCK_MS, Math.round(this.local.nowMs - since.sinceMs));

@@ -160,7 +160,9 @@ export class Decisions {
     if (version <= seen || recovery) return;
     // An operator asks again for what could not be stopped before. A final action of this very step asks for nothing
     // new.
-    if (run.phase === "stuck" && run.sinceMs < this.local.nowMs) run.stop("stop", { kind: "asked-again", by });
+    if (run.phase === "stuck" && !run.lost && run.sinceMs < this.local.nowMs) {
+      run.stop("stop", { kind: "asked-again", by });
+    }
     if (run.phase === "online") return this.intents.of(run.name).run ? run.resume() : undefined;
     run.forgive();
   }

@@ -68,7 +68,9 @@ export class Fitness {
 
   /** Returns why this server could not carry the group; undefined if it could. */
   unready(run: GroupRun): Condition | undefined {
-    if (run.leftover !== null) return { kind: "stuck", why: run.why };
+    if (run.leftover !== null || (run.blocked && run.why.kind === "stop-failed")) {
+      return { kind: "stuck", why: run.why };
+    }
     if (run.phase === "sweeping") return { kind: "sweeping", group: run.name };
     if (run.phase === "adopting") return { kind: "not-ready" };
     if (run.phase === "stuck" || run.failedCleanup) return { kind: "stuck", why: run.why };

@@ -4,13 +4,14 @@
  *
  * `raised` is the number of resources that may be active. It goes up *before* an activation is ordered and down *after*
  * a deactivation is confirmed. So at any moment every resource at or above it is certainly off. While it is above zero,
- * the group has a lease or is in an emergency stop.
+ * the group has a lease or is in an emergency stop. A group that is swept is not counted this way.
  *
  * @module
  */
 import { assert } from "../assert.ts";
 import { isWon, type Lease, newLease, outdate, waive } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
+import { isBlock } from "../freeze/pin.ts";
 import type { Local } from "../local.ts";
 import { type GroupHooks, type Phase, STATUS } from "./phase.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
@@ -60,7 +61,13 @@ export class GroupRun extends GroupFacts {
     return this.lease?.isUnseen && timing.stopTimeMs === 0 ? groupTiming(this.local.spec, {}) : timing;
   }
 
+  /** True if a new resource has failed to stop here (`blocks.ts`). */
+  get blocked(): boolean {
+    return isBlock(this.local.pins.of(this.name, this.local.me));
+  }
+
   get status(): GroupStatus {
+    if (this.phase === "sweeping" && this.blocked && this.voter.holds(this.name)) return "offline-failure";
     if (this.awaited) return "online-pending";
     const status = this.phase === "emergency-stop" && (this.state.emergency.withheld || this.failedCleanup)
       ? "offline-failure"
@@ -241,6 +248,7 @@ export class GroupRun extends GroupFacts {
     }
     this.local.say(error({ ...facts, again: false }));
     this.#enter("stuck", why);
+    if (stall === undefined && hooks.block(this.name)) return;
     hooks.resourceFailed(this.name, stall ?? spec.deactivateFinalAction, "deactivation", why);
   }
 
@@ -458,13 +466,29 @@ export class GroupRun extends GroupFacts {
     hooks.emergencyStop(this.name, this.local.spec.emergencyStop, this.why);
   }
 
-  swept(failure: Failure | undefined, seen: boolean): void {
+  /** Hands what is left of a group to a sweep. Its confirmed block takes the place of the lease. */
+  sweepBlocked(): void {
+    assert(this.blocked, "only a blocked group does without its lease");
+    this.state.raised = 0;
+    this.state.lease = null;
+    this.#enter("sweeping", this.why);
+    this.local.order({ do: "sweep", group: this.name });
+  }
+
+  /** The release waits for the end of a sweep, because one in flight would stop what starts next. */
+  excuseSweep(): void {
+    this.state.excused = true;
+  }
+
+  swept(failure: Failure | undefined, seen: boolean, resources: readonly string[] = []): void {
     if (this.phase !== "sweeping") return;
+    if (failure ? this.state.excused && resources.length > 0 : this.blocked) return this.release({ kind: "unblocked" });
     if (failure) {
-      const why = { kind: "sweep-failed", group: this.name, failure } as const;
+      const why = { kind: "sweep-failed", group: this.name, failure, ...(this.blocked && { blocked: true }) } as const;
       if (this.why.kind !== why.kind || this.why.failure.message !== failure.message) this.local.say(error(why));
       this.state.why = why;
       this.state.leftover = seen ? "seen" : "unseen";
+      this.state.unswept = resources;
       return;
     }
     this.local.say(info({ kind: "swept", group: this.name }));
@@ -477,6 +501,8 @@ export class GroupRun extends GroupFacts {
     this.#emergency.unfence();
     if (phase !== "online") this.state.frozen = false;
     this.state.leftover = null;
+    this.state.unswept = [];
+    this.state.excused = false;
     this.state.why = why;
     this.state.sinceMs = this.local.nowMs;
     this.local.urgent = true;

@@ -77,6 +77,10 @@ export interface GroupState {
   discards: readonly string[];
   /** While a sweep fails: whether something of the group is seen running. Else null. */
   leftover: "seen" | "unseen" | null;
+  /** While a sweep fails: the resources that it has failed for, if they are known. */
+  unswept: readonly string[];
+  /** True if an operator has confirmed that nothing is left, so the next sweep counts as a success. */
+  excused: boolean;
   emergency: EmergencyStopState;
   failures: FailuresState;
 }
@@ -111,6 +115,8 @@ export function newGroup(name: string, nowMs: number, adopts = false): GroupStat
     lostServer: undefined,
     discards: [],
     leftover: null,
+    unswept: [],
+    excused: false,
     emergency: newEmergencyStop(),
     failures: newFailures(),
   };
@@ -185,6 +191,10 @@ export class GroupFacts {
   /** While a sweep fails: whether something of the group is seen running. Else null. */
   get leftover(): GroupState["leftover"] {
     return this.state.leftover;
+  }
+
+  get unswept(): readonly string[] {
+    return this.state.unswept;
   }
 
   /** When its emergency stop became an ordinary one; Infinity if it has not. */

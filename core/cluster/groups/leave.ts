@@ -4,6 +4,12 @@
  * goes on confirming them until their groups are down. Each part has a deadline. A server that can't finish in order leaves all the same,
  * and the others treat it like one that crashed.
  *
+ * ## The evacuation before a power action
+ *
+ * When a group is stuck and the machine has to end, the other groups are stopped gracefully first. That lasts only while
+ * a majority confirms every stuck group, so no other server can have one (`votes/voter.ts`, `stopping/last_resort.ts`).
+ * The machine ends before the first of these confirmations runs out, which is sooner than after an emergency stop.
+ *
  * @module
  */
 import type { Dependencies } from "./dependencies.ts";
@@ -15,6 +21,12 @@ import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { StopOccasion } from "../spec.ts";
+import type { Leases } from "../votes/lease.ts";
+
+/** The longest evacuation, unless a group has a longer `stopTime`. The stuck group is down meanwhile. */
+const EVACUATION_MS = 60_000;
+/** After an evacuation the releases get so many heartbeat intervals to reach the other servers. */
+const RELEASE_INTERVALS = 2;
 
 /** The fate of the machine. */
 export interface Power {
@@ -27,7 +39,10 @@ export interface Power {
 export interface LeaveState {
   /** Why the server leaves; null if it stays. */
   reason: Why | null;
-  power: Power | null;
+  /** Its reason may be a later one than that of the leave. */
+  power: (Power & { reason: Why }) | null;
+  /** When the evacuation ends; null if none has begun. */
+  evacuationEndsMs: number | null;
   /** True for a final action, which waits for nothing. */
   forced: boolean;
   /** True if the agent must stay down, and not only until it is started again. */
@@ -43,6 +58,7 @@ export function newLeave(): LeaveState {
   return {
     reason: null,
     power: null,
+    evacuationEndsMs: null,
     forced: false,
     final: false,
     downMs: null,
@@ -61,6 +77,7 @@ export class Leave {
     private readonly voteTransfer: VoteTransfer,
     private readonly dependencies: Dependencies,
     private readonly groups: readonly GroupRun[],
+    private readonly leases: Leases,
   ) {}
 
   get leaving(): boolean {
@@ -88,25 +105,29 @@ export class Leave {
    * Leaves because of a final action. If `power` is null, the machine stays on. `final`: the agent stays down as well.
    */
   force(why: Why, power: Power | null, final = false): void {
-    this.state.power = power ?? this.state.power;
+    if (power) this.state.power = { ...power, reason: why };
     this.state.final ||= final;
     this.state.forced = true;
     // A group that can't be stopped will not get better by waiting. Turning the machine off ends it.
     if (this.groups.some(({ phase }) => phase === "stuck")) {
       this.state.reason ??= why;
-      this.#end();
+      this.#evacuate();
     } else this.begin(why);
   }
 
   /** Takes the next step of the leave. */
   proceed(): void {
     if (this.state.reason === null || this.state.exited) return;
+    const isStuck = this.groups.some((run) => run.phase === "stuck");
+    if (this.state.evacuationEndsMs !== null || (isStuck && this.state.power)) return this.#evacuate();
     for (const run of this.groups) {
-      if (run.frozen) continue;
+      if (run.frozen || run.blocked) continue;
       const waits = !this.state.forced && run.phase === "online" && this.dependencies.stopWait(run, this.#occasion());
       if (!waits) run.stop("stop", { kind: "leaves", server: this.local.me });
     }
-    if (this.groups.some((run) => run.phase === "stuck")) return this.state.power ? this.#end() : undefined;
+    if (this.groups.some((run) => run.phase === "stuck")) return;
+    // The first sweep of a blocked group takes its other resources down.
+    if (!this.state.power && this.groups.some((run) => run.blocked && run.leftover === null)) return;
     if (this.groups.some((run) => run.leased || run.phase === "claiming")) return;
     if (this.state.downMs === null) {
       this.state.downMs = this.local.nowMs;
@@ -121,6 +142,32 @@ export class Leave {
     if (this.local.nowMs - this.state.downMs < this.local.spec.timing.intervalMs) return;
     if (!this.state.forced && this.#anotherStops()) return;
     this.#end();
+  }
+
+  /** Stops the groups that are not stuck, and ends as soon as waiting is useless or unsafe. */
+  #evacuate(): void {
+    const { state, local: { nowMs, me, spec: { timing: { intervalMs } } } } = this;
+    if (state.exited) return;
+    // The next step may be an interval away.
+    if (!state.power || !this.groups.every((run) => this.#mayStayUpUntil(run, nowMs + intervalMs))) return this.#end();
+    const others = this.groups.filter((run) => run.leased && run.phase !== "stuck");
+    if (state.evacuationEndsMs === null) {
+      if (others.length === 0) return this.#end();
+      const withinMs = Math.max(EVACUATION_MS, ...others.map(({ timing }) => timing.stopTimeMs));
+      state.evacuationEndsMs = nowMs + withinMs;
+      const groups = others.map(({ name }) => name);
+      this.local.say(warning({ kind: "evacuating", groups, action: state.power.action, withinMs }));
+    }
+    for (const run of others) run.stop("failover", { kind: "leaves", server: me });
+    if (others.length === 0) {
+      state.evacuationEndsMs = Math.min(state.evacuationEndsMs, nowMs + RELEASE_INTERVALS * intervalMs);
+    }
+    if (nowMs >= state.evacuationEndsMs) this.#end();
+  }
+
+  #mayStayUpUntil({ phase, lost, lease }: GroupRun, ms: number): boolean {
+    if (lost) return ms < this.leases.renewedUntilMs(lease);
+    return phase === "stuck" ? ms < this.leases.untilMs(lease) : phase !== "emergency-stop";
   }
 
   /**
@@ -175,7 +222,7 @@ export class Leave {
     const facts = { me: this.local.me, why: reason };
     this.local.say(this.left ? info({ kind: "left", ...facts }) : warning({ kind: "left-at-once", ...facts }));
     this.local.urgent = true;
-    if (this.state.power) this.local.order({ do: "power", ...this.state.power, reason });
+    if (this.state.power) this.local.order({ do: "power", ...this.state.power });
     this.local.order({ do: "exit", reason, ...(this.state.final ? { final: true } : {}) });
   }
 }

@@ -44,6 +44,8 @@ export const STATUS: Readonly<Record<Phase, GroupStatus>> = {
 
 /** The requests of a group to its engine. */
 export interface GroupHooks {
+  /** Blocks a group that is stuck at a new resource. Returns false if the final action has to follow. */
+  block(group: string): boolean;
   /** Carries out a final action. Returns false if there is none, or if it is only reported. */
   resourceFailed(group: string, action: GroupFinalAction, cause: FinalCause, why: Why): boolean;
   /**

@@ -49,6 +49,7 @@ export type ReasonCode =
   | "deactivation-failed"
   | "leftovers"
   | "stray"
+  | "blocked"
   | "released"
   | "lease-lost"
   | "paused"

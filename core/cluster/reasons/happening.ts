@@ -7,6 +7,7 @@
  * @module
  */
 import type { DrillHappenings } from "./drill.ts";
+import type { FailedStopHappenings } from "./failed_stop.ts";
 import type { FileWait, StartFailure, TakenUp } from "./file.ts";
 import type { NotifyHappenings } from "./notify.ts";
 import type { PauseHappenings } from "./pause.ts";
@@ -87,7 +88,7 @@ interface FenceHappenings {
 
 interface GroupHappenings {
   "swept": OfGroup;
-  "sweep-failed": OfGroup & Failed;
+  "sweep-failed": OfGroup & Failed & { blocked?: boolean };
   "claim": OfGroup & { me: string; why: Why };
   "claim-lost": OfGroup & { why: Why };
   /** `cause`: a `failover` takes the group from another server, unless an operator has asked for that `move`. */
@@ -399,6 +400,7 @@ export interface Happenings
     EngineHappenings,
     AgentHappenings,
     DrillHappenings,
+    FailedStopHappenings<Why>,
     NotifyHappenings,
     PauseHappenings<Why>,
     SwitchHappenings,

@@ -4,6 +4,7 @@
  * @module
  */
 import type { CopyState } from "../copies/copy.ts";
+import type { FailedStopWhys } from "./failed_stop.ts";
 import type { Said, Union } from "./kinds.ts";
 import type { PauseWhys } from "./pause.ts";
 
@@ -136,7 +137,7 @@ export type Step =
 interface GroupWhys {
   "agent-started": unknown;
   "never-active": unknown;
-  "sweep-failed": { group: string; failure: Said };
+  "sweep-failed": { group: string; failure: Said; blocked?: boolean };
   /** `placement` named this server; `before` says what became of the former carrier. */
   "chosen": { placement: Why; before: Why | null };
   "start-failed": { resource: string; failure: Said };
@@ -360,6 +361,7 @@ export interface Whys
     VoteWhys,
     FenceWhys,
     FinalWhys,
+    FailedStopWhys,
     PauseWhys,
     RefusalWhys {}
 

@@ -6,6 +6,7 @@
  *   does not repair must not restart a server for ever.
  * - If no other server could carry, a shutdown becomes a reboot.
  * - While a group is frozen here, the machine stays on.
+ * - A resource that has never been online only blocks its group (`groups/blocks.ts`).
  *
  * The final action for groups that did not stop after their lease ended can't be held back, because another server
  * counts on it. `last_resort.ts` decides whether it is really necessary.
@@ -17,9 +18,10 @@
  * @module
  */
 import type { Alternatives } from "./alternatives.ts";
+import type { Blocks } from "../groups/blocks.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import { emergencyStopAgain, isCurable, mayRelax, patienceMs } from "../stopping/last_resort.ts";
+import { type Backing, emergencyStopAgain, isCurable, mayRelax, patienceMs } from "../stopping/last_resort.ts";
 import type { Leave } from "../groups/leave.ts";
 import type { Local } from "../local.ts";
 import type { GroupHooks } from "../groups/phase.ts";
@@ -56,6 +58,7 @@ export class FinalActions implements GroupHooks {
     private readonly leave: Leave,
     private readonly groups: readonly GroupRun[],
     private readonly alternatives: Alternatives,
+    private readonly blocks: Blocks,
   ) {}
 
   /** Takes a new count from the driver. */
@@ -100,7 +103,23 @@ export class FinalActions implements GroupHooks {
   }
 
   resourceFailed(group: string, action: GroupFinalAction, cause: FinalCause, why: Why): boolean {
+    // A clean-up does not say which resource has failed, and is repeated anyway.
+    const run = this.groups.find(({ name }) => name === group);
+    if (why.kind === "cleanup-failed" && run && this.blocks.hasNew(run)) return false;
     return this.carryOut(action, cause, why, { group });
+  }
+
+  block(group: string): boolean {
+    const run = this.groups.find(({ name }) => name === group);
+    // If the machine ends anyway, a block would only keep the group from the others.
+    if (!run || this.leave.power || !this.blocks.isHeldUpByNew(run)) return false;
+    this.blocks.block(run);
+    return true;
+  }
+
+  /** A server that waits for the group is no reason to give up on the stop of a new resource. */
+  #patient(run: GroupRun, backing: Backing): Backing {
+    return this.blocks.isHeldUpByNew(run) ? { ...backing, othersReady: false } : backing;
   }
 
   giveUp(group: string, by: Asker): void {
@@ -114,9 +133,9 @@ export class FinalActions implements GroupHooks {
     if (leftover !== null) return this.#watchLeftovers(run, leftover === "seen");
     if (run.fenced || run.paused) return;
     if (run.phase === "emergency-stop" && isCurable(run.why) && !this.leave.power) {
-      if (mayRelax(nowMs, run.relaxations, this.alternatives.lateBacking(run))) run.relax();
+      if (mayRelax(nowMs, run.relaxations, this.#patient(run, this.alternatives.lateBacking(run)))) run.relax();
     } else if (run.phase === "deactivating" && nowMs - relaxedMs >= patienceMs(run.timing)) {
-      if (this.alternatives.backing(run).othersReady) run.insist(Math.round(nowMs - relaxedMs));
+      if (this.#patient(run, this.alternatives.backing(run)).othersReady) run.insist(Math.round(nowMs - relaxedMs));
     }
   }
 
@@ -124,6 +143,7 @@ export class FinalActions implements GroupHooks {
     const { nowMs, spec: { emergencyStop } } = this.local;
     const holds = run.lease !== null;
     if (!(holds || seen) || nowMs - run.bornMs < run.timing.leaseMs) return;
+    if (this.blocks.spares(run)) return;
     const isConfirmed = nowMs < this.alternatives.backing(run).confirmedUntilMs;
     if (isConfirmed && nowMs - run.bornMs < patienceMs(run.timing)) return;
     if (!this.alternatives.mayRunElsewhere(run) && (isConfirmed || !holds)) return;
@@ -133,7 +153,7 @@ export class FinalActions implements GroupHooks {
 
   emergencyStopAgain(group: string, tries: number): Again | undefined {
     const run = this.groups.find(({ name }) => name === group);
-    const why = run && emergencyStopAgain(this.local.nowMs, tries, this.alternatives.backing(run));
+    const why = run && emergencyStopAgain(this.local.nowMs, tries, this.#patient(run, this.alternatives.backing(run)));
     if (why !== undefined) return { why, withheld: false };
     const taken = this.#asLast(this.local.spec.emergencyStop);
     if (!this.#withholds(taken) || this.leave.leaving) return undefined;

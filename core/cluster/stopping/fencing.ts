@@ -28,6 +28,7 @@
  *
  * @module
  */
+import { isBlock } from "../freeze/pin.ts";
 import { isWon, type Lease } from "../votes/lease_record.ts";
 import type { Event } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
@@ -163,9 +164,13 @@ export class Fencing {
    */
   makeCertain(server: string, group: string): Why | undefined {
     if (this.#certain(server)) return undefined;
+    // An agent that was stopped gracefully does not cost its machine for a blocked group.
+    const isBlocked = isBlock(this.local.pins.of(group, server));
+    if (isBlocked && this.peers.left(server)) return { kind: "blocked", group, server };
     const kept = this.local.pins.keptOn(server);
     const away = this.peers.silentMs(server) >= this.local.spec.timing.detectionMs;
     if (!this.local.spec.fence || !away || kept !== undefined || this.presence.there(server) !== undefined) {
+      if (isBlocked) return { kind: "blocked", group, server };
       return { kind: "frozen", group: kept ?? group, server };
     }
     this.#fence(server, this.#delayMs(server), { kind: "to-take-over", group });
@@ -327,7 +332,7 @@ export class Fencing {
     const target = this.#target(server);
     const { leaseMs } = this.local.spec.timing;
     // After a thaw the server gets the time to boot and to start its agent, because the group may still run there.
-    const graceMs = pins.isPinned(server) ? BOOT_GRACE_MS : 0;
+    const graceMs = pins.hasFreeze(server) ? BOOT_GRACE_MS : 0;
     if (nowMs - target.wantedMs > leaseMs) target.nextMs = Math.max(target.nextMs, nowMs + Math.max(delayMs, graceMs));
     target.wantedMs = nowMs;
     if (target.fencedMs !== null || nowMs < target.nextMs) return;

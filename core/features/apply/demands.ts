@@ -33,8 +33,8 @@ export function demands(
     { groups: change.givers.filter((name) => change.moves.includes(name)), why: "regrouped" as const, old },
   ];
   for (const { groups, ...more } of [...change.down.map(({ groups, why }) => ({ groups, why })), ...withoutEdition]) {
-    const up = view.groups.filter(({ name, carrier, intent }) =>
-      groups.includes(name) && (carrier !== null || intent.run)
+    const up = view.groups.filter(({ name, carrier, intent, blocked }) =>
+      groups.includes(name) && !(blocked && more.why === "removed") && (carrier !== null || intent.run)
     );
     if (up.length > 0) found.push({ kind: "up", groups: up.map(({ name }) => name), ...more });
   }
@@ -55,8 +55,9 @@ export function demands(
 
 /** Returns the groups that stop for a change, and the servers on which they do. No other group does. */
 export function interrupted(view: View, change: Change): { group: string; server: string }[] {
-  return view.groups.flatMap(({ name: group, carrier: server }) =>
-    server !== null && (restartsOn(view, change, server) || change.movesOn[server]?.includes(group))
+  return view.groups.flatMap(({ name: group, carrier: server, blocked }) =>
+    server !== null && blocked?.server !== server &&
+      (restartsOn(view, change, server) || change.movesOn[server]?.includes(group))
       ? [{ group, server }]
       : []
   );

@@ -81,6 +81,9 @@ export class TakeUp {
     const leave = restarts ? view.groups.map(({ name }) => name) : change.movesOn[me]!;
     const up = leave.filter((name) => !down.includes(name));
     if (change.gone.includes(me)) return this.#retire(up, applied);
+    // Only the old configuration can stop what is left of a blocked group, and a restart would move the other groups.
+    const blocked = view.groups.filter(({ name, blocked }) => up.includes(name) && blocked?.server === me);
+    if (blocked.length > 0) return { kind: "stops", groups: blocked.map(({ name }) => name) };
     // No server may start these as they were, and other groups wait for their stop.
     const { givers = [], heirs = [] } = applied.edition ?? {};
     const passing = up.filter((name) => change.movesOn[me]!.includes(name) && [...givers, ...heirs].includes(name));
@@ -239,8 +242,8 @@ export function waitsFor(facts: RestartOrderFacts): { why: FileWait; patient?: t
     if (!still && !seen.votes.includes(server)) return waits("without-vote");
   }
   if (!still && !view.votes.quorum) return { why: { kind: "no-majority" } };
-  const carried = view.groups.filter(({ name, carrier, status }) =>
-    (carrier === me || status !== "offline") && (facts.groups?.includes(name) ?? true)
+  const carried = view.groups.filter(({ name, carrier, status, blocked }) =>
+    !blocked?.settled && (carrier === me || status !== "offline") && (facts.groups?.includes(name) ?? true)
   );
   if (carried.length === 0) return null;
   if (!applied.mayMove) return { why: { kind: "may-not-move", groups: carried.map(({ name }) => name) } };

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Reason } from "../../cluster/reasons.ts";
 import type { HistoryRecord } from "./story/record.ts";
 import type { Told, Wanted } from "./story/story.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
@@ -16,6 +17,8 @@ export type WantedStory = Omit<Wanted, "nowMs">;
 export interface FoundStory {
   told: Told;
   missing: JoinedHistory["missing"];
+  /** The reasons for the latest power actions, the latest first. Left out: there are none. */
+  powerActions?: Reason[];
 }
 
 /** Makes a story of records: `core/features/history/story/story.ts`, or a thread that has it. */
@@ -27,6 +30,20 @@ const RECORDS = 1_000;
 const AFTER_MS = 60_000;
 /** The same time, computed from other records, differs by less than this. In milliseconds. */
 const SAME_MS = 10;
+/** So many power actions are told with a story. */
+const POWER_ACTIONS = 3;
+
+/** Returns the latest power actions, each once: an agent that stops soon after the boot leaves its report to be repeated. */
+function powerActionsIn(records: readonly HistoryRecord[]): Pick<FoundStory, "powerActions"> {
+  const found = new Map<string, Reason>();
+  for (const { event } of records) {
+    const reason = event.type === "reason" ? event.reason : undefined;
+    if (reason?.kind !== "power-action" && reason?.kind !== "switch-power-action") continue;
+    found.set(`${reason.at} ${reason.me} ${reason.group}`, reason);
+  }
+  const latest = [...found.keys()].sort().reverse().slice(0, POWER_ACTIONS);
+  return latest.length === 0 ? {} : { powerActions: latest.map((key) => found.get(key)!) };
+}
 
 /** Finds the story in the records that `ask` gets. */
 export async function findStory(
@@ -41,13 +58,14 @@ export async function findStory(
   const first = await about(history, atMs);
   // A file does not say what is the case now.
   const told = history.fromFile ? { ...first, now: [] } : first;
+  const actions = powerActionsIn(history.records);
   const endMs = told.story?.servedMs;
   const until = history.records.filter(({ wallMs }) => wallMs <= (endMs ?? Infinity) + AFTER_MS);
-  if (!endMs || until.length >= history.records.length / 2) return { told, missing: history.missing };
+  if (!endMs || until.length >= history.records.length / 2) return { told, missing: history.missing, ...actions };
   // Much has happened since, so the records of that time may not be among the latest ones. Those do not say how it went
   // on.
   const then = await ask({ limit: RECORDS, toMs: Math.round(endMs + AFTER_MS) });
-  return { told: { ...await about(then, endMs + SAME_MS), now: told.now }, missing: then.missing };
+  return { told: { ...await about(then, endMs + SAME_MS), now: told.now }, missing: then.missing, ...actions };
 }
 
 declare module "../../agent/extension.ts" {

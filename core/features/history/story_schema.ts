@@ -36,6 +36,7 @@ const STORY = z.object({
     cutOffMs: ms("how much longer clients were without it that could not reach `from` either"),
   })),
   without: z.array(text("a resource that could not be started")),
+  resumed: z.optional(z.boolean().check(z.describe("true: it was only paused, and its processes went on"))),
   servedMs: z.nullable(at("when clients were served again")),
   onlineMs: z.nullable(at("when Baton had confirmed that")),
   outageMs: z.nullable(ms("how long clients were without the group at most; null: not known, or not over")),
@@ -64,6 +65,9 @@ export const WHY = z.object({
     aheadMs: ms("how far its clock is ahead"),
     measured: z.boolean().check(z.describe("false: nobody has compared them")),
   })),
+  powerActions: z.optional(z.array(REASON)).check(
+    z.describe("the latest shutdowns and reboots by Baton, the latest first; at most three"),
+  ),
   missing: z.array(z.object({ server: text("a server whose records are missing"), why: text("the reason") })),
   present: z.nullable(z.object({
     certain: z.boolean().check(z.describe("true: the group is certainly online nowhere")),

@@ -13,7 +13,8 @@ export const why: Command = {
 Tells how a group changed servers or was down, from the histories of all
 servers: what it began with, what each part of the time was needed for, and for
 how long clients were without the group. Without GROUP it takes the latest
-change of all groups.
+change of all groups. It also tells why Baton last shut down or rebooted a
+machine, once the agent there runs again.
 
   --last             the latest change; the default
   --at TIME          the change at this time, or else the latest one before it:

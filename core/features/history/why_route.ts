@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
+import { sentenceOf } from "../../sentences/reason.ts";
 import { storyTitle } from "../../sentences/outage.ts";
 import { type ToldStory, toldStory } from "./story/text.ts";
 import type { AgentView } from "../../agent/agent.ts";
@@ -15,13 +16,19 @@ export type WhyAnswer = Omit<FoundStory["told"], "story" | "earlier"> & {
   story: ToldStory | null;
   /** `ms`: when it began, since 1970 by the clock of the server that answers; null if this is not known. */
   earlier: { group: string; ms: number | null; outageMs: number | null; title: string }[];
+  /** Left out by the agents of earlier releases. */
+  powerActions?: ToldStory["because"];
   missing: FoundStory["missing"];
   /** Null if the story has an end, or if no agent was asked. */
   present: Present | null;
 };
 
 /** Adds the sentences to a story. `status`: what the agent knows now; absent if none was asked. */
-export function whyAnswer({ told, missing }: FoundStory, group: string | undefined, status?: AgentView): WhyAnswer {
+export function whyAnswer(
+  { told, missing, powerActions: actions = [] }: FoundStory,
+  group: string | undefined,
+  status?: AgentView,
+): WhyAnswer {
   const { story } = told;
   const open = story === null || story.to === null;
   const present = open && status ? presentOf(status, story?.group ?? group) : null;
@@ -31,7 +38,8 @@ export function whyAnswer({ told, missing }: FoundStory, group: string | undefin
     outageMs: change.outageMs,
     title: storyTitle(change),
   }));
-  return { ...told, story: story && toldStory(story, present?.certain), earlier, missing, present };
+  const powerActions = actions.map((reason) => ({ ...reason, text: sentenceOf(reason) }));
+  return { ...told, story: story && toldStory(story, present?.certain), earlier, powerActions, missing, present };
 }
 
 export const why = route({

@@ -42,8 +42,11 @@ export async function printStory(options: Options): Promise<void> {
       const what = `no change of ${group ?? "any group"} before ${localTime(atMs)}`;
       throw new WorkError(`the history has ${what}; without --at, baton why tells the latest one`);
     }
+    const actions = (told.powerActions ?? []).flatMap(({ text }) => wrapped(text, "    ", "  "));
+    const power = actions.length === 0 ? [] : ["", "The latest power actions:", ...actions];
+    if (told.story === null && !told.present?.problems.length && power.length > 0) return power.slice(1).join("\n");
     const text = renderTold(told, told.missing, group, styleFor(Deno.stdout.isTerminal()), told.present);
-    return [text, ...earlierLines(told.earlier)].join("\n");
+    return [text, ...power, ...earlierLines(told.earlier)].join("\n");
   });
 }
 

@@ -29,6 +29,10 @@ const GROUP = z.object({
   why: REASON,
   waiting: z.nullable(REASON),
   voteRecord: VOTE_RECORD,
+  blocked: z.optional(z.object({
+    server: text("the server on which a new resource has failed to stop"),
+    settled: z.boolean().check(z.describe("true when that is this server, and nothing else of the group is left")),
+  })),
   frozen: z.optional(z.object({
     server: z.nullable(text("the server on which the group stays; null: there is none yet")),
     confirmed: z.boolean().check(z.describe("true when the agent of that server may be stopped")),

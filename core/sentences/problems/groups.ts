@@ -2,7 +2,7 @@
 import { measured } from "../../base/durations.ts";
 import type { Frozen } from "../../problems/problem.ts";
 import { strayRemedy } from "../service.ts";
-import { asker } from "../why.ts";
+import { asker, clause } from "../why.ts";
 import { list, quoted } from "../words.ts";
 import { bringBack, confirmOff, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import { firstStartWords, outageWords } from "./outage.ts";
@@ -13,6 +13,7 @@ type Kinds =
   | "group-down"
   | "group-unknown"
   | "group-stuck"
+  | "group-blocked"
   | "no-reserve"
   | "resource-down"
   | "resource-stray"
@@ -57,6 +58,16 @@ export const GROUP_WORDS: Words<Kinds> = {
     todo: [
       `stop by hand what is left of ${name} on ${server}: baton explain ${name} there says what; then baton stop ` +
       `${name} repeats the stop, or baton start ${name} starts all of it again`,
+    ],
+  }),
+  "group-blocked": ({ server, why, away }, { name }) => ({
+    what: `${name} is blocked on ${server}`,
+    why:
+      `A resource that has never been online did not stop there${why ? `: ${clause(why)}` : ""}. Something of it may ` +
+      `still run, so no server starts ${name}.`,
+    todo: away ? [bringBack(away, "the others"), `if ${server} does not come back, ${confirmOff(server)}`] : [
+      `fix the script on ${server}, or correct the configuration: baton apply FILE`,
+      `if you are sure that nothing of ${name} runs on ${server}: baton unblock ${name} --yes`,
     ],
   }),
   "no-reserve": ({ carrier, servers }, { name }) => ({

@@ -19,7 +19,8 @@ export function outageWords(cause: Outage, group: string): Told {
       const inTime = leftMs === null ? "in time" : `within ${measured(leftMs)}`;
       return {
         what: `${group} is paused on ${server}`,
-        why: `Its lease has expired. It resumes if a majority confirms ${server} ${inTime}, unless another server has ` +
+        why:
+          `Its lease has expired. It resumes if a majority confirms ${server} ${inTime}, unless another server has ` +
           `taken it over.${votes ? ` ${votesText(votes)}` : ""}`,
         todo: votes ? votesTodo(votes) : [`wait a moment; if it lasts: baton status on ${server}`],
       };

@@ -59,6 +59,7 @@ function callsOf(file: string, dir: string): Readonly<Record<string, readonly (r
     fail: [["tcp1", ...at], ["tcp1", "--clear", ...at]],
     drill: [["failover1", ...at]],
     "confirm-stopped": [["server2", "--yes", ...at]],
+    unblock: [["failover1", "--yes", ...at]],
     check: [at, [file], ["--here", ...at], ["--all", ...at]],
     simulate: [["--crash", "server1", ...at]],
     apply: [[file, "--dry-run", ...at], [file, "--wait", "0", ...at], [file, "--wait", "60", ...at]],

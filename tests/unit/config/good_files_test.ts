@@ -120,6 +120,7 @@ Deno.test("config: every key arrives", async () => {
     [120_000, 0, 3_000, 2],
   );
   assert.equal(app?.deactivateFinalAction, "reboot");
+  assert.equal(app?.explicitFinalAction, true);
   const [m, n, o] = config.monitors as [MonitorConfig, MonitorConfig, MonitorConfig];
   assert.deepEqual(
     [m.intervalMs, m.timeoutMs, m.retries, m.startDelayMs, m.timing, m.servers],

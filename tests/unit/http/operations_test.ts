@@ -42,6 +42,7 @@ Deno.test("operations: each becomes the request of its author", async () => {
     ["drain", { server: "s", force: true, reason: "r" }, { op: "drain", server: "s", force: true, by, reason: "r" }],
     ["drain", { server: "s" }, { op: "drain", server: "s", force: false, by }],
     ["undrain", { server: "s" }, { op: "undrain", server: "s", by }],
+    ["unblock", { group: "g" }, { op: "unblock", group: "g", by }],
     ["raise-version", {}, { op: "raise-version", by }],
     ["discard", { group: "g", server: "s" }, { op: "discard", group: "g", server: "s", by }],
     ["confirm-stopped", { server: "s" }, { op: "confirm-stopped", server: "s", by }],

@@ -28,6 +28,10 @@ const CASES: Record<ProblemKind, Case> = {
   "group-stuck": ["critical", /server2 could not stop failover1/, (seen) => {
     group(seen).servers[1]!.status = "offline-failure";
   }],
+  "group-blocked": ["critical", /failover1 is blocked on server1[^]*baton unblock failover1 --yes/, (seen) => {
+    group(seen).servers[0]!.status = "offline-failure";
+    group(seen).blocked = { server: "server1", settled: true };
+  }],
   "no-majority": ["critical", /server1 sees 1 of 3 votes, and needs 2 to carry a group/, (seen) => {
     seen.view = viewAfter(...TWO, "tie-breaker server1 off", "cut server1 server2", "run 5s");
   }],

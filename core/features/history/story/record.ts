@@ -93,7 +93,7 @@ export function groupOf({ event }: Pick<HistoryRecord, "event">): string | undef
 }
 
 /** Where a group was online, and when it needed no agent there. */
-const LASTING: readonly string[] = ["online", "online-without", "frozen", "adopted", "thawed", "pin-ended"];
+const LASTING: readonly string[] = ["online", "online-without", "resumed", "frozen", "adopted", "thawed", "pin-ended"];
 
 /**
  * Returns whether later records need this one to be understood, however old it is: where a group was online, and how

@@ -25,6 +25,8 @@ export interface Served extends Carriage {
   incarnation: string;
   /** Resources that could not be started. */
   without: readonly string[];
+  /** True if it went on after a pause, without a start. */
+  resumed?: true;
 }
 
 /** The end of a time for which a server served. */
@@ -82,7 +84,19 @@ export function servedTimes(timeline: Timeline, group: string): Served[] {
     online.add(incarnation);
     return [{ server, epoch, onlineMs: ms, ms, incarnation, without: [] }];
   });
-  return [...own, ...told, ...servedAgain(timeline, group)].sort((a, b) => a.onlineMs - b.onlineMs);
+  return [...own, ...told, ...servedAgain(timeline, group), ...resumes(timeline, group)].sort((a, b) =>
+    a.onlineMs - b.onlineMs
+  );
+}
+
+/** Returns when the group resumed after a pause. */
+function resumes({ placed }: Timeline, group: string): Served[] {
+  return placed.flatMap(({ record, ms }) => {
+    const reason = reasonIn(record);
+    if (reason?.kind !== "resumed" || reason.group !== group) return [];
+    const { server, incarnation } = record;
+    return [{ server, epoch: reason.epoch, onlineMs: ms, ms, incarnation, without: [], resumed: true }];
+  });
 }
 
 /** Returns when a service that had failed came back without a start by Baton. */
@@ -265,6 +279,8 @@ function firstTakenMs(timeline: Timeline, group: string, of: Carriage, decidedMs
   const taken = timeline.placed.flatMap(({ record, ms }) => {
     const { event } = record;
     if (ms < decidedMs || ms >= untilMs || !isOf(record, group, of)) return [];
+    // A pause takes the service away at once, however late the kill follows.
+    if (reasonIn(record)?.kind === "paused") return [{ ms, effectMs: decidedMs }];
     if (event.type !== "order" || event.order.do === "activate") return [];
     return [{ ms, effectMs: outcomeOf(timeline, record)?.effectMs }];
   });

@@ -46,6 +46,8 @@ export interface Story {
   began: Pick<End, "ms" | "how" | "laterMs" | "cutOffMs"> | null;
   /** Resources that could not be started on the server that carried it afterwards. */
   without: readonly string[];
+  /** True if the group was only paused. */
+  resumed?: true;
   /** When clients were served again; null if they are not yet. */
   servedMs: number | null;
   /** When Baton had confirmed everything; null if it has not yet. */
@@ -61,7 +63,10 @@ export interface Story {
 }
 
 /** Where a group went, and how long clients were without it: a story without its parts. */
-export type Change = Pick<Story, "group" | "from" | "to" | "drill" | "without" | "began" | "servedMs" | "outageMs">;
+export type Change = Pick<
+  Story,
+  "group" | "from" | "to" | "drill" | "without" | "resumed" | "began" | "servedMs" | "outageMs"
+>;
 
 /** The answer to `baton why`. */
 export interface Told {
@@ -167,6 +172,7 @@ function changeIn(timeline: Timeline, { group, before, end, next }: Gap): Change
     from: before === undefined ? null : { server: before.server, epoch: before.epoch },
     to: next === undefined ? null : { server: next.server, epoch: next.epoch },
     without: next?.without ?? [],
+    ...(next?.resumed && { resumed: true }),
     drill: end === undefined ? null : drillOf(timeline, group, before!, end.ms),
     began: end === undefined ? null : { ms: end.ms, how: end.how, laterMs: end.laterMs, cutOffMs: end.cutOffMs },
     servedMs,
@@ -235,6 +241,9 @@ function stepsOf(timeline: Timeline, group: string, before: Served | undefined, 
       if (reason.kind === "service-answers" && reason.group === group) {
         steps.push({ kind: "start", server, toMs: toMs - reason.agoMs, reason });
       }
+      if ((reason.kind === "paused" || reason.kind === "pause-ended") && reason.group === group) {
+        steps.push({ kind: "emergency-stop", server, toMs, reason });
+      }
       const kind = kindOf(event.reason, group, before?.server);
       // Every other server notices the silence. Only the one that takes over has to wait for it.
       const watches = next === undefined ? !detected : server === next.server;
@@ -251,6 +260,7 @@ function stepsOf(timeline: Timeline, group: string, before: Served | undefined, 
 function kindOf(reason: Reason, group: string, former: string | undefined): Phase["kind"] | undefined {
   switch (reason.kind) {
     case "won":
+    case "resumed":
       return reason.group === group ? "votes" : undefined;
     case "peer-died":
       return reason.group === group ? "detection" : undefined;

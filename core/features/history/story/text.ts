@@ -74,6 +74,8 @@ export function phaseText({ kind, server, resource, failure, reason }: Phase, { 
     case "stop":
       return failed ? `${server} failed to stop ${resource}.${failed}` : `${server} stopped ${resource}.`;
     case "emergency-stop":
+      if (reason?.kind === "paused") return `${server} paused ${group}.`;
+      if (reason?.kind === "pause-ended") return sentenceOf(reason);
       return failed
         ? `${server} could not take all of ${group} down.${failed}`
         : `${server} took ${group} down at once.`;
@@ -88,6 +90,7 @@ export function phaseText({ kind, server, resource, failure, reason }: Phase, { 
     case "agent-start":
       return `The agent on ${server} started.`;
     case "votes": {
+      if (reason?.kind === "resumed") return `Quorum returned, and ${server} resumed ${group} without a restart.`;
       if (reason?.kind !== "won") return `${server} won the votes.`;
       const { votes, total, epoch } = reason;
       return `${server} got the votes of ${list(voters(votes))}, ${votes.length} of ${total} (epoch ${epoch}).`;

@@ -1,0 +1,130 @@
+/**
+ * Blocks a group whose *new* resource fails to stop, instead of ending the machine. A resource is new until it has been
+ * online once. Its failure is most likely a mistake in the configuration, which no power action would fix.
+ *
+ * The server pins the group to itself (`freeze/pins.ts`). Once the pin is confirmed, the group is treated like the
+ * leftovers of an earlier agent: the dead man's switch is disarmed, and the group is swept until that succeeds. So the
+ * agent may lose quorum, stop, die or load a corrected configuration without a power action.
+ *
+ * ## Why the group runs nowhere else
+ *
+ * 1. Until the pin is confirmed, the group keeps its lease, its switch and its last resort, like any that is stuck.
+ * 2. The pin is confirmed by the rule of a freeze: while the lease lasts, a majority has written it beside a vote record
+ *    that names this server and its epoch. By the proof in `pins.ts` no other server wins the group until it ends.
+ *    Earlier releases honour it too: they take it for a freeze that was thawed.
+ * 3. This server ends the pin only when the group is released: after a stop or a sweep that has succeeded, or on the
+ *    word of an operator. Applying a configuration without the resource is such a word. Another server ends the pin
+ *    only when this one is certainly off.
+ *
+ * A standby may also find a new resource running that Baton has not started, and fail to stop it. It has no lease, so
+ * its pin is never confirmed, and keeps the group down only where it is heard before a claim.
+ *
+ * @module
+ */
+import { BLOCK_BOOT, BLOCK_CONFIRMED_BOOT, isBlock, isOn } from "../freeze/pin.ts";
+import type { PinVotes } from "../freeze/pin_votes.ts";
+import type { Local } from "../local.ts";
+import { error, info, warning } from "../reasons.ts";
+import type { Why } from "../reasons/why.ts";
+import type { Disk } from "../votes/disk.ts";
+import type { Leases } from "../votes/lease.ts";
+import type { Voter } from "../votes/voter.ts";
+import type { GroupRun } from "./group.ts";
+
+/** The knowledge of one agent. The blocks themselves are pins in the durable state. */
+export interface BlocksState {
+  /** The new resources that have the default final action. */
+  newResources: readonly string[];
+}
+
+/** Returns the state before the driver has named any new resource. */
+export function newBlocks(): BlocksState {
+  return { newResources: [] };
+}
+
+/** The blocked groups of one server. */
+export class Blocks {
+  constructor(
+    private readonly state: BlocksState,
+    private readonly local: Local,
+    private readonly disk: Disk,
+    private readonly voter: Voter,
+    private readonly leases: Leases,
+    private readonly votes: PinVotes,
+  ) {}
+
+  /** Returns whether the stop or the sweep of the group waits for new resources only. */
+  isHeldUpByNew({ phase, unswept, spec, raised }: GroupRun): boolean {
+    const names = phase === "sweeping" ? unswept : spec.resources.slice(0, raised).slice(-1).map(({ name }) => name);
+    return names.length > 0 && names.every((name) => this.state.newResources.includes(name));
+  }
+
+  /** Returns whether a new resource of the group may be up. */
+  hasNew({ spec, raised }: GroupRun): boolean {
+    return spec.resources.slice(0, raised).some(({ name }) => this.state.newResources.includes(name));
+  }
+
+  /** Returns whether a blocked group may be redefined: its other resources are down, and nothing that it started is seen. */
+  isSettled(run: GroupRun): boolean {
+    return this.isHeldUpByNew(run) &&
+      (run.leftover === "unseen" || (run.leftover === "seen" && !this.voter.holds(run.name)));
+  }
+
+  /** Blocks the group on this server. */
+  block(run: GroupRun): void {
+    const { me, pins } = this.local;
+    if (isOn(pins.of(run.name, me))) return;
+    pins.begin(run.name, BLOCK_BOOT);
+    if (run.blocked) this.local.say(error({ kind: "blocked", group: run.name, me, why: run.why }));
+  }
+
+  /** Returns whether the machine stays on although the sweep of the group fails. */
+  spares(run: GroupRun): boolean {
+    if (this.#isConfirmed(run)) return true;
+    if (!this.isHeldUpByNew(run)) return false;
+    // A server that has lost its state may have been the active one.
+    if (!this.voter.holds(run.name)) return this.voter.unheard().length === 0;
+    return this.local.nowMs < this.leases.renewedUntilMs(run.lease);
+  }
+
+  /** Takes the next step for a group. */
+  watch(run: GroupRun): void {
+    const { me, pins, nowMs } = this.local;
+    const { name: group, lease } = run;
+    if (run.leftover !== null && this.isHeldUpByNew(run) && this.spares(run)) {
+      if (lease !== null || this.voter.voteRecord(group).released) this.block(run);
+    }
+    const pin = pins.of(group, me);
+    if (!isBlock(pin)) return;
+    // A server that lost its state may hear of an old block after it has swept the group and won it again.
+    if (run.phase === "offline" || run.phase === "activating" || run.phase === "online") {
+      pins.end(group, me);
+      return this.local.say(info({ kind: "unblocked", group }));
+    }
+    if (this.#isConfirmed(run)) {
+      if (run.phase === "stuck" && !run.lost) run.sweepBlocked();
+    } else if (pin.boot !== BLOCK_CONFIRMED_BOOT && lease !== null && nowMs < this.leases.untilMs(lease)) {
+      const { votes, alone } = this.votes.of({ name: group, epoch: lease.epoch }, pin);
+      if (votes.length >= this.local.majority && !alone) pins.confirm(group, BLOCK_CONFIRMED_BOOT);
+    }
+  }
+
+  /** Takes the word of an operator that nothing of a blocked group runs here. Returns why that is refused. */
+  unblock(run: GroupRun, by: string): Why | undefined {
+    const { name: group } = run;
+    const server = this.local.pins.blockedOn(group);
+    if (server === undefined) return { kind: "not-blocked", group };
+    if (!run.blocked) return { kind: "is-blocked", group, server };
+    if (run.phase !== "sweeping") return { kind: "block-unconfirmed", group };
+    run.excuseSweep();
+    this.local.say(warning({ kind: "operator-unblocks", group, by }));
+    return undefined;
+  }
+
+  /** The confirmation counts from the disk, because the next agent relies on it. */
+  #isConfirmed({ name }: GroupRun): boolean {
+    const { me, pins } = this.local;
+    const written = this.disk.pins(name)[me];
+    return written?.boot === BLOCK_CONFIRMED_BOOT && written.number === pins.of(name, me).number;
+  }
+}

@@ -1,0 +1,44 @@
+/**
+ * The reasons about what follows a failed stop: a blocked group, or a power action.
+ *
+ * @module
+ */
+
+/** A command of the dead man's switch that did not fence its resource. */
+export interface FailedCommand {
+  resource: string;
+  command?: string;
+  /** Left out: it had not ended. */
+  status?: number;
+  stderr: string;
+}
+
+/** The lines of the journal. `Why` is a parameter because that type includes {@linkcode FailedStopWhys}. */
+export interface FailedStopHappenings<Why> {
+  "blocked": { group: string; me: string; why: Why };
+  "unblocked": { group: string };
+  "operator-unblocks": { group: string; by: string };
+  /** A power action waits until `groups` are down. */
+  "evacuating": { groups: readonly string[]; action: string; withinMs: number };
+  /** An earlier agent ordered a power action at `at` (ISO 8601). */
+  "power-action": { me: string; action: string; at: string; why: Why };
+  /** The same for the dead man's switch of a group. */
+  "switch-power-action": { me: string; action: string; at: string; group: string; failed: readonly FailedCommand[] };
+}
+
+/** The reasons for which a group waits, or a request is refused. */
+export interface FailedStopWhys {
+  "blocked": { group: string; server: string };
+  "unblocked": Record<never, never>;
+  "is-blocked": { group: string; server: string };
+  "not-blocked": { group: string };
+  "block-unconfirmed": { group: string };
+}
+
+/** The words of the journal's lines for `baton explain`. */
+export const FAILED_STOP_CODES = {
+  "unblocked": "blocked",
+  "evacuating": "final-action",
+  "power-action": "final-action",
+  "switch-power-action": "final-action",
+} as const;

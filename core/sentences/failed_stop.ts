@@ -1,0 +1,38 @@
+/** The sentences about what follows a failed stop. */
+import { measured } from "../base/durations.ts";
+import type { FailedCommand, FailedStopHappenings, FailedStopWhys } from "../cluster/reasons/failed_stop.ts";
+import type { Why } from "../cluster/reasons/why.ts";
+import { list, type Wording } from "./words.ts";
+
+/** The clauses. */
+export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
+  "blocked": ({ group, server }) => `${group} is blocked on ${server}, where a new resource failed to stop`,
+  "unblocked": () => "it is no longer blocked",
+  "is-blocked": ({ group, server }) => `${group} is blocked on ${server}. baton status says what to do.`,
+  "not-blocked": ({ group }) => `${group} is not blocked.`,
+  "block-unconfirmed": ({ group }) =>
+    `Too few servers have recorded that ${group} is blocked. Start the others, or fix the stop command and type: ` +
+    `baton stop ${group}`,
+};
+
+/** Returns the sentences of the journal. */
+export function failedStopSentences(
+  clause: (why: Why) => string,
+): Wording<Omit<FailedStopHappenings<Why>, "operator-unblocks">> {
+  return {
+    "blocked": ({ group, me, why }) =>
+      `${group} is blocked on ${me}: ${clause(why)}. The machine stays on, because the resource has never been online.`,
+    "unblocked": ({ group }) => `${group} is no longer blocked.`,
+    "evacuating": ({ groups, action, withinMs }) =>
+      `The ${action} waits up to ${measured(withinMs)} for a graceful stop of ${list(groups)}.`,
+    "power-action": ({ me, action, at, why }) => `The agent ordered a ${action} of ${me} at ${at}: ${clause(why)}.`,
+    "switch-power-action": ({ me, action, at, group, failed }) =>
+      `The dead man's switch ordered a ${action} of ${me} at ${at}: the agent was dead or hung, and ${group} did not ` +
+      `stop in time${failed.length === 0 ? "" : ` (${failed.map(commandText).join("; ")})`}.`,
+  };
+}
+
+function commandText({ resource, command = "its stop", status, stderr }: FailedCommand): string {
+  const result = status === undefined ? "had not ended" : `ended with status ${status}`;
+  return `${resource}: ${command} ${result}${stderr && `: ${stderr}`}`;
+}

@@ -1,0 +1,138 @@
+/** The cost of a failed stop, with whole agents: a blocked group while the resource is new, and the machine afterwards. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { Machine } from "../../sandbox/demo/machine.ts";
+import { freePort } from "../../sandbox/demo/ports.ts";
+import { Cluster } from "../kit/cluster.ts";
+import { loopback } from "../kit/loopback.ts";
+import { until } from "./waiting.ts";
+
+/** `ctl NAME start|stop CONF` logs the call, and fails unless the file CONF exists. */
+const SCRIPT = `cd "$(dirname "$0")"
+echo "$BATON_SERVER $1 $2" >>calls
+[ -e "$3" ] || { echo "$3 is missing" >&2; exit 5; }
+`;
+
+Deno.test("a failed stop blocks the group of a new resource, and ends the machine of an old one", async (t) => {
+  const kit = await Cluster.on(loopback);
+  using tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const path = (name: string) => join(kit.folder, name);
+  const resource = (name: string, conf = "ctl") => {
+    const command = (verb: string) => JSON.stringify(["sh", path("ctl"), name, verb, conf]);
+    return `${name}: { type: script, start: ${command("start")}, stop: ${
+      command("stop")
+    }, activation: { retries: 0 } }`;
+  };
+  const base = `cluster: shop
+key: baton.key
+state: state
+timing: standard
+servers:
+  server1: { interconnect: "127.0.0.1:${freePort()}" }
+  server2: { interconnect: "127.0.0.1:${freePort()}" }
+quorum: { web: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port} } }
+groups:
+  old: { resources: { ${resource("db")} } }
+`;
+  await Deno.writeTextFile(path("ctl"), SCRIPT);
+  const machines = [await kit.add("server1", base), await kit.add("server2", base)] as const;
+  const wait = (what: string, met: () => boolean | Promise<boolean>) => until(what, met, { withinMs: 90_000 });
+  const calls = (pattern: RegExp) =>
+    Deno.readTextFileSync(path("calls")).split("\n").filter((one) => pattern.test(one));
+  const forgetCalls = () => Deno.writeTextFileSync(path("calls"), "");
+  const powerFile = ({ folder }: Machine) => join(folder, "machine", "power");
+  const run = async (machine: Machine, ...args: string[]) => {
+    const { status, text } = await machine.baton(...args, "--url", machine.statusUrl);
+    assert.equal(status, 0, text);
+    return text.replaceAll(/\s+/g, " ");
+  };
+  const apply = async (...resources: string[]) => {
+    const added = resources.length === 0 ? "" : `  added: { resources: { ${resources.join(", ")} } }\n`;
+    await Deno.writeTextFile(path("server1/new.yaml"), base + added);
+    await run(machines[0], "apply", path("server1/new.yaml"), "--wait", "0");
+  };
+  const groupOn = async (machine: Machine, group: string) =>
+    (await machine.status())?.view.groups.find(({ name }) => name === group);
+  /** Waits until the group has this status on a server. Returns that one first. */
+  const find = async (group: string, status: string): Promise<[Machine, Machine]> => {
+    let at = -1;
+    await wait(`${group} is ${status}`, async () => {
+      at = (await Promise.all(machines.map((one) => groupOn(one, group)))).findIndex((one) => one?.status === status);
+      return at >= 0;
+    });
+    return [machines[at]!, machines[1 - at]!];
+  };
+  const quotes = (machine: Machine) =>
+    wait(
+      `${machine.name} quotes the script`,
+      async () =>
+        /CRITICAL: added is blocked.*still fails.*status 5: typo is missing/
+          .test((await machine.baton("status", "--url", machine.statusUrl)).text.replaceAll(/\s+/g, " ")),
+    );
+  const step = async (name: string, work: () => Promise<void>) => {
+    assert.ok(await t.step(name, work), name);
+    assert.deepEqual(machines.map(powerFile).filter(existsSync), []);
+  };
+
+  await kit.run(async () => {
+    for (const machine of machines) machine.start();
+    await find("old", "online");
+    await wait("both have swept", () => calls(/db stop/).length === 2);
+    forgetCalls();
+
+    await step("a group with a mistake is blocked, and can be removed", async () => {
+      await apply(resource("app", "typo"));
+      for (const machine of machines) await quotes(machine);
+      await apply();
+      for (const machine of machines) await wait("it is gone", async () => !await groupOn(machine, "added"));
+      assert.equal(calls(/app start/).length, 1);
+      assert.deepEqual(calls(/ db /), []);
+    });
+
+    await step("the block outlasts its agent, until an operator ends it", async () => {
+      await apply(resource("app", "typo"));
+      const [blocked, other] = await find("added", "offline-failure");
+      await quotes(other);
+      forgetCalls();
+      assert.equal(await blocked.stop(), 0);
+      assert.equal((await find("old", "online"))[0], other);
+      blocked.start();
+      await quotes(other);
+      assert.deepEqual(calls(/app start/), []);
+      await run(other, "unblock", "added", "--yes");
+      await wait("it is tried again", () => calls(/app start/).length > 0);
+      await quotes(other);
+    });
+
+    await step("a corrected file starts it, and touches no other group", async () => {
+      forgetCalls();
+      await Deno.writeTextFile(path("app.conf"), "");
+      await apply(resource("app", "app.conf"));
+      await find("added", "online");
+      assert.deepEqual(calls(/ db /), []);
+    });
+
+    await step("once it has been online, the machine ends after the other group has left, and tells why", async () => {
+      const [active, standby] = await find("added", "online");
+      await run(active, "move", "old", active.name);
+      forgetCalls();
+      await Deno.remove(path("app.conf"));
+      await active.baton("stop", "added", "--wait", "0", "--url", active.statusUrl);
+      await wait("the machine is off", () => existsSync(powerFile(active)) && active.pid === undefined);
+      await find("old", "online");
+      assert.deepEqual(calls(/ db /), [`${active.name} db stop`, `${standby.name} db start`]);
+      assert.match(
+        await Deno.readTextFile(join(active.folder, "agent.log")),
+        /graceful stop of old[^]*old is released/,
+      );
+      await Deno.writeTextFile(path("app.conf"), "");
+      await Deno.remove(powerFile(active));
+      active.start();
+      await wait("the agent is back", async () => (await groupOn(active, "old"))?.carrier === standby.name);
+      const reason = /The agent ordered a shutdown of .{0,200}status 5: app.conf is missing/;
+      assert.match(await run(active, "why"), reason);
+      assert.match(await run(standby, "journal", "--all"), reason);
+    });
+  }, () => Promise.resolve());
+});

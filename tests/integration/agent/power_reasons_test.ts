@@ -1,0 +1,56 @@
+/** The reason for a power action reaches the next agent. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
+import { MachineEnd, PowerLog } from "../../../core/agent/power/machine_end.ts";
+import { PowerReasons } from "../../../core/agent/power/power_reasons.ts";
+import { sentenceOf } from "../../../core/sentences/reason.ts";
+import { inFolder } from "../../unit/agent/helpers.ts";
+
+const WHY = {
+  kind: "stop-failed",
+  resource: "db",
+  failure: { code: 1, message: "ctl ended with status 5: busy" },
+} as const;
+
+async function reported(dir: string, signal = new AbortController().signal): Promise<string[]> {
+  const lines: string[] = [];
+  await new PowerReasons(dir, "server1").report((reasons) => lines.push(...reasons.map(sentenceOf)), signal, 0);
+  return lines;
+}
+
+Deno.test("power reasons: the agent's is kept until an agent has had time to store it", () =>
+  inFolder(async (dir) => {
+    await new PowerReasons(dir, "server1").save("reboot", WHY);
+    const lines = await reported(dir, AbortSignal.abort());
+    assert.match(lines.join(), /^The agent ordered a reboot of server1 at .*ctl ended with status 5: busy/);
+    assert.deepEqual(await reported(dir), lines);
+    assert.deepEqual(await reported(dir), []);
+  }));
+
+Deno.test("power reasons: that of a switch is read as far as it was written, beside unreadable ones", () =>
+  inFolder(async (dir) => {
+    const files = new SwitchPidFiles(dir);
+    const text =
+      "format 1\naction shutdown\nresource db\ncommand ctl\nstatus 7\nstderr lock\nstderr held\nresource ip\ncom";
+    await Deno.writeTextFile(files.reasonFileOf("a/b"), text);
+    await Deno.utime(files.reasonFileOf("a/b"), 60, 60);
+    await Deno.writeTextFile(files.reasonFileOf("later"), "format 2\naction reboot\n");
+    await Deno.writeTextFile(join(dir, "power.reason"), "{");
+    assert.deepEqual(await reported(dir), [
+      "The dead man's switch ordered a shutdown of server1 at 1970-01-01T00:01:00.000Z: the agent was dead or hung, and " +
+      "a/b did not stop in time (db: ctl ended with status 7: lock held; ip: its stop had not ended).",
+    ]);
+    assert.equal([...Deno.readDirSync(dir)].length, 2);
+  }));
+
+Deno.test("power reasons: a disk that hangs or fails does not prevent the action", () =>
+  inFolder(async (dir) => {
+    const done: string[] = [];
+    const os = { power: (action: string) => Promise.resolve(void done.push(action)) };
+    for (const save of [() => new Promise<void>(() => {}), () => Promise.reject(new Error("full"))]) {
+      const end = new MachineEnd({ os }, await PowerLog.open(dir), () => [], { save });
+      await end.carryOut({ do: "power", action: "reboot", reason: WHY });
+    }
+    assert.deepEqual(done, ["reboot", "reboot"]);
+  }));
