@@ -32,6 +32,7 @@ export async function bringUp(context: Context): Promise<void> {
   // While the data is in use without a disk, its end is in flight: the disk must not come back before that.
   if (state?.role === "Primary" && state.disk !== "UpToDate") return;
   await volumeOf(context, state === undefined || state.disk === "Diskless");
+  if (disconnectedIn(context).has(context.name)) return;
   await adjust(context, state?.role === "Primary");
   followedIn(context).set(context.name, text);
 }
@@ -50,6 +51,27 @@ function followedIn({ memory }: Context): Map<string, string> {
   const known = memory.get(FOLLOWED) as Map<string, string> | undefined ?? new Map<string, string>();
   memory.set(FOLLOWED, known);
   return known;
+}
+
+/** The resources that `bringUp` must not connect now. */
+const DISCONNECTED = {};
+
+function disconnectedIn({ memory }: Context): Set<string> {
+  const known = memory.get(DISCONNECTED) as Set<string> | undefined ?? new Set<string>();
+  memory.set(DISCONNECTED, known);
+  return known;
+}
+
+/** Runs work that may drop the connection on purpose, and keeps `bringUp` from restoring it meanwhile. */
+export async function withoutReconnecting<Result>(context: Context, work: () => Promise<Result>): Promise<Result> {
+  const names = disconnectedIn(context);
+  if (names.has(context.name)) return await work();
+  names.add(context.name);
+  try {
+    return await work();
+  } finally {
+    names.delete(context.name);
+  }
 }
 
 /** Lets the kernel do what the file of the mirror says. Throws if something is still to be done. */
@@ -190,13 +212,15 @@ export async function resumeWrites(context: Context): Promise<void> {
   const before = await readState(context);
   // A connection releases the writes by itself. The agent asks again while they are held.
   if (before === undefined || flows(before) || before.peer.connection === "Connected") return;
-  const from = await reach(context, ["disconnect", "--force"], isAlone, { from: before, tries: 1 });
-  try {
-    await reach(context, ["resume-io"], flows, { from, tries: 1 });
-  } finally {
-    // If this fails, the next `bringUp` connects.
-    if (!isAlone(before)) await context.exec(["drbdadm", "connect", context.name]);
-  }
+  await withoutReconnecting(context, async () => {
+    const from = await reach(context, ["disconnect", "--force"], isAlone, { from: before, tries: 1 });
+    try {
+      await reach(context, ["resume-io"], flows, { from, tries: 1 });
+    } finally {
+      // If this fails, the next `bringUp` connects.
+      if (!isAlone(before)) await context.exec(["drbdadm", "connect", context.name]);
+    }
+  });
 }
 
 /** Resource -> the name of its volume, and the text of its mark `created` when that was read. */

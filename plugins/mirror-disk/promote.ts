@@ -10,7 +10,7 @@
 import type { ActivateContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { pause } from "../../core/base/deadline.ts";
-import { hasAllVolumes, returned } from "./bring_up.ts";
+import { hasAllVolumes, returned, withoutReconnecting } from "./bring_up.ts";
 import { reach, readState } from "./commands.ts";
 import { isMarked } from "./folder.ts";
 import { TWO_HISTORIES_FILE } from "./metadata.ts";
@@ -32,7 +32,10 @@ export async function promote(context: ActivateContext<MirrorDiskOptions>): Prom
       remedy: "see baton mirror status; if it was never created: baton mirror create",
     });
   }
-  const state = before.role === "Primary" ? before : await becomePrimary(context, before);
+  // A paused primary on the other server would accept a new connection, and DRBD would then refuse the promotion.
+  const state = before.role === "Primary"
+    ? before
+    : await withoutReconnecting(context, () => becomePrimary(context, before));
   if (!inUse(state)) refuseBad(state, name);
   // Version 8 promotes one volume after the other, and an earlier try may have ended between them.
   if (before.role === "Primary" && before.volumes) await context.exec(["drbdadm", "primary", name]);
@@ -75,7 +78,7 @@ function inUse({ role, disk }: MirrorState): boolean {
 }
 
 /**
- * Waits until the other server has given the data up. If that server was lost, it has had its time to do so, and the
+ * Waits until the other server has given the data up. If that server was lost, it is fenced but may be primary, so the
  * connection is cut: the mirror then asks the votes (`handler.ts`). A dead server is not connected any more, because
  * its loss is noticed within the detection time (`times.ts`).
  */

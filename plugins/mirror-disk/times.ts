@@ -28,7 +28,7 @@ export interface DrbdTimes {
   connectIntervalS: number;
   /** The longest time after which the loss of the other server is noticed, in milliseconds. */
   noticedMs: number;
-  /** The time in which the votes must let writes go on. After that, the program of the mirror gives up. */
+  /** The time in which the votes must let writes go on. On Linux, a primary keeps asking after that. */
   answerS: number;
   /** The number of timeouts in a row after which the other server is lost, if it is there but confirms no write. */
   silentWrites: number;

@@ -22,7 +22,7 @@ export function handlerIn(folder: string): string {
   throw new RangeError(`the folder of the mirror, ${folder}, has a quote or a backslash in its name`);
 }
 
-/** The script. Its arguments are the name of the event, and for `fence-peer` the seconds until it gives up. */
+/** The script. Its arguments are the name of the event, and for `fence-peer` the seconds that a promotion waits. */
 export const HANDLER = `#!/bin/sh
 # Written by Baton. DRBD starts this when something happens to the mirror.
 folder=\${0%/*}
@@ -63,13 +63,21 @@ alive() {
 now() {
   read -r now rest </proc/uptime && now=\${now%%.*}
 }
+# A primary that holds its writes has nothing better to do than to wait: quorum may return after a long pause.
+still_held() {
+  [ -e "$folder/asked.$id" ] || return 1
+  case $(drbdsetup events2 --now "$DRBD_RESOURCE") in
+    *"role:Primary suspended:fencing"*) until=$((now + $1)) ;;
+    *) return 1 ;;
+  esac
+} 2>/dev/null
 now || exit 1
 { read -r id </proc/sys/kernel/random/uuid; } 2>/dev/null || id=$$-$now-$(date +%s%N)
 until=$((now + $2))
 trap 'rm -f "$folder/asked.$id" "$folder/yes.$id" "$folder/no.$id"' EXIT
 trap 'exit 1' HUP INT TERM
 : >"$folder/asked.$id" || exit 1
-while alive && now && [ "$now" -lt "$until" ]; do
+while alive && now && { [ "$now" -lt "$until" ] || still_held "$2"; }; do
   if [ -e "$folder/yes.$id" ]; then exit 4; fi
   if [ -e "$folder/no.$id" ]; then exit 1; fi
   sleep 0.05 || sleep 1

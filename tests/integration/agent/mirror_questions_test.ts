@@ -22,6 +22,7 @@ async function withFolder(work: (folder: string, questions: Questions) => Promis
 async function ask(folder: string, seconds: number): Promise<number> {
   const { code } = await new Deno.Command("/bin/sh", {
     args: [join(folder, "handler"), "fence-peer", String(seconds)],
+    env: { PATH: `${folder}:${Deno.env.get("PATH")}` },
     stdout: "null",
     stderr: "null",
   }).output();
@@ -69,6 +70,18 @@ Deno.test("mirror: the program refuses when the agent is dead, silent, or gone, 
     const taken = ask(folder, 60);
     await Deno.writeTextFile(join(folder, `no.${await firstQuestion(questions)}`), "");
     assert.equal(await taken, 1, "the data is taken from this server");
+  });
+});
+
+Deno.test("mirror: a primary that holds its writes keeps asking past the timeout", async () => {
+  await withFolder(async (folder, questions) => {
+    // The answer comes only after the timeout has run out.
+    const drbdsetup = `#!/bin/sh
+      echo 'exists resource name:md role:Primary suspended:fencing'
+      cd "\${0%/*}" && for asked in asked.*; do : >"yes.\${asked#*.}"; done`;
+    await Deno.writeTextFile(join(folder, "drbdsetup"), drbdsetup, { mode: 0o700 });
+    await questions.open();
+    assert.equal(await ask(folder, 1), 4);
   });
 });
 

@@ -1,6 +1,6 @@
 /** The start of a mirror, and lets its writes go on. */
 import assert from "node:assert/strict";
-import { bringUp, look, outdate, resumeWrites } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { bringUp, look, outdate, resumeWrites, withoutReconnecting } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { FOLDER, Played } from "./played.ts";
 
 Deno.test("drbd: an order to let writes go on is for one loss, so it has one try", async () => {
@@ -103,4 +103,14 @@ Deno.test("drbd: in asynchronous mode the copies are the same only while nobody 
     server.becomes(state);
     assert.equal((await look(server.context())).together.length, together);
   }
+});
+
+Deno.test("drbd: a connection that was dropped on purpose is restored only afterwards", async () => {
+  const server = new Played();
+  server.becomes({ connection: "StandAlone" });
+  server.does["drbdadm adjust md"] = () => server.becomes({ connection: "Connecting" });
+  await withoutReconnecting(server.context(), () => bringUp(server.context()));
+  assert.equal(server.state?.connection, "StandAlone");
+  await bringUp(server.context());
+  assert.equal(server.state?.connection, "Connecting");
 });
