@@ -94,7 +94,9 @@ export class SwitchRun {
       isDown = await this.#run({ mode: "kill", budgetMs }, this.#entries);
     }
     if (!isDown) {
-      const untried = this.#entries.filter((entry) => this.#fenced.has(entry) && !this.#failures.has(entry));
+      const untried = this.#entries.filter((entry) =>
+        this.#fenced.has(entry) && !this.#failures.has(entry) && !(entry.storage && this.#hasLiveServiceAbove(entry))
+      );
       await this.#run({ mode: "kill", budgetMs }, untried, true);
     }
     // Stop commands may have left processes too.
@@ -190,7 +192,6 @@ export class SwitchRun {
 
   async #stop(entry: SwitchEntry, signal: AbortSignal): Promise<boolean> {
     if (this.#down.has(entry)) return true;
-    if (entry.storage && this.#hasLiveServiceAbove(entry)) return false;
     // A clean-up that has failed, such as the unmount of a busy file system, needs force.
     if (this.#groupFenced.signal.aborted && this.#failures.has(entry)) await this.#kill(entry, signal);
     // Addresses are removed while the members are killed, so their commands must not be members.
