@@ -57,7 +57,7 @@ export class DeadMansSwitch {
     const { stopTimeMs, killsFirst } = timing;
     const firing: Firing = this.#firing = { cancel() {}, isFenced: state === "fenced", waiting: [] };
     this.host.disturb("the dead man's switch has fired");
-    const budget = switchBudget(timing, machine.spec.emergencyStop, { stops: 1, kills: 1 });
+    const budget = switchBudget(timing, machine.spec.emergencyStop);
     const { sharesMs } = budget;
     // It takes itself for one that has stood still with its machine.
     if (state === "calm" && this.#leftMs < sharesMs / 2) this.#deadlineMs = world.nowMs + sharesMs + stopTimeMs;

@@ -436,10 +436,7 @@ export class GroupSwitch {
     // A drop-in without `guard` is not counted: earlier releases have started its group with these times.
     const stop = planned.flatMap(({ address, input, stop }) => address || input !== undefined ? [] : stop);
     const timing = this.#timing;
-    const { sharesMs: wholeMs, poolMs, stopTimeMs, overtimeMs } = switchBudget(timing, emergencyStop, {
-      stops: 1,
-      kills: 1,
-    });
+    const { sharesMs: wholeMs, poolMs, stopTimeMs, overtimeMs } = switchBudget(timing, emergencyStop);
     const { stopsMs } = emergencyStopBudget(wholeMs);
     const stopMs = Math.floor(stopsMs / stop.length);
     if (stop.length > 0 && stopMs < MIN_COMMAND_MS && !timing.stopTimeMs && !timing.killsFirst) {

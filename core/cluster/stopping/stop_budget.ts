@@ -121,16 +121,6 @@ export function endMs(stopMs: number): number {
 }
 
 /**
- * Returns the time of each of `stops` stop commands, in milliseconds, for a switch that fires during the agent's
- * emergency stop. It divides the rest of the stop time (2/8, see above), because addresses and kill have had their time
- * by then.
- */
-function hurriedMs(stopMs: number, stops: number): number {
-  const { addressesMs, killMs } = emergencyStopBudget(switchMs(stopMs, "shutdown"));
-  return Math.max(1, Math.floor((powerMs(stopMs) - addressesMs - killMs) / Math.max(1, stops)));
-}
-
-/**
  * Returns the time that the switch gives each command for a try beyond its shares, in milliseconds. The agent may have
  * died long before the end of its lease, and without a last resort late is better than never.
  */
@@ -139,36 +129,16 @@ export function overtimeMs({ stopMs, pauseMs, killsFirst }: StopTiming): number 
 }
 
 /** The times of a dead man's switch, in milliseconds. `SwitchPlan` explains them. */
-export type SwitchBudget = Record<
-  "offMs" | "stopMs" | "killMs" | "againMs" | "hurriedMs" | "overtimeMs" | "poolMs" | "sharesMs" | "stopTimeMs",
-  number
->;
+export type SwitchBudget = Record<"sharesMs" | "poolMs" | "stopTimeMs" | "overtimeMs", number>;
 
-/** Returns the times of a switch that has so many commands to stop and to kill. */
-export function switchBudget(
-  timing: StopTiming,
-  action: EmergencyStopAction,
-  { stops, kills }: { stops: number; kills: number },
-): SwitchBudget {
-  const { stopTimeMs = 0, killsFirst = false, leaseMs = 0, pauseMs } = timing;
-  const restMs = timing.stopMs - stopTimeMs;
-  const sharesMs = switchMs(restMs, action);
-  const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(sharesMs, { killsFirst });
-  const common = {
-    sharesMs,
-    stopTimeMs,
-    poolMs: stopTimeMs + (leaseMs > 0 ? leaseMs + pauseMs : 0),
-    overtimeMs: overtimeMs(timing),
-  };
-  if (killsFirst) return { ...common, offMs: killMs, stopMs: 0, killMs, againMs: sharesMs, hurriedMs: sharesMs };
-  const each = (ms: number, commands: number) => Math.floor(ms / Math.max(1, commands));
+/** Returns the times of a switch. */
+export function switchBudget(timing: StopTiming, action: EmergencyStopAction): SwitchBudget {
+  const { stopTimeMs = 0, leaseMs = 0, pauseMs } = timing;
   return {
-    ...common,
-    offMs: addressesMs,
-    stopMs: each(stopsMs, stops),
-    killMs: each(killMs, kills),
-    againMs: each(againMs, stops),
-    hurriedMs: hurriedMs(restMs, stops),
+    sharesMs: switchMs(timing.stopMs - stopTimeMs, action),
+    poolMs: stopTimeMs + (leaseMs > 0 ? leaseMs + pauseMs : 0),
+    stopTimeMs,
+    overtimeMs: overtimeMs(timing),
   };
 }
 

@@ -62,7 +62,7 @@ Deno.test("with the times of a group, the switch ends by its deadline, and the l
     const budgetMs = Math.floor(restMs * EMERGENCY_STOP_SHARE) + stopTimeMs;
     const parts = Object.values(emergencyStopBudget(budgetMs, timing));
     assert.ok(parts.reduce((sum, ms) => sum + ms, stopTimeMs) <= budgetMs);
-    const { sharesMs, poolMs } = switchBudget(timing, "shutdown", { stops: 2, kills: 1 });
+    const { sharesMs, poolMs } = switchBudget(timing, "shutdown");
     assert.equal(timing.pauseMs + sharesMs + poolMs, deadlineMs(0, timing));
     assert.equal(deadlineMs(0, timing) + powerMs(timing.stopMs, stopTimeMs), timing.pauseMs + timing.stopMs);
   }));
