@@ -17,7 +17,7 @@ newline='
 
 ## The plan
 
-# The settings, which guard_script.ts explains. They arrive as quoted assignments, after the number of their lines.
+# The settings, which guard_script.ts explains. They arrive as quoted assignments, after the number of their bytes.
 switch_name='' line_bytes='' mark='' cgroup='' resource_ending='' entries='' ip_batch='' pid_file=''
 shares=0 pool=0 stop_time=0 overtime=0 reap_time=0 kills_first=''
 addresses_share=0 stops_share=0 kill_share=0 confirm_share=0 grace_share=0
@@ -27,12 +27,9 @@ release_command='' release_input='' release_time=0
 resource=0 name='' shown='' fenced_by='' by_others='' address='' storage='' programs='' awaits_members=''
 stop_command='' stop_input='' stop_variables='' stop_folder='' kill_commands='' fence_file='' in_batch='' normal_time=0
 
-IFS= read -r count || exit 1
-text=''
-while [ "$count" -gt 0 ]; do
-  IFS= read -r line || exit 1
-  text=$text$line$newline count=$((count - 1))
-done
+# `read` takes one byte at a time from a pipe, which is too slow for a plan with scripts in it.
+IFS= read -r count && text=$(head -c "$count") || exit 1
+case $text in *' # end of the plan') ;; *) exit 1 ;; esac
 eval "$text"
 text=''
 printf %s "$switch_name" >/proc/$$/comm
@@ -355,8 +352,22 @@ run_kills_and_stop() {
   run_stop
 }
 
-# Handles the next event. An empty line comes with every tick.
+# Keeps a job that wakes the switch with empty lines, and ends with it because its pipe then has no reader. It is quick
+# only just before the deadline: the switch has a high priority, and would starve its commands on a slow machine.
+adjust_ticker() {
+  wanted=0.05
+  [ -z "$is_fenced" ] || wanted=0.25
+  if [ -n "$guarding" ] && [ $((deadline - now)) -le 15 ]; then wanted=0.01; fi
+  if [ -z "$guarding" ] && [ -n "$later_job" ]; then kill -s KILL "$later_job"; later_job=''; fi
+  [ "$wanted" != "$period" ] || return 0
+  [ -z "$ticker" ] || kill -s KILL "$ticker"
+  period=$wanted
+  { detach; while echo >&5; do doze "$period"; done; } &
+  ticker=$!
+}
+
 next_event() {
+  adjust_ticker
   read -r event subject detail <&4
   case $event in
     stop | kill | members | reap | await | power) without "$tasks" "$event:$subject" && tasks=$rest ;;
@@ -679,10 +690,10 @@ if [ -z "$agent_fenced" ] && { [ -z "$hurried" ] || [ "$stop_time" -gt 0 ]; }; t
 fi
 [ -n "$graceful" ] || kill_at_once
 
-# Both loops end when the switch has: their pipe then has no reader.
-{ detach; while echo >&5; do doze 0.01; done; } &
+ticker='' period='' later_job=''
 if [ -n "$guarding" ] && [ -n "$later_file" ]; then
-  { detach; while value=''; read -r value <"$later_file"; echo "later $value" >&5; do doze 0.05; done; } &
+  { detach; while value=''; read -r value <"$later_file"; echo "later $value" >&5; do doze 0.1; done; } &
+  later_job=$!
 fi
 
 await "$addresses_until" ip:0

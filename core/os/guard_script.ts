@@ -25,12 +25,12 @@ const LAYOUT = /^ *(?:#.*\n)?/gm;
 
 /** Returns the program of a switch that carries out `plan`. */
 export function posixGuard(plan: SwitchPlan, shell: GuardShell = bestShell()): SwitchProgram {
-  const text = assignments(settingsOf(plan));
+  const text = `${assignments(settingsOf(plan))} # end of the plan`;
   return {
     command: [shell, "-c", LAUNCH.replaceAll(LAYOUT, ""), shell, `${SWITCH_NAME} ${plan.group}`],
     env: { BATON_SWITCH: SCRIPT.replaceAll(LAYOUT, "") },
     mark: plan.mark,
-    plan: `${text.split("\n").length}\n${text}\n`,
+    plan: `${new TextEncoder().encode(text).length}\n${text}`,
   };
 }
 

@@ -228,6 +228,18 @@ Deno.test("SIGSTOP of an agent: the commands run although the agent is not dead"
   });
 });
 
+Deno.test("a plan is counted in bytes, and one that is cut short runs nothing", () =>
+  withFolder(async (folder) => {
+    const flag = join(folder, "größe");
+    const { command: [program, ...args], env, plan } = posixGuard(stops([["touch", flag]], 10_000));
+    for (const text of [plan.slice(0, -1), plan]) {
+      const child = new Deno.Command(program, { args, env, stdin: "piped", stdout: "piped" }).spawn();
+      await new Response(text).body!.pipeTo(child.stdin);
+      await child.output();
+      assert.equal(await exists(flag), text === plan);
+    }
+  }));
+
 Deno.test("a switch that does not start is a fault, not a silence", async () => {
   const rest = { env: {}, plan: "0\n" };
   await assert.rejects(startDeadMansSwitch({ command: ["/nowhere/sh"], ...rest }), Fault);
