@@ -165,7 +165,7 @@ export type GuardCommands = readonly (readonly [string, ...string[]])[];
 
 /** How a resource of a built-in type stops. */
 export interface ResourceTraits extends StopTraits {
-  /** What it occupies on its server: an IP address, a service, a mount point or an attached volume. */
+  /** The thing that it occupies on its server: an IP address, a service, a mount point or an attached volume. */
   occupies?: { kind: "address" | "service" | "mount" | "volume"; name: string };
   /** Its companion monitor asks the resource's own program whether it runs. */
   monitorsItself?: true;
@@ -280,6 +280,8 @@ export interface ResourcePlugin<Options = Record<string, unknown>> extends Prefl
    * failed. Programs that the agent has started for the group are killed anyway.
    */
   kill?(context: PluginContext<Options>): Promise<GuardCommands>;
+  /** @deprecated Drop-ins could never have it, and built-in types use `stopPlan`. */
+  isDown?(context: PluginContext<Options>): Promise<GuardCommands>;
   /** Only for built-in types. `below`: the resources that start before this one in its group. */
   stopTraits?(options: Options, below: readonly ResourceTraits[]): ResourceTraits;
   /** Only for built-in types, in place of `guard` and `kill`. */

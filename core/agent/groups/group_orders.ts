@@ -500,7 +500,7 @@ export class GroupOrders {
       // The next attempt must not fail because a stop that has succeeded finds nothing to stop.
       for (const resource of stopped) this.#down.add(resource);
       if (!isFenced) letGo();
-      const messages = left.map(({ resource, message }) =>
+      const messages = left.map(({ resource, message = "no time was left for it" }) =>
         resource === undefined ? message : `${resource}: ${message}`
       );
       return { code: FAULT_CODES.internal, message: messages.join("; ") };

@@ -13,7 +13,7 @@ import type { StopFailure } from "../../cluster/stopping/executor.ts";
 import type { ResourceConfig } from "../../config/config.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { isDropIn, traitsOf } from "../../plugin/stop_plan.ts";
-import { saidOf } from "../fault_text.ts";
+import { messageOf, saidOf } from "../fault_text.ts";
 import type { GroupMembers } from "./members.ts";
 
 /** The time in which one resource has to remove the leftovers of a predecessor. */
@@ -51,7 +51,8 @@ export async function judgeSweep(
   const resources: string[] = [];
   const causes = new Map<string, Pick<Failure, "code" | "symptom">>();
   let seen = false;
-  for (const { resource: name, message, cause: error } of left) {
+  for (const { resource: name, cause: error } of left) {
+    const message = messageOf(error);
     const resource = work.resources.find((one) => one.name === name);
     if (resource === undefined) return { failure: saidOf(error) };
     const { message: _message, ...cause } = saidOf(error);

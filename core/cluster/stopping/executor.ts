@@ -60,7 +60,8 @@ export type StopStep =
   | { do: "hold" };
 
 export interface StepFailure {
-  message: string;
+  /** Absent if there was no time to begin the step. */
+  message?: string;
   /** The port's own error. */
   cause?: unknown;
 }
@@ -117,7 +118,7 @@ const UNBLOCK_MS = 500;
 const MAX_UNBLOCK_MS = 4_000;
 /** The timeout of those kill commands. */
 const FORCE_MS = 15_000;
-const NO_TIME: StepFailure = { message: "no time was left for it" };
+const NO_TIME: StepFailure = {};
 
 interface Task {
   isDone: boolean;

@@ -1,11 +1,11 @@
 /**
- * What the stop path knows about a resource. A type declares its traits once (`core/plugin/stop_plan.ts`); the
+ * A resource as the stop path sees it. A type declares its traits once (`core/plugin/stop_plan.ts`); the
  * configuration, the executor and the dead man's switch decide by them, and never by the name of a type.
  *
  * @module
  */
 
-/** What makes a resource unable to act once its server has lost the lease. */
+/** The step that makes a resource unable to act once its server has lost the lease. */
 export type FencedBy =
   /** Removing its address from this machine. */
   | "address"

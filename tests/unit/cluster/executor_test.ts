@@ -19,7 +19,7 @@ function run(mode, names, machine = {}) {
   const [log, at] = [[], {}];
   const note = (line) => (log.push(line), at[line] ??= nowMs);
   const after = (ms, then) => {
-    const timer = { dueMs: nowMs + ms, then };
+    const timer = { dueMs: nowMs + ms, fire: then };
     if (ms < Infinity) timers.push(timer);
     return () => timers = timers.filter((one) => one !== timer);
   };
@@ -41,7 +41,7 @@ function run(mode, names, machine = {}) {
   runStop(request, port, (failures) => left = failures.map(({ resource }) => resource ?? "members"));
   for (let timer; (timer = timers.sort((a, b) => a.dueMs - b.dueMs).shift());) {
     nowMs = timer.dueMs;
-    timer.then();
+    timer.fire();
   }
   return { log, at, left, endMs: nowMs };
 }
