@@ -124,6 +124,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     copyFitness,
     editions,
     state.monitors,
+    state.leave,
   );
   const others = new Others(local, peers, absence);
   const headStart = new HeadStart(state.headStart, local, peers, voter, votes, fencing);

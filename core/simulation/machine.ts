@@ -235,8 +235,15 @@ export class Machine implements Server {
     this.#runs = 0;
     if (this.applied.generation > 0) this.tellGeneration();
     else this.deliver({ type: "tick" });
+    if (this.trouble.mistakes.size > 0) this.setMistakes([...this.trouble.mistakes]);
     this.#work.startUp();
     for (const mirror of this.world.mirrors.values()) mirror.look(this);
+  }
+
+  /** Sets the resources that have a mistake here, and so have never been online. */
+  setMistakes(resources: readonly string[]): void {
+    this.trouble.mistakes = new Set(resources);
+    this.deliver({ type: "new-resources", resources });
   }
 
   /** Lets the running agent go on with its new file. */
@@ -441,6 +448,8 @@ export class Machine implements Server {
         return this.#work.resume(command);
       case "guard":
         return this.#work.guard(command.group, command.armed);
+      case "sweep":
+        return this.#work.sweepBlocked(command.group);
       case "retime":
         return this.#work.retime(command);
       case "witness-read":

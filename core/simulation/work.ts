@@ -20,6 +20,8 @@ import { type ReleaseScene, SwitchReleases } from "./switch_release.ts";
 
 /** Work that fails the next few times, whatever the manners say: resource -> remaining failures. */
 export interface Trouble {
+  /** New resources with a mistake: each start fails half-way, and so does each planned stop or sweep after it. */
+  mistakes: Set<string>;
   activate: Map<string, number>;
   deactivate: Map<string, number>;
   /** Group -> remaining failures of its sweep. */
@@ -51,6 +53,8 @@ const SCRIPT_MS: readonly [number, number] = [10, 90];
 const SWEEP_AGAIN_MS = 1_000;
 /** The share of the stop time that a dead man's switch takes. */
 const SWITCH_SHARE = [0.05, 0.9] as const;
+/** The failure of a resource with a mistake. */
+const MISTAKE: Failure = { code: 1, message: "ctl ended with status 5: app.conf is missing" };
 /** The duration of a thaw. */
 const RESUME_MS: [number, number] = [1, 9];
 /** The time after which a process that has woken up checks again whether it may send. */
@@ -69,6 +73,7 @@ export class Work {
   /** Group -> resources that are up. */
   readonly on = new Map<string, Set<string>>();
   readonly trouble: Trouble = {
+    mistakes: new Set(),
     activate: new Map(),
     deactivate: new Map(),
     sweep: new Map(),
@@ -225,14 +230,23 @@ export class Work {
     else begin();
   }
 
+  /** Disarms the switch of a blocked group, and sweeps it. */
+  sweepBlocked(group: string): void {
+    this.#unguarded.add(group);
+    this.#of(group).guard.disarm();
+    this.sweep(group);
+  }
+
   #sweep(group: string, workMs: number, order: number): void {
     if (!this.machine.engine || this.#sweeps.get(group) !== order) return;
     let isFailing: boolean | undefined;
     const failure = { code: 5, message: "the address is still there" };
+    const resources = [...this.trouble.mistakes].filter((name) => this.on.get(group)?.has(name));
     this.#run(group, {
       mode: "sweep",
       workMs,
       failure: () => {
+        if (resources.length > 0) return MISTAKE;
         isFailing ??= fails(this.trouble.sweep, group);
         if (isFailing) return failure;
         // What is left of a frozen group that is not whole any more is removed.
@@ -244,6 +258,9 @@ export class Work {
           return void this.machine.deliver({ type: "swept", group });
         }
         this.#sweep(group, SWEEP_AGAIN_MS, order);
+        if (resources.length > 0) {
+          return void this.machine.deliver({ type: "swept", group, failure: MISTAKE, resources });
+        }
         this.machine.deliver({ type: "swept", group, failure, ...(this.machine.active(group) ? { seen: true } : {}) });
       },
     });
@@ -452,6 +469,7 @@ export class Work {
   }
 
   #failure(trouble: Map<string, number>, resource: string, probability: number): Failure | undefined {
+    if (this.trouble.mistakes.has(resource)) return MISTAKE;
     if (fails(this.trouble.stall, resource)) return { code: 6, message: "no answer in time", timedOut: true };
     if (fails(trouble, resource)) return { code: 5, message: "the AWS CLI command failed" };
     return this.random.chance(probability) ? { code: 5, message: "drawn" } : undefined;

@@ -294,6 +294,10 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     }
     failures.set(name, Number(times));
   },
+  /** `mistake server1 app2`: this new resource neither starts nor stops there; `mistake server1`: it is fixed. */
+  mistake: (world, { plain: [server, ...resources] }) => {
+    for (const machine of machines(world, server)) machine.setMistakes(resources);
+  },
   /** Stopping what is left without a lease takes longer than it may; `hang server1 off`: as long as ever again. */
   hang: (world, { plain }) => {
     world.machine(plain[0] ?? "").manners.emergencyStopShare = plain[1] === "off" ? STEADY.emergencyStopShare : [2, 2];

@@ -42,6 +42,7 @@ export class Fitness {
     private readonly copies: CopyFitness,
     private readonly editions: Editions,
     private readonly monitors: readonly MonitorState[],
+    private readonly leave: { readonly evacuationEndsMs: number | null },
   ) {}
 
   /** Describes this server as a candidate. */
@@ -74,6 +75,8 @@ export class Fitness {
     if (run.phase === "sweeping") return { kind: "sweeping", group: run.name };
     if (run.phase === "adopting") return { kind: "not-ready" };
     if (run.phase === "stuck" || run.failedCleanup) return { kind: "stuck", why: run.why };
+    // An evacuating server never says goodbye, so the others would wait for it to start what it has released.
+    if (this.leave.evacuationEndsMs !== null) return { kind: "not-ready" };
     const yields = this.presence.yields();
     if (yields !== undefined) return yields;
     const file = run.active ? undefined : this.editions.unready(run.name);

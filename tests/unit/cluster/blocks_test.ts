@@ -1,0 +1,59 @@
+/** The limits of a block. The scenarios `new_resource_*` show its usual course. */
+import assert from "node:assert/strict";
+import type { World } from "../../../core/simulation/world.ts";
+import { Stage } from "../../scenarios/stage.ts";
+
+function cluster(options: string, third = "witness") {
+  let world!: World;
+  const stage = new Stage((seen) => world = seen);
+  const play = (...commands: string[]) => commands.forEach((command) => stage.perform(command));
+  play(`cluster ${third}`, `group g resources=db,app retries=0 startup=manual ${options}`, "mistake server1 app");
+  play("start all", "run 5s");
+  return { play, one: world.machine("server1"), two: world.machine("server2") };
+}
+
+Deno.test("blocks: an old resource beside a new one keeps its final action", () => {
+  const { play, one } = cluster("");
+  play("fail activation server1 db 1", "fail deactivation server1 db 9", "start g", "run 2s");
+  assert.ok(!one.powered);
+});
+
+Deno.test("blocks: an explicit action at the timeout holds for a new resource", () => {
+  for (const options of ["", "deactivation-stall=shutdown"]) {
+    const { play, one } = cluster(options);
+    one.trouble.mistakes.clear();
+    play("fail stall server1 app 9", "start g", "run 2s");
+    assert.equal(one.powered, options === "");
+  }
+});
+
+Deno.test("blocks: a standby that can't stop what runs there stays on only for a new resource", () => {
+  for (const resources of [["app"], ["app", "db"]]) {
+    const { play, one, two } = cluster("", "tie-breaker");
+    one.manners = { ...one.manners, sweepMs: 600_000 };
+    play("kill server1", "start server1", "run 1s");
+    one.deliver({ type: "swept", group: "g", failure: { code: 1, message: "typo" }, seen: true, resources });
+    play("run 1s", "start g at=server2", "run 20s");
+    const isNew = resources.length === 1;
+    assert.deepEqual([one.powered, two.active("g")], [isNew, !isNew]);
+  }
+});
+
+Deno.test("blocks: only the blocked server takes the word of an operator, once the block is confirmed", () => {
+  const { play, one, two } = cluster("");
+  const unblock = (at: typeof one) =>
+    at.deliver({ type: "operator", request: { op: "unblock", group: "g", by: "alice" } })?.refused?.kind;
+  assert.equal(unblock(one), "not-blocked");
+  play("disk server1 200ms", "start g");
+  for (let looks = 0; looks < 500 && one.engine!.queries.status("g") !== "offline-failure"; looks++) play("run 10ms");
+  assert.equal(unblock(one), "block-unconfirmed");
+  play("run 3s");
+  assert.equal(unblock(two), "is-blocked");
+  assert.equal(unblock(one), undefined);
+});
+
+Deno.test("blocks: one that no other server has recorded does not replace the lease", () => {
+  const { play, one, two } = cluster("");
+  play("slow server1 200ms", "start g", "run 300ms", "cut server1 server2", "witness server1 off", "run 20s");
+  assert.deepEqual([one.active("g"), two.active("g")], [false, true]);
+});

@@ -1,0 +1,48 @@
+/** Stories of pauses, over the histories of simulated clusters. */
+import assert from "node:assert/strict";
+import { tellStory } from "../../../core/features/history/story/story.ts";
+import { toldStory } from "../../../core/features/history/story/text.ts";
+import { BEGIN_MS, Recorded } from "./recorded.ts";
+
+const FILE = ["cluster witness timing=standard long-leases", "group db max-pause=30s", "start all", "run 20s"];
+const outage = (time: string) => ["cut server1 server2", "witness all off", `run ${time}`, "heal", "run 30s"];
+
+/** Returns the latest story, and how long the group was really without service since its latest pause began. */
+function after(...commands: string[]) {
+  const cluster = new Recorded();
+  cluster.play(...FILE, ...commands);
+  const { trace, nowMs } = cluster.world!;
+  const lastMs = (...kinds: string[]) => trace.findLast(({ reason }) => kinds.includes(reason.kind))!.ms;
+  const told = tellStory(cluster.records, "server1", { nowMs: BEGIN_MS + nowMs });
+  const story = toldStory(told.story!);
+  const realMs = lastMs("resumed", "online") - lastMs("lease-lost");
+  assert.ok(Math.abs(story.outageMs! - realMs) < 20, `told ${story.outageMs} ms of ${realMs}`);
+  return { ...told, story, phases: story.phases.map(({ text }) => text).join("\n") };
+}
+
+Deno.test("story: each pause is an outage that ends with its resume", () => {
+  const { story, phases, earlier, now } = after(...outage("20s"), ...outage("15s"));
+  assert.match(story.title, /^db was paused on server1 and resumed there\./);
+  assert.match(story.beginning.at(-1)!, /^Pausing db/);
+  assert.match(phases, /server1 resumed db without a restart\.$/);
+  assert.deepEqual(earlier.map(({ resumed }) => resumed), [true]);
+  assert.deepEqual(now.map(({ server, epoch }) => [server, epoch]), [["server1", 1]]);
+});
+
+Deno.test("story: a pause that ends with a kill counts from the pause", () => {
+  const { story, phases } = after(...outage("60s"));
+  assert.equal(story.resumed, undefined);
+  assert.match(phases, /The pause of db ends.*maxPause[^]*started app1/);
+});
+
+Deno.test("story: a takeover from a paused server is a failover", () => {
+  const { story } = after(
+    ...outage("15s"),
+    ...outage("25s"),
+    "blip server1 5s",
+    "run 20s",
+    "blip server1 25s",
+    "run 10s",
+  );
+  assert.match(story.title, /^db went from server1 to server2\./);
+});
