@@ -45,8 +45,8 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
     name: "a server that leaves stops its frozen groups",
     within: 300,
     file: "groups/leave.ts",
-    from: "      if (run.frozen) continue;\n",
-    to: "",
+    from: "      if (run.frozen || run.blocked) continue;\n",
+    to: "      if (run.blocked) continue;\n",
   },
   {
     name: "an agent removes a frozen group that runs",

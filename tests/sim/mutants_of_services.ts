@@ -104,7 +104,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     within: 200,
     services: true,
     file: "recovery/final_actions.ts",
-    from: "if (mayRelax(nowMs, run.relaxations, this.alternatives.lateBacking(run))) run.relax();",
+    from: "if (mayRelax(nowMs, run.relaxations, this.#patient(run, this.alternatives.lateBacking(run)))) run.relax();",
     to: "",
   },
   {

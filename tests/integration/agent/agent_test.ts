@@ -317,7 +317,8 @@ Deno.test("an agent whose disk takes no state ends with status 1 and says why", 
   withAgents(async (dir) => {
     const { agent, os, home, group } = await startAgent(dir, "server1", yamlOf(dir, freePorts(1)));
     await eventually("online", () => group().status === "online");
-    await Deno.remove(join(home, "state"), { recursive: true });
+    // In one step, because the agent may still be adding a file.
+    await Deno.rename(join(home, "state"), join(home, "gone"));
     agent.request({ op: "stop", group: "failover1", by: "test" });
     const ended = await agent.ended;
     assert.equal(ended.status, 1);

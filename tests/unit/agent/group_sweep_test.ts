@@ -16,6 +16,7 @@ Deno.test("a sweep takes down everything, addresses first, and tells what is lef
     resources[2]!.plugin.deactivate = () => Promise.reject(new Error("oh no"));
     assert.deepEqual(await orders.sweep(new AbortController().signal), {
       failure: { code: 99, message: "app: oh no; disk: busy; unmount it" },
+      resources: ["app", "disk"],
     });
   });
 });
@@ -68,11 +69,11 @@ Deno.test("a stop command that fails counts only if the group may be up, or some
   await withOrders(
     [web],
     async ({ orders }) => {
-      assert.deepEqual(await orders.sweep(signal, true), { failure });
+      assert.deepEqual(await orders.sweep(signal, true), { failure, resources: ["web"] });
       for (let time = 0; time < 2; time++) assert.equal(await orders.sweep(signal, false), undefined);
       assert.deepEqual(told, ["stop-excused"]);
       web.plugin.check = () => Promise.resolve({ status: "normal", message: "it runs" });
-      assert.deepEqual(await orders.sweep(signal, false), { failure, seen: true });
+      assert.deepEqual(await orders.sweep(signal, false), { failure, resources: ["web"], seen: true });
       delete web.plugin.check;
       web.plugin.deactivate = () => Promise.reject(new DOMException("no answer", "TimeoutError"));
       assert.ok(await orders.sweep(signal, false));
@@ -81,7 +82,7 @@ Deno.test("a stop command that fails counts only if the group may be up, or some
     extras,
   );
   await withOrders([resource("web", fails, { type: "aws-eip" })], async ({ orders }) => {
-    assert.deepEqual(await orders.sweep(signal, false), { failure });
+    assert.deepEqual(await orders.sweep(signal, false), { failure, resources: ["web"] });
   });
 });
 
