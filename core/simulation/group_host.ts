@@ -284,6 +284,7 @@ export class GroupHost {
       if (failure) return { message: failure.message, cause: failure };
       this.up.delete(name);
       this.#inert.delete(name);
+      if (!job.othersMs && !this.#lingersInSight) this.#lingersMs = -Infinity;
       if (slowMs === 0 || this.#exitsMs !== undefined) return;
       this.#lingersInSight = isSeen;
       this.#lingersMs = Math.min(this.#downMs ?? -Infinity, isSeen ? Infinity : job.othersMs?.() ?? -Infinity);

@@ -20,9 +20,8 @@ export const MUTANTS_OF_PAUSES: readonly Mutant[] = [
   },
   {
     name: "pause: it resumes whenever it sees a majority",
-    within: 500,
-    pauses: true,
-    kind: "two-and-witness",
+    within: 1,
+    history: "pause_beside_a_successor_that_lost_its_disk.txt",
     file: "stopping/pauses.ts",
     from: "if (pause.isHeld && isConfirmed)",
     to: "if (pause.isHeld && !run.waives)",
@@ -170,9 +169,8 @@ export const MUTANTS_OF_PAUSES: readonly Mutant[] = [
   },
   {
     name: "pause: the executor holds a freeze that was not confirmed",
-    within: 500,
-    pauses: true,
-    kind: "two-and-witness",
+    within: 1,
+    history: "pause_whose_freeze_takes_no_effect.txt",
     file: "stopping/executor.ts",
     from: "if (unconfirmed) return",
     to: "if (false) return",
