@@ -318,7 +318,7 @@ class Held {
 
 // The invariant that Baton does not cut off a stop while no other server can have the group: an emergency stop for an
 // ended lease is over in the step in which a majority confirms what was sent since it began. Only a stop that loses
-// its lease again and again may stay one (`last_resort.ts`).
+// its lease again and again stays one, if another server waits (`last_resort.ts`).
 
 /** The emergency stops of one agent. */
 interface Stops {
@@ -340,6 +340,14 @@ class Patience {
 
   constructor(private readonly world: Scene) {}
 
+  #expectNobodyWaits({ engine, as, name }: Server, group: string): void {
+    const { servers = [] } = engine?.view().groups.find((one) => one.name === group) ?? {};
+    if (!servers.some((server) => server.name !== as && server.ready)) return;
+    throw new Violation(
+      `${name} gives the stop of ${group} more time again and again, at ${this.world.nowMs.toFixed(1)} ms`,
+    );
+  }
+
   /** Checks the invariant after a step of an engine. */
   stepped(machine: Server, event: Event, { reasons, commands }: Output): void {
     const { engine, life } = machine;
@@ -352,6 +360,7 @@ class Patience {
       else if (reason.kind === "won") stops.relaxed.delete(reason.group);
       else if (reason.kind === "emergency-stop-relaxed") {
         stops.relaxed.set(reason.group, (stops.relaxed.get(reason.group) ?? 0) + 1);
+        if (stops.relaxed.get(reason.group)! > MOST_RELAXATIONS) this.#expectNobodyWaits(machine, reason.group);
       } else if (reason.kind === "emergency-stopped") stops.sinceMs.delete(reason.group);
       else if (reason.kind === "final-action") stops.ends = true;
       // The clock has missed some time, so what it says of earlier heartbeats is wrong.

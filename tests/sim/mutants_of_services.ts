@@ -110,7 +110,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
   {
     name: "patience: a stop becomes an ordinary one however often it has lost its lease",
     within: 1,
-    history: "slow_carrier_whose_stop_is_confirmed_again_and_again.txt",
+    history: "slow_stop_that_loses_its_lease_four_times.txt",
     file: "stopping/last_resort.ts",
     from: "(relaxations < MOST_RELAXATIONS || !othersReady)",
     to: "true",
