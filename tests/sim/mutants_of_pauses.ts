@@ -175,4 +175,12 @@ export const MUTANTS_OF_PAUSES: readonly Mutant[] = [
     from: "if (unconfirmed) return",
     to: "if (false) return",
   },
+  {
+    name: "pause: a holder waives its lease before its freeze is confirmed",
+    within: 1,
+    history: "pause_whose_freeze_takes_no_effect.txt",
+    file: "votes/waivers.ts",
+    from: "!run.isFenceConfirmed && !run.waives",
+    to: "!run.fenced",
+  },
 ];

@@ -211,6 +211,11 @@ export class GroupFacts {
     return this.state.emergency.fence !== null;
   }
 
+  /** True if it is fenced, and not only by a freeze that the kernel has yet to confirm. */
+  get isFenceConfirmed(): boolean {
+    return this.state.emergency.fence === "final" || this.pauseState?.isHeld === true;
+  }
+
   /** True while the heartbeats waive its lease (`votes/waivers.ts`). */
   get waives(): boolean {
     return this.state.emergency.waives;

@@ -70,7 +70,7 @@ export class Pauses {
     const { nowMs } = this.local;
     pause.before ??= { epoch: this.ballot.latestEpoch(run.name), votes: this.#promising(lease, null) };
     if (pause.askedMs !== null) pause.askedForMs += nowMs - pause.askedMs;
-    pause.askedMs = run.waives ? null : nowMs;
+    pause.askedMs = run.waives || !pause.isHeld ? null : nowMs;
     const obstacle = this.#obstacle(run, pause.before.epoch, leaving);
     if (obstacle !== undefined) return run.emergencyStop(obstacle);
     const isConfirmed = nowMs < this.leases.renewedUntilMs(lease) && this.#isUnbroken(lease, pause.before.votes);

@@ -41,7 +41,8 @@ export class Waivers {
 
   /** Runs in every step, before anything is sent. */
   watch(run: GroupRun): void {
-    if (!run.fenced) return;
+    // A waiver lets another server start before the deadline, at which a freeze without effect becomes a kill.
+    if (!run.isFenceConfirmed && !run.waives) return;
     const hasQuorum = this.votes.minority(run.name) === undefined || (this.#isIgnored() && this.#hearsMajority());
     run.waive(!hasQuorum);
   }

@@ -97,7 +97,7 @@ Deno.test("who is isolated serves nobody from then on, and is down before anothe
 Deno.test("a killed agent's group is taken down by its switch, then taken over", () => {
   const spec = specOf("three");
   const group = groupOf(whatIf(spec, [{ kind: "kill", server: "server1" }]));
-  assertNear(group.outages[0]!.fromMs, 1, spec.timing.stopMs, "the switch");
+  assert.equal(group.outages[0]!.fromMs, 0, "the switch removes the address at once");
   assertNear(group.outages[0]!.untilMs ?? NaN, ...crashBounds(spec.timing), "the failover");
 });
 
