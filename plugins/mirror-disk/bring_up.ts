@@ -74,6 +74,10 @@ export async function withoutReconnecting<Result>(context: Context, work: () => 
   }
 }
 
+/** DRBD's errors when the agent and `baton mirror` attach the same disk at once: it is busy, or attached already. */
+const COLLISION = /Failure: \((?:104|124)\)|Device or resource busy/;
+const ADJUST_TRIES = 3;
+
 /** Lets the kernel do what the file of the mirror says. Throws if something is still to be done. */
 async function adjust(context: Context, inUse: boolean): Promise<void> {
   const { name, exec, log } = context;
@@ -85,7 +89,10 @@ async function adjust(context: Context, inUse: boolean): Promise<void> {
       remedy: "move the group to the other server first",
     });
   }
-  const said = await exec(["drbdadm", ...args, name]);
+  let said = await exec(["drbdadm", ...args, name]);
+  for (let tries = 1; tries < ADJUST_TRIES && !inUse && COLLISION.test(said.stderr); tries++) {
+    said = await exec(["drbdadm", ...args, name]);
+  }
   const state = await readState(context);
   if (state === undefined || !isComplete(context, state) || await missing() !== "") {
     throw commandFault(args, name, said, state);

@@ -114,3 +114,14 @@ Deno.test("drbd: a connection that was dropped on purpose is restored only after
   await bringUp(server.context());
   assert.equal(server.state?.connection, "Connecting");
 });
+
+Deno.test("drbd: a bring-up that collides with another one is repeated", async () => {
+  const server = new Played();
+  server.becomes({ connection: "StandAlone" });
+  server.does["drbdadm adjust md"] = () => {
+    server.does["drbdadm adjust md"] = () => server.becomes({ connection: "Connecting" });
+    return { status: 1, stderr: "0: Failure: (124) Device is attached to a disk (use detach first)" };
+  };
+  await bringUp(server.context());
+  assert.equal(server.state?.connection, "Connecting");
+});
