@@ -46,6 +46,8 @@ export interface GroupOrdersExtras extends SwitchExtras {
   frozen?: Pick<FrozenDefinitions, "save" | "forget">;
   /** Resets the machine if nobody watches the lease any more. */
   watchdog?: Watchdog;
+  /** Returns whether a monitor has scripts, which may leave processes that no pause reaches. */
+  hasRecoveryScripts?(): boolean;
 }
 
 /** Carries out the orders of one group. */
@@ -101,6 +103,7 @@ export class GroupOrders {
       fences: this.#fences,
       starts: this.#inFlight,
       running: this.#running,
+      hasRecoveryScripts: () => extras.hasRecoveryScripts?.() ?? false,
       switchHasFired: () => this.#guard.hasFired,
     });
   }

@@ -45,6 +45,7 @@ export interface GroupStopsParts {
   starts: InFlight;
   running: RunningStops;
   switchHasFired(): boolean;
+  hasRecoveryScripts(): boolean;
 }
 
 /** One run of a plan. */
@@ -210,7 +211,9 @@ export class GroupStops {
   }
 
   async #obstruction(signal: AbortSignal): Promise<string> {
-    const { group, context, switchHasFired } = this.parts;
+    const { group, context, contexts: { os }, mark, switchHasFired, hasRecoveryScripts } = this.parts;
+    const left = mark && hasRecoveryScripts() ? await bounded(signal, SEARCH_MS, (own) => os.marked(mark, own), 0) : [];
+    if (left.length > 0) return `processes of a recovery script run outside its services: ${named(left)}`;
     for (; !switchHasFired(); await pause(CHECK_EVERY_MS, signal)) {
       for (const resource of group().resources.filter(({ plugin }) => plugin.obstruction)) {
         const ask = (own: AbortSignal) => resource.plugin.obstruction!(context(resource, own));

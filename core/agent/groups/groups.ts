@@ -101,6 +101,7 @@ export class Groups {
         frozen: new FrozenDefinitions(config.stateDir, server),
         mark: markOf(config.stateDir, server, group.name),
         emergencyStop: config.emergencyStop,
+        hasRecoveryScripts: () => this.parts.config.monitors.some(({ scripts }) => scripts),
         mayEndMachine: !this.parts.noPower,
         report: (happening) => record([(isRoutine(happening) ? info : warning)(happening)]),
         ...(watchdog === undefined ? {} : { watchdog }),

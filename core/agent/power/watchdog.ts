@@ -162,7 +162,12 @@ export class Watchdog {
 
   /** Notes that a group can't act any more, or that it is about to run under its lease again. */
   fenced(group: string, isFenced: boolean): void {
-    if (isFenced) return void this.#fenced.add(group);
+    if (isFenced) {
+      this.#fenced.add(group);
+      // The reset may be due before the next regular feed.
+      this.#lookedMs = -Infinity;
+      return this.step();
+    }
     this.#fenced.delete(group);
     this.#stopping.delete(group);
   }
@@ -196,8 +201,8 @@ export class Watchdog {
       if (untilMs > nowMs) this.#resetWithinMs.set(group, resetWithinMs(this.ports.timing?.(group) ?? this.timing));
     }
     const inTime = ([group, untilMs]: [string, number]) =>
-      this.#fenced.has(group) || nowMs + this.#timeoutMs <= untilMs + this.#resetWithinMs.get(group)!;
-    if ([...this.#held].every(inTime)) return this.#feed();
+      nowMs + this.#timeoutMs <= untilMs + this.#resetWithinMs.get(group)!;
+    if ([...this.#held].filter(([group]) => !this.#fenced.has(group)).every(inTime)) return this.#feed();
     if (this.#starves) return;
     this.#starves = true;
     this.ports.report({ kind: "watchdog-starves", device: this.config.device, resetMs: this.#timeoutMs });

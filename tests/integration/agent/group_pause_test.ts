@@ -18,13 +18,14 @@ const on = (options) => ({
   deactivateTimeoutMs: 60_000,
 });
 
-function whilePaused(work) {
+function whilePaused(work, marked = []) {
   return inFolder(async (dir) => {
     const [addresses, file] = [join(dir, "nics", "eth0", "addresses"), join(dir, "services", "db")];
     for (const folder of [addresses, join(dir, "services")]) await Deno.mkdir(folder, { recursive: true });
     await Deno.writeTextFile(file, "stopped");
     const world = { leaseMs: 60_000, obstruction: undefined };
     const contexts = Object.assign(contextsOn(new SimulatedOs(dir, () => {})), { leaseLeftMs: () => world.leaseMs });
+    contexts.os.marked = () => Promise.resolve(marked);
     const resources = [
       resource("disk", {
         stopTraits: () => ({ fencedBy: "exclusive-storage", storage: true }),
@@ -38,6 +39,7 @@ function whilePaused(work) {
       answers.push(message ? `${type}: ${message}` : type);
     const orders = new GroupOrders(group(...resources), contexts, () => TIMING, answer, {
       mark: markOf(dir, "server1", "g"),
+      hasRecoveryScripts: () => true,
     });
     const order = (one) => orders.carryOut(one, orders.ticket());
     const state = () => [Deno.readTextFileSync(file), [...Deno.readDirSync(addresses)].length];
@@ -46,8 +48,8 @@ function whilePaused(work) {
       answers.length = 0;
       const pause = order({ ...emergencyStop(45_000), pause: true });
       assert.deepEqual(state(), ["paused", 0], "before anything is awaited");
-      await eventually("it is paused", () => answers.length === 2);
-      assert.deepEqual(answers.splice(0), ["self-fenced", "paused"]);
+      await eventually("it is paused", () => answers.length >= 2);
+      assert.deepEqual(answers.splice(0, 2), ["self-fenced", "paused"]);
       await work({ order, state, answers, world, pause, file });
     } finally {
       await orders.close();
@@ -92,3 +94,9 @@ Deno.test("pause: a resource that is in the way of a takeover ends it", () =>
     await pause;
     assert.deepEqual([answers[0], state()], ["pause-failed: disk: another server wants it", ["stopped", 0]]);
   }));
+
+Deno.test("pause: a process that a recovery script has left outside the service ends it", () =>
+  whilePaused(async ({ answers }) => {
+    await eventually("it has ended", () => answers.includes("emergency-stopped"));
+    assert.match(answers[0], /^pause-failed: .*recovery script.*: pg_ctl \(process 7\)$/);
+  }, ["pg_ctl (process 7)"]));

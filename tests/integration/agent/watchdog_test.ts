@@ -352,3 +352,20 @@ Deno.test("watchdog: a lease that becomes shorter does not starve it", () =>
     assert.notEqual(await fake.written(), before);
     watchdog.close();
   }));
+
+Deno.test("watchdog: it is fed at once when a group is fenced, and goes by the lease again after a resume", () =>
+  withWatchdog({}, async ({ fake, watchdog, leases, run }) => {
+    const feeds = async (work) => -(await fake.written()).length + (work(), (await fake.written()).length);
+    await watchdog.prepare();
+    leases.set("g", 3_000);
+    await watchdog.hold("g", signal);
+    run(3_000);
+    watchdog.emergencyStop("g");
+    assert.equal(await feeds(() => watchdog.fenced("g", true)), 1);
+    run(30_000);
+    assert.ok(await feeds(() => run(32_000)) > 0);
+    leases.set("g", 40_000);
+    watchdog.fenced("g", false);
+    assert.ok(await feeds(() => run(45_000)) > 0);
+    assert.equal(await feeds(() => run(50_000)), 0);
+  }));

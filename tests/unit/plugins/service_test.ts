@@ -96,6 +96,7 @@ Deno.test("leftovers that may stay reach the stop of the service, and that of th
   const told: unknown[] = [];
   const os = {
     stopService: (_name: string, _signal: unknown, how: unknown) => told.push(how),
+    killServiceCommand: () => ["kill"],
     stopServiceCommand: (_name: string, how: unknown) => told.push(how),
   };
   const deactivation = { timeoutMs: 1, keepsLeftovers: true };

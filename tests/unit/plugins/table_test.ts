@@ -28,8 +28,8 @@ Deno.test("every built-in passes the checks of a drop-in and describes itself an
   for (const kind of KINDS) {
     for (const [type, load] of Object.entries(builtIns[kind])) {
       const plugin = (await load()).default;
-      // Drop-ins can't have mirrored data.
-      checkShape(type, kind, "mirrored" in plugin ? without(plugin, ["mirrored"]) : plugin, type);
+      // Only built-in types have these members.
+      checkShape(type, kind, without(plugin, ["mirrored", "stopTraits", "stopPlan", "obstruction"]), type);
       assert.match(plugin.description, /^[A-Z].*\.$/, type);
       for (const spec of Object.values(plugin.options)) assert.match(spec.description, /^[a-zA-Z].*[^.]$/, type);
     }
