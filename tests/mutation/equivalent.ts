@@ -36,8 +36,10 @@ export const EQUIVALENT: readonly Equivalent[] = [
   },
   {
     file: "core/features/history/find_story.ts",
-    from: "if (!endMs || until.length >= history.records.length / 2) return { told, missing: history.missing };",
-    to: "if (!endMs || until.length > history.records.length / 2) return { told, missing: history.missing };",
+    from:
+      "if (!endMs || until.length >= history.records.length / 2) return { told, missing: history.missing, ...actions };",
+    to:
+      "if (!endMs || until.length > history.records.length / 2) return { told, missing: history.missing, ...actions };",
     why: "with exactly half of the records it asks once more, and tells the same story",
   },
   {
