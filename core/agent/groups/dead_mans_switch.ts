@@ -28,6 +28,7 @@
  *
  * A pause and the clean-up last beyond the deadline. The agent has reported the group as fenced by then, so a switch
  * that fires has no last resort. It kills before it runs a stop command, because that would thaw a frozen service.
+ * A confirmed freeze needs no agent, so the switch then tolerates as long a stall as under a full lease.
  *
  * When the agent wakes up, its first step sees that the lease has ended and makes an emergency stop. A switch that has
  * ended by itself while the lease lasts was killed by somebody: it is armed again.
@@ -135,6 +136,8 @@ export class GroupSwitch {
   #toldSight: string | undefined;
   /** The time at which the switch fires unless it hears more, on the clock of `performance.now()`. */
   #firesMs = -Infinity;
+  /** The stall that a hold tolerates beyond `pauseMs`. */
+  #patienceMs = 0;
   /**
    * The action that is in flight. The next one waits for it, so that no switch is ever started beside another and
    * forgotten.
@@ -296,7 +299,8 @@ export class GroupSwitch {
    */
   hold(): () => void {
     const { pauseMs } = this.#timing;
-    const sendLease = () => this.#sendLease(pauseMs, 0);
+    this.#patienceMs = 0;
+    const sendLease = () => this.#sendLease(pauseMs + this.#patienceMs, 0);
     this.#isHurried = this.extras.emergencyStop !== "stop-service";
     if (this.#isHurried) this.#armed?.hurry();
     sendLease();
@@ -314,12 +318,20 @@ export class GroupSwitch {
     this.#armed?.fenced?.();
   }
 
+  /** Reports that the freeze is confirmed, so that a short stall of the agent does not kill the service. */
+  paused(): void {
+    this.#patienceMs = this.#timing.leaseMs ?? 0;
+    this.#sendLease(this.#timing.pauseMs + this.#patienceMs, 0);
+  }
+
   /**
    * Takes back the hurry of {@linkcode hold} and {@linkcode fenced}, and lets the switch go by the lease again. Returns
    * false if it has fired or is due: the group must not be thawed then.
    */
   resume(): boolean {
     if (this.hasFired || (Number.isFinite(this.#firesMs) && performance.now() >= this.#firesMs)) return false;
+    // The lease may end before the patience of the pause would.
+    this.#firesMs = -Infinity;
     this.#calm();
     return true;
   }

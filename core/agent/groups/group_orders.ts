@@ -478,6 +478,7 @@ export class GroupOrders {
     const report = (progress: StopProgress) => {
       isFenced = progress.kind !== "pause-failed";
       if (progress.kind === "fenced") this.#guard.fenced();
+      if (progress.kind === "paused") this.#guard.paused();
       watchdog?.fenced(group, isFenced);
       // The engine may still be in the step that gave the order.
       answered = answered.then(() => signal.aborted ? undefined : this.answer(eventOf(progress, group, epoch)));

@@ -10,7 +10,7 @@ const TIMING = { pauseMs: 90, stopMs: 1_000 };
 const signal = new AbortController().signal;
 
 /** A guard on a fake machine, with a lease that lasts as long as `lease.leftMs` says. */
-function guarded(os = new FakeOs(), told: Happening[] = []) {
+function guarded(os = new FakeOs(), told: Happening[] = [], timing = TIMING) {
   const lease = { leftMs: 500 };
   const contexts = new Contexts(
     "server1",
@@ -20,7 +20,7 @@ function guarded(os = new FakeOs(), told: Happening[] = []) {
     () => lease.leftMs,
   );
   const app = resource("app", { guard: () => Promise.resolve([["true"]]) });
-  const guard = new GroupSwitch(group(app), contexts, () => TIMING, { report: (happening) => told.push(happening) });
+  const guard = new GroupSwitch(group(app), contexts, () => timing, { report: (happening) => told.push(happening) });
   return { os, lease, guard, contexts };
 }
 
@@ -255,5 +255,22 @@ timerTest("a switch that ends with the cgroup of the agent is told of, once", as
     await guard.disarm();
   }
   assert.deepEqual(told, [{ kind: "switch-tied", group: "g", message: "it may not" }]);
+  contexts.close();
+});
+
+timerTest("a paused group outlasts a stall of the agent, and a resume takes that patience back", async () => {
+  const { os, lease, guard, contexts } = guarded(new FakeOs(), [], { ...TIMING, leaseMs: 8_000 });
+  await guard.arm(signal);
+  lease.leftMs = 0;
+  const letGo = guard.hold();
+  guard.fenced();
+  await sleep(1_000);
+  assert.equal(os.alive.at(-1), 90, "until the freeze is confirmed");
+  guard.paused();
+  letGo();
+  await sleep(3_000);
+  lease.leftMs = 500;
+  assert.deepEqual([guard.resume(), os.alive.slice(-2)], [true, [8_090, 590]]);
+  await guard.disarm();
   contexts.close();
 });
