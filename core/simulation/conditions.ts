@@ -23,6 +23,8 @@ export interface Conditions {
   sight?: Sight;
   /** The only group that is so slow. Left out: all are. */
   slowGroup?: string | undefined;
+  /** True if the agent never gets to an emergency stop, so that not even its timeouts answer. */
+  stalls?: boolean;
   /** The time until killed processes have exited. Left out: none. */
   exitMs?: number;
   /** The time until a freeze takes effect. Left out: a few milliseconds. */

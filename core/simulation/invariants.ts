@@ -4,7 +4,7 @@
  * @module
  */
 import type { Cause, Output } from "../cluster/events.ts";
-import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
+import { BLOCK_CONFIRMED_BOOT, isOn, NO_PIN } from "../cluster/freeze/pin.ts";
 import type { Queries } from "../cluster/queries.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import { FIRST_VERSION, versionOf } from "../cluster/votes/durable.ts";
@@ -182,9 +182,10 @@ export class Invariants {
     this.#break(`${machine.name} stops ${group}, which is frozen there`);
   }
 
-  /** Follows what an engine says of freezes, and checks it. */
+  /** Follows what an engine says of freezes and blocks, and checks it. */
   heard(machine: Server, { reasons }: Pick<Output, "reasons">): void {
     for (const reason of reasons) {
+      if (reason.kind === "final-action" && reason.why.kind === "sweep-failed") this.#ends(machine, reason.why.group);
       if (reason.kind === "thawed") this.#thaws(machine, reason.group);
       if (reason.kind === "operator-thaws" || reason.kind === "thawed" || reason.kind === "pin-ended") {
         this.#frozen.delete(reason.group);
@@ -200,6 +201,14 @@ export class Invariants {
       const on = queries.online(group.name);
       if (on === as) heard.delete(group.name);
       else if (on !== undefined) heard.add(group.name);
+    }
+  }
+
+  /** Checks that a failed sweep does not end a machine on which a confirmed block keeps the group. */
+  #ends({ engine, name, as }: Server, group: string): void {
+    const { disk, durable } = engine!.state();
+    if ([disk.written, durable].every(({ pins }) => pins[group]?.[as]?.boot === BLOCK_CONFIRMED_BOOT)) {
+      this.#break(`${name} ends for ${group}, which is blocked there`);
     }
   }
 

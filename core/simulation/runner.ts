@@ -316,9 +316,19 @@ const ACTS: Readonly<Record<string, Act>> = {
   "self-fencing": ({ world, params, servers }) => {
     for (const machine of servers()) {
       const freezeMs = params.has("freeze") ? params.number("freeze") : undefined;
-      machine.manners = { ...machine.manners, exitMs: params.number("exit", 0), freezeMs };
+      machine.manners = {
+        ...machine.manners,
+        exitMs: params.number("exit", 0),
+        freezeMs,
+        stalls: params.has("stalls"),
+      };
       for (const { name } of world.spec.groups) machine.trouble.cleanup.set(name, params.number("fails", 0));
     }
+  },
+  /** The last resource of the group is new on a server, and neither starts nor stops there. */
+  mistake: ({ world, params, servers }) => {
+    const resource = world.spec.groups.find(({ name }) => name === params.text("group"))?.resources.at(-1);
+    if (resource) { for (const machine of servers()) machine.setMistakes([resource.name]); }
   },
   /** Somebody thaws the paused services behind the back of the agent. */
   "foreign-thaw": ({ servers }) => {

@@ -411,6 +411,7 @@ export class Work {
     const timing = machine.engine?.timing(group) ?? guard.timing;
     const share = this.random.between(...machine.manners.emergencyStopShare);
     if (guard.state === "calm") guard.state = "hurried";
+    if (machine.manners.stalls) return void this.#order(group);
     let isFenced = false;
     let isFailing: boolean | undefined;
     // The engine may still be in the step that gave the order.

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { planOf } from "./faults.ts";
 import { play } from "./history.ts";
+import { withMistakes } from "./mistakes.ts";
 
 const SEEDS = 120;
 
@@ -9,19 +10,7 @@ Deno.test("blocks: under random faults a blocked group runs nowhere else, and ru
   const violations: string[] = [];
   let blocked = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
-    const plan = planOf(seed, {});
-    // The simulated operators of these histories wait for groups that are down or online.
-    if (plan.changes) continue;
-    let hasMistakes = false;
-    const { violation, world } = play({ ...plan, grey: false, maintained: false, trial: false }, {
-      keepTrace: true,
-      look({ nowMs, machines, spec }) {
-        if (hasMistakes === nowMs < plan.quietMs) return;
-        hasMistakes = !hasMistakes;
-        const resources = hasMistakes ? [spec.groups[0]!.resources.at(-1)!.name] : [];
-        for (const machine of machines.slice(0, 1 + seed % 2)) machine.setMistakes(resources);
-      },
-    });
+    const { plan, violation, world } = play(withMistakes(planOf(seed)), { keepTrace: true });
     if (violation !== undefined) violations.push(`seed ${seed}, ${plan.kind}: ${violation}`);
     if (world.trace.some(({ reason }) => reason.kind === "blocked")) blocked += 1;
   }

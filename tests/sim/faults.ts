@@ -12,6 +12,7 @@ import { drawChanges } from "./changes.ts";
 import { Draft } from "./draft.ts";
 import { clusterOf, type Kind, KINDS } from "./kinds.ts";
 import { drawMaintenance } from "./maintenance_requests.ts";
+import { hasMistakes, withMistakes } from "./mistakes.ts";
 import { misunderstand } from "./misunderstandings.ts";
 import { NetworkFaults } from "./network_faults.ts";
 import { drawFreezes } from "./freezes.ts";
@@ -61,9 +62,14 @@ export interface Wish {
 }
 
 /** Draws the plan of a seed. */
-export function planOf(
+export function planOf(seed: number, wish: Wish = {}): Plan {
+  const plan = faultsOf(seed, wish);
+  return hasMistakes(plan) ? withMistakes(plan) : plan;
+}
+
+function faultsOf(
   seed: number,
-  { kind: only, mirrored, services: wished = false, changes, pauses }: Wish = {},
+  { kind: only, mirrored, services: wished = false, changes, pauses }: Wish,
 ): Plan {
   const random = new Random(seed ^ 0x9e3779b9);
   const drawn = random.pick(KINDS);

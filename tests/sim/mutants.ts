@@ -6,6 +6,7 @@
 import type { Mutant } from "./mutant.ts";
 import { SLOW_MUTANTS } from "./slow_mutants.ts";
 import { UNDERSTANDING } from "./mutants_understanding.ts";
+import { MUTANTS_OF_BLOCKS } from "./mutants_of_blocks.ts";
 import { MUTANTS_OF_CHANGES } from "./mutants_of_changes.ts";
 import { MUTANTS_OF_COPIES } from "./mutants_of_copies.ts";
 import { MUTANTS_OF_FREEZES } from "./mutants_of_freezes.ts";
@@ -38,6 +39,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MUTANTS_OF_FREEZES,
   ...MUTANTS_OF_CHANGES,
   ...MUTANTS_OF_COPIES,
+  ...MUTANTS_OF_BLOCKS,
   ...MUTANTS_OF_PAUSES,
   ...MUTANTS_OF_RELEASES,
   ...MUTANTS_OF_STOP_TIMES,
@@ -244,7 +246,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "an emergency stop that does not end in time is not answered",
-    within: 500,
+    within: 1,
+    history: "emergency_stop_that_never_answers.txt",
     file: "groups/group.ts",
     from: 'if (this.phase !== "emergency-stop" || this.local.nowMs < deadlineMs) return;',
     to: "return;",

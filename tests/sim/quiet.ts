@@ -46,6 +46,7 @@ export function quiet(world: World, applies?: Applies): void {
     machine.manners = { ...CALM };
     machine.trouble.sweep.clear();
     machine.trouble.cleanup.clear();
+    if (machine.trouble.mistakes.size > 0) machine.setMistakes([]);
     machine.stepMs = 0;
     machine.relieve();
     // All have one key again.
