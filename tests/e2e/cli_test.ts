@@ -81,7 +81,8 @@ groups:
     assert.match(lines[0]!, /^ok /);
     assert.ok(lines[1]!.startsWith(`warning: ${path}:4: quorum: 2 servers without`), out);
     assert.ok(lines[2]!.startsWith(`warning: ${path}:11: groups.g.resources.app`), out);
-    assert.ok(!lines.slice(3).some((line) => line.startsWith("warning")), out);
+    assert.ok(lines[3]!.startsWith(`warning: ${path}:8: groups.g: app can't be paused`), out);
+    assert.ok(!lines.slice(4).some((line) => line.startsWith("warning")), out);
 
     const said = (err: string) => err.split("\n").filter((line) => line.startsWith("warning: "));
     const warnings = lines.slice(1, 3);

@@ -20,8 +20,8 @@ const [ANNOUNCEMENTS, ANNOUNCE_MS] = [3, 200];
 export class GroupFences {
   readonly #frozen = new Set<ServiceFence>();
   readonly #dropped = new Map<string, DroppedAddress>();
-  /** For each resource that has started: whether Baton sees all of its processes. */
-  readonly #seen = new Map<string, boolean>();
+  /** For each resource that has started: why Baton can't see all of its processes, if it can't. */
+  readonly #blindness = new Map<string, Blindness | undefined>();
   #wasKilled = false;
 
   constructor(private readonly os: Os, private readonly server: string, private readonly mark: string | undefined) {}
@@ -35,19 +35,24 @@ export class GroupFences {
 
   /** Notes that a resource is about to start. Whatever an earlier pause has left is void. */
   starting({ name }: ResourceConfig): void {
-    this.#seen.delete(name);
+    this.#blindness.delete(name);
     this.#frozen.clear();
     this.#dropped.clear();
     this.#wasKilled = false;
   }
 
   started({ name }: ResourceConfig, blindness: Blindness | undefined): void {
-    this.#seen.set(name, blindness === undefined);
+    this.#blindness.set(name, blindness);
   }
 
   /** Returns whether a resource has started, and has no processes that Baton can't see. */
   sees({ name }: ResourceConfig): boolean {
-    return this.#seen.get(name) === true;
+    return this.#blindness.has(name) && this.#blindness.get(name) === undefined;
+  }
+
+  /** True if a start may have left processes outside its cgroup, which only a scan finds. */
+  get mayHaveEscaped(): boolean {
+    return [...this.#blindness.values()].some((one) => one && one.kind !== "no-member" && one.kind !== "client");
   }
 
   /** Returns why a service can't be paused; undefined if it can. */
@@ -61,7 +66,7 @@ export class GroupFences {
     try {
       if (how === "remove") return this.#remove(traitsOf(resource, this.server).occupies!.name);
       if (how === "kill") this.#wasKilled = true;
-      if (this.#seen.get(resource.name) === false) return "Baton can't see all of its processes";
+      if (this.#blindness.get(resource.name)) return "Baton can't see all of its processes";
       const fence = this.of(resource);
       if (how === "kill") return fence?.kill() ? undefined : "a kill does not fence it";
       const unpausable = this.unpausable(resource);

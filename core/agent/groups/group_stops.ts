@@ -17,6 +17,7 @@ import {
 import type { PlannedResource } from "../../cluster/stopping/stop_plan.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { commandFault } from "../../os/exec.ts";
+import { inCgroup } from "../../os/linux/cgroups.ts";
 import { startingFor } from "../../os/programs.ts";
 import { deactivateContext } from "../../plugin/context.ts";
 import type { DeactivationReason, PluginContext } from "../../plugin/contract.ts";
@@ -34,6 +35,7 @@ const [CHECK_EVERY_MS, CHECK_MS] = [500, 3_000];
 const SEARCH_MS = 5_000;
 /** The pause between two attempts to kill members that have not exited. */
 const REAP_AGAIN_MS = 250;
+const EXIT_POLL_MS = 5;
 
 export interface GroupStopsParts {
   group(): GroupConfig;
@@ -123,13 +125,10 @@ export class GroupStops {
       }
       case "end-members":
         return await within((own) => members.end(this.#resource(step.resource), performance.now() + timeoutMs, own));
-      case "kill-members": {
-        const isWhole = this.#killCgroups();
-        // The search finds processes outside the cgroups. If there are none, it may be late.
-        return await within((own) => this.#killMarked(own)).then(() => {}, (error) => {
-          if (!isWhole) throw error;
-        });
-      }
+      case "kill-members":
+        if (!this.#killCgroups()) return void await within((own) => this.#killMarked(own));
+        // They are fenced already. But a stop command is more likely to succeed once they are gone.
+        return await within((own) => this.#emptied(own)).catch(() => {});
       case "reap-members":
         return await within((own) => this.#reap(own));
       case "confirm-freeze":
@@ -182,9 +181,12 @@ export class GroupStops {
 
   /** Kills the cgroups of the group's programs. Returns whether they are known to hold all of its members. */
   #killCgroups(): boolean {
-    const { contexts: { os }, mark, members, fences, group } = this.parts;
-    return mark !== undefined && os.cgroups?.kill(mark) === true &&
-      group().resources.every((resource) => !members.canHave(resource) || fences.sees(resource));
+    const { contexts: { os }, mark, fences, hasRecoveryScripts } = this.parts;
+    return mark !== undefined && os.cgroups?.kill(mark) === true && !fences.mayHaveEscaped && !hasRecoveryScripts();
+  }
+
+  async #emptied(signal: AbortSignal): Promise<void> {
+    while ((await inCgroup(this.parts.mark!)).length > 0) await pause(EXIT_POLL_MS, signal);
   }
 
   /** Returns the processes that have been sent SIGKILL and have not exited yet. */

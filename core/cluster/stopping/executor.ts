@@ -136,6 +136,7 @@ class StopRun {
   readonly #failures = new Map<PlannedResource | undefined, StepFailure>();
   /** The stops of addresses, which run beside the other phases. */
   readonly #removals = new Map<PlannedResource, Task>();
+  #kills: Task[] = [];
   #membersCanAct: boolean;
   #isFenced = false;
   #isOver = false;
@@ -279,6 +280,7 @@ class StopRun {
         if (!failure && hasProcesses(resource)) this.#fenced.add(resource);
       }));
     }
+    this.#kills = kills;
     yield* this.#wait(kills, killUntilMs);
   }
 
@@ -308,6 +310,8 @@ class StopRun {
   }
 
   *cleanUp(): Phase {
+    // A kill that has overrun its share may still fence the group.
+    if (!this.#isFenced) yield* this.#wait(this.#kills);
     for (const resource of this.#fenced) this.#failures.delete(resource);
     if (!this.#isFenced) {
       if (this.#failures.size === 0) this.#failures.set(undefined, NO_TIME);

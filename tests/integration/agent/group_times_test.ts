@@ -124,6 +124,7 @@ async function armed(extras, servers = ["server1", "server2"]) {
     add: none,
     forget: none,
     filesOf: () => ({}),
+    reasonFileOf: () => undefined,
     postpone: (_g, _pid, ms) => told.push(`later ${ms}`),
   };
   const config = { ...group(...slow([], { db: 1 })), servers };

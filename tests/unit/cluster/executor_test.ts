@@ -13,7 +13,7 @@ const RESOURCES = {
 };
 const BUDGET_MS = { graceful: 2_977, kill: 510, pause: 510 };
 
-/** `machine` maps a step to its duration or to "fails"; a list has one entry for each attempt. */
+/** `machine` maps a step to its duration or to "fails" or "overruns"; a list has one entry for each attempt. */
 function run(mode, names, machine = {}) {
   let [nowMs, timers, left] = [0, [], undefined];
   const [log, at] = [[], {}];
@@ -32,6 +32,7 @@ function run(mode, names, machine = {}) {
       note(name);
       const takes = (machine[name]?.shift ? machine[name].shift() : machine[name]) ?? (name === "hold" ? Infinity : 0);
       if (takes === "fails") after(1, () => done({ message: "failed" }));
+      else if (takes === "overruns") after(timeoutMs + 200, done);
       else after(Math.min(takes, timeoutMs), () => done(takes > timeoutMs ? { message: "late" } : undefined));
     },
     report: ({ kind }) => note(kind),
@@ -128,4 +129,11 @@ Deno.test("executor: a sweep goes on after a failure, and retries a stop without
 Deno.test("executor: storage is not stopped under a service that survives its kill and its stop", () => {
   const { log, left } = run("graceful", ["db", "nfs"], { "kill! db": "no", "kill db": "fails", "stop db": "fails" });
   assert.deepEqual([log.includes("stop nfs"), left], [false, ["db"]]);
+});
+
+Deno.test("executor: a kill that answers after its share still fences the group", () => {
+  const slow = run("kill", ["db"], { "kill! db": "no", "kill db": 400, "stop db": ["fails"] });
+  assert.deepEqual([slow.at.fenced, slow.left], [400, []]);
+  const late = run("graceful", ["script"], { "kill-members": "overruns" });
+  assert.deepEqual([late.log.includes("fenced"), late.left], [true, []]);
 });
