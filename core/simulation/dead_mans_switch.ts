@@ -30,6 +30,8 @@ interface Firing {
 export class DeadMansSwitch {
   /** The agent's word: it is in an emergency stop, or has fenced the group. */
   state: "calm" | "hurried" | "fenced" = "calm";
+  /** True from a confirmed pause until it resumes. The agent may then stall for a lease longer. */
+  isPatient = false;
   /** When the last resort begins, in true time. */
   #deadlineMs = -Infinity;
   #firing: Firing | null = null;

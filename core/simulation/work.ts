@@ -296,7 +296,8 @@ export class Work {
     for (const { name } of groups) {
       const { host, guard } = this.#of(name);
       // The agent holds the switch of a fenced group off without a lease.
-      const untilMs = Math.max(engine?.leaseUntilMs(name) ?? Infinity, guard.state === "fenced" ? clockMs : -Infinity);
+      const heldMs = clockMs + (guard.isPatient ? guard.timing.leaseMs : 0);
+      const untilMs = Math.max(engine?.leaseUntilMs(name) ?? Infinity, guard.state === "fenced" ? heldMs : -Infinity);
       if (host.isDown || untilMs === Infinity) continue;
       const inMs = Math.max(0, untilMs - clockMs + guard.timing.pauseMs) / rate;
       if (inMs < ms) this.switchOff(name, inMs);
@@ -431,6 +432,7 @@ export class Work {
           guard.state = "fenced";
           this.world.invariants.fenced(machine, group, host.isFenced);
         }
+        if (progress.kind === "paused") guard.isPatient = true;
         soon(() => machine.deliver(eventOf(progress, group, epoch)));
       },
       done: (left) => {
@@ -447,6 +449,7 @@ export class Work {
       const refusal = host.resume();
       if (refusal !== undefined) return fail(refusal);
       guard.state = "calm";
+      guard.isPatient = false;
       this.world.invariants.runsAgain(this.machine, group);
       this.#releases.settle(group);
       this.#answer({ type: "resumed", group, epoch });
