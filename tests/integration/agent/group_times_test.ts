@@ -139,6 +139,7 @@ timerTest("a switch has the last resort only where the agent has it, and another
     return bench.os.plans[0].lastResort;
   };
   assert.deepEqual(await resortOf({ emergencyStop: "reboot" }), {
+    action: "reboot",
     ways: [["end", "reboot"]],
     otherWays: [["end", "shutdown"]],
     withinMs: 170,
