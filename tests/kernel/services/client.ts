@@ -1,34 +1,33 @@
 /**
- * A client that probes one address. It keeps its connection while the answers are prompt, because a new one makes
- * most services fork, which is slow in a guest. So every outage longer than its patience ends with a new connection.
- * While it waits for a first answer it tries further connections, because the waiting one may be in TCP's back-off.
+ * A client that probes one address. It keeps its connection for as long as the address is reachable: a new one makes
+ * most services fork, and a client that reconnects to a slow guest keeps it slow. Once the address is unreachable it
+ * connects anew, so that TCP's back-off on the old connection does not count as downtime.
  *
  * @module
  */
 import { Buffer } from "node:buffer";
 import { nowMs, sleep } from "../../lab/commands.ts";
+import { PROMPT_MS } from "./measures.ts";
 import type { Protocol } from "./protocols.ts";
 
 const PAUSE_MS = 200;
 /** Short, so that the back-off of TCP does not add to the downtime. */
 const CONNECT_MS = 300;
-/** The least time between two connections that both wait. Each costs a stalled database one of its 100 backends. */
-const ANOTHER_MS = 2_000;
+/** Nothing listens here, so the kernel that has the address refuses at once, whatever the service does. */
+const CLOSED_PORT = 9;
+/** Longer than any event. */
+export const PATIENCE_MS = 600_000;
 
 /** The client. */
 export class Client implements AsyncDisposable {
   /** The times of all good answers, by {@linkcode nowMs}. */
   readonly servedMs: number[] = [];
-  readonly #running: Promise<void>;
-  readonly #connections = new Set<Deno.Conn>();
+  readonly #running: Promise<unknown>;
+  #connection: Deno.Conn | undefined;
   #ended = false;
 
-  constructor(
-    private readonly address: string,
-    private readonly protocol: Protocol,
-    private readonly patienceMs: number,
-  ) {
-    this.#running = this.#run();
+  constructor(private readonly address: string, private readonly protocol: Protocol) {
+    this.#running = Promise.all([this.#run(), this.#watchAddress()]);
   }
 
   /** Returns whether a good answer has come after `ms`. */
@@ -36,47 +35,45 @@ export class Client implements AsyncDisposable {
     return (this.servedMs.at(-1) ?? 0) > ms;
   }
 
-  /** Abandons the current connections. */
-  reconnect(): void {
-    for (const connection of this.#connections) connection[Symbol.dispose]();
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     this.#ended = true;
-    this.reconnect();
+    this.#connection?.[Symbol.dispose]();
     await this.#running;
   }
 
-  async #run(): Promise<void> {
-    const talks = new Set<Promise<unknown>>();
-    for (let openedMs = 0; !this.#ended; await sleep(PAUSE_MS)) {
-      const recentMs = nowMs() - Math.max(ANOTHER_MS, this.patienceMs);
-      if (talks.size > 0 && (openedMs > recentMs || this.servedSince(recentMs))) continue;
-      const target = { hostname: this.address, port: this.protocol.port, signal: AbortSignal.timeout(CONNECT_MS) };
-      const connection = await Deno.connect(target).catch(() => undefined);
-      if (connection === undefined) continue;
-      openedMs = nowMs();
-      this.#connections.add(connection);
-      const talk: Promise<unknown> = this.#talk(connection).catch(() => {}).finally(() => {
-        connection[Symbol.dispose]();
-        this.#connections.delete(connection);
-        talks.delete(talk);
-      });
-      talks.add(talk);
-    }
-    await Promise.all(talks);
+  #connect(port: number, withinMs: number): Promise<Deno.TcpConn> {
+    return Deno.connect({ hostname: this.address, port, signal: AbortSignal.timeout(withinMs) });
   }
 
-  /** Throws when the service stops serving this connection. The first one that is served closes the others. */
-  async #talk(connection: Deno.TcpConn): Promise<void> {
-    const { firstMs, request, served, refused } = this.protocol;
+  async #watchAddress(): Promise<void> {
+    const isWaiting = () => !this.servedSince(nowMs() - PROMPT_MS);
+    for (; !this.#ended; await sleep(PAUSE_MS)) {
+      const connection = this.#connection;
+      if (connection === undefined || !isWaiting()) continue;
+      try {
+        (await this.#connect(CLOSED_PORT, PROMPT_MS)).close();
+      } catch (error) {
+        if (!(error instanceof Deno.errors.ConnectionRefused) && isWaiting()) connection[Symbol.dispose]();
+      }
+    }
+  }
+
+  async #run(): Promise<void> {
+    for (; !this.#ended; await sleep(PAUSE_MS)) await this.#talk().catch(() => this.#connection = undefined);
+  }
+
+  /** Throws when the service stops serving this connection. */
+  async #talk(): Promise<void> {
+    const { port, request, served, refused } = this.protocol;
+    using connection = await this.#connect(port, CONNECT_MS);
     // If the address moves while an answer is pending, its new owner resets the connection.
     connection.setKeepAlive(true);
+    this.#connection = connection;
     for (let count = 0; !this.#ended; count++) {
-      const withinMs = Math.max(this.patienceMs, count === 0 ? firstMs : 0);
-      if (!served.test(await ask(connection, request(count), [served, refused], withinMs))) throw new Error("refused");
+      if (!served.test(await ask(connection, request(count), [served, refused], PATIENCE_MS))) {
+        throw new Error("refused");
+      }
       this.servedMs.push(nowMs());
-      for (const other of this.#connections) if (other !== connection) other[Symbol.dispose]();
       await sleep(PAUSE_MS);
     }
   }

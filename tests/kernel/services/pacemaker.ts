@@ -94,7 +94,8 @@ export async function startPacemaker(guests: Guests, parts: AsyncDisposableStack
         await to.run(`${move} && crm_resource --wait && crm_resource --clear -r main`, 180_000);
       },
       useLoginCheck() {
-        const login = { monitor_user: "checker", monitor_password: "secret", pghost: "127.0.0.1", pgdb: "postgres" };
+        // The agent also makes the server listen on `pghost`.
+        const login = { monitor_user: "checker", monitor_password: "secret", pghost: "0.0.0.0", pgdb: "postgres" };
         return first.run(`cibadmin --replace --xml-text '${database(login)}' && crm_resource --wait`, 180_000);
       },
       addBrokenGroup: ({ name }) =>

@@ -15,7 +15,7 @@ export class Power implements AsyncDisposable {
   readonly #running: Promise<unknown>;
   #ended = false;
 
-  constructor(private readonly guests: Guests, private readonly onOff: (guest: Guest) => void) {
+  constructor(private readonly guests: Guests) {
     this.#running = Promise.all(guests.all.map((guest) => this.#watch(guest)));
   }
 
@@ -51,7 +51,6 @@ export class Power implements AsyncDisposable {
       // A hard reset during an ordered reboot is the manager's doing too.
       if (!this.#ordered.delete(guest) || lastWords.includes("sysrq: ")) this.actions++;
       if (!REBOOTED.test(lastWords)) this.#off.add(guest);
-      this.onOff(guest);
       await Deno.writeTextFile(`${this.guests.folder}/${guest.name}.consoles`, `${lastWords}\n`, { append: true });
       await guest.pullPower();
       // The helpers of the old kernel hold its disks and network cards for a moment.

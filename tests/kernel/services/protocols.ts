@@ -8,8 +8,6 @@ import { Buffer } from "node:buffer";
 /** A dialogue over one connection. */
 export interface Protocol {
   port: number;
-  /** The patience for the first answer, in milliseconds. A client that gives up too soon makes the service start anew. */
-  firstMs: number;
   /** Returns request number `count` of a connection, from 0. */
   request(count: number): Uint8Array;
   /** Matches a good answer, read as Latin-1. */
@@ -37,7 +35,6 @@ export function query(text: string, isFirst = false): Uint8Array {
 /** Queries that a replica answers with no row. */
 export const SQL: Protocol = {
   port: 5432,
-  firstMs: 10_000,
   request: (count) => query("select 1 where not pg_is_in_recovery()", count === 0),
   served: /SELECT 1/,
   refused: /SELECT 0|FATAL/,
@@ -56,7 +53,6 @@ export const SQL_WRITES: Protocol = {
 /** Requests for the first page. */
 export const HTTP: Protocol = {
   port: 80,
-  firstMs: 2_000,
   request: () => Buffer.from("GET / HTTP/1.1\r\nHost: lab\r\n\r\n"),
   served: /^HTTP\/1.. 200 .*<\/html>\n$/s,
   refused: /^HTTP\/1.. [^2]/,
@@ -65,7 +61,6 @@ export const HTTP: Protocol = {
 /** NEGOTIATE for SMB 2.1, then ECHO. */
 export const SMB: Protocol = {
   port: 445,
-  firstMs: 5_000,
   request(count) {
     const packet = Buffer.alloc(count === 0 ? 102 : 68);
     packet.write("\xfeSMB\x40", "latin1");

@@ -5,14 +5,12 @@
  * @module
  */
 import { sleep, until } from "../../lab/commands.ts";
-import { ask } from "./client.ts";
+import { ask, PATIENCE_MS } from "./client.ts";
 import type { Protocol } from "./protocols.ts";
 
 export const SESSIONS = 50;
 const SEND_EVERY_MS = 1_000;
 const OPEN_MS = 60_000;
-/** Longer than any event. */
-const PATIENCE_MS = 600_000;
 
 /** The requests of the sessions. */
 export interface Workload {

@@ -67,15 +67,15 @@ export class Site implements AsyncDisposable {
     private readonly parts: AsyncDisposableStack,
   ) {
     const { protocol, scored } = service;
-    this.client = parts.use(new Client(ADDRESS, scored?.workload.protocol ?? protocol, PROMPT_MS));
+    this.client = parts.use(new Client(ADDRESS, scored?.workload.protocol ?? protocol));
     this.sessions = scored && parts.use(new Sessions(ADDRESS, scored.workload));
     this.observers = new Map(guests.all.map((guest) => [guest, parts.use(new Observer(guest))]));
     // A service that elects its leader answers for that by itself.
     const probed = service.elects ? [] : guests.all;
     this.probes = new Map(
-      probed.map((guest) => [guest, parts.use(new Client(addressOf(guest.number, "shell"), protocol, WAIT_MS))]),
+      probed.map((guest) => [guest, parts.use(new Client(addressOf(guest.number, "shell"), protocol))]),
     );
-    this.power = parts.use(new Power(guests, (guest) => this.probes.get(guest)?.reconnect()));
+    this.power = parts.use(new Power(guests));
   }
 
   /** Starts the servers, and sets the service up. */
