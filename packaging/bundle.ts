@@ -33,6 +33,8 @@ const AGENT = /^\s*\/\/ core\/(?:cli\/run|features\/(?!setup)\w+\/(?:extension|l
 const PACKAGE = /(?<=^\/\/ ).*\/npm\/.*?\/\d+\.\d+\.\d+[^/\n]*(?=\/.*\.[cm]?js$)/gm;
 /** Matches a static import or re-export in the output of the bundler. */
 const STATIC = /(?:^|[;\n])\s*(?:import|export)\b[^;"'()]*?["'](\.\/[^"']+\.js)["']/g;
+/** Matches the doc comment of a member, which the bundler keeps, unless it is a legal notice. */
+const MEMBER_COMMENT = /^[ \t]+\/\*\*\s(?:(?!\*\/|@license|@preserve)[^])*\*\/\n/gm;
 
 /** Bundles `main.ts` of the repository at `root` into `folder` with the running Deno. */
 export async function bundle(root: string, folder: string, env: Record<string, string>): Promise<Bundle> {
@@ -49,14 +51,15 @@ export async function bundle(root: string, folder: string, env: Record<string, s
   if (bundled.status !== 0) throw new BuildError(`main.ts can't be bundled:\n${lastWords(bundled)}`);
   const texts = new Map<string, string>();
   for (const name of await scriptsIn(folder)) {
-    const text = withPackedWasm(await Deno.readTextFile(join(folder, name)));
-    await Deno.writeTextFile(join(folder, name), text);
-    texts.set(name, text);
+    texts.set(name, withPackedWasm(await Deno.readTextFile(join(folder, name))));
   }
   for (const name of [ENTRY, ...THREADS.map((thread) => `${thread}.js`)]) {
     if (!texts.has(name)) throw new BuildError(`the bundler did not write ${name} into ${folder}`);
   }
   const eager = eagerFiles(texts);
+  // An agent keeps its source in memory. Other files stay as they are: some hold templates of code, with comments.
+  for (const name of eager) texts.set(name, texts.get(name)!.replace(MEMBER_COMMENT, ""));
+  for (const [name, text] of texts) await Deno.writeTextFile(join(folder, name), text);
   const bytes = (names: Iterable<string>) => [...names].reduce((sum, name) => sum + texts.get(name)!.length, 0);
   return {
     files: [ENTRY, ...[...texts.keys()].filter((name) => name !== ENTRY).sort()],
