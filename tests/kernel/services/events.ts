@@ -155,7 +155,6 @@ export const EVENTS: Readonly<Record<string, LabEvent>> = {
   },
   "dns-down": {
     kind: "ordinary",
-    knownFailure: "slow lookups can block the agent",
     async play({ guests }) {
       await guests.network.drop("interconnect", [[1, OUTSIDE], [2, OUTSIDE]], DNS_PORT);
       await sleep(LASTS_MS);
