@@ -18,6 +18,7 @@ const SOURCES = [
   "core/plugin/options.ts",
   "core/plugin/permission.ts",
   "core/os/exec_result.ts",
+  "core/os/fencing.ts",
   "core/os/machine_state.ts",
   "core/os/os.ts",
   "core/os/service_control.ts",

@@ -49,6 +49,7 @@ groups:
     failback: manual
     policy: stable
     stopTime: 20s
+    maxPause: 30s
     healthy: { monitors: [n], otherwise: none }
     startAfter: [{ group: h, sameServer: false, timeout: 1m, onTimeout: abort }]
     stopAfter: { groups: [h], at: [group], timeout: 1m }
