@@ -72,6 +72,14 @@ export const MUTANTS_OF_PAUSES: readonly Mutant[] = [
     to: "run.waive(false);",
   },
   {
+    name: "pause: a lost claim hides the paused server from a standby",
+    within: 1,
+    history: "pause_after_a_lost_claim.txt",
+    file: "groups/head_start.ts",
+    from: "const holder = record.released",
+    to: "const holder = record.released ? null : false",
+  },
+  {
     name: "pause: a holder counts confirmations that it has waived",
     within: 1,
     history: "pause_whose_waiver_is_confirmed_late.txt",

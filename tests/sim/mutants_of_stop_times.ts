@@ -3,6 +3,14 @@ import type { Mutant } from "./mutant.ts";
 /** Deliberate faults in the times of groups, and in the time that a confirmed server gets. */
 export const MUTANTS_OF_STOP_TIMES: readonly Mutant[] = [
   {
+    name: "stop time: a termination shortens an inherited promise",
+    within: 1,
+    history: "termination_beside_an_inherited_promise.txt",
+    file: "votes/voter.ts",
+    from: "!mayBeInherited && ",
+    to: "",
+  },
+  {
     name: "a voter does not wait for the stop time",
     within: 1,
     file: "votes/voter.ts",

@@ -15,6 +15,7 @@ import { LOST_HEARTBEATS } from "../timing.ts";
 import type { Voter } from "../votes/voter.ts";
 import type { Votes } from "../votes/votes.ts";
 import type { GroupRun } from "./group.ts";
+import { mayBeActive } from "./status.ts";
 
 /** The head start as a share of the lease. It covers a witness request that times out, a read, a write, and slack. */
 const HEAD_START_SHARE = 0.6;
@@ -60,8 +61,13 @@ export class HeadStart {
   waitsFor(run: GroupRun): Why | undefined {
     const leftMs = Math.ceil(this.state.untilMs - this.local.nowMs);
     const { maxPauseMs } = run.spec;
-    const { holder, released } = this.voter.voteRecord(run.name);
-    if (leftMs <= 0 || !maxPauseMs || holder === null || released || this.fencing.stopped(holder)) return undefined;
+    if (leftMs <= 0 || !maxPauseMs) return undefined;
+    const record = this.voter.voteRecord(run.name);
+    // A claim that was lost leaves a released record, which hides the winner.
+    const holder = record.released
+      ? this.local.others.find((server) => mayBeActive(this.peers.news(server, run.name)?.status ?? "offline"))
+      : record.holder;
+    if (!holder || this.fencing.stopped(holder)) return undefined;
     const mayBePaused = this.peers.quietMs(holder) < run.timing.detectionMs + maxPauseMs;
     return mayBePaused ? { kind: "may-resume", server: holder, leftMs } : undefined;
   }

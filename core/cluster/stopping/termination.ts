@@ -14,6 +14,7 @@
  *    has sound votes.
  * 3. With sound votes a successor may have frozen a group, and its pin may have come here through another vote. So the
  *    word is ignored, or withdrawn, as soon as the server has a pin that its own last heartbeat did not have.
+ * 4. A vote that has moved here may have confirmed a successor's lease, so its promises last in full (`voter.ts`).
  *
  * ## What it does not do
  *

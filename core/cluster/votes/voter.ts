@@ -174,9 +174,13 @@ export class Voter {
     return (over || tieBreaker) && silentMs < this.#waitMs(group, holder);
   }
 
-  /** Returns the silence that ends a promise. A holder that is certainly off needs no time to stop. */
+  /**
+   * Returns the silence that ends a promise. A holder that is certainly off needs no time to stop. But a promise that
+   * came with another vote, or from before a restart, may be to a successor of it that was never heard here.
+   */
   #waitMs(group: string, holder: string): number {
-    const isOff = (this.fencing.targets.get(holder)?.stoppedMs ?? -Infinity) !== -Infinity;
+    const mayBeInherited = this.local.nowMs - this.local.droppedMs < this.waits.waitMs(group);
+    const isOff = !mayBeInherited && (this.fencing.targets.get(holder)?.stoppedMs ?? -Infinity) !== -Infinity;
     return isOff ? this.local.spec.timing.detectionMs : this.waits.waitMs(group);
   }
 

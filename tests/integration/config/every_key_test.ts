@@ -42,6 +42,7 @@ fence:
 survivor: server1
 exclusions: { apart: { groups: [g, h], kind: normal } }
 groups:
+  j: { maxPause: 30s, resources: { v: { type: service, service: db } } }
   g:
     servers: [server1, server2]
     startup: auto
@@ -49,7 +50,6 @@ groups:
     failback: manual
     policy: stable
     stopTime: 20s
-    maxPause: 30s
     healthy: { monitors: [n], otherwise: none }
     startAfter: [{ group: h, sameServer: false, timeout: 1m, onTimeout: abort }]
     stopAfter: { groups: [h], at: [group], timeout: 1m }
@@ -158,6 +158,7 @@ const OTHERS: Readonly<Record<string, readonly unknown[]>> = {
   "groups.h.resources.t": [{ type: "script", start: ["a"], stop: ["b"] }],
   "groups.i.resources.t": [{ type: "script", start: ["a"], stop: ["b"] }],
   "groups.i.resources.u": [{ type: "script", start: ["a"], stop: ["b"] }],
+  "groups.j.resources.v": [{ type: "script", start: ["a"], stop: ["b"] }],
   "monitors.m": [{ type: "ip", addresses: ["10.0.0.9"] }],
   "monitors.n": [{ type: "port443" }],
   "monitors.o": [{ type: "port443" }],
