@@ -36,6 +36,7 @@ import { printLog } from "./output_queue.ts";
 import { asWindowsService, inForeground } from "./service.ts";
 import { trustDropIn, trustFile } from "./trust.ts";
 import { VERSION } from "./version.ts";
+import { keepCodeResident } from "../os/linux/resident.ts";
 
 /** The time limit for finding out which server this is, in milliseconds. */
 const IDENTIFY_MS = 10_000;
@@ -82,6 +83,7 @@ again (RestartPreventExitStatus=3 in the systemd unit).`,
     // If that is not permitted, an overloaded machine can cost the agent its leases.
     goAhead();
     protectFromOomKiller();
+    keepCodeResident();
     await startLogging({ verbose: options.boolean("verbose"), json: options.boolean("json") });
     const unwatch = onUncaught((thrown) => stop.broken(thrown));
     let status = 1;
