@@ -116,6 +116,11 @@ groups:
     await step("once it has been online, the machine ends after the other group has left, and tells why", async () => {
       const [active, standby] = await find("added", "online");
       await run(active, "move", "old", active.name);
+      // A standby that still cools down after its failed start would turn the shutdown into a reboot.
+      for (const group of ["old", "added"]) {
+        const isReady = ({ name, ready }) => name === standby.name && ready;
+        await wait("the standby is ready", async () => (await groupOn(active, group)).servers.some(isReady));
+      }
       forgetCalls();
       await Deno.remove(path("app.conf"));
       await active.baton("stop", "added", "--wait", "0", "--url", active.statusUrl);
