@@ -58,6 +58,8 @@ export class WitnessStore extends Reach {
   readonly #past = new Map<string, (Kept | null)[]>();
   readonly #randoms = new Map<string, Random>();
   #versions = 0;
+  /** When the last request that has timed out takes effect, in true time. */
+  pendingUntilMs = 0;
 
   constructor(private readonly world: Scene) {
     super();
@@ -105,6 +107,7 @@ export class WitnessStore extends Reach {
     if (this.outage || !this.reachedBy(machine.name) || kind < lost) return unreached(deadlineMs, "it timed out");
     if (kind < lost + throttled) return unreached(latencyMs, "it asks for fewer requests");
     if (kind < lost + throttled + slow) {
+      this.pendingUntilMs = Math.max(this.pendingUntilMs, world.nowMs + Math.max(deadlineMs, slowMs));
       world.after(Math.max(deadlineMs, slowMs), () => {
         const outcome = execute();
         answer(latencyMs / 2, () => outcome);

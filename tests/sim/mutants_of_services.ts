@@ -48,7 +48,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     name: "grace: its time is never over",
     within: 200,
     file: "recovery/monitor_run.ts",
-    from: "if (!forced && this.local.nowMs - grace.sinceMs < withinMs) return undefined;",
+    from: "if (!forced && this.local.nowMs - grace.sinceMs < (isLate ? 2 : 1) * withinMs) return undefined;",
     to: "if (!forced) return undefined;",
   },
   {

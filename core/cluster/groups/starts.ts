@@ -63,6 +63,11 @@ export class Starts {
     this.state.dueMs = wakeMs;
   }
 
+  /** True if a step was late within the time of a lease. */
+  get isLate(): boolean {
+    return this.local.nowMs - this.state.lateMs < this.local.spec.timing.leaseMs;
+  }
+
   /** Notes that a group is claimed now. */
   begun(): void {
     this.state.latestMs = this.local.nowMs;
@@ -102,8 +107,8 @@ export class Starts {
 
   /** Returns how this server is late, which may hold a group back for `leftMs` more; undefined if it is not late. */
   #lateness(leftMs: number): Why | undefined {
-    const { nowMs, me, spec: { timing: { leaseMs } } } = this.local;
-    if (nowMs - this.state.lateMs < leaseMs) {
+    const { nowMs, me } = this.local;
+    if (this.isLate) {
       return { kind: "late", server: me, byMs: Math.round(this.state.lateByMs), leftMs };
     }
     const thin = this.groups.find((run) =>

@@ -131,15 +131,16 @@ export class MonitorRun {
 
   /**
    * Ends a grace whose time is over. For a check it returns the failure of the start. The failures of another monitor
-   * count now, so that a service that never came up is recovered without being called online first.
+   * count now, so that a service that never came up is recovered without being called online first. While the agent
+   * `isLate`, a pass may be waiting in its queue, so the grace lasts up to twice as long.
    */
-  watchGrace(): Failure | undefined {
+  watchGrace(isLate: boolean): Failure | undefined {
     const { grace, forcedBy } = this.state;
     const { name: monitor, graceMs: withinMs = 0, checks, retries } = this.spec;
     if (!grace) return undefined;
     // An operator who tries a recovery out is not kept waiting.
     const forced = forcedBy !== null && grace.failures > 0;
-    if (!forced && this.local.nowMs - grace.sinceMs < withinMs) return undefined;
+    if (!forced && this.local.nowMs - grace.sinceMs < (isLate ? 2 : 1) * withinMs) return undefined;
     this.endGrace();
     if (!forced) this.local.say(warning({ kind: "grace-over", monitor, withinMs }));
     // A check that could not find out has found nothing wrong.

@@ -14,6 +14,7 @@ import { MonitorRun, type MonitorState } from "./monitor_run.ts";
 import type { Why } from "../reasons/why.ts";
 import { suspensionIn } from "../protocol/standing.ts";
 import type { FinalAction, MonitorSpec, RecoveryTarget } from "../spec.ts";
+import type { Starts } from "../groups/starts.ts";
 
 /** The monitors of one server. */
 export class Monitors implements RecoveryHands {
@@ -27,6 +28,7 @@ export class Monitors implements RecoveryHands {
     private readonly decisions: Decisions,
     private readonly leave: Leave,
     private readonly finalActions: FinalActions,
+    private readonly starts: Pick<Starts, "isLate">,
   ) {
     this.#byName = new Map(groups.map((run) => [run.name, run]));
     // There is one state for each monitor, in the same order (`state.ts`).
@@ -95,7 +97,7 @@ export class Monitors implements RecoveryHands {
     let failure: Failure | undefined;
     for (const monitor of monitors) {
       monitor.follow();
-      failure ??= monitor.watchGrace();
+      failure ??= monitor.watchGrace(this.starts.isLate);
       // A recovery has ended the start.
       if (run.awaited !== awaited) return;
     }
