@@ -7,6 +7,7 @@
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import "../property_seed.ts";
 
 const TESTS = fileURLToPath(new URL("..", import.meta.url));
 

@@ -9,6 +9,7 @@ import { withSlowSyncs } from "../../unit/agent/slow_syncs.ts";
 import type { MachineFacts } from "../../../core/os/os.ts";
 import { lacks } from "../../needs.ts";
 import { FILES, OWNER, recall, saveThree, stateOf, using } from "./state_files.ts";
+import "../../property_seed.ts";
 
 /** As if the power had failed right after a state was synced, before the other file got it. */
 async function saveUneven(dir: string): Promise<{ latest: string; before: string }> {

@@ -10,6 +10,7 @@ import { Fault } from "../../../core/base/fault.ts";
 import { contextsOn, eventually, FakeOs, sleep } from "../../unit/agent/helpers.ts";
 import { MAX_COUNT, MAX_PROMISE_MS } from "../../../core/cluster/numbers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
+import "../../property_seed.ts";
 
 const RECORD: WitnessRecord = {
   epoch: 3,

@@ -6,6 +6,7 @@ import { Fault } from "../../../core/base/fault.ts";
 import { fileState, memoryState } from "../../../core/plugin/state.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { createBench } from "../../conformance/bench.ts";
+import "../../property_seed.ts";
 
 type Handler = (request: Request) => Response | Promise<Response>;
 

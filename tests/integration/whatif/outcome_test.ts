@@ -5,6 +5,7 @@ import { answer, failed, type GroupOutcome } from "../../../core/features/whatif
 import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/features/whatif/model/question.ts";
 import type { Kind } from "../../sim/kinds.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
+import "../../property_seed.ts";
 
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];
 

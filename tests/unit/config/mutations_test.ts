@@ -77,7 +77,8 @@ Deno.test("config: a changed example throws nothing but a ConfigError", async ()
         const [container, key] = all[where % all.length] ?? assert.fail();
         const target = container as Record<string, unknown>;
         const value = target[key];
-        if (what.kind === "replace") target[key] = what.value;
+        // A copy: the constants are shared, and a later mutation could put one into itself.
+        if (what.kind === "replace") target[key] = structuredClone(what.value);
         else {
           delete target[key];
           // The length of a list is no key of it.
