@@ -85,6 +85,8 @@ export class Mirror {
       this.#lookAll();
     }
     if (disk.state !== "up-to-date") return OLD;
+    // A promotion cancels a pending order to give this copy up (`cutOff` in plugins/mirror-disk/promote.ts).
+    if (this.#discarded === machine.name && !this.#connected) this.#discarded = null;
     // A resource that is activated again was down in between.
     if (this.#primary === machine.name) {
       this.#primary = null;
