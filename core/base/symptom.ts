@@ -75,6 +75,10 @@ export const SYMPTOMS = [
   "ping-silent",
   "certificate-invalid",
   "answer-wrong",
+  "starting",
+  "overloaded",
+  "login-refused",
+  "role-wrong",
   "url-invalid",
   "not-delivered",
 

@@ -46,6 +46,30 @@ const NETWORK: readonly Cause[] = [
     remedy: "repair the service, or correct status, contains, method or url",
   },
   {
+    what: "The service says that it is starting or recovering.",
+    symptoms: ["starting"],
+    check: "the log of the service shows its progress",
+    remedy: "wait; recovery after a crash can take minutes",
+  },
+  {
+    what: "The service is running, but has no free connection.",
+    symptoms: ["overloaded"],
+    check: "compare the number of its connections with its limit",
+    remedy: "close idle connections, use a connection pool, or raise the limit",
+  },
+  {
+    what: "The service rejects the check's login, or the secret can't be read.",
+    symptoms: ["login-refused"],
+    check: "log in from this server with the user and the password of the check",
+    remedy: "correct the secret, or grant the user access; a restart of the service does not help",
+  },
+  {
+    what: "The database is a replica where a primary is expected, or the reverse.",
+    symptoms: ["role-wrong"],
+    check: "SELECT pg_is_in_recovery() on PostgreSQL, SELECT @@read_only on MySQL",
+    remedy: "promote or demote the database, or correct role",
+  },
+  {
     what: "The URL is invalid.",
     symptoms: ["url-invalid"],
     check: "it must begin with http:// or https://",
