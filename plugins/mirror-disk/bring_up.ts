@@ -20,6 +20,11 @@ type Context = PluginContext<MirrorDiskOptions>;
 
 /** Brings the mirror up, and connects it. Does only what is missing, and never lets this server use the data. */
 export async function bringUp(context: Context): Promise<void> {
+  await attachAndConnect(context);
+  await systemOf(context).prepareShutdown?.(context);
+}
+
+async function attachAndConnect(context: Context): Promise<void> {
   const text = await writeFiles(context);
   // A disk that has failed has the mirror's trust again when an operator says so.
   if (await isMarked(context, DISK_FAILED_FILE)) return await abandon(context);

@@ -55,6 +55,8 @@ export interface Disks {
 export interface DrbdSystem {
   /** Writes the programs of the mirror into its folder, and loads DRBD. */
   install(context: MirrorContext): Promise<Installation>;
+  /** Arranges for a standby to close its mirror connection when the machine shuts down. */
+  prepareShutdown?(context: MirrorContext): Promise<void>;
   /** Looks at the partitions. Throws if they can't be read. */
   inspect(context: VolumeContext): Promise<Disks>;
   /** Returns the serial numbers and ids of the data partition and its disks; none if the system knows none yet. */

@@ -149,6 +149,22 @@ Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (te
     await together(one);
   });
 
+  await test.step("the shutdown unit disconnects only a standby, and writes still wait for the votes", async () => {
+    const shutDown = async (guest: Guest) => {
+      await bringUp(contextOf(guest));
+      await guest.up("systemctl is-active baton-mirror-md");
+      await guest.run("systemctl stop baton-mirror-md");
+      return (await readState(contextOf(guest)))?.peer.connection;
+    };
+    assert.equal(await shutDown(one), "Connected");
+    assert.equal(await shutDown(two), "StandAlone");
+    await frozen(one);
+    assert.equal((await look(contextOf(two))).state, "up-to-date");
+    await resumeWrites(contextOf(one));
+    await bringUp(contextOf(two));
+    await together(one);
+  });
+
   await test.step("without an agent, writes wait after the loss of the other copy, until they are let go on", async () => {
     await network.cut("mirror", 1, 2);
     await write(one, "waited");

@@ -28,6 +28,7 @@ import {
   unreadable,
 } from "./disks.ts";
 import { ABANDON_FILE, HANDLER, HANDLER_FILE, handlerIn } from "./handler.ts";
+import { installShutdownUnit } from "./shutdown.ts";
 
 /** The programs that not every server has, and their packages. */
 const PROGRAMS = { drbdadm: "drbd-utils", fuser: "psmisc" };
@@ -38,6 +39,7 @@ const UNREADABLE_FILES = 10;
 /** The system. */
 export const LINUX: DrbdSystem = {
   install,
+  prepareShutdown: installShutdownUnit,
   async inspect(context) {
     const { dataPartition, clusterPartition } = context.options;
     const data = await inspect(context, dataPartition);
@@ -175,6 +177,8 @@ if IFS= read -r first 2>/dev/null <"$file" && [ "$first" = '${WRITTEN_BY_BATON}'
     *"resource name:$name "*) drbdsetup down "$name" || exit ;;
   esac
   rm -f "$file" || exit
+  unit=baton-mirror-$name.service
+  if [ -e "/run/systemd/transient/$unit" ]; then systemctl stop --no-block "$unit"; fi
 fi
 rm -f "$0"
 `;
