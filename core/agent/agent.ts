@@ -22,6 +22,7 @@ import { resourceMark } from "../os/marked_processes.ts";
 import { toldView } from "../sentences/view.ts";
 import { clause } from "../sentences/why.ts";
 import { Arbiters } from "./arbiters.ts";
+import { awaitedChecks } from "./awaited_checks.ts";
 import { Background } from "./background.ts";
 import { Breakdown } from "./breakdown.ts";
 import type { Ask } from "./channel/question.ts";
@@ -40,6 +41,7 @@ import { Interconnect, interconnectOf } from "./interconnect/interconnect.ts";
 import { Isolation } from "./interconnect/isolation.ts";
 import { Journal } from "./journal.ts";
 import { watchKeys } from "./keys/key_ring.ts";
+import { ListenWatch, portFinder } from "./listen_watch.ts";
 import { type AgentView, downGroups, modulesOf, pathViews, troubleViews, unguardedGroups } from "./view.ts";
 import { CheckLeftovers } from "./monitors/monitor_runner.ts";
 import { Monitors } from "./monitors/monitors.ts";
@@ -77,6 +79,7 @@ export class Agent {
   readonly #monitors: Monitors;
   readonly #services: ServiceWatch;
   readonly #probe: StandbyProbe;
+  readonly #listening: ListenWatch;
   readonly #contexts: Contexts;
   readonly #scripts: RecoveryScripts;
   readonly #commands: Commands;
@@ -181,6 +184,7 @@ export class Agent {
       frozenHere: (group) => isOn(engine.state().durable.pins[group]?.[server] ?? NO_PIN),
       suspended: (monitor) => engine.queries.suspended(monitor),
     });
+    this.#listening = new ListenWatch({ ...watching, server, state: () => engine.state(), findPort: portFinder(os) });
     this.#scripts = new RecoveryScripts({
       server,
       // A new file may bring other monitors.
@@ -330,6 +334,7 @@ export class Agent {
     this.#background.spawn(this.#arbiters.start().then(this.journal.unprepared));
     const { signal } = this.#stop;
     this.#background.spawn(this.#probe.run(signal));
+    this.#background.spawn(this.#listening.run(signal));
     this.#background.spawn(watchKeys(keys, this.journal.record, signal));
     this.#background.spawn(this.core.state.folder.watch(this.journal.record, signal));
     const counted = (count: number) => void this.#driver.handle({ type: "power-actions", count });
@@ -404,7 +409,12 @@ export class Agent {
   }
 
   #troubles(): Trouble[] {
-    return [...this.#services.troubles(), ...this.#probe.troubles()];
+    return [
+      ...this.#services.troubles(),
+      ...awaitedChecks(this.engine.state()),
+      ...this.#listening.troubles(),
+      ...this.#probe.troubles(),
+    ];
   }
 
   /** Resolves when the last notifications have left, or can't be waited for any longer. */

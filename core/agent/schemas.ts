@@ -180,6 +180,7 @@ const trouble: z.ZodMiniType<Trouble> = z.object({
   code: z.exactOptional(z.int()),
   message: z.exactOptional(words),
   is: z.exactOptional(z.object({ kind: z.enum(STRAY_KINDS), name: words })),
+  port: z.exactOptional(z.int()),
 });
 /** One that this version does not know is left out: a server that refuses a heartbeat takes its sender for dead. */
 const troubles = z.pipe(

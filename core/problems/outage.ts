@@ -13,6 +13,7 @@ import { authorOf } from "./place.ts";
 import type { Discard, Outage, Unready } from "./problem.ts";
 import { unreadyServers } from "./reserve.ts";
 import type { Seen } from "./seen.ts";
+import { failureOf } from "./troubles.ts";
 import { missingVotes, unheardOf } from "./votes.ts";
 
 /** Returns the reason for the outage of a group. */
@@ -32,7 +33,17 @@ export function outageOf(seen: Seen, group: GroupView): Outage {
   if (paused && !busy) return { kind: "paused", ...paused, votes: view.votes.quorum ? null : missingVotes(seen) };
   if (busy !== undefined) {
     const status = busy.status as Exclude<typeof busy.status, "unknown">;
-    return { kind: "on-its-way", server: busy.name, status, waiting: null, away: [] };
+    const checks = (seen.troubles ?? [])
+      .filter((one) => one.kind === "awaited" && one.group === name && one.server === busy.name)
+      .map((one) => ({ monitor: one.name, failure: failureOf(one) }));
+    return {
+      kind: "on-its-way",
+      server: busy.name,
+      status,
+      waiting: null,
+      away: [],
+      ...(checks.length > 0 && { checks }),
+    };
   }
   if (group.frozen?.server) return { kind: "frozen", server: group.frozen.server };
   if (view.leaving) {

@@ -131,7 +131,15 @@ export type Outage =
   /** Too few servers agree, because `away` are there but not understood. That does not pass by itself. */
   | { kind: "not-understood"; waiting: Why; away: Away[] }
   /** `server`: the one on which the group is on its way up or down, with its status; null if none has it yet. */
-  | { kind: "on-its-way"; server: string | null; status: GroupStatus | null; waiting: Why | null; away: Away[] };
+  | {
+    kind: "on-its-way";
+    server: string | null;
+    status: GroupStatus | null;
+    waiting: Why | null;
+    away: Away[];
+    /** The checks that the start is waiting for, each with its latest result. */
+    checks?: { monitor: string; failure: Said | null }[];
+  };
 
 /** The kinds of problems, each with its facts. */
 export interface Problems {
@@ -155,6 +163,8 @@ export interface Problems {
   "resource-stray": { server: string; is: Stray | null };
 
   // Warnings.
+  /** A check passes on loopback, but nothing listens on the group's address. */
+  "not-listening": { server: string; address: string; port: number };
   "no-reserve": { carrier: string; servers: Unready[] };
   /** `optional`: `cluster.yaml` says that the group goes on without it. */
   "resource-down": { server: string; failure: Said | null; optional: boolean };
@@ -263,6 +273,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "not-seen-down": "warning",
   "timing-changes": "notice",
   "replacement-waits": "warning",
+  "not-listening": "warning",
   "monitor-unsure": "warning",
   "monitor-forced": "warning",
   "recovery-loop": "warning",

@@ -16,6 +16,14 @@ export function troubleProblems({ view, troubles = [] }: Seen): Problem[] {
     // Of two carriers, one is enough.
     if (server !== here.carrier) return [];
     switch (kind) {
+      // It is part of the reason why the group is down (`outage.ts`).
+      case "awaited":
+        return [];
+      case "not-listening": {
+        const { is, port } = trouble;
+        if (is === undefined || port === undefined) return [];
+        return [problem("not-listening", { kind: "monitor", name, group }, { server, address: is.name, port })];
+      }
       case "unchecked": {
         const facts = { server, failure, unserved: trouble.unserved ?? false };
         return [problem("group-unchecked", { kind: "monitor", name, group }, facts)];
@@ -43,6 +51,7 @@ export function serves({ troubles = [] }: Pick<Seen, "troubles">, group: GroupVi
   );
 }
 
-function failureOf({ code, message }: Trouble): { code?: number; message: string } | null {
+/** Returns the words of the check or the start, if the trouble has them. */
+export function failureOf({ code, message }: Trouble): { code?: number; message: string } | null {
   return message === undefined ? null : code === undefined ? { message } : { code, message };
 }

@@ -8,8 +8,18 @@
 /**
  * On the carrier: `monitor-error`; `resource-down`; `unchecked`: no check of the service has passed for long, and
  * `name` is one of them. On another server: `stray`: the resource runs there.
+ *
+ * `awaited`: a start waits for the check `name`. `not-listening`: the check passes on loopback at `port`, but nothing
+ * listens on the address `is`.
  */
-export const TROUBLE_KINDS = ["monitor-error", "resource-down", "unchecked", "stray"] as const;
+export const TROUBLE_KINDS = [
+  "monitor-error",
+  "resource-down",
+  "unchecked",
+  "stray",
+  "awaited",
+  "not-listening",
+] as const;
 
 /** Something that is wrong with a group on one server. */
 export interface Trouble {
@@ -26,6 +36,7 @@ export interface Trouble {
   message?: string;
   /** The stray thing. Left out: a program of the user says that it runs. */
   is?: Stray;
+  port?: number;
 }
 
 /** A thing on a machine, with its name there. */
@@ -41,6 +52,8 @@ export const STRAY_KINDS = ["unit", "service", "address", "mount"] as const;
 const MAX_TOLD = 12;
 const MAX_MESSAGES = 2;
 const MAX_MESSAGE_LENGTH = 160;
+/** The first message about a group that does not serve may be longer, because it can end with a unit's log lines. */
+const MAX_OUTAGE_MESSAGE_LENGTH = 600;
 
 /** Returns what a heartbeat tells: first one trouble of each group, and those that cost clients before all others. */
 export function toldTroubles(troubles: readonly Trouble[]): Trouble[] {
@@ -49,7 +62,9 @@ export function toldTroubles(troubles: readonly Trouble[]): Trouble[] {
   const isFirst = (one: Trouble) => Number(firsts.get(one.group) === one);
   return sorted.sort((a, b) => isFirst(b) - isFirst(a)).slice(0, MAX_TOLD).map(({ message, ...trouble }, index) => {
     if (message === undefined || index >= MAX_MESSAGES) return trouble;
-    const isLong = message.length > MAX_MESSAGE_LENGTH;
-    return { ...trouble, message: isLong ? `${message.slice(0, MAX_MESSAGE_LENGTH - 3)}...` : message };
+    const isOutage = trouble.unserved || trouble.kind === "awaited";
+    const limit = index === 0 && isOutage ? MAX_OUTAGE_MESSAGE_LENGTH : MAX_MESSAGE_LENGTH;
+    const isLong = message.length > limit;
+    return { ...trouble, message: isLong ? `${message.slice(0, limit - 3)}...` : message };
   });
 }

@@ -145,7 +145,7 @@ export const STATUS = z.object({
   checks: z.record(z.string(), z.nullable(CHECK)),
   troubles: z.optional(z.array(z.object({
     server: text("the server that has found it"),
-    kind: text("monitor-error, resource-down, unchecked or stray; later versions may add some"),
+    kind: text("monitor-error, resource-down, unchecked, stray, awaited or not-listening; later versions may add some"),
     group: text("the group"),
     name: text("the monitor or resource"),
     unserved: z.optional(z.boolean().check(z.describe("true: it shows that the group does not serve"))),
@@ -153,6 +153,7 @@ export const STATUS = z.object({
     code: z.optional(z.number().check(z.describe("the number that `baton explain` takes"))),
     message: z.optional(text("what was seen")),
     is: z.optional(z.object({ kind: text("unit, service, address or mount"), name: text("its name there") })),
+    port: z.optional(z.number().check(z.describe("the port that does not listen on the address"))),
   }))),
   starts: z.optional(z.record(z.string(), START_OUTPUT)),
   took: z.optional(z.record(

@@ -3,7 +3,13 @@ import type { Said } from "../../cluster/reasons/kinds.ts";
 import { quoted } from "../words.ts";
 import type { Words } from "./told.ts";
 
-type Kinds = "monitor-error" | "group-unchecked" | "monitor-unsure" | "monitor-forced" | "recovery-loop";
+type Kinds =
+  | "monitor-error"
+  | "group-unchecked"
+  | "monitor-unsure"
+  | "monitor-forced"
+  | "recovery-loop"
+  | "not-listening";
 
 function said(failure: Said | null): string {
   return failure === null || failure.message === "" ? "" : ` ${quoted(failure)}`;
@@ -34,6 +40,17 @@ export const MONITOR_WORDS: Words<Kinds> = {
         `to let Baton do that: add onTimeout: recover to the recovery of ${name}`,
       ]
       : [`repair the check: baton explain ${name} on ${server}`],
+  }),
+  "not-listening": ({ server, address, port }, { name, group = "its group" }) => ({
+    what: `${group} does not listen on ${address}`,
+    why: `${name} passes on loopback port ${port} of ${server}, but clients of ${address} can't connect. ` +
+      "A service can't bind an address that is added after it starts.",
+    todo: [
+      `on every server, make the service listen on ${address.includes(":") ? "::" : "0.0.0.0"} ` +
+      `(PostgreSQL: listen_addresses = '*'), then restart it on ${server}`,
+      `or bind it to ${address}, and allow that before the address is there: ` +
+      `sysctl net.${address.includes(":") ? "ipv6" : "ipv4"}.ip_nonlocal_bind=1`,
+    ],
   }),
   "monitor-unsure": ({ status, failure }, { name }) => ({
     what: status === "warning" ? `the monitor ${name} warns` : `the monitor ${name} can't check its target`,

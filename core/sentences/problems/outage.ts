@@ -3,7 +3,7 @@ import { measured } from "../../base/durations.ts";
 import { lacksData } from "../../cluster/copies/copy_fitness.ts";
 import type { Discard, MissingVotes, Outage, Unfenced } from "../../problems/problem.ts";
 import { asker, carriersText, clause, told } from "../why.ts";
-import { list } from "../words.ts";
+import { list, quoted } from "../words.ts";
 import { bringBack, confirmOff, isDiskless, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import type { Told } from "./told.ts";
 
@@ -148,13 +148,26 @@ function discardTodo(choices: readonly Discard[], group: string): string[] {
   ];
 }
 
-function onItsWay({ server, status, waiting, away }: Extract<Outage, { kind: "on-its-way" }>, group: string): Told {
+function onItsWay(
+  { server, status, waiting, away, checks = [] }: Extract<Outage, { kind: "on-its-way" }>,
+  group: string,
+): Told {
   const later = `if it is not online within a minute: baton explain ${group}`;
   if (server !== null && status === "offline-failure") {
     return {
       what: `${group} is down`,
       why: `${server} could not stop all of it, so it does not start by itself.`,
       todo: [`see what is left of it: baton explain ${group} on ${server}`],
+    };
+  }
+  if (server !== null && checks.length > 0) {
+    const results = checks.map(({ monitor, failure }) =>
+      `The start is waiting for the check ${monitor} to pass.${failure ? ` ${quoted(failure)}` : ""}`
+    );
+    return {
+      what: `${group} starts on ${server}`,
+      why: results.join(" "),
+      todo: [`if the service should be up by now: baton explain ${checks[0]!.monitor} on ${server}`],
     };
   }
   if (server !== null) {

@@ -44,6 +44,10 @@ const CASES: Record<ProblemKind, Case> = {
   "group-unchecked": ["critical", /failover1 does not answer on server1.*onTimeout: recover/s, (seen) => {
     seen.troubles = [{ server: "server1", kind: "unchecked", group: "failover1", name: "tcp1", unserved: true }];
   }],
+  "not-listening": ["warning", /does not listen on 10.1.0.20.*port 5432.*0\.0\.0\.0/s, (seen) => {
+    const is = { kind: "address", name: "10.1.0.20" } as const;
+    seen.troubles = [{ server: "server1", kind: "not-listening", group: "failover1", name: "tcp1", is, port: 5432 }];
+  }],
   "resource-stray": ["critical", /app1 runs on server2.*systemctl disable --now db/s, (seen) => {
     const is = { kind: "unit", name: "db" } as const;
     seen.troubles = [{ server: "server2", kind: "stray", group: "failover1", name: "app1", is }];

@@ -1,0 +1,23 @@
+/**
+ * Lists the checks that starts on this server are waiting for, so that the status of every server can show them.
+ *
+ * @module
+ */
+import { defined } from "../base/defined.ts";
+import type { GroupState } from "../cluster/groups/group_state.ts";
+import type { Trouble } from "../cluster/protocol/trouble.ts";
+import type { MonitorState } from "../cluster/recovery/monitor_run.ts";
+
+/** Returns each awaited check, with its latest result since the start began. */
+export function awaitedChecks({ groups, monitors }: {
+  groups: readonly Pick<GroupState, "name" | "awaited">[];
+  monitors: readonly Pick<MonitorState, "name" | "grace" | "code">[];
+}): Trouble[] {
+  return groups.flatMap(({ name: group, awaited }) =>
+    (awaited?.monitors ?? []).map((name): Trouble => {
+      const { grace, code } = monitors.find((one) => one.name === name) ?? {};
+      const result = grace?.latest && defined({ code, message: grace.latest.message });
+      return { kind: "awaited", group, name, ...result };
+    })
+  );
+}

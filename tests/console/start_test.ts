@@ -1,0 +1,43 @@
+/** The console and the status of both servers say what a start is waiting for. */
+import assert from "node:assert/strict";
+import { Pair } from "../e2e/pair.ts";
+import { until } from "../e2e/waiting.ts";
+import { assertAccessible, browserTest } from "./browser.ts";
+
+const SERVERS = ["server1", "server2"] as const;
+const WAITING = /waiting for the check app\S* to pass.*replaying <b>WAL/;
+
+browserTest("console: every server shows the check that a start waits for, with its message", async (open) => {
+  const pair = await Pair.open("", "{ detection: 6s }", (folder) =>
+    `groups:
+  orders:
+    resources:
+      app:
+        type: script
+        start: ["true"]
+        stop: ["true"]
+        check: { type: script, command: [sh, ${folder}/check], interval: 500ms }`);
+  try {
+    await Deno.writeTextFile(`${pair.folder}/check`, "echo 'replaying <b>WAL' >&2; exit 1");
+    for (const server of SERVERS) pair.start(server);
+    const pages = [];
+    for (const server of SERVERS) {
+      const status = async () => (await pair.ask(server, "status")).text.replaceAll(/\s+/g, " ");
+      await until("the status names the check", async () => WAITING.test(await status()), {
+        everyMs: 500,
+        told: status,
+      });
+      const page = await open(`http://${pair.at(server)}/`);
+      await page.getByText(WAITING).waitFor();
+      pages.push(page);
+    }
+    await assertAccessible(pages[1]!, "a start that waits");
+    await Deno.writeTextFile(`${pair.folder}/check`, "exit 0");
+    for (const page of pages) {
+      await page.getByText("1 of 1 group online").waitFor();
+      assert.equal(await page.getByText(WAITING).count(), 0);
+    }
+  } finally {
+    await pair.close();
+  }
+});
