@@ -12,7 +12,7 @@ import type { Event, OperatorRequest } from "../cluster/events.ts";
 import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import { toldTroubles, type Trouble } from "../cluster/protocol/trouble.ts";
-import { error, type Reason } from "../cluster/reasons.ts";
+import { error, type Reason, warning } from "../cluster/reasons.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { stateNow } from "../cluster/state_text.ts";
 import { endpointText } from "../config/servers.ts";
@@ -54,6 +54,7 @@ import { ServiceWatch } from "./service_watch.ts";
 import { StandbyProbe } from "./standby_probe.ts";
 import { type Recalled, StateFile } from "./state/state_file.ts";
 import { ClusterMark } from "./votes/cluster_mark.ts";
+import { digestOf } from "../base/synced_files.ts";
 
 export type { AgentParts, AgentView, Ended };
 
@@ -155,6 +156,7 @@ export class Agent {
       background: this.#background,
       handle,
       timing: (group) => engine.timing(group),
+      nowMs: () => clock.nowMs(),
       holds: (group) => engine.queries.holds(group),
       sweeps: (group) => engine.queries.sweeps(group),
       adopts: (group) => engine.queries.adopts(group),
@@ -260,6 +262,17 @@ export class Agent {
     return this.#driver.handle({ type: "operator", request });
   }
 
+  /** Leaves for a restart by the service manager. Groups keep running if the next agent can inherit them. */
+  async restart(by: string): Promise<void> {
+    const { path, digest } = this.parts.config;
+    let onDisk: string | undefined;
+    await atMost(CLOSE_MS, Deno.readFile(path).then(digestOf).then((found) => onDisk = found));
+    const cause = this.core.watchdog ? "watchdog" : onDisk === digest ? undefined : "configuration";
+    const guarded = [...this.#groups.orders].filter(([, { isGuarded }]) => isGuarded).map(([name]) => name);
+    if (cause && guarded.length > 0) this.journal.record([warning({ kind: "restart-stops", cause })]);
+    this.request({ op: "leave", by, keep: cause ? [] : guarded });
+  }
+
   /** Ends at once, without order. The dead man's switches do the rest. */
   abandon(reason: string): void {
     this.#finish({ status: EXIT_STATUS.forced, reason });
@@ -304,6 +317,7 @@ export class Agent {
   async #begin(): Promise<void> {
     const { config, server, keys } = this.parts;
     await this.#contexts.discovery.find(config, true);
+    await this.#groups.findInherited();
     await this.#extend();
     const extensions = this.#extensions;
     const inbox = this.#inbox = new Inbox((event) => void this.#driver.handle(event), config.timing.intervalMs / 4);
@@ -429,7 +443,9 @@ export class Agent {
     this.#farewell = this.#sayFarewell();
     const reason = clause(why);
     const ended = endedBy(reason, final === true || this.#retired, this.#again, this.#breakdown.reason);
-    if (unguardedGroups(this.engine).length === this.#groups.orders.size) return () => this.#finish(ended);
+    const unguarded = unguardedGroups(this.engine);
+    const isSettled = (group: string) => unguarded.includes(group) || this.engine.queries.kept(group);
+    if ([...this.#groups.orders.keys()].every(isSettled)) return () => this.#finish(ended);
     // Something is left, and only the end of the process lets the switch take it down. There is no time to wait for a
     // disk.
     this.#finish(
@@ -472,6 +488,7 @@ export class Agent {
       ...[...this.#groups.orders].map(async ([name, orders]) => {
         await orders.close();
         if (unguarded.includes(name)) await orders.disarm();
+        else if (this.engine.queries.kept(name)) await this.#groups.bequeath(name);
       }),
     ]);
     await this.#background.settled();

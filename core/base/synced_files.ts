@@ -9,8 +9,9 @@ import { copyRights } from "../os/windows/win32/security.ts";
 import { writePrivate } from "./private_files.ts";
 
 /** Returns the SHA-256 of a text in hex, as in `ClusterConfig.digest`. */
-export async function digestOf(text: string): Promise<string> {
-  return Buffer.from(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text))).toString("hex");
+export async function digestOf(content: string | Uint8Array<ArrayBuffer>): Promise<string> {
+  const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
+  return Buffer.from(await crypto.subtle.digest("SHA-256", bytes)).toString("hex");
 }
 
 /**

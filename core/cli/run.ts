@@ -123,7 +123,16 @@ class Stop {
     this.asked = true;
     this.#aborted.abort();
     if (count > 1) this.agent?.abandon(`${signal} came again`);
-    else this.agent?.request({ op: "leave", by: signal });
+    else this.leave(signal);
+  }
+
+  /** Ends the agent gracefully. If its service manager restarts it, its groups keep running. */
+  leave(by: string): void {
+    const { agent, manager } = this;
+    if (!agent || !manager?.isRestarting) return void agent?.request({ op: "leave", by });
+    const restarts = manager.isRestarting();
+    const end = async () => await restarts ? await agent.restart(by) : agent.request({ op: "leave", by });
+    end().catch(agent.broken);
   }
 }
 
@@ -198,7 +207,7 @@ async function runAgent(
   printLog("info", `${server} of ${config.cluster} runs, status at ${status.url}/api/v1/status`);
   stop.agent = agent;
   stop.manager?.ready();
-  if (stop.asked) agent.request({ op: "leave", by: "a signal" });
+  if (stop.asked) stop.leave("a signal");
   const settled = started?.(agent.ended);
   const ended = await agent.ended;
   ages.close();

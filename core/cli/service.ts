@@ -8,6 +8,7 @@ import type { ServiceManager } from "../os/service_manager.ts";
 import { UsageError } from "./command.ts";
 import { type Level, loosenOutput } from "./output_queue.ts";
 import { onSignals } from "./signals.ts";
+import { isRestarting } from "../os/linux/own_restart.ts";
 
 /** Is called for each request to stop, with who asks and the number of requests so far. */
 type Stop = (by: string, count: number) => void;
@@ -19,6 +20,8 @@ export function inForeground(stop: Stop): ServiceManager {
   const systemd = joinSystemd();
   return {
     ready: () => systemd?.ready(),
+    // Systemd sets this variable for every kind of unit.
+    isRestarting: Deno.env.has("INVOCATION_ID") ? isRestarting : undefined,
     async ended(status) {
       ignore();
       await systemd?.ended(status);

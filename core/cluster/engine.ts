@@ -212,6 +212,8 @@ export class Engine {
         return finalActions.counted(event.count);
       case "adopted":
         return this.#parts.freeze.adopted(event);
+      case "inherited":
+        return this.#parts.restarts.inherit(event);
       case "guarded":
         return this.#parts.freeze.guarded(event);
       case "fenced":
@@ -268,7 +270,7 @@ export class Engine {
     if (isStanding(request)) return void (local.refused = standing.ask(request));
     switch (request.op) {
       case "leave":
-        return leave.begin({ kind: "asked-to-leave", by: request.by });
+        return leave.begin({ kind: "asked-to-leave", by: request.by }, request.keep);
       case "confirm-stopped":
         local.refused = fencing.confirm(request.server, request.by, replacements.waits(request.server));
         if (local.refused !== undefined) return;
@@ -440,6 +442,7 @@ export class Engine {
       cleanups.watch(run);
       pauses.watch(run, leave.leaving);
     }
+    this.#parts.restarts.watch(leave.leaving);
     freeze.watch(leave.leaving);
     leave.proceed();
     for (const name of standing.freshResets()) {
@@ -517,7 +520,7 @@ export class Engine {
       this.#parts;
     const heartbeatMs = disk.brief ? disk.wakeMs : this.#state.heartbeats.nextMs;
     const times = [startedMs + spec.timing.detectionMs, witness.wakeMs()];
-    times.push(fencing.wakeMs(), disk.wakeMs, this.#state.headStart.untilMs);
+    times.push(fencing.wakeMs(), disk.wakeMs, this.#state.headStart.untilMs, this.#parts.restarts.wakeMs());
     for (const run of this.#parts.groups) {
       times.push(voter.opensAtMs(run.name), run.nextClaimMs, run.emergencyStopDeadlineMs);
       if (spec.tieBreaker) times.push(tieBreaker.supportsAtMs(this.#parts.waits.waitMs(run.name)));

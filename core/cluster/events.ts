@@ -14,6 +14,7 @@ import type { Said } from "./reasons/kinds.ts";
 import type { Obscurity, Why } from "./reasons/why.ts";
 import type { VoteRecord } from "./votes/vote_record.ts";
 import type { ClusterSpec, RecoveryStep } from "./spec.ts";
+import type { LeaseExtension } from "./votes/lease_record.ts";
 
 /** The parts of a monitor's verdict that the engine needs. */
 export interface EngineVerdict {
@@ -98,6 +99,8 @@ export type Event =
    * there; then `swept` follows.
    */
   | { type: "adopted"; group: string; failure?: Failure }
+  /** The previous agent has left the group running, and its switch still waits. Comes in place of `swept`. */
+  | { type: "inherited"; group: string; extension: LeaseExtension }
   /** The answer to `guard` with `armed`. */
   | { type: "guarded"; group: string; failure?: Failure }
   | { type: "activated"; group: string; resource: string; epoch: number; failure?: Failure }
@@ -191,8 +194,8 @@ export type OperatorRequest =
   | { op: "discard"; group: string; server: string; by: string }
   /** The cluster uses the newest cluster version of this server from now on. */
   | { op: "raise-version"; by: string }
-  /** The server stops its groups in order, says goodbye, and exits. */
-  | { op: "leave"; by: string };
+  /** The server stops its groups in order, says goodbye, and exits. `keep`: groups for the next agent. */
+  | { op: "leave"; by: string; keep?: readonly string[] };
 
 /** A command to the driver. The driver reports the results of the first three as events. */
 export type Command =

@@ -18,6 +18,7 @@ import { Freeze } from "./freeze/freeze.ts";
 import { FreezeRequests } from "./freeze/freeze_requests.ts";
 import { PinVotes } from "./freeze/pin_votes.ts";
 import { Reminders } from "./freeze/reminders.ts";
+import { Restarts } from "./freeze/restarts.ts";
 import { Queries } from "./queries.ts";
 import { Blocks } from "./groups/blocks.ts";
 import { Candidates } from "./groups/candidates.ts";
@@ -158,8 +159,9 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     editions,
     regrouping,
   );
-  const leave = new Leave(state.leave, local, peers, waits, voteTransfer, dependencies, groups, leases);
   const pinVotes = new PinVotes(local, disk, written);
+  const restarts = new Restarts(state.restarts, local, peers, voter, leases, pinVotes, groups);
+  const leave = new Leave(state.leave, local, peers, waits, voteTransfer, dependencies, groups, leases, restarts);
   const blocks = new Blocks(state.blocks, local, disk, voter, leases, pinVotes);
   const alternatives = new Alternatives(local, peers, candidates, groups, leases);
   const finalActions = new FinalActions(state.finalActions, local, intents, leave, groups, alternatives, blocks);
@@ -198,6 +200,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     terminations: new Terminations(local, peers, presence, fencing),
     freeze,
     freezeRequests,
+    restarts,
     blocks,
     written,
     copies,
@@ -223,6 +226,6 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     waivers: new Waivers(local, peers, voteTransfer, votes, groups),
     pauses: new Pauses(local, peers, voteTransfer, fencing, leases, ballot, intents, copyFitness, alternatives),
     cleanups: new Cleanups(local, candidates, alternatives, leave, finalActions, groups),
-    queries: new Queries(peers, voter, voteTransfer, intents, standing, candidates, groups),
+    queries: new Queries(peers, voter, voteTransfer, intents, standing, candidates, groups, restarts),
   };
 }

@@ -12,6 +12,7 @@ import type { Intent } from "./protocol/message.ts";
 import type { Peers } from "./protocol/peers.ts";
 import type { GroupStatus } from "./groups/status.ts";
 import type { StandingRequests } from "./standing_requests.ts";
+import type { Restarts } from "./freeze/restarts.ts";
 
 /** The latest life of another server. */
 export interface LastHeard {
@@ -32,6 +33,7 @@ export class Queries {
     private readonly standing: StandingRequests,
     private readonly candidates: Candidates,
     private readonly groups: readonly GroupRun[],
+    private readonly restarts: Restarts,
   ) {}
 
   /** Returns the state of a group here; undefined if there is no such group. */
@@ -62,6 +64,11 @@ export class Queries {
   /** Returns whether a group is up here without a lease, and goes on without this agent. */
   frozen(group: string): boolean {
     return this.groups.some(({ name, frozen }) => name === group && frozen);
+  }
+
+  /** Returns whether a group is up here with the extended lease that the next agent inherits. */
+  kept(group: string): boolean {
+    return this.groups.some((run) => run.name === group && this.restarts.isReady(run));
   }
 
   /** Returns what operators want of a group; undefined if there is no such group. */

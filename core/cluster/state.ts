@@ -47,6 +47,7 @@ import { newVoterSet, type VoterSetState } from "./votes/voter_set.ts";
 import { newVoter, type VoterState } from "./votes/voter.ts";
 import { newVoteTransfer, type VoteTransferState } from "./votes/vote_transfer.ts";
 import { newPage, newWitness, type WitnessState } from "./votes/witness.ts";
+import { newRestarts, type RestartsState } from "./freeze/restarts.ts";
 
 /** The values with which an engine starts. */
 export interface EngineStart {
@@ -98,6 +99,7 @@ export interface EngineState {
   fencing: FencingState;
   freeze: FreezeState;
   blocks: BlocksState;
+  restarts: RestartsState;
   copies: CopiesState;
   groups: GroupState[];
   intents: IntentsState;
@@ -163,6 +165,7 @@ export function newState(start: EngineStart): EngineState {
     fencing: newFencing(),
     freeze: newFreeze(),
     blocks: newBlocks(),
+    restarts: newRestarts(),
     copies: newCopies(),
     groups: spec.groups.map(({ name }) => newGroup(name, start.nowMs, mayRun(local, name))),
     intents: newIntents(),

@@ -140,6 +140,8 @@ export interface GroupView {
    * group is left there. Left out: the group is not blocked.
    */
   blocked?: { server: string; settled: boolean };
+  /** The group runs on a server whose agent is restarting, and fails over after `leftMs`. Left out: it does not. */
+  restarting?: { server: string; leftMs: number };
   /** The pause of the group. `leftMs`: until `maxPause` ends it; null on another server. Left out: none is known. */
   paused?: { server: string; leftMs: number | null };
   intent: Intent;
@@ -355,7 +357,9 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   }) ?? null;
   const absent = carrier === null ? absentServers(parts, run) : [];
   // A frozen group goes on although nobody hears its server.
-  const away = carrier === null ? [local.pins.holder(run.name) ?? local.me].filter((one) => absentOf(parts, one)) : [];
+  const restarting = carrier === null ? parts.restarts.of(run.name) : undefined;
+  const pinned = local.pins.holder(run.name) ?? restarting?.server;
+  const away = carrier === null ? [pinned ?? local.me].filter((one) => absentOf(parts, one)) : [];
   const waiting = decisions.waitingOf(run.name) ?? parts.freeze.waitsFor(run) ?? null;
   const seesAll = parts.votes.visible().length >= local.majority && witnessedCarrier(waiting) === null;
   const known = away.length === 0 && (absent.length === 0 || seesAll);
@@ -377,6 +381,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     voteRecord: voter.voteRecord(run.name),
     ...(frozen ? { frozen } : {}),
     ...(blockedOn && { blocked: { server: blockedOn, settled: run.blocked && parts.blocks.isSettled(run) } }),
+    ...(restarting && { restarting }),
     ...pauseOf(parts, run),
     intent: reminders.intent(run.name),
     byHand: run.spec.failover === "manual",

@@ -82,7 +82,8 @@ echo "armed $$" >&3
 ## Following the agent
 
 agent_programs=' ' excused=' ' silence='' deadline='' hurried='' agent_fenced='' settled='' parts='' ip_waits=''
-while :; do
+fires_at=''
+while [ -z "$fires_at" ]; do
   if [ -n "$silence" ]; then read_within "$silence"; else IFS= read -r line; fi
   read_status=$?
   [ "$read_status" -eq 0 ] || break
@@ -92,6 +93,7 @@ while :; do
     disarm) exit 0 ;;
     alive) silence=$value ;;
     by) deadline=$value ;;
+    at) fires_at=$value settled='' ;;
     down) has "$excused" "$value" || excused="$excused$value " ;;
     up) without "$excused" "$value" && excused=$rest ;;
     hurry) hurried=1 ;;
@@ -114,6 +116,15 @@ while :; do
   fi
 done
 
+clock() { read -r now line </proc/uptime && now=$((${now%.*} * 100 + 1${now#*.} - 100)); }
+
+# The agent restarts, and its successor kills this switch once it has armed its own.
+if [ -n "$fires_at" ]; then
+  exec 3>/dev/null
+  agent_programs=''
+  while clock && [ "$now" -lt "$fires_at" ]; do doze 0.1; done
+fi
+
 # An agent that still runs gives the group up.
 trap '' PIPE
 echo fired >&3
@@ -124,8 +135,6 @@ printf %s "$ip_batch" >&6
 exec 6>&-
 
 ## Helpers. The shell parses the rest only now, which saves memory while the switch waits.
-
-clock() { read -r now line </proc/uptime && now=$((${now%.*} * 100 + 1${now#*.} - 100)); }
 
 # load ENTRY: sets the fields of an entry.
 load() { eval "eval \"\$entry_$1\""; }

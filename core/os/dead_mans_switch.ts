@@ -165,6 +165,14 @@ export class ArmedSwitch implements DeadMansSwitch {
     return this.#insist(LINES.excuse(resource, isDown));
   }
 
+  async detach(uptimeMs: number): Promise<boolean> {
+    this.#disarmed = this.#write(`${this.#deadline}${LINES.at(uptimeMs)}`).then(() => this.pipe.close()).catch(
+      () => {},
+    );
+    await this.#disarmed;
+    return !await this.fired;
+  }
+
   disarm(): Promise<void> {
     return this.#disarmed ??= this.#disarm();
   }

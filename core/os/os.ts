@@ -142,6 +142,10 @@ export interface DeadMansSwitch {
    * and kills at once, and runs the stop commands afterwards in the time that is left.
    */
   hurry(): void;
+  /**
+   * Lets the switch outlive the agent, and fire at this time since the boot. Resolves with false if it has fired instead.
+   */
+  detach?(uptimeMs: number): Promise<boolean>;
   /** Ends the switch without running its commands. Resolves when it is gone. */
   disarm(): Promise<void>;
 }

@@ -2,6 +2,8 @@
 export interface ServiceManager {
   /** Reports that the agent runs and answers. */
   ready(): void;
+  /** Resolves with whether the stop that has begun is part of a restart. Absent: it can't tell. Never rejects. */
+  isRestarting?: (() => Promise<boolean>) | undefined;
   /** Reports the exit status, just before the process ends. */
   ended(status: number): Promise<void>;
 }

@@ -26,6 +26,7 @@ const MAX_WAIT_MS = 99_999_999;
  *     fenced           the agent has fenced the group: no last resort is needed
  *     calm             takes both back
  *     by 123456        the deadline, in ticks since the boot: the group is fenced by then, or the last resort follows
+ *     at 123456        the agent restarts: read no more, close the output, and fire at this tick (shell only)
  *     down 2           the resource with this index is known to be down
  *     up 2             not any more
  *     other            the last resort takes its other ways
@@ -48,6 +49,7 @@ export const LINES = {
   fenced: () => line("fenced"),
   calm: () => line("calm"),
   by: (uptimeMs: number) => line(`by ${ticks(uptimeMs)}`),
+  at: (uptimeMs: number) => line(`at ${ticks(uptimeMs)}`),
   excuse: (resource: number, isDown: boolean) => line(`${isDown ? "down" : "up"} ${resource}`),
   other: () => line("other"),
   settle: (settled: boolean) => line(settled ? "settled" : "unsettled"),

@@ -14,6 +14,7 @@ export function groupProblems(seen: Seen): Problem[] {
     const subject: Subject = { kind: "group", name: group.name };
     const online = group.servers.filter(({ status }) => status === "online").map(({ name }) => name);
     const [carrier] = online;
+    if (group.restarting) return [problem("agent-restarting", subject, group.restarting)];
     if (group.blocked && carrier === undefined) return [blockedProblem(seen, group, subject, group.blocked.server)];
     return [
       ...(online.length > 1 ? [problem("dual-active", subject, { servers: online })] : []),

@@ -179,6 +179,7 @@ export interface Problems {
   "instance-event": Pick<Instance, "id" | "events">;
   "instances-unknown": { failure: Said };
   "group-frozen": Frozen;
+  "agent-restarting": { server: string; leftMs: number };
   "disk-slow": { is: Condition };
   "server-late": { is: Condition };
   "answers-late": { me: string; tookMs: number; waitsMs: number };
@@ -261,6 +262,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "instance-event": "warning",
   "instances-unknown": "warning",
   "group-frozen": "warning",
+  "agent-restarting": "warning",
   "disk-slow": "warning",
   "server-late": "warning",
   "answers-late": "warning",

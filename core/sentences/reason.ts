@@ -18,6 +18,7 @@ import { SERVICE_SENTENCES } from "./service.ts";
 import { SWITCH_SENTENCES } from "./switch.ts";
 import { carriersText, clause, comingText, predicate, STEPS, stepText, voters } from "./why.ts";
 import { capital, list, quoted, sentence, worded, type Wording } from "./words.ts";
+import { RESTART_SENTENCES } from "./restart.ts";
 
 /** The sentences about receivers of notifications. */
 const NOTIFY_SENTENCES: Wording<NotifyHappenings> = {
@@ -143,12 +144,14 @@ const SENTENCES: Wording<Happenings> = {
   "peer-heard": ({ peer, again }) => `${peer} is heard${again ? " again" : ""}.`,
   "peer-understood": ({ peer }) => `${peer} is understood.`,
   "peer-silent": ({ peer, forMs }) => `${peer} has been silent for ${measured(forMs)} and counts as down.`,
-  "peer-left": ({ peer, frozen }) =>
-    `${peer} has left in order; ${
-      frozen === undefined
-        ? "all its groups are down"
-        : `${list(frozen)} ${frozen.length === 1 ? "runs" : "run"} on there`
-    }.`,
+  "peer-left": ({ peer, frozen, restarts }) =>
+    restarts
+      ? `The agent of ${peer} is restarting; its groups keep running.`
+      : `${peer} has left in order; ${
+        frozen === undefined
+          ? "all its groups are down"
+          : `${list(frozen)} ${frozen.length === 1 ? "runs" : "run"} on there`
+      }.`,
   "peer-unclear": ({ peer, unclear }) => `${peer} is there, but is not understood. ${quoted(unclear)}`,
   "peer-impossible": ({ peer, me }) =>
     `A heartbeat of ${peer} is refused: it acknowledges one of ${me} that was not sent yet.`,
@@ -237,6 +240,7 @@ const SENTENCES: Wording<Happenings> = {
   "released": ({ group }) => `${group} is released.`,
   "lease-lost": ({ group, why, pauses }) => `${pauses ? "Pausing" : "Emergency stop of"} ${group}: ${clause(why)}.`,
   ...pauseSentences(clause),
+  ...RESTART_SENTENCES,
   "emergency-stopped": ({ group }) => `Everything of ${group} is down.`,
   "emergency-stop-failed": ({ group, why, again }) =>
     `The emergency stop of ${group} has failed: ${clause(why)}${again === undefined ? "" : `; ${clause(again)}`}.`,

@@ -21,6 +21,7 @@ import { ago, measured } from "../base/durations.ts";
 import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";
 import { PAUSE_CLAUSES } from "./pause.ts";
 import { list, quoted, worded, type Wording } from "./words.ts";
+import { RESTART_CLAUSES } from "./restart.ts";
 
 const CLAUSES: Wording<Whys> = {
   // The reasons for which a group is where it is, or leaves.
@@ -45,6 +46,7 @@ const CLAUSES: Wording<Whys> = {
     `monitor ${monitor} is in error ${quoted(failure)}${step === undefined ? "" : `, ${stepText(step)}`}`,
   "lease-ended": ({ group, why }) => `the lease of ${group} has ended: ${clause(why)}`,
   ...PAUSE_CLAUSES,
+  ...RESTART_CLAUSES,
   ...FAILED_STOP_CLAUSES,
   "switch-fired": () => "the dead man's switch has fired",
   "stood-still": ({ forMs }) => `nothing ran on this server for ${measured(forMs)}`,

@@ -87,6 +87,8 @@ export class Machine implements Server {
   #standstillMs = 0;
   #life = 0;
   #boots = 1;
+  /** The time between this agent and the next, if it is being restarted. */
+  #awayMs: number | undefined;
   readonly #powerActions: PowerActions;
   #wakeMs = Infinity;
   #waiting: Event[] = [];
@@ -190,6 +192,18 @@ export class Machine implements Server {
     return this.#processor.holds(monitor);
   }
 
+  holdsEvent(type: Event["type"]): boolean {
+    return this.#processor.holdsEvent(type);
+  }
+
+  /** Restarts the agent as systemd does. The next one starts `awayMs` after this one has ended. */
+  restartAgent(awayMs: number): void {
+    if (!this.engine) return;
+    this.#awayMs = awayMs;
+    const keep = this.spec === this.file ? this.spec.groups.map(({ name }) => name) : [];
+    this.deliver({ type: "operator", request: { op: "leave", by: "systemd", keep } });
+  }
+
   carries(group: string, resource: string): boolean {
     return this.on.get(group)?.has(resource) ?? false;
   }
@@ -208,6 +222,7 @@ export class Machine implements Server {
     if (this.engine || this.retired || !this.file.servers.includes(this.as)) return;
     if (!this.powered) this.#boots += 1;
     this.powered = true;
+    this.#awayMs = undefined;
     this.spec = this.file;
     this.place = this.applied.place;
     this.key = this.keyFile;
@@ -478,7 +493,8 @@ export class Machine implements Server {
           this.world.note(this, "The agent ends.");
           this.#work.leave();
           this.kill();
-          this.world.restartLater(this);
+          if (this.#awayMs === undefined) this.world.restartLater(this);
+          else this.world.after(this.#awayMs, () => this.start());
         }
         return;
     }

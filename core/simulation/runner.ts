@@ -171,6 +171,10 @@ const ACTS: Readonly<Record<string, Act>> = {
       world.after(params.number("for"), () => machine.start());
     }
   },
+  /** Systemd restarts the agent, and its groups keep running. */
+  "restart-agent": ({ params, servers }) => {
+    for (const machine of servers()) machine.restartAgent(params.number("for"));
+  },
   /** The agent is killed, and its state folder removed, while the machine runs on. This counts as a lost disk. */
   wipe: ({ world, servers }) => {
     for (const machine of servers()) {

@@ -61,6 +61,8 @@ export interface Server {
   readonly place: number;
   /** Returns whether a verdict of the monitor waits for the agent. Its next check begins only afterwards. */
   holdsVerdict(monitor: string): boolean;
+  /** Returns whether an event of this type waits for the agent. */
+  holdsEvent(type: Event["type"]): boolean;
   /** Returns whether the resource is up here. */
   carries(group: string, resource: string): boolean;
   /** Returns whether the group has a dead man's switch, if it is up. */

@@ -49,6 +49,11 @@ export class SlowProcessor {
     return this.#row.some((event) => event.type === "verdict" && event.monitor === monitor);
   }
 
+  /** Returns whether an event of this type waits. */
+  holdsEvent(type: Event["type"]): boolean {
+    return this.#row.some((event) => event.type === type);
+  }
+
   /** Drops everything, because the process has ended. */
   abandon(): void {
     this.#row = [];

@@ -17,6 +17,7 @@ import type { Mirror } from "./mirror.ts";
 import type { Random } from "./random.ts";
 import type { Scene, Server } from "./scene.ts";
 import { type ReleaseScene, SwitchReleases } from "./switch_release.ts";
+import { switchWaitsMs } from "../cluster/freeze/restarts.ts";
 
 /** Work that fails the next few times, whatever the manners say: resource -> remaining failures. */
 export interface Trouble {
@@ -94,6 +95,8 @@ export class Work {
   readonly #sweeps = new Map<string, number>();
   /** The groups whose switches this agent has armed. */
   readonly #armed = new Set<string>();
+  /** Group -> its switch that waits for the next agent. The times are on the clock of the machine. */
+  readonly #waiting = new Map<string, { spec: unknown; fencedMs: number; isNoted: boolean }>();
   readonly #releases: SwitchReleases;
   #orderCount = 0;
 
@@ -116,6 +119,7 @@ export class Work {
     this.on.clear();
     this.#releases.clear();
     this.#unguarded.clear();
+    this.#waiting.clear();
     for (const { guard } of this.#hosted.values()) guard.disarm();
     this.#hosted.clear();
     drawTermination(this.machine, this.world);
@@ -125,13 +129,51 @@ export class Work {
   startUp(): void {
     for (const { name } of this.machine.spec.groups) {
       if (this.machine.engine?.queries.adopts(name)) this.adopt(name);
-      else this.sweep(name);
+      else if (!this.#inherit(name)) this.sweep(name);
     }
   }
 
-  /** Disarms the switches of frozen groups, so that they outlive the agent. */
+  /** Lets the switch of a group wait for the next agent. */
+  #bequeath(group: string): void {
+    const { engine, clockMs, rate, spec } = this.machine;
+    const [untilMs, timing] = [engine!.leaseUntilMs(group), engine!.timing(group)];
+    const inMs = Math.max(0, switchWaitsMs(untilMs - clockMs, timing));
+    const waiting = { spec, fencedMs: untilMs + timing.pauseMs + timing.stopMs, isNoted: true };
+    this.#waiting.set(group, waiting);
+    this.#releases.unsettle(group);
+    this.machine.after(inMs / rate, () => {
+      if (this.#waiting.get(group) !== waiting) return;
+      this.#waiting.delete(group);
+      this.switchOff(group, 0);
+      this.machine.deliver({ type: "switch-fired", group });
+    });
+  }
+
+  /** Returns whether the agent goes on with a group that its predecessor has left running. */
+  #inherit(group: string): boolean {
+    const { machine } = this;
+    const { life, clockMs: sinceMs, spec, isPrevious } = machine;
+    const waiting = this.#waiting.get(group);
+    if (!waiting?.isNoted || waiting.spec !== spec || isPrevious) return false;
+    waiting.isNoted = false;
+    machine.deliver({ type: "inherited", group, extension: { sinceMs, fencedMs: waiting.fencedMs } });
+    const replace = (): void => {
+      if (life !== machine.life) return;
+      if (machine.paused || machine.holdsEvent("inherited")) return machine.after(LOOK_MS[1], replace);
+      if (machine.engine?.queries.sweeps(group)) return this.sweep(group);
+      if (this.#waiting.get(group) !== waiting) return;
+      this.#waiting.delete(group);
+      this.#arm(group);
+      if (!this.#of(group).host.isVouchedFor) machine.deliver({ type: "unseen", group });
+    };
+    machine.after(this.random.between(...LOOK_MS), replace);
+    return true;
+  }
+
+  /** Lets frozen groups, and those that are kept for a restart, outlive the agent. */
   leave(): void {
     for (const { name } of this.machine.spec.groups) {
+      if (!this.machine.isPrevious && this.machine.engine?.queries.kept(name)) this.#bequeath(name);
       if (!this.machine.engine?.queries.frozen(name)) continue;
       this.world.invariants.freezes(this.machine, name);
       this.#unguarded.add(name);
@@ -221,6 +263,9 @@ export class Work {
   /** Removes what an earlier process may have left of the group. It lets the switch of a slow service finish first. */
   sweep(group: string): void {
     const { life, manners: { sweepMs = 0 } } = this.machine;
+    if (this.#waiting.has(group)) {
+      return this.machine.after(LOOK_MS[1], () => void (life === this.machine.life && this.sweep(group)));
+    }
     const { host, guard } = this.#of(group);
     const order = ++this.#orderCount;
     this.#sweeps.set(group, order);
@@ -315,7 +360,7 @@ export class Work {
   /** Fires the dead man's switch of `group` after `inMs`. `then` follows if the switch itself has taken it down. */
   switchOff(group: string, inMs: number, then = () => {}): void {
     const hosted = this.#hosted.get(group);
-    if (!hosted || hosted.host.isDown || this.#unguarded.has(group)) return;
+    if (!hosted || hosted.host.isDown || this.#unguarded.has(group) || this.#waiting.has(group)) return;
     const share = this.random.between(...SWITCH_SHARE);
     const down = () => {
       this.world.note(this.machine, `The dead man's switch takes down ${group}.`);

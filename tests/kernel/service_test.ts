@@ -67,8 +67,16 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
     run = await upAnew();
   });
 
-  await step("restart: the group goes down in order and comes up anew", async () => {
+  await step("restart: the group keeps running, under a new switch", async () => {
+    const switches = "cat /var/lib/baton/switch.*.pid";
+    const before = (await guest.run(switches)).trim();
     await guest.run("systemctl restart baton", SLOW_MS);
+    await guest.up(`[ ! -e /proc/${before} ] && [ -e /proc/$(${switches})/comm ]`, SLOW_MS);
+    assert.equal(await upAnew(), run);
+  });
+
+  await step("stop and start: the group goes down gracefully and comes up anew", async () => {
+    await guest.run("systemctl stop baton && systemctl start baton", SLOW_MS);
     run = await upAnew(run);
   });
 

@@ -183,6 +183,10 @@ const COMMANDS: Readonly<Record<string, Act>> = {
       machine.deliver({ type: "operator", request: { op: "leave", by: "alice" } });
     }
   },
+  /** `restart-agent server1 2s`: systemd restarts the agent, which is away for so long. */
+  "restart-agent": (world, { plain }) => {
+    for (const machine of machines(world, plain[0])) machine.restartAgent(durationOf(plain[1]));
+  },
   /** kill -9 of the agent. */
   kill: (world, { plain }) => {
     for (const machine of machines(world, plain[0])) {

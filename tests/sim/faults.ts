@@ -7,6 +7,7 @@ import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { CLOCK_DRIFT, MIN_DETECTION_MS, type Timing } from "../../core/cluster/timing.ts";
 import type { Plan } from "../../core/simulation/plan.ts";
 import { Random } from "../../core/simulation/random.ts";
+import { drawAgentRestarts } from "./agent_restarts.ts";
 import { CAMPAIGN_MS, Campaigns, FIRST_CAMPAIGN_MS } from "./campaigns.ts";
 import { drawChanges } from "./changes.ts";
 import { Draft } from "./draft.ts";
@@ -83,6 +84,7 @@ function faultsOf(
   faults.draw(cloud, changes);
   const spec = clusterOf(kind, groups);
   const paused = drawPauses(seed, spec, draft, { steady: faults.steady, wished: pauses, changes: changes ?? false });
+  if (!faults.steady) drawAgentRestarts(seed, spec, draft);
   if (changes) return withChanges({ seed, kind, groups, cloud, ...paused }, spec, faults.steady, draft);
   misunderstand(spec, faults.steady, new Random(seed ^ 0x2545f491), draft);
   // An agent that stands still can't take a file as it runs, and is restarted.

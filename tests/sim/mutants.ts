@@ -15,6 +15,7 @@ import { MUTANTS_OF_LOAD } from "./mutants_of_load.ts";
 import { MUTANTS_OF_OPERATORS } from "./mutants_of_operators.ts";
 import { MUTANTS_OF_PAUSES } from "./mutants_of_pauses.ts";
 import { MUTANTS_OF_RELEASES } from "./mutants_of_releases.ts";
+import { MUTANTS_OF_RESTARTS } from "./mutants_of_restarts.ts";
 import { MUTANTS_OF_SERVICES } from "./mutants_of_services.ts";
 import { MUTANTS_OF_STOP_TIMES } from "./mutants_of_stop_times.ts";
 import { MUTANTS_OF_VERSIONS } from "./mutants_of_versions.ts";
@@ -40,6 +41,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MUTANTS_OF_CHANGES,
   ...MUTANTS_OF_COPIES,
   ...MUTANTS_OF_BLOCKS,
+  ...MUTANTS_OF_RESTARTS,
   ...MUTANTS_OF_PAUSES,
   ...MUTANTS_OF_RELEASES,
   ...MUTANTS_OF_STOP_TIMES,

@@ -70,6 +70,9 @@ import { isDropIn, stopCommandsOf, traitsOf } from "../../plugin/stop_plan.ts";
 import type { Contexts } from "../contexts.ts";
 import { dropInStop } from "./switch_drop_ins.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
+import { switchWaitsMs } from "../../cluster/freeze/restarts.ts";
+import { uptimeMs } from "../../os/machine_facts.ts";
+import { InheritedSwitch, type WaitingSwitch } from "./inherited_switch.ts";
 
 /** The least time that is worth starting a stop command for. */
 const MIN_COMMAND_MS = 40;
@@ -172,7 +175,7 @@ export class GroupSwitch {
     return this.#next(async () => {
       // A start follows, so earlier self-fencing is over.
       if (this.#isHurried || this.#isFenced) this.#calm();
-      if (!this.#armed) await this.#armAnew(signal);
+      if (!this.#armed || this.#armed instanceof InheritedSwitch) await this.#replace(signal);
     });
   }
 
@@ -189,6 +192,26 @@ export class GroupSwitch {
     return this.#next(async () => {
       if (this.#armed !== null && this.#armed !== this.#fired) await this.#replace(signal);
     });
+  }
+
+  /** Leaves the switch to the next agent. Returns undefined if it does not wait for that. */
+  async bequeath(): Promise<WaitingSwitch | undefined> {
+    await this.#doing;
+    const armed = this.#armed;
+    if (!armed?.detach) return undefined;
+    this.#needed.abort();
+    this.#armed = null;
+    const [nowMs, leftMs, timing] = [uptimeMs(), this.contexts.leaseLeftMs(this.group.name), this.timing()];
+    const firesMs = nowMs + switchWaitsMs(leftMs, timing);
+    armed.deadline?.(deadlineMs(leftMs, timing));
+    if (!await armed.detach(firesMs)) return undefined;
+    return { pid: armed.pid, firesMs, fencedMs: nowMs + leftMs + timing.pauseMs + timing.stopMs };
+  }
+
+  /** Goes on with the switch of the previous agent, until {@linkcode renew} replaces it. */
+  inherit(armed: InheritedSwitch): void {
+    this.#armed = armed;
+    this.#noticeFiring(armed).catch(() => {});
   }
 
   async #replace(signal: AbortSignal): Promise<void> {
@@ -375,8 +398,8 @@ export class GroupSwitch {
     ]);
   }
 
-  /** Arms a new switch when somebody has killed this one, and reports one that has fired. */
-  async #watch(armed: DeadMansSwitch, plan: SwitchPlan, needed: AbortSignal): Promise<void> {
+  /** Reports a switch that fires. Resolves with false if it has ended without that. */
+  async #noticeFiring(armed: DeadMansSwitch): Promise<boolean> {
     const fired = await armed.fired;
     if (fired && this.#armed === armed) {
       this.#fired = armed;
@@ -385,6 +408,12 @@ export class GroupSwitch {
       this.live();
       this.extras.fired?.();
     }
+    return fired;
+  }
+
+  /** Arms a new switch when somebody has killed this one, and reports one that has fired. */
+  async #watch(armed: DeadMansSwitch, plan: SwitchPlan, needed: AbortSignal): Promise<void> {
+    const fired = await this.#noticeFiring(armed);
     await armed.ended;
     await this.#next(() => {
       if (this.#armed === armed) this.#armed = null;

@@ -28,6 +28,7 @@ import { InFlight, RunningStops } from "./in_flight.ts";
 import { leftoversOf, withMark } from "./leftover_processes.ts";
 import { GroupMembers } from "./members.ts";
 import { judgeSweep, SWEEP_TIMEOUT_MS, type Unswept } from "./sweep.ts";
+import type { InheritedSwitch, WaitingSwitch } from "./inherited_switch.ts";
 
 /** An order that concerns one group. */
 export type GroupOrder = Extract<Command, { do: "activate" | "deactivate" | "emergency-stop" | "resume" }>;
@@ -258,9 +259,7 @@ export class GroupOrders {
       await bounded(signal, GUARD_TIMEOUT_MS, async (within) => {
         await this.#guard.arm(within);
         await this.extras.watchdog?.hold(name, within);
-        for (const resource of this.group.resources) {
-          if (!this.#started.has(resource.name)) await (await this.#watchStart(resource, within, true))();
-        }
+        await this.#watchRunning(within);
       });
     } catch (error) {
       failure = failureOf(error);
@@ -275,6 +274,43 @@ export class GroupOrders {
     const forgotten = failure ? undefined : this.extras.frozen?.forget(this.group);
     if (!signal.aborted) this.answer({ type: "guarded", group: name, ...(failure ? { failure } : {}) });
     await forgotten;
+  }
+
+  /** Finds the processes of the resources that an earlier agent has started. */
+  async #watchRunning(signal: AbortSignal): Promise<void> {
+    for (const resource of this.group.resources) {
+      if (!this.#started.has(resource.name)) await (await this.#watchStart(resource, signal, true))();
+    }
+  }
+
+  /** True while a dead man's switch guards the group. */
+  get isGuarded(): boolean {
+    return this.#guard.isArmed;
+  }
+
+  /** Leaves the running group to the next agent. */
+  bequeath(): Promise<WaitingSwitch | undefined> {
+    return this.#guard.bequeath();
+  }
+
+  /**
+   * Takes over the running group of the previous agent. No order aborts the replacement of its switch, which would
+   * otherwise fire into whatever follows.
+   */
+  async inherit(previous: InheritedSwitch, signal: AbortSignal): Promise<void> {
+    const current = this.#current.signal;
+    this.#guard.inherit(previous);
+    try {
+      await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.renew(within));
+    } catch (error) {
+      if (signal.aborted) return;
+      this.extras.report?.({ kind: "switch-lost", group: this.group.name, message: messageOf(error) });
+    }
+    await this.#watchRunning(current);
+    // Any order since the start of the agent has changed the group.
+    if (this.#ticket > 0) return;
+    this.#up = true;
+    this.#cameUp();
   }
 
   /** Replaces the dead man's switch by one with the present times and servers. Returns why that has failed. */

@@ -20,12 +20,13 @@ import { markOf } from "./leftover_processes.ts";
 import { SwitchPidFiles } from "./switch_pid_files.ts";
 import type { ReleaseParts } from "./dead_mans_switch.ts";
 import type { Watchdog } from "../power/watchdog.ts";
+import { InheritedSwitch, noteWaitingSwitch, type RestartIdentity } from "./inherited_switch.ts";
 
 /** The agent's side of its groups. */
 export interface GroupsParts extends ReleaseParts {
   config: Pick<
     ClusterConfig,
-    "cluster" | "servers" | "groups" | "monitors" | "stateDir" | "timing" | "emergencyStop"
+    "cluster" | "digest" | "servers" | "groups" | "monitors" | "stateDir" | "timing" | "emergencyStop"
   >;
   server: string;
   /** The agent may end no machine, and neither may its switches. */
@@ -34,6 +35,8 @@ export interface GroupsParts extends ReleaseParts {
   watchdog: Watchdog | undefined;
   background: Pick<Background, "spawn">;
   handle(event: Event): void;
+  /** Returns the time on the clock of the engine, in milliseconds. */
+  nowMs(): number;
   /** Returns the times of a group under its present lease. */
   timing(group: string): GroupTiming;
   /** Returns whether the vote record of this server names it as the holder that has not released the group. */
@@ -71,6 +74,8 @@ export class Groups {
   readonly #startUps = new Map<string, AbortController>();
   /** The groups that were blocked under this agent. An earlier boot does not prove them down. */
   readonly #blocked = new Set<string>();
+  /** The switches under which the previous agent has left groups running, until their start-up. */
+  readonly #waiting = new Map<string, InheritedSwitch>();
   #booted: Promise<boolean> | undefined;
 
   constructor(private readonly parts: GroupsParts) {
@@ -121,7 +126,42 @@ export class Groups {
   /** Removes what a predecessor may have left of a group, and warms up. */
   startUp(name: string): void {
     this.#copies?.run(name);
-    this.#sweep(name);
+    if (!this.#inherit(name)) this.#sweep(name);
+  }
+
+  /** Leaves a running group to the next agent. */
+  async bequeath(name: string): Promise<void> {
+    const waiting = await this.orders.get(name)!.bequeath();
+    if (waiting) await noteWaitingSwitch(this.#switches, name, { ...waiting, ...this.#identity });
+  }
+
+  /** Finds the groups that the previous agent has left to this one. Call it before the first heartbeat. */
+  async findInherited(): Promise<void> {
+    const held = [...this.orders.keys()].filter((name) => this.parts.holds(name));
+    await Promise.all(held.map(async (name) => {
+      const waiting = await InheritedSwitch.find(this.#switches, name, this.#identity);
+      if (waiting) this.#waiting.set(name, waiting);
+    }));
+  }
+
+  get #identity(): RestartIdentity {
+    return { boot: this.parts.contexts.os.boot?.(), digest: this.parts.config.digest };
+  }
+
+  /** Returns whether the engine goes on with a group that has kept running. */
+  #inherit(group: string): boolean {
+    const { handle, record, background, signal } = this.parts;
+    const waiting = this.#waiting.get(group);
+    this.#waiting.delete(group);
+    const [sinceMs, leftMs] = [this.parts.nowMs(), waiting?.fencedInMs];
+    if (!waiting || leftMs === undefined) return false;
+    handle({ type: "inherited", group, extension: { sinceMs, fencedMs: sinceMs + leftMs } });
+    if (this.parts.sweeps(group)) return false;
+    const orders = this.orders.get(group)!;
+    const reportUnprepared = (failed: Unprepared) =>
+      record([warning({ kind: "not-prepared", about: "started", group, ...failed })]);
+    background.spawn(orders.inherit(waiting, signal).then(() => orders.prepare(signal, reportUnprepared)));
+    return true;
   }
 
   /** Disarms the switch of a blocked group, and sweeps the group until the engine releases it. */

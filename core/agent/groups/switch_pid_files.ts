@@ -24,9 +24,9 @@ const DISK_MS = 2_000;
 export class SwitchPidFiles {
   constructor(private readonly dir: string) {}
 
-  /** Returns the files of a group's switch: the one with its process id, and the one that moves its deadline. */
-  filesOf(group: string): { pidFile: string; later: string } {
-    return { pidFile: this.#path(group), later: this.#path(group, "deadline") };
+  /** Returns the files of a group's switch: with its process id, a later deadline, and the note of a restart. */
+  filesOf(group: string): { pidFile: string; later: string; restart: string } {
+    return { pidFile: this.#path(group), later: this.#path(group, "deadline"), restart: this.#path(group, "restart") };
   }
 
   /** Returns the file in which a group's switch leaves the reason for its power action. It outlives the switch. */

@@ -24,7 +24,7 @@ import type { Why } from "../reasons/why.ts";
 import type { Leases } from "../votes/lease.ts";
 import { isWon } from "../votes/lease_record.ts";
 import { isPromisedTo } from "../votes/vote_record.ts";
-import { FORGOTTEN_BOOT, isOn, type Pin } from "./pin.ts";
+import { FORGOTTEN_BOOT, isOn, isRestart, type Pin } from "./pin.ts";
 import type { PinVotes } from "./pin_votes.ts";
 import type { FrozenSince } from "./reminders.ts";
 
@@ -99,6 +99,7 @@ export class Freeze {
       if (run.blocked) continue;
       const { me } = this.local;
       const pin = this.local.pins.of(run.name, me);
+      if (isRestart(pin)) continue;
       if (isOn(pin)) this.#keep(run, pin, leaving);
       // Somebody was certain that this server is off, and another one may have the group.
       else if (run.frozen || run.phase === "adopting") this.#abandon(run);

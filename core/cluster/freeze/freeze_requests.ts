@@ -10,7 +10,7 @@ import type { Local } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import { isOn, OFF_BOOT } from "./pin.ts";
+import { isOn, isRestart, OFF_BOOT } from "./pin.ts";
 
 /** The requests to freeze and thaw groups, as one server handles them. */
 export class FreezeRequests {
@@ -55,7 +55,8 @@ export class FreezeRequests {
   /** Ends the pins of a server that is off for certain, as `by` says. */
   isOff(server: string, by: string): void {
     for (const { name: group } of this.groups) {
-      if (!isOn(this.local.pins.of(group, server))) continue;
+      const pin = this.local.pins.of(group, server);
+      if (!isOn(pin) || isRestart(pin)) continue;
       this.local.pins.end(group, server, OFF_BOOT);
       // It may have gone on without any other copy of its data.
       this.local.data.doubt(group);

@@ -41,6 +41,24 @@ export function isBlock({ boot }: Pin): boolean {
   return boot === BLOCK_BOOT || boot === BLOCK_CONFIRMED_BOOT;
 }
 
+/** The boot of a pin that expires (`restarts.ts`) is this word and its lifetime in milliseconds. */
+export const RESTART_BOOT = "restart ";
+
+/** Returns whether the pin only bridges a restart of the agent, and is no freeze. */
+export function isRestart(pin: Pin): boolean {
+  return lifetimeMs(pin) < Infinity;
+}
+
+/** Returns how long a server keeps the pin after it has learned of it, in milliseconds. */
+export function lifetimeMs({ boot }: Pin): number {
+  return boot?.startsWith(RESTART_BOOT) ? Number(boot.slice(RESTART_BOOT.length)) : Infinity;
+}
+
+/** Returns whether the pin freezes its group. */
+export function isFreeze(pin: Pin): boolean {
+  return isOn(pin) && !isBlock(pin) && !isRestart(pin);
+}
+
 /** Returns whether the group is pinned to the server. */
 export function isOn({ number }: Pin): boolean {
   return number % 2 === 1;

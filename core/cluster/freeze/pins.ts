@@ -68,11 +68,15 @@ import {
   FORGOTTEN_BOOT,
   type GroupPins,
   isBlock,
+  isFreeze,
   isOn,
+  isRestart,
+  lifetimeMs,
   NO_PIN,
   NO_PINS,
   OFF_BOOT,
   type Pin,
+  RESTART_BOOT,
   together,
 } from "./pin.ts";
 
@@ -108,7 +112,7 @@ export class Pins {
 
   /** Returns the server on which a group is frozen; undefined if there is none. A confirmed pin goes before others. */
   holder(group: string): string | undefined {
-    const servers = this.servers(group).filter((server) => !isBlock(this.of(group, server)));
+    const servers = this.servers(group).filter((server) => isFreeze(this.of(group, server)));
     return servers.find((server) => this.of(group, server).boot !== undefined) ?? servers[0];
   }
 
@@ -120,7 +124,12 @@ export class Pins {
 
   /** Returns whether a group is pinned to `server` by a freeze, thawed or not. */
   hasFreeze(server: string): boolean {
-    return this.local.spec.groups.some(({ name }) => isOn(this.of(name, server)) && !isBlock(this.of(name, server)));
+    return this.local.spec.groups.some(({ name }) => isFreeze(this.of(name, server)));
+  }
+
+  /** Returns whether the agent of `server` is restarting under a running group. */
+  isRestarting(server: string): boolean {
+    return this.local.spec.groups.some(({ name }) => isRestart(this.of(name, server)));
   }
 
   /** Returns whether an operator wants the group to be frozen, wherever it is. */
@@ -166,6 +175,14 @@ export class Pins {
     const { number } = this.of(group, me);
     // The end of the pin needs a number too.
     if (!isOn({ number }) && hasNext(number + 1)) this.#set(group, me, { number: number + 1, ...(boot && { boot }) });
+  }
+
+  /** Pins the group to this server for `ms`. That replaces the pin of an earlier restart without a gap. */
+  beginRestart(group: string, ms: number): void {
+    const { me } = this.local;
+    const pin = this.of(group, me);
+    const number = pin.number + (isOn(pin) ? 2 : 1);
+    this.#set(group, me, { number, boot: `${RESTART_BOOT}${Math.max(ms, isRestart(pin) ? lifetimeMs(pin) : 0)}` });
   }
 
   /** Notes that the pin of this server is confirmed. */

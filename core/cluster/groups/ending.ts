@@ -39,7 +39,10 @@ export class Ending {
     const now = commands.filter((command) => command !== end);
     const { command, sinceMs } = this.state.waiting;
     const late = nowMs >= sinceMs + timing.leaseMs;
-    if (!this.disk.settled && !late && this.groups.every(({ leased }) => !leased)) return now;
+    if (
+      !this.disk.settled && !late &&
+      this.groups.every(({ leased, phase, lease }) => !leased || (phase === "online" && lease?.extension))
+    ) return now;
     this.state.waiting = null;
     return [...now, command];
   }

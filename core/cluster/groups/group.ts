@@ -9,7 +9,7 @@
  * @module
  */
 import { assert } from "../assert.ts";
-import { isWon, type Lease, newLease, outdate, waive } from "../votes/lease_record.ts";
+import { isWon, type Lease, type LeaseExtension, newLease, outdate, waive } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
 import { isBlock } from "../freeze/pin.ts";
 import type { Local } from "../local.ts";
@@ -385,6 +385,7 @@ export class GroupRun extends GroupFacts {
 
   /** From now on only what is sent later counts for a lease that has ended. */
   doubtLease(): void {
+    delete this.lease?.extension;
     if (this.lease !== null && this.lease.endedMs !== null) this.lease.endedMs = this.local.nowMs;
   }
 
@@ -443,6 +444,14 @@ export class GroupRun extends GroupFacts {
     this.state.lease = { ...newLease(this.name, epoch, this.waits.timing(this.spec)), wonMs: this.local.nowMs };
     this.#enter("online", { kind: "adopted" });
     this.freeze(true);
+  }
+
+  /** Goes on with a group that has kept running through a restart of the agent (`freeze/restarts.ts`). */
+  inherit(epoch: number, extension: LeaseExtension): void {
+    this.adopt(epoch);
+    this.freeze(false);
+    this.state.why = { kind: "inherited" };
+    Object.assign(this.state.lease!, { extension, needsSoundVotes: true });
   }
 
   /** From now on the group needs no lease, or needs one again. */

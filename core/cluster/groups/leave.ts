@@ -22,6 +22,7 @@ import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { StopOccasion } from "../spec.ts";
 import type { Leases } from "../votes/lease.ts";
+import type { Restarts } from "../freeze/restarts.ts";
 
 /** The longest evacuation, unless a group has a longer `stopTime`. The stuck group is down meanwhile. */
 const EVACUATION_MS = 60_000;
@@ -78,6 +79,7 @@ export class Leave {
     private readonly dependencies: Dependencies,
     private readonly groups: readonly GroupRun[],
     private readonly leases: Leases,
+    private readonly restarts: Restarts,
   ) {}
 
   get leaving(): boolean {
@@ -89,13 +91,15 @@ export class Leave {
     return this.state.power !== null;
   }
 
-  /** True if all groups are down, apart from frozen ones, and goodbye may be said. */
+  /** True if all groups are down, apart from those that outlive the agent, and goodbye may be said. */
   get left(): boolean {
     return this.state.downMs !== null;
   }
 
-  begin(why: Why): void {
+  /** `keep`: the groups that should keep running, because the agent restarts. */
+  begin(why: Why, keep: readonly string[] = []): void {
     if (this.state.reason !== null) return;
+    this.restarts.ask(keep);
     this.state.reason = why;
     this.local.say(info({ kind: "leaving", me: this.local.me, why }));
     this.local.urgent = true;
@@ -108,6 +112,7 @@ export class Leave {
     if (power) this.state.power = { ...power, reason: why };
     this.state.final ||= final;
     this.state.forced = true;
+    this.restarts.cancel();
     // A group that can't be stopped will not get better by waiting. Turning the machine off ends it.
     if (this.groups.some(({ phase }) => phase === "stuck")) {
       this.state.reason ??= why;
@@ -120,27 +125,29 @@ export class Leave {
     if (this.state.reason === null || this.state.exited) return;
     const isStuck = this.groups.some((run) => run.phase === "stuck");
     if (this.state.evacuationEndsMs !== null || (isStuck && this.state.power)) return this.#evacuate();
+    const hurries = this.state.forced || this.restarts.keepsAny;
     for (const run of this.groups) {
       if (run.frozen || run.blocked) continue;
-      const waits = !this.state.forced && run.phase === "online" && this.dependencies.stopWait(run, this.#occasion());
+      if (this.restarts.keeps(run)) continue;
+      const waits = !hurries && run.phase === "online" && this.dependencies.stopWait(run, this.#occasion());
       if (!waits) run.stop("stop", { kind: "leaves", server: this.local.me });
     }
     if (this.groups.some((run) => run.phase === "stuck")) return;
     // The first sweep of a blocked group takes its other resources down.
     if (!this.state.power && this.groups.some((run) => run.blocked && run.leftover === null)) return;
-    if (this.groups.some((run) => run.leased || run.phase === "claiming")) return;
+    if (this.groups.some((run) => (run.leased && !this.restarts.isReady(run)) || run.phase === "claiming")) return;
     if (this.state.downMs === null) {
       this.state.downMs = this.local.nowMs;
       this.local.urgent = true;
       this.#handOver();
     }
-    const waitMs = this.local.spec.timing.leaseMs;
+    const waitMs = this.local.spec.timing.leaseMs / (this.restarts.keepsAny ? 2 : 1);
     if (!this.state.voteTransferDone && !this.voteTransfer.given && this.local.nowMs - this.state.downMs < waitMs) {
       return;
     }
     // The server waits one more interval, so that the others hear the goodbye even if one packet is lost.
     if (this.local.nowMs - this.state.downMs < this.local.spec.timing.intervalMs) return;
-    if (!this.state.forced && this.#anotherStops()) return;
+    if (!hurries && this.#anotherStops()) return;
     this.#end();
   }
 

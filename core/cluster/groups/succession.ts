@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { OFF_BOOT } from "../freeze/pin.ts";
+import { isRestart, OFF_BOOT } from "../freeze/pin.ts";
 import type { GroupRun } from "./group.ts";
 import type { Local } from "../local.ts";
 import { warning } from "../reasons.ts";
@@ -46,6 +46,7 @@ export class Succession {
   #pinned({ name: group }: GroupRun): Why | undefined {
     const { pins } = this.local;
     for (const server of pins.servers(group)) {
+      if (isRestart(pins.of(group, server))) return { kind: "agent-restarts", server };
       const waits = this.fencing.makeCertain(server, group);
       if (waits !== undefined) return waits;
       pins.end(group, server, OFF_BOOT);

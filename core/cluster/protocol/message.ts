@@ -56,7 +56,7 @@ export interface Heartbeat {
    * it for all.
    */
   noPower?: true;
-  /** True if the sender, as a voter, understands `waives`. Left out: it is of an earlier release. */
+  /** True if the sender, as a voter, understands `waives` and pins that expire. Left out: an earlier release. */
   waivers?: true;
   /**
    * Drained servers, suspended monitors and reset groups, so that every server knows what an operator has asked one of

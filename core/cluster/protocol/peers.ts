@@ -29,6 +29,7 @@ import { newPeer, type Peer } from "./peer.ts";
 import { info, warning } from "../reasons.ts";
 import type { VoterSet } from "../votes/voter_set.ts";
 import { extraLeaseMs, LOST_HEARTBEATS, ROUND_TRIP_MS } from "../timing.ts";
+import { isRestart, NO_PIN } from "../freeze/pin.ts";
 
 /** The number of earlier lives of one server that are remembered. */
 const MAX_FORMER = 64;
@@ -70,7 +71,9 @@ export class Peers {
       const frozen = Object.entries(heartbeat.groups).filter(([, { status }]) => status === "online").map(([name]) =>
         name
       );
-      this.local.say(info({ kind: "peer-left", peer: heartbeat.from, ...(frozen.length > 0 ? { frozen } : {}) }));
+      const restarts = frozen.some((name) => isRestart(heartbeat.groups[name]?.pins?.[heartbeat.from] ?? NO_PIN));
+      const stays = restarts ? { restarts } : frozen.length > 0 ? { frozen } : {};
+      this.local.say(info({ kind: "peer-left", peer: heartbeat.from, ...stays }));
     }
     if (peer.heartbeat?.incarnation !== heartbeat.incarnation || !this.fresh(peer.name)) {
       peer.sinceMs = this.local.nowMs;

@@ -27,6 +27,7 @@ import type { Peers } from "./peers.ts";
 import { error, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import { switchActedMs } from "../stopping/stop_budget.ts";
+import { extendedUntilMs } from "../votes/lease_record.ts";
 
 type Suspension = Extract<Event, { type: "suspended" }>;
 
@@ -68,7 +69,8 @@ export class ResumeCheck {
     const suspended = event.type === "suspended" && !this.#isShort(event);
     if (tieBreaker && (suspended || slept)) this.state.untilMs = nowMs + timing.stopMs;
     if (event.type === "suspended" && !suspended) {
-      const recent = this.state.suspensions.filter(({ atMs }) => nowMs - atMs < timing.detectionMs);
+      const isExtended = this.groups.some(({ lease }) => lease?.extension);
+      const recent = this.state.suspensions.filter(({ atMs }) => isExtended || nowMs - atMs < timing.detectionMs);
       this.state.suspensions = [...recent, { atMs: nowMs, forMs: event.forMs }];
     }
     this.state.steppedMs = nowMs;
@@ -129,6 +131,8 @@ export class ResumeCheck {
     const { leaseMs, pauseMs } = this.local.spec.timing;
     for (const run of this.groups) {
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;
+      // The switch knows of the extension for a restart, so it has not acted.
+      if (run.lease?.extension && this.local.nowMs < extendedUntilMs(run.lease.extension, run.timing)) continue;
       const why: Why = { kind: "stood-still", forMs: Math.round(forMs) };
       const switchAgoMs = switchActedMs(forMs - leaseMs, pauseMs);
       // The switch of a group with a long lease has not acted yet.

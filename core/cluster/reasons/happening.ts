@@ -15,6 +15,7 @@ import type { SwitchHappenings } from "./switch.ts";
 import type { Said, Union } from "./kinds.ts";
 import type { ReasonCode } from "./code.ts";
 import type { Carrier, Condition, Obscurity, Step, Why } from "./why.ts";
+import type { RestartHappenings } from "./restart.ts";
 
 /** The facts of a group when something happens to it. */
 interface OfGroup {
@@ -43,7 +44,7 @@ interface PeerHappenings {
   "peer-understood": { peer: string };
   "peer-silent": { peer: string; forMs: number };
   /** `frozen`: groups that go on there without an agent. Left out: there is none. */
-  "peer-left": { peer: string; frozen?: readonly string[] };
+  "peer-left": { peer: string; frozen?: readonly string[]; restarts?: true };
   "peer-unclear": { peer: string; unclear: Said & { cause: Obscurity } };
   /** `peer` acknowledges a heartbeat that was not sent yet. */
   "peer-impossible": { peer: string; me: string };
@@ -403,6 +404,7 @@ export interface Happenings
     FailedStopHappenings<Why>,
     NotifyHappenings,
     PauseHappenings<Why>,
+    RestartHappenings,
     SwitchHappenings,
     MemoryHappenings,
     SafeguardHappenings,

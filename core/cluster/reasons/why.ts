@@ -7,6 +7,7 @@ import type { CopyState } from "../copies/copy.ts";
 import type { FailedStopWhys } from "./failed_stop.ts";
 import type { Said, Union } from "./kinds.ts";
 import type { PauseWhys } from "./pause.ts";
+import type { RestartWhys } from "./restart.ts";
 
 /**
  * The condition of a server. It does not contain the server's name. So the same condition can stand in a list of
@@ -363,6 +364,7 @@ export interface Whys
     FinalWhys,
     FailedStopWhys,
     PauseWhys,
+    RestartWhys,
     RefusalWhys {}
 
 /** A reason. */

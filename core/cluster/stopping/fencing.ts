@@ -126,6 +126,7 @@ export class Fencing {
   standsInFor(lease: Lease): readonly string[] {
     if (!this.countsVotes) return NOBODY;
     if (!isWon(lease)) return this.removed();
+    if (lease.needsSoundVotes) return this.local.others.filter((server) => this.stopped(server));
     return this.local.others.filter((server) => {
       // A server that counts a further vote could take over without stopping this one.
       if (!this.voterSet.same(server)) return false;
@@ -329,6 +330,7 @@ export class Fencing {
   #fence(server: string, delayMs: number, why: Why): void {
     const { nowMs, pins } = this.local;
     if (pins.keptOn(server) !== undefined) return;
+    if (pins.isRestarting(server)) return;
     const target = this.#target(server);
     const { leaseMs } = this.local.spec.timing;
     // After a thaw the server gets the time to boot and to start its agent, because the group may still run there.

@@ -15,7 +15,7 @@
  *
  * @module
  */
-import { confirm, isWon, type Lease, put } from "./lease_record.ts";
+import { confirm, extendedUntilMs, isWon, type Lease, put } from "./lease_record.ts";
 import type { TieBreaker } from "./tie_breaker.ts";
 import { slowMs } from "./disk.ts";
 import { TIE_BREAKER_VOTE } from "./vote_names.ts";
@@ -138,7 +138,10 @@ export class Leases {
     const tieBreakerMs = this.#tieBreakerMs(lease);
     if (tieBreakerMs !== undefined) putInOrder(times, tieBreakerMs);
     const confirmedMs = Math.max(times[this.local.majority - 1] ?? -Infinity, lease.heldMs ?? -Infinity);
-    return confirmedMs + lease.timing.leaseMs - this.resumeCheck.suspendedSince(confirmedMs);
+    const untilMs = confirmedMs + lease.timing.leaseMs - this.resumeCheck.suspendedSince(confirmedMs);
+    const { extension, timing } = lease;
+    if (!extension) return untilMs;
+    return Math.max(untilMs, extendedUntilMs(extension, timing) - this.resumeCheck.suspendedSince(extension.sinceMs));
   }
 
   /**
@@ -163,6 +166,7 @@ export class Leases {
 
   #tieBreakerCounts(lease: Lease): boolean {
     if (lease.endedMs !== null) return false;
+    if (lease.needsSoundVotes) return false;
     const { group, timing } = lease;
     if (!this.local.others.every((server) => this.waits.isEchoed(server, group, timing))) return false;
     if (isWon(lease)) return this.tieBreaker.isReachedWithin(timing.leaseMs);

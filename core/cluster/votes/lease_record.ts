@@ -24,6 +24,10 @@ export interface Lease {
   retimings?: number;
   /** The time that a majority had confirmed when other votes began to count. */
   heldMs?: number;
+  /** The further time for a restart of the agent (`freeze/restarts.ts`). */
+  extension?: LeaseExtension;
+  /** True from such a restart until all servers have confirmed it again. No tie-breaker renews it meanwhile. */
+  needsSoundVotes?: true;
   /**
    * Grows if the holder goes on under a later epoch. Earlier confirmations stay valid, because the right is the same.
    */
@@ -48,6 +52,17 @@ export interface Lease {
   endedMs: number | null;
   /** Nothing that was sent up to this time confirms it (`waivers.ts`). */
   waivedMs?: number;
+}
+
+/** As of `sinceMs`, the group need not be fenced before `fencedMs`. Both are on this server's clock. */
+export interface LeaseExtension {
+  sinceMs: number;
+  fencedMs: number;
+}
+
+/** Returns when an extended lease with these times ends. */
+export function extendedUntilMs({ fencedMs }: LeaseExtension, { pauseMs, stopMs }: GroupTiming): number {
+  return fencedMs - pauseMs - stopMs;
 }
 
 /** Returns the lease of a claim before anybody was asked. */
@@ -99,6 +114,7 @@ export function waive(lease: Lease, nowMs: number): void {
   lease.waivedMs = lease.endedMs = nowMs;
   lease.confirmedMs.clear();
   delete lease.heldMs;
+  delete lease.extension;
 }
 
 /** Notes a time, unless a later one is there. */

@@ -106,7 +106,10 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
       now === undefined || now.some(({ name, frozen }) => name === group && frozen?.ending === false)
     );
     const thaw = left.length === 0 ? "" : ` Type baton thaw for ${list(left)}, which may still be frozen.`;
-    throw failure(thrown, `Nothing was restarted. To let the groups move instead, restart the service itself.${thaw}`);
+    throw failure(
+      thrown,
+      `Nothing was restarted. To let the groups move instead, stop and start the service itself.${thaw}`,
+    );
   }
   try {
     await restartAgent();

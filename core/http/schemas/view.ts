@@ -33,6 +33,10 @@ const GROUP = z.object({
     server: text("the server on which a new resource has failed to stop"),
     settled: z.boolean().check(z.describe("true when that is this server, and nothing else of the group is left")),
   })),
+  restarting: z.optional(z.object({
+    server: text("the server on which the group keeps running while its agent restarts"),
+    leftMs: z.number().check(z.describe("milliseconds until the group fails over if that agent does not return")),
+  })),
   frozen: z.optional(z.object({
     server: z.nullable(text("the server on which the group stays; null: there is none yet")),
     confirmed: z.boolean().check(z.describe("true when the agent of that server may be stopped")),

@@ -18,6 +18,7 @@ type Kinds =
   | "resource-down"
   | "resource-stray"
   | "group-frozen"
+  | "agent-restarting"
   | "group-stopped";
 
 /** The words. */
@@ -88,6 +89,11 @@ export const GROUP_WORDS: Words<Kinds> = {
     todo: [strayRemedy(name, server, is)],
   }),
   "group-frozen": (facts, { name }) => frozenWords(facts, name),
+  "agent-restarting": ({ server, leftMs }, { name }) => ({
+    what: `${name} is not monitored while the agent of ${server} restarts`,
+    why: `If the agent does not return in time, ${name} is stopped there, and fails over in ${measured(leftMs)}.`,
+    todo: [`wait a moment; if the agent stays away, see why: journalctl -u baton on ${server}`],
+  }),
   "group-stopped": ({ by }, { name }) => ({
     what: by === null ? `${name} was not started yet` : `${by} has stopped ${name}`,
     why: by === null ? "It is started by hand (startup: manual)." : "It stays down until somebody starts it.",

@@ -184,7 +184,6 @@ umount /mnt`,
   "restart-agent": {
     kind: "ordinary",
     needsCluster: true,
-    knownFailure: "a restart of the agent's unit moves the group",
     play: ({ manager }, { active }) => active.run(`systemctl restart ${manager.cluster!.unit}`, 180_000),
   },
   "reinstall": {

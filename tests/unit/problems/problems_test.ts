@@ -32,6 +32,9 @@ const CASES: Record<ProblemKind, Case> = {
     group(seen).servers[0]!.status = "offline-failure";
     group(seen).blocked = { server: "server1", settled: true };
   }],
+  "agent-restarting": ["warning", /the agent of server1 restarts[^]*fails over in 12/, (seen) => {
+    group(seen).restarting = { server: "server1", leftMs: 12_000 };
+  }],
   "no-majority": ["critical", /server1 sees 1 of 3 votes, and needs 2 to carry a group/, (seen) => {
     seen.view = viewAfter(...TWO, "tie-breaker server1 off", "cut server1 server2", "run 5s");
   }],

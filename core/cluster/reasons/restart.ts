@@ -1,0 +1,23 @@
+/**
+ * The reasons about a restart of the agent under running groups (`freeze/restarts.ts`).
+ *
+ * @module
+ */
+
+/** Why a restart stops the groups after all. */
+export type RestartObstacle = "earlier-release" | "unconfirmed" | "watchdog" | "configuration";
+
+/** The lines of the journal. */
+export interface RestartHappenings {
+  /** The group fails over unless the next agent has it within this time. */
+  "restart-keeps": { group: string; epoch: number; withinMs: number };
+  "restart-stops": { cause: RestartObstacle };
+  "restart-expired": { group: string; peer: string };
+  "inherited": { group: string; epoch: number };
+}
+
+/** The reasons for which a group is where it is, or waits. */
+export interface RestartWhys {
+  "inherited": unknown;
+  "agent-restarts": { server: string };
+}
