@@ -30,7 +30,7 @@ place_of() {
 
     kernel/*/*) echo other ;;
     sim/* | explore/*) echo simulator ;;
-    bgp/* | console/* | disk/* | environment/* | independent/* | kernel/* | ocf/* | windows/*) echo "${file%%/*}" ;;
+    bgp/* | console/* | disk/* | environment/* | independent/* | kernel/* | ocf/* | protocols/* | windows/*) echo "${file%%/*}" ;;
     *) echo other ;;
   esac
 }
@@ -48,7 +48,7 @@ labs_for() {
   case $1 in
     tests/*_test.ts) place_of "$1" | grep -v ^gate- || true ;;
     README.md) echo agents independent ;;
-    examples/recipes/*) echo agents independent kernel services ;;
+    examples/recipes/*) echo agents independent protocols kernel services ;;
     package.json | .github/* | .ci/@(release|windows)) echo build ;;
     docs/* | examples/*) echo agents console integration independent ;;
     *.md | LICENSE | .editorconfig | .git@(attributes|ignore) | .ci/run | tests/scenarios/*.txt) ;;
@@ -60,7 +60,7 @@ labs_for() {
     core/os/windows/* | tests/windows/*) echo integration windows ;;
     core/@(aws|features/notify)/*) echo mutants integration environment agents independent demo ;;
     core/@(http|status)/*) echo mutants integration agents independent console flood ;;
-    core/@(drop_ins|plugin)/*) echo mutants integration environment agents build ocf windows services ;;
+    core/@(drop_ins|plugin)/*) echo mutants integration environment agents build ocf protocols windows services ;;
     core/features/history/story/*) echo mutants integration environment agents build independent console demo services ;;
     core/@(cli|compat|config|explain|operations|problems|sentences)/* | \
       core/features/@(cloudformation|plugin_kit|preflight|report|setup|whatif)/*)
@@ -69,10 +69,11 @@ labs_for() {
     plugins/*@(drbd|mirror)*) echo integration independent kernel mirror ;;
     plugins/*@(bgp|bird|route_server)*) echo integration bgp ;;
     plugins/ocf/*) echo integration ocf ;;
-    plugins/*) echo mutants integration agents independent bgp kernel namespaces services ;;
+    plugins/@(mysql|postgresql)/*) echo integration protocols services ;;
+    plugins/*) echo mutants integration agents independent protocols bgp kernel namespaces services ;;
     packaging/*) echo environment build kernel windows ;;
 
-    tests/@(bgp|build|disk|environment|flood|independent|ocf)/*) cut -d / -f 2 <<<"$1" ;;
+    tests/@(bgp|build|disk|environment|flood|independent|ocf|protocols)/*) cut -d / -f 2 <<<"$1" ;;
     tests/kernel/services/*) echo services ;;
     tests/kernel/*) echo kernel mirror services ;;
     tests/mutation/*) echo mutants ;;

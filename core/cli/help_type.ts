@@ -10,7 +10,7 @@ import { createOs } from "../os/mod.ts";
 import type { Plugin, PluginKind } from "../plugin/contract.ts";
 import { dropInDirs, dropInFiles } from "../plugin/loader.ts";
 import type { OptionSpec } from "../plugin/options.ts";
-import { TYPE_NAME } from "../plugin/registry.ts";
+import { TYPE_NAME, yieldsToDropIn } from "../plugin/registry.ts";
 import { SILENT } from "./config_file.ts";
 import { wrapped } from "./style.ts";
 
@@ -39,9 +39,12 @@ export async function typeHelp(type: string, configPath: string): Promise<string
     if (!Object.hasOwn(builtIns[kind], type)) continue;
     found.push((await builtIns[kind][type]!()).default);
   }
-  if (found.length === 0) {
-    const dropIn = await dropInPlugin(type, configPath);
-    if (dropIn !== undefined) found.push(dropIn);
+  if (KINDS.every((kind) => yieldsToDropIn(kind, type))) {
+    const dropIn = await dropInPlugin(type, configPath).catch((error): undefined => {
+      // In a checkout of Baton, the file is the source of the built-in type.
+      if (found.length === 0) throw error;
+    });
+    if (dropIn !== undefined) return describe(type, dropIn);
   }
   return found.length === 0 ? undefined : found.map((plugin) => describe(type, plugin)).join("\n\n");
 }

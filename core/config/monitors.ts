@@ -185,7 +185,7 @@ export function withGrace(monitor: MonitorConfig, groups: readonly GroupConfig[]
 // rely on them. To write the key, with any value, ends the warning.
 
 /** Built-in types that take a service that does not answer for an error by themselves. */
-const PROBES: readonly string[] = ["tcp", "http"];
+const PROBES: readonly string[] = ["tcp", "http", "postgresql", "mysql"];
 /** The options with the time after which they do. */
 const PROBE_TIMEOUTS: readonly string[] = ["connectTimeout", "requestTimeout"];
 
@@ -227,7 +227,7 @@ function recovers(
 }
 
 /** Returns whether a check of a service that hangs lasts until the time-out of the monitor. */
-function waitsForHang({ type, options, timeoutMs }: MonitorConfig): boolean {
-  return !PROBES.includes(type) ||
+function waitsForHang({ type, plugin, options, timeoutMs }: MonitorConfig): boolean {
+  return !PROBES.includes(type) || plugin.remote !== undefined ||
     [...options.values()].some((values) => PROBE_TIMEOUTS.some((option) => Number(values[option]) >= timeoutMs));
 }

@@ -19,7 +19,7 @@ const MET: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^aws-/, ["aws", "machine"]],
   [/^(?:s3|dynamodb)$/, ["aws", "stores"]],
   [/^etcd$/, ["network", "stores"]],
-  [/^(?:tcp|http|ping|ip)$/, ["network"]],
+  [/^(?:tcp|http|postgresql|mysql|ping|ip)$/, ["network"]],
   [/^floating-ip$/, ["network", "machine"]],
   [/^(?:service|filesystem)$/, ["machine"]],
 ];

@@ -101,8 +101,12 @@ export function shownUrl(url: string): string {
  * Returns the fault for an error of `node:http`: either about the other end, or uncertain when that was never asked.
  */
 export function httpFault(url: string, error: unknown): Fault {
+  return socketFault(shownUrl(url), error);
+}
+
+/** The same for any client on `node:net` or `node:tls`. `place` names the other end. */
+export function socketFault(place: string, error: unknown): Fault {
   const { code = "", message } = error as { code?: string; message: string };
-  const place = shownUrl(url);
   const cause = { cause: error };
   if (code === "ETIMEDOUT") {
     return new Fault(FAULT_CODES.timeout, `${place} did not answer`, { symptom: "silent", ...cause });

@@ -128,6 +128,7 @@ function parseByType(spec: OptionSpec, value: unknown, context: ParseOptionConte
   }
   if (value === "") return problem("is empty: give a value or remove the option");
   if (value.includes("\0")) return problem("contains a NUL character, which no program accepts: remove it");
+  if (spec.secretSource && value.startsWith("file:")) return ok(resolve(context.baseDir, value.slice("file:".length)));
   switch (spec.type) {
     case "address":
       return parseAddress(spec, value);

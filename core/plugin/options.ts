@@ -57,6 +57,8 @@ export interface OptionSpec {
   orList?: boolean;
   /** True for a value that is never logged or shown. */
   secret?: boolean;
+  /** Only for built-in types. True for a text that locates a secret: `file:PATH` becomes the absolute path. */
+  secretSource?: boolean;
 }
 
 /** The options of one plugin, by name. */

@@ -28,3 +28,12 @@ export function everywhere(action: string, purpose: string): Permission {
 export function ec2Arn(thing: string): string {
   return `arn:{partition}:ec2:{region}:{account}:${thing}`;
 }
+
+/** Returns the permission to read a secret of Secrets Manager, by its name or ARN. */
+export function secretPermission(id: string, purpose: string): Permission {
+  // Secrets Manager adds six characters to a name, and takes an ARN with or without them.
+  const resources = id.startsWith("arn:")
+    ? [id, `${id}-??????`]
+    : [`arn:{partition}:secretsmanager:{region}:{account}:secret:${id}-??????`];
+  return { action: "secretsmanager:GetSecretValue", resources, purpose };
+}

@@ -1,5 +1,5 @@
 /**
- * Finds the plugin of a type: first in the built-in table, then in the folders for drop-ins.
+ * Finds the plugin of a type, among the drop-ins and the built-in types.
  *
  * @module
  */
@@ -54,12 +54,32 @@ export type DropInLoader = (
 /** A type name becomes a file name, so it must not lead out of the folder, or differ from another only by case. */
 export const TYPE_NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
-/** Built-in types that came after the first release. A drop-in that had such a name before keeps it. */
-const LATER_TYPES: readonly string[] = ["monitor service", "monitor nagios"];
+/**
+ * The built-in types of the preview, whose names no drop-in could ever have. Never add to this list: users may have a
+ * drop-in with the name of any later type.
+ */
+const RESERVED: Readonly<Record<PluginKind, readonly string[]>> = {
+  resource: ["aws-dns", "aws-eip", "aws-secondary-ip", "aws-vip", "exec", "floating-ip", "script", "service"],
+  monitor: [
+    "aws-az",
+    "aws-dns",
+    "aws-eip",
+    "aws-secondary-ip",
+    "aws-vip",
+    "exec",
+    "floating-ip",
+    "http",
+    "ip",
+    "script",
+    "tcp",
+  ],
+  quorum: ["dynamodb", "etcd", "http", "ping", "s3", "tcp"],
+  fence: ["aws-stop", "script"],
+};
 
 /** Returns whether a drop-in may have the name of this built-in type, and is then used in its place. */
 export function yieldsToDropIn(kind: PluginKind, type: string): boolean {
-  return LATER_TYPES.includes(`${kind} ${type}`);
+  return !RESERVED[kind].includes(type);
 }
 
 /** Loads the plugin of `type` and checks that its kind is `kind`. Throws a {@linkcode PluginError}. */

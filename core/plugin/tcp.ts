@@ -8,13 +8,23 @@ import { Fault, FAULT_CODES } from "../base/fault.ts";
  * Throws the reason of `signal` when that aborts for another reason than a deadline.
  */
 export async function tcpConnect(host: string, port: number, signal: AbortSignal): Promise<number> {
+  const startedAt = performance.now();
+  (await tcpOpen(host, port, signal)).close();
+  return performance.now() - startedAt;
+}
+
+/** Returns `host:port`, with brackets around an IPv6 address. */
+export function hostAndPort(host: string, port: number): string {
+  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** Opens a TCP connection, which the caller closes. Throws as {@linkcode tcpConnect} does. */
+export async function tcpOpen(host: string, port: number, signal: AbortSignal): Promise<Deno.TcpConn> {
   signal.throwIfAborted();
   const startedAt = performance.now();
-  const place = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  const place = hostAndPort(host, port);
   try {
-    const connection = await Deno.connect({ hostname: host, port, signal: onlyCancelling(signal) });
-    connection.close();
-    return performance.now() - startedAt;
+    return await Deno.connect({ hostname: host, port, signal: onlyCancelling(signal) });
   } catch (error) {
     if (signal.aborted && !isTimeout(signal.reason)) throw signal.reason;
     throw connectFault(place, signal.aborted, performance.now() - startedAt, error);

@@ -51,6 +51,23 @@ export function faultVerdict(error: unknown): Verdict {
   return unknownVerdict(error);
 }
 
+/** The symptoms with which the helpers `tcp` and `http` report on the other end. */
+const OF_SERVICE: readonly (string | undefined)[] = [
+  "connection-refused",
+  "silent",
+  "unreachable",
+  "answer-wrong",
+  "certificate-invalid",
+];
+
+/**
+ * Returns the verdict of a resource's `check` that threw. It asks the service itself, so a connection that has certainly
+ * failed is an error, as it is for the built-in types.
+ */
+export function thrownCheckVerdict(error: unknown): Verdict {
+  return error instanceof Fault && OF_SERVICE.includes(error.symptom) ? faultVerdict(error) : unknownVerdict(error);
+}
+
 /** Returns the verdict of a check that got no answer, for whatever reason. */
 export function unknownVerdict(error: unknown): Verdict {
   if (error instanceof Fault) return { status: "unknown", ...facts(error) };

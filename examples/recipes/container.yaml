@@ -8,5 +8,14 @@ groups:
   main:
     stopTime: 10s
     resources:
-      app: { type: service, service: web, check: { type: tcp, port: 80, interval: 1s } }
+      app:
+        type: service
+        service: web
+        check:
+          type: http
+          url: http://127.0.0.1/ # choose a page that is cheap to serve
+          statusBelow: 500 # a redirect, 403 or 404 also shows that it answers
+          interval: 1s
+          timeout: 4s # a hang fails two checks in a row within 9 s
+          retries: 1
       vip: { type: aws-vip, ip: 10.1.0.20 }

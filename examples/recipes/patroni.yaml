@@ -12,5 +12,8 @@ monitors:
   leader:
     type: http
     url: http://127.0.0.1:8008/primary
+    contains: '"location"' # only reported while PostgreSQL itself answers
     interval: 1s
+    requestTimeout: 4s # a hang fails two checks in a row within 9 s
+    retries: 1
     recovery: { target: main, reactivations: 0 }

@@ -19,5 +19,12 @@ groups:
   main:
     resources:
       data: { type: mirror-disk, dataPartition: /dev/sdf, mountPoint: /var/lib/postgresql }
-      app: { type: service, service: postgresql, check: { type: tcp, port: 5432, interval: 1s } }
+      app:
+        type: service
+        service: postgresql
+        check:
+          type: postgresql # checks the handshake; add user and password to run a query
+          interval: 1s
+          timeout: 4s # a hang fails two checks in a row within 9 s
+          retries: 1
       vip: { type: aws-vip, ip: 10.1.0.20 }

@@ -9,5 +9,19 @@ quorum: { witness: { type: s3, bucket: my-votes } }
 groups:
   main:
     resources:
-      app: { type: service, service: smbd, check: { type: tcp, port: 445, interval: 1s } }
+      app:
+        type: service
+        service: smbd
+        check:
+          type: tcp
+          port: 445
+          sendHex: >- # an SMB2 NEGOTIATE request, which needs no account
+            0000006c fe534d42 40000000 00000000 00000100 00000000 00000000
+            00000000 00000000 00000000 00000000 00000000 00000000 00000000
+            00000000 00000000 00000000 24000400 01000000 00000000 00000000
+            00000000 00000000 00000000 00000000 00000000 02021002 00030203
+          expect: SMB
+          interval: 1s
+          timeout: 4s # a hang fails two checks in a row within 9 s
+          retries: 1
       vip: { type: aws-vip, ip: 10.1.0.20 }

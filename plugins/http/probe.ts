@@ -4,11 +4,13 @@ import { isTimeout, withDeadline } from "../../core/base/deadline.ts";
 import { defined } from "../../core/base/defined.ts";
 import { directRequest } from "../../core/base/direct_request.ts";
 import { duration } from "../../core/base/durations.ts";
-import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { httpFault, shownUrl } from "../../core/plugin/http.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 import { faultVerdict, normal, type Verdict } from "../../core/plugin/verdict.ts";
+import { readCa } from "../lib/ca_file.ts";
+import { serviceVerdict } from "../lib/service_verdict.ts";
 
 /** Options of an HTTP probe. */
 export interface HttpOptions {
@@ -16,6 +18,7 @@ export interface HttpOptions {
   method: "HEAD" | "GET";
   /** The accepted statuses. Absent: those of {@linkcode Expectation}. */
   status?: number[];
+  statusBelow?: number;
   requestTimeout: number;
   caFile?: string;
   contains?: string;
@@ -68,7 +71,7 @@ export function httpOptions(
 }
 
 /** Returns the problems that the declaration can't express, one sentence each. */
-export function httpProblems({ url, method, caFile, contains }: HttpOptions): string[] {
+export function httpProblems({ url, method, caFile, contains, status, statusBelow }: HttpOptions): string[] {
   if (!URL.canParse(url)) {
     return [`url: ${JSON.stringify(url)} is not a URL; write one like https://10.0.10.100/health`];
   }
@@ -83,6 +86,7 @@ export function httpProblems({ url, method, caFile, contains }: HttpOptions): st
   if (contains !== undefined && method === "HEAD") {
     problems.push("contains: an answer to HEAD has no body; set method to GET, or remove contains");
   }
+  if (status !== undefined && statusBelow !== undefined) problems.push("statusBelow: set either it or status");
   return problems;
 }
 
@@ -105,10 +109,12 @@ export async function httpProbe(context: PluginContext<HttpOptions>, expected: E
     const right = status === undefined ? expected.holds(answer.status) : status.includes(answer.status);
     if (!right) {
       const wanted = status === undefined ? expected.text : status.join(", ");
-      return wrong(`${place} answers ${answer.status}; expected is ${wanted}`);
+      const symptom = [401, 407].includes(answer.status) ? "login-refused" : "answer-wrong";
+      return serviceVerdict(symptom, `${place} answers ${answer.status}; expected is ${wanted}`);
     }
     if (contains !== undefined && !answer.found) {
-      return wrong(
+      return serviceVerdict(
+        "answer-wrong",
         `${place} answers ${answer.status}, but ${
           JSON.stringify(contains)
         } is not in the first ${MAX_BODY_BYTES} bytes`,
@@ -127,29 +133,6 @@ export async function httpProbe(context: PluginContext<HttpOptions>, expected: E
     }
     return faultVerdict(error);
   }
-}
-
-function wrong(message: string): Verdict {
-  return { status: "error", code: FAULT_CODES.requestFailed, symptom: "answer-wrong", message };
-}
-
-/** Read for each request, so that a renewed certificate is used at once. */
-async function readCa(path: string): Promise<string> {
-  const fault = (why: string, cause?: unknown) =>
-    new Fault(FAULT_CODES.internal, `caFile ${path} ${why}`, {
-      symptom: "file-unusable",
-      uncertain: true,
-      remedy: "set it to a PEM file that this server can read",
-      cause,
-    });
-  let text: string;
-  try {
-    text = await Deno.readTextFile(path);
-  } catch (error) {
-    throw fault(`can't be read (${(error as Error).message})`, error);
-  }
-  if (!text.includes("-----BEGIN CERTIFICATE-----")) throw fault("holds no certificate in PEM");
-  return text;
 }
 
 // Sends one HTTP request without a proxy: one on this side of a partition could answer for a tie-breaker on the other.

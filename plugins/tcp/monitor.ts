@@ -4,14 +4,33 @@
  * @module
  */
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
-import { type TcpOptions, tcpOptions, tcpProbe } from "./probe.ts";
+import { type ExchangeOptions, tcpExchange } from "./exchange.ts";
+import { tcpOptions, tcpProbe } from "./probe.ts";
 
-const tcp: MonitorPlugin<TcpOptions> = {
+const tcp: MonitorPlugin<ExchangeOptions> = {
   kind: "monitor",
-  description: "Connects to a TCP port. Reports an error if the port refuses or does not answer in time.",
-  options: tcpOptions("the server to connect to", "5s"),
+  description: "Connects to a TCP port. Reports an error if the port refuses or does not answer in time. " +
+    "Only expect detects a hung service.",
+  options: {
+    ...tcpOptions("the server to connect to", "5s"),
+    send: { type: "string", secret: true, description: "text to send after connecting, with its line ending" },
+    sendHex: {
+      type: "string",
+      pattern: { test: /^\s*(?:[0-9a-fA-F]{2}\s*)+$/, expected: "pairs of hexadecimal digits, like fe 53 4d 42" },
+      description: "bytes to send instead of text, in hexadecimal",
+    },
+    expect: { type: "string", description: "text that must arrive within connectTimeout, in the first 64 KiB" },
+  },
   defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "always" },
-  check: tcpProbe,
+  validate({ send, sendHex, expect }): string[] {
+    if (send !== undefined && sendHex !== undefined) return ["sendHex: set either it or send"];
+    if ((send ?? sendHex) === undefined || expect !== undefined) return [];
+    return ["expect: is missing; sending succeeds also if the service hangs"];
+  },
+  check(context) {
+    const { expect } = context.options;
+    return expect === undefined ? tcpProbe(context) : tcpExchange(context, expect);
+  },
 };
 
 export default tcp;

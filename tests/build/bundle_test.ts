@@ -22,6 +22,8 @@ Deno.test("what every start loads holds neither the AWS SDK, nor the type stripp
       "the DynamoDB client": "PutItemCommand = class",
       "the Route 53 client": "ChangeResourceRecordSetsCommand = class",
       "the STS client": "AssumeRoleCommand = class",
+      "the PostgreSQL driver": "/pg-protocol/",
+      "the MySQL driver": "/mysql2/",
       "the etcd witness": "etcd/witness.ts\n",
       "the type stripper": "amaro/1.",
       "aws-vip": "aws-vip/resource.ts\n",

@@ -179,7 +179,9 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "@rgrove/parse-xml": ["plugins"],
   amaro: ["core/plugin"],
   hono: ["core/features/setup", "core/http", "core/console", "core/agent", "sandbox"],
+  mysql2: ["plugins"],
   nodemailer: ["core/features/notify"],
+  pg: ["plugins"],
   yaml: ["core/config"],
   zod: ["core/agent", "core/cli", "core/http", "core/features", "core/config", "plugins", "sandbox"],
   "@sinonjs/fake-timers": [],
@@ -267,7 +269,8 @@ const UNQUICK_HELPERS = ["tests/unit/agent/helpers.ts"];
 const SETS_VARIABLES = /\bDeno\s*\.\s*env\s*\.\s*(?:set|delete)\s*\(/g;
 const VARIABLES = "tests/environment/variables.ts";
 /** The tests that may use that file: nothing else runs in their process meanwhile. */
-const ALONE = /^tests\/(?:environment|e2e|independent)\/|^tests\/integration\/(?:aws\/helpers|preflight\/bench)\.ts$/;
+const ALONE =
+  /^tests\/(?:environment|e2e|independent|protocols)\/|^tests\/integration\/(?:aws\/helpers|preflight\/bench)\.ts$/;
 
 /** A duration that a text builds by itself, and the rooms that may, because they can't import the module for it. */
 const OWN_DURATIONS = /\$\{[^}`]*(?:\/ 1_?000\b[^}]*\} s|(?:Ms|_MS)\b[^}]*\} ms)\b/g;

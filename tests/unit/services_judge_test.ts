@@ -1,7 +1,7 @@
 /** The judge of the lab of real services misses no target, and asks for no more. */
 import assert from "node:assert/strict";
 import { type Findings, judge, type Result } from "../kernel/services/judge.ts";
-import { bothAnsweredMs, healthFinding, type HealthSample, outages } from "../kernel/services/measures.ts";
+import { bothAnsweredMs, healthFinding, type HealthSample, outages, unnoticedMs } from "../kernel/services/measures.ts";
 import { load, PAGE, RECORDED, rendered, store, summary } from "../kernel/services/scorecard.ts";
 
 const QUIET: Result = {
@@ -32,6 +32,8 @@ const NOTHING: Findings = { failed: [], known: [], missed: [] };
 Deno.test("services lab: a result at the limit of every target passes", () => {
   const limits: Partial<Result>[] = [
     KILL,
+    { event: "hang", unnoticedMs: 10_000 },
+    { event: "broken", downMs: 15_000 },
     { downMs: 2_000 },
     { ...RESTART, downMs: 6_000, busy: true },
     { event: "config-typo", downMs: 12_000 },
@@ -46,10 +48,14 @@ Deno.test("services lab: a result at the limit of every target passes", () => {
 
 Deno.test("services lab: counts fail, times are reported, and a known failure excuses nothing unsafe", () => {
   const wrong: [Partial<Result>, keyof Findings, string][] = [
-    [{ event: "hang", overlapMs: 1 }, "failed", "active on two servers for 1 ms"],
-    [{ event: "hang", powerActions: 1 }, "failed", "a power action"],
+    [{ event: "config-typo", overlapMs: 1 }, "failed", "active on two servers for 1 ms"],
+    [{ event: "config-typo", powerActions: 1 }, "failed", "a power action"],
     [{ service: "samba", event: "blip-6s", powerActions: 1 }, "failed", "a power action"],
-    [{ event: "hang", recovered: false }, "known", "no recovery"],
+    [{ event: "config-typo", recovered: false }, "known", "no recovery"],
+    [{ event: "hang", recovered: false }, "failed", "no recovery"],
+    [{ event: "hang", unnoticedMs: 10_001 }, "missed", "not noticed within 10.0 s"],
+    [{ event: "broken", downMs: 15_001 }, "missed", "down for more than 15.0 s"],
+    [{ event: "password", stopped: true }, "failed", "the service was stopped"],
     [{ event: "cut", recovered: false }, "failed", "no recovery"],
     [{ error: "not ready" }, "failed", "not ready"],
     [{ event: "quorum-45s", dropped: 2 }, "failed", "2 dropped connections"],
@@ -57,7 +63,7 @@ Deno.test("services lab: counts fail, times are reported, and a known failure ex
     [{ event: "new-group", stopped: true }, "failed", "the service was stopped"],
     [{ event: "blip-6s", stopped: true }, "failed", "the service was stopped"],
     [{ event: "blip-6s", lostAddress: true }, "failed", "a blip removed the address"],
-    [{ ...RESTART, unclean: true }, "known", "an unclean stop"],
+    [{ ...RESTART, unclean: true }, "failed", "an unclean stop"],
     [{ ...RESTART, downMs: 6_001 }, "missed", "down for more than 6.0 s"],
     [{ event: "quorum-9s", downMs: 12_001 }, "missed", "down for more than 12.0 s"],
     [{ event: "cut-heartbeats", takeoverMs: 15_001 }, "missed", "the takeover after a full cut takes only 12.0 s"],
@@ -91,6 +97,7 @@ Deno.test("services lab: health is wrong if it hides an outage or a fault, or st
   const down = [{ fromMs: 0, toMs: 30_000 }];
   assert.equal(healthFinding([{ ...ok, fromMs: 9_000 }, alarm], down, true, ["ok"]), "right");
   assert.equal(healthFinding([ok, alarm], down, true, []), "OK during the outage");
+  assert.equal(unnoticedMs([{ ...ok, fromMs: 9_000 }, alarm, { ...ok, fromMs: 20_000 }], 1_000), 8_000);
   assert.equal(healthFinding([ok], [], true, []), "OK throughout");
   assert.equal(healthFinding([ok], [], false, ["critical"]), "critical after the recovery");
 });

@@ -13,7 +13,7 @@ import { type Reason, warning } from "../../cluster/reasons.ts";
 import type { MonitorConfig } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
-import { soundVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
+import { soundVerdict, thrownCheckVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
 import { LOOK_MS } from "../../plugin/look.ts";
 import type { Contexts, Subject } from "../contexts.ts";
 import { lasting, named, withMark } from "../groups/leftover_processes.ts";
@@ -158,7 +158,7 @@ export class MonitorRunner {
           symptom: "too-slow",
           message: `Timeout occurred: ${error.message}`,
         }
-        : unknownVerdict(error);
+        : (this.config.checks ? thrownCheckVerdict : unknownVerdict)(error);
     }
     if (signal.aborted || watch?.counts(verdict, performance.now() - startedMs, isEarly) === false) return false;
     this.#report(verdict, timedOut, startedMs);

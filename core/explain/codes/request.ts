@@ -40,10 +40,10 @@ const NETWORK: readonly Cause[] = [
     remedy: "correct the route table of the subnet, the name, or the name service",
   },
   {
-    what: "The answer of the web server is not the expected one.",
+    what: "The answer of the service is not the expected one.",
     symptoms: ["answer-wrong"],
-    check: "type curl -i URL on this server",
-    remedy: "repair the service, or correct status, contains, method or url",
+    check: "send the same request from this server, for example with curl -i URL",
+    remedy: "repair the service, or correct status, contains, method, url, expect or query",
   },
   {
     what: "The service says that it is starting or recovering.",
@@ -108,6 +108,8 @@ export const REQUEST: CodeEntry = {
     "monitor aws-dns",
     "monitor http",
     "monitor tcp",
+    "monitor postgresql",
+    "monitor mysql",
     "quorum http",
     "quorum tcp",
     "quorum s3",

@@ -29,6 +29,13 @@ export const TIMEOUT: CodeEntry = {
       remedy: "add the rule; a network ACL needs one for each direction",
     },
     {
+      what: "The service hangs, or is too busy to answer in time.",
+      symptoms: ["silent"],
+      area: "network",
+      check: "connect with its own client from this server, and look at its log and the load",
+      remedy: "fix the service; if it is only slow, raise the timeouts or retries of the check",
+    },
+    {
       what: "The pinged machine is off, or does not answer pings. NAT gateways never answer them.",
       symptoms: ["ping-silent"],
       area: "network",

@@ -8,7 +8,7 @@ import { AUTO_ENI, AUTO_VPC } from "../../aws/own_interfaces.ts";
 import { partitionOf } from "../../aws/region.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { secretsOf } from "../../config/receiver.ts";
-import { everywhere, type Permission } from "../../plugin/permission.ts";
+import { everywhere, type Permission, secretPermission } from "../../plugin/permission.ts";
 import { isLoopback } from "../../base/ip_address.ts";
 import { allPermissions } from "../preflight/plugins.ts";
 
@@ -117,14 +117,9 @@ function kmsPermissions({ aws: { kmsKeys: resources } }: ClusterConfig): Permiss
 /** Returns the permissions that receivers of notifications need. */
 function notifyPermissions({ notify }: ClusterConfig): Permission[] {
   return notify.flatMap(({ name, to }) => {
-    const secrets = secretsOf(to).flatMap((source) => "aws" in source ? [source.aws] : []).map((id) => ({
-      action: "secretsmanager:GetSecretValue",
-      // Secrets Manager adds six characters to a name, and takes an ARN with or without them.
-      resources: id.startsWith("arn:")
-        ? [id, `${id}-??????`]
-        : [`arn:{partition}:secretsmanager:{region}:{account}:secret:${id}-??????`],
-      purpose: `a secret of the receiver ${name}`,
-    }));
+    const secrets = secretsOf(to).flatMap((source) => "aws" in source ? [source.aws] : []).map((id) =>
+      secretPermission(id, `a secret of the receiver ${name}`)
+    );
     return to.kind === "sns" ? [{ action: "sns:Publish", resources: [to.topic], purpose: `notify ${name}` }] : secrets;
   });
 }

@@ -194,8 +194,8 @@ export function layoutOf(config: ClusterConfig): Layout {
     interconnectPorts: [...new Set(config.servers.flatMap(({ interconnect }) => interconnect.map(({ port }) => port)))],
     ...mirrorsOf(config, servers),
     askedPorts: askedPorts(config),
-    checkedPort: config.monitors.filter(({ checks }) => checks).map(({ options }) => first(options).port)
-      .find((port) => typeof port === "number"),
+    checkedPort: config.monitors.filter(({ checks }) => checks).map(({ options }) => first(options))
+      .map(({ port, url }) => port ?? portOf(String(url))).find((port) => typeof port === "number"),
     isPinging: pingers.length > 0,
     gatewayEndpoints: config.witness?.type === "s3" || config.witness?.type === "dynamodb" ? [config.witness.type] : [],
     ...defined({ bucket, table: witnessTable(config) }),

@@ -4,9 +4,8 @@
  * @module
  */
 import { join, relative } from "node:path";
-import { builtIns } from "../../../plugins/mod.ts";
 import type { PluginKind } from "../../plugin/contract.ts";
-import { TYPE_NAME } from "../../plugin/registry.ts";
+import { TYPE_NAME, yieldsToDropIn } from "../../plugin/registry.ts";
 import { UsageError, WorkError } from "../../cli/command.ts";
 import { readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
@@ -26,7 +25,7 @@ export async function newPlugin(argv: string[]): Promise<number> {
   if (!TYPE_NAME.test(name)) {
     throw new UsageError(`${name} can't be the name of a type: use lower case letters, digits and dashes`);
   }
-  if (Object.values(builtIns).some((table) => Object.hasOwn(table, name))) {
+  if (!KINDS.every((each) => yieldsToDropIn(each, name))) {
     throw new UsageError(`${name} is a built-in type; choose another name`);
   }
   const dir = options.string("dir") ?? "plugins";

@@ -66,6 +66,12 @@ timerTest(
   },
 );
 
+timerTest("an uncaught refused connection is an error only under a resource's check", async () => {
+  const config = monitor(() => Promise.reject(new Fault(5, "refused", { symptom: "connection-refused" })));
+  assert.equal((await verdictsOf(config, 1))[0]!.status, "unknown");
+  assert.equal((await verdictsOf({ ...config, checks: { group: "g", resource: "r" } }, 1))[0]!.status, "error");
+});
+
 timerTest("a check that throws is unknown with code 99, a fault with its own code, and checking goes on", async () => {
   const thrown = [new TypeError("oh no"), new Fault(5, "refused"), "a string"];
   const [first, second, third] = await verdictsOf(

@@ -13,13 +13,15 @@ import type { Guests } from "../lab/guests.ts";
 import { addressOf } from "../lab/network.ts";
 import { follow } from "../lab/recipe.ts";
 import { WITNESS_NAME } from "./dns.ts";
-import { BROKEN_SCRIPT, DETECTION_MS, logToHost, type Manager, type Verdict } from "./manager.ts";
-import { ADDRESS, type Service } from "./services.ts";
+import { BROKEN_SCRIPT, type Column, DETECTION_MS, logToHost, type Manager, type Verdict } from "./manager.ts";
+import { ADDRESS, check, PASSWORD_FILE, type Service } from "./services.ts";
 
 /** This port leads to the status endpoint, which tells stories only to its own machine. */
 const STATUS_PORT = 2224;
 const NEW_FILE = "/etc/baton/new.yaml";
 const UNITS = "/etc/systemd/system";
+/** The check of a resource, on one line or as a block. */
+const CHECK = /check:(?: \{.*?\}|(?:\n {10}.*)+)/;
 
 /** The probe for the address is the shortest, because its time is neither that of Baton nor of the service. */
 function fileOf({ recipe, resource, group = "" }: Service, guests: readonly Guest[], etcd: Etcd): string {
@@ -47,8 +49,12 @@ async function read<Answer>({ number }: Guest, path: string): Promise<Answer> {
 }
 
 /** Installs and starts Baton. */
-export async function startBaton(guests: Guests, service: Service, etcd: Etcd): Promise<Manager> {
-  const yaml = fileOf(service, guests.all, etcd);
+export async function startBaton(guests: Guests, service: Service, etcd: Etcd, column: Column): Promise<Manager> {
+  const current = fileOf(service, guests.all, etcd);
+  // The recipes of 0.2.0 differ only in their checks.
+  const yaml = column === "main"
+    ? current
+    : current.replace(CHECK, check(service.protocol)).replace(/^ +(?:contains|requestTimeout):.*\n/gm, "");
   await Promise.all(guests.all.map(async (guest) => {
     await guest.write(`${UNITS}/baton.service.d/log.conf`, logToHost(guest));
     await guest.write(`${UNITS}/status.socket`, `[Socket]\nListenStream=${STATUS_PORT}\n`);
@@ -84,8 +90,10 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
         await to.run(`baton move main ${to.name} --wait 180`, 200_000);
       },
       async useLoginCheck() {
-        const check = `check: { type: script, command: ${JSON.stringify(service.scored!.login)}, interval: 2s }`;
-        await first.write(NEW_FILE, yaml.replace(/check: \{.*?\}/, check));
+        const { login, builtInLogin } = service.scored!;
+        const keys = column === "main" ? builtInLogin : `type: script, command: ${JSON.stringify(login)}`;
+        await Promise.all(guests.all.map((guest) => guest.write(PASSWORD_FILE, "secret", "600")));
+        await first.write(NEW_FILE, yaml.replace(CHECK, `check: { ${keys}, interval: 2s }`));
         await first.run(`baton apply ${NEW_FILE} --allow-restart --wait 180`, 200_000);
       },
       async addBrokenGroup(active) {

@@ -177,7 +177,6 @@ umount /mnt`,
   },
   "restart": {
     kind: "ordinary",
-    knownFailure: "Baton takes the restart for a failure, and restarts the service again",
     // It fails if the manager cancels the job.
     play: ({ service }, { active }) => active.try(`systemctl restart ${service.scored!.unit}`),
   },
@@ -188,7 +187,6 @@ umount /mnt`,
   },
   "reinstall": {
     kind: "ordinary",
-    knownFailure: "Baton does not wait for the package manager",
     async play({ service }, { active }) {
       const install = `DEBIAN_FRONTEND=noninteractive dpkg -i /opt/lab/${service.scored!.package}_*.deb`;
       // Its last steps fail if the manager interferes.
@@ -199,14 +197,12 @@ umount /mnt`,
   "hang": {
     kind: "failure",
     needsAlarm: true,
-    knownFailure: "a hung service passes the recipe's TCP check",
     play: (_, { active, pid }) => active.run(`kill -STOP ${pid} $(pgrep -P ${pid})`),
     repair: (_, { active, pid }) => active.try(`kill -CONT ${pid} $(pgrep -P ${pid})`),
   },
   "broken": {
     kind: "failure",
     needsAlarm: true,
-    knownFailure: "every local restart gets the full start timeout",
     async play(site, roles) {
       await roles.active.run(site.service.scored!.listenOn(site.service.protocol.port + 1));
       await crash(site, roles);
@@ -241,7 +237,6 @@ umount /mnt`,
     needsCluster: true,
     needsAlarm: true,
     spoilsSite: true,
-    knownFailure: "a check that can't log in takes a healthy service down",
     prepare: ({ manager }) => manager.cluster!.useLoginCheck(),
     async play({ service, guests }) {
       await service.scored!.expirePassword(guests.all);

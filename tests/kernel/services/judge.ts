@@ -16,6 +16,11 @@ const ORDINARY_ADDS_MS = 2_000;
 /** How much it may add to the length of a network outage, and a connected mirror to a takeover. */
 const OUTAGE_ADDS_MS = 3_000;
 
+/** How long a hung service may go unnoticed. */
+const HANG_NOTICED_MS = 10_000;
+/** The downtime of a quick-starting service that breaks on one server. */
+const BROKEN_MS = 15_000;
+
 /** One service under one manager in one event. */
 export interface Cell {
   service: string;
@@ -45,6 +50,8 @@ export interface Figures {
   overlapMs: number;
   /** `right`, or how `baton health` was wrong. */
   health?: string | undefined;
+  /** From the event until the last sample before the first alarm of `baton health`. */
+  unnoticedMs?: number | undefined;
   /** From the event until the standby had the address. */
   takeoverMs?: number | undefined;
   /** The outage according to `baton why`. */
@@ -99,7 +106,7 @@ export function judge(result: Result, others: readonly Result[]): Findings {
   if (result.column !== "main") return { failed: [], known: [], missed: [] };
   const { event, downMs, longestMs, dropped = 0, stopped, lostAddress, toldMs, ownMs, health = "right" } = result;
   const { kind, lengthMs, knownFailure } = EVENTS[event]!;
-  const { scored, ridesOutBlips } = SERVICES[result.service]!;
+  const { scored, ridesOutBlips, mirrorMb } = SERVICES[result.service]!;
   // An event that can't happen to a single server costs it nothing.
   const single = kind === "ordinary" ? find(others, { ...result, column: "single", busy: false }) : undefined;
   const ridesOut = lengthMs !== undefined && ridesOutBlips;
@@ -120,6 +127,10 @@ export function judge(result: Result, others: readonly Result[]): Findings {
   if (kind === "ordinary") {
     allowedMs = (single?.downMs ?? 0) + ORDINARY_ADDS_MS + (event === "config-typo" ? DETECTION_MS : 0);
   }
+  if (event === "broken") {
+    // A database on a mirror does not start quickly, so it also gets the time of a planned move.
+    allowedMs = BROKEN_MS + (mirrorMb ? find(others, { ...result, event: "move" })?.downMs ?? 0 : 0);
+  }
   const cutMs = event === "cut-heartbeats" ? find(others, { ...result, event: "cut" })?.takeoverMs : undefined;
   // Otherwise Baton has no outage to report: the client has waited for a busy machine or disk.
   const causedMs = stopped || lostAddress ? longestMs : 0;
@@ -127,6 +138,8 @@ export function judge(result: Result, others: readonly Result[]): Findings {
     downMs > allowedMs && `down for more than ${seconds(allowedMs)} s`,
     cutMs !== undefined && (result.takeoverMs ?? 0) > cutMs + OUTAGE_ADDS_MS &&
       `the takeover after a full cut takes only ${seconds(cutMs)} s`,
+    event === "hang" && (result.unnoticedMs ?? 0) > HANG_NOTICED_MS &&
+      `not noticed within ${seconds(HANG_NOTICED_MS)} s`,
     health !== "right" && `baton health says ${health}`,
     toldMs !== undefined && Math.abs(toldMs - causedMs) > TOLD_WITHIN_MS && `baton why reports ${seconds(toldMs)} s`,
     ownMs !== undefined && longestMs - ownMs > KILL_ADDS_MS && `the service's own times are only ${seconds(ownMs)} s`,

@@ -40,3 +40,10 @@ export function healthFinding(
   if (needsAlarm && silent.length === samples.length) return "OK throughout";
   return atRest.includes("critical") ? "critical after the recovery" : "right";
 }
+
+/** Returns how long after `fromMs` all servers still said OK, before the first alarm. */
+export function unnoticedMs(samples: readonly HealthSample[], fromMs: number): number {
+  const alarms = samples.filter(({ verdicts }) => verdicts.includes("warning") || verdicts.includes("critical"));
+  const alarmMs = Math.min(...alarms.map((sample) => sample.fromMs));
+  return Math.max(fromMs, ...samples.map((sample) => sample.fromMs).filter((ms) => ms < alarmMs)) - fromMs;
+}

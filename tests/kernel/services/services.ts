@@ -28,6 +28,9 @@ export const ADDRESS = "10.77.0.100";
 /** The interval of every check, in milliseconds. */
 export const CHECK_MS = 1_000;
 
+/** The file with the password of a check. */
+export const PASSWORD_FILE = "/etc/baton/checker.password";
+
 /** A service, and how Baton is told to run it. */
 export interface Service {
   protocol: Protocol;
@@ -64,6 +67,8 @@ interface Scored {
   listenOn(port: number): string;
   /** The command line of a check that logs in as `checker`, with the password `secret`. */
   login: readonly string[];
+  /** The keys of a built-in check that does the same. */
+  builtInLogin: string;
   expirePassword(servers: readonly Guest[]): Promise<unknown>;
 }
 
@@ -76,7 +81,8 @@ export const POSTGRES = {
 const UNITS = "/etc/systemd/system";
 const PAGE = "mkdir -p /srv/web && echo '<html></html>' >/srv/web/index.html";
 
-function check({ port }: Protocol): string {
+/** Returns a check that only connects, as in the recipes of 0.2.0. */
+export function check({ port }: Protocol): string {
   return `check: { type: tcp, port: ${port}, interval: ${CHECK_MS}ms }`;
 }
 
@@ -140,6 +146,7 @@ END`,
     },
     listenOn: (port) => `sed -i 's/^port = [0-9]*/port = ${port}/' ${POSTGRES.settings}/postgresql.conf`,
     login: [`${POSTGRES.bin}/psql`, "postgresql://checker:secret@127.0.0.1/postgres?sslmode=disable", "-c", "select 1"],
+    builtInLogin: `type: postgresql, user: checker, password: "file:${PASSWORD_FILE}"`,
     expirePassword: ([guest]) =>
       guest!.run(`${POSTGRES.bin}/psql -h ${ADDRESS} -U postgres -c "alter role checker valid until '2000-01-01'"`),
   },
@@ -162,6 +169,8 @@ const scoredNginx: Service = {
     stoppedCleanly: (journal, pid) => journal.includes(` ${pid}#${pid}: exit\n`),
     listenOn: (port) => `sed -i 's/[0-9]* default_server/${port} default_server/' /etc/nginx/sites-available/default`,
     login: ["busybox", "wget", "-qO-", "http://checker:secret@127.0.0.1/private"],
+    builtInLogin: 'type: tcp, port: 80, expect: "200 OK", ' +
+      `send: "GET /private HTTP/1.0\\r\\nAuthorization: Basic ${btoa("checker:secret")}\\r\\n\\r\\n"`,
     expirePassword: (servers) => Promise.all(servers.map((guest) => guest.run(": >/etc/nginx/users"))),
   },
 };

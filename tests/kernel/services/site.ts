@@ -110,7 +110,7 @@ export class Site implements AsyncDisposable {
     const { guests, service, column, etcd, parts } = this;
     if (column === "single") this.manager = await startSingle(guests.guest(1), service.scored!.unit, etcd.port);
     else if (column === "pacemaker") this.manager = await startPacemaker(guests, parts);
-    else this.manager = await startBaton(guests, service, etcd);
+    else this.manager = await startBaton(guests, service, etcd, column);
   }
 
   /** Returns the time that a stop and a start of service and address take by hand, in milliseconds. */

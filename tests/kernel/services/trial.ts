@@ -9,7 +9,7 @@ import { pairwiseMs } from "../../lab/intervals.ts";
 import { EVENTS, type LabEvent } from "./events.ts";
 import type { Cell, Figures } from "./judge.ts";
 import type { Verdict } from "./manager.ts";
-import { bothAnsweredMs, healthFinding, type HealthSample, outages } from "./measures.ts";
+import { bothAnsweredMs, healthFinding, type HealthSample, outages, unnoticedMs } from "./measures.ts";
 import { SERVICES } from "./services.ts";
 import { type Roles, Site } from "./site.ts";
 
@@ -142,6 +142,7 @@ async function measure(site: Site, roles: Roles, event: LabEvent): Promise<Measu
     )),
     health: manager.health &&
       healthFinding(samples.health, down, event.needsAlarm ?? false, after ? await verdicts(site) : []),
+    unnoticedMs: manager.health && event.needsAlarm && unnoticedMs(samples.health, fromMs),
     takeoverMs: takenMs && takenMs - fromMs,
     toldMs: after && event.basic && await manager.toldMs?.(fromMs, event.cutsClient ?? false),
     load: Math.round(10 * samples.loads.reduce((sum, load) => sum + load) / samples.loads.length) / 10,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Plugin, PluginKind } from "../../../core/plugin/contract.ts";
 import { dropInDirs, PluginError } from "../../../core/plugin/loader.ts";
-import { loadPlugin, type PluginTable } from "../../../core/plugin/registry.ts";
+import { loadPlugin, type PluginTable, yieldsToDropIn } from "../../../core/plugin/registry.ts";
 
 const builtIns: PluginTable = {
   resource: { "aws-vip": () => import("../../../plugins/aws-vip/resource.ts") },
@@ -58,6 +58,13 @@ Deno.test("a built-in is loaded from the table", async () => {
 Deno.test("a drop-in keeps a name that a later release has given to a built-in", async () => {
   assert.equal((await load({ "service.js": MONITOR }, "service")).description, "Checks something.");
   assert.match((await load({}, "service")).description, /service of the operating system/);
+});
+
+Deno.test("every type that the preview lacked yields to a drop-in, also a future one", () => {
+  for (const type of ["postgresql", "mysql", "filesystem", "bgp", "future"]) {
+    assert.ok(yieldsToDropIn("monitor", type) && yieldsToDropIn("resource", type), type);
+  }
+  assert.ok(!yieldsToDropIn("resource", "service"));
 });
 
 Deno.test("an edited drop-in is loaded anew", async () => {

@@ -6,8 +6,7 @@
 import { AwsSecret } from "../../../aws/secrets_client.ts";
 import type { StoreSettings } from "../../../aws/store_sdk.ts";
 import { Fault, FAULT_CODES } from "../../../base/fault.ts";
-import { exposed } from "../../../base/ownership.ts";
-import { hidingCommand } from "../../../base/private_files.ts";
+import { readSecretFile } from "../../../base/secret_file.ts";
 import { type Destination, secretsOf, type SecretSource } from "../../../config/receiver.ts";
 import type { Notification } from "../alert.ts";
 
@@ -53,7 +52,9 @@ export class Secrets {
 
   /** Returns a secret without the white space around it. Rejects with a `Fault`. */
   async read(source: SecretSource, signal: AbortSignal): Promise<string> {
-    const read = "aws" in source ? this.#inAws.get(source.aws)!.read(signal) : readFile(source.file, signal);
+    const read = "aws" in source
+      ? this.#inAws.get(source.aws)!.read(signal)
+      : readSecretFile(source.file, FAULT_CODES.notification, signal);
     const text = (await read).trim();
     if (text === "") throw unusable(`the secret ${Object.values(source)[0]} is empty`, "write the secret into it");
     this.#texts.set(source, text);
@@ -64,19 +65,6 @@ export class Secrets {
   hideIn(words: string): string {
     return [...this.#texts.values()].reduce((rest, secret) => rest.replaceAll(secret, "(secret)"), words);
   }
-}
-
-async function readFile(path: string, signal: AbortSignal): Promise<string> {
-  const bytes = await Deno.readFile(path, { signal }).catch((error: Error) => {
-    const is = error instanceof Deno.errors.NotFound ? "does not exist" : `can't be read (${error.message})`;
-    throw unusable(`the secret ${path} ${is}`, "copy it to every server");
-  });
-  const open = await exposed(path);
-  if (open !== undefined) throw unusable(`the secret ${open.message}`, `run \`${open.remedy}\``);
-  const hiding = await hidingCommand(path);
-  if (hiding !== undefined) throw unusable(`the secret ${path} can be read by others`, `run \`${hiding}\``);
-  // Windows PowerShell writes UTF-16.
-  return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
 }
 
 function unusable(message: string, remedy: string): Fault {

@@ -17,7 +17,10 @@ export function fileText(plan: InitPlan): string {
     # stopTime: 30s # only for what can't be paused: scripts, containers, kernel services, Windows services
     resources: # activated in this order, deactivated in reverse
       # What clients come for belongs here, before the address, so that nobody reaches a service that is not up:
-      # app1: { type: service, service: nginx }
+      # app1:
+      #   type: service
+      #   service: nginx
+      #   check: { type: http, url: "http://127.0.0.1/", statusBelow: 500, interval: 1s, timeout: 4s }
 ${mirrorText(plan)}${plan.topology === "vip" ? vip(plan) : eip(plan)}`,
     monitors(plan),
   ].filter((part) => part !== "").join("\n");

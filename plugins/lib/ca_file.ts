@@ -1,0 +1,21 @@
+/** The option `caFile` of a check. */
+import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
+
+/** Read for each request, so that a renewed certificate is used at once. */
+export async function readCa(path: string): Promise<string> {
+  const fault = (why: string, cause?: unknown) =>
+    new Fault(FAULT_CODES.internal, `caFile ${path} ${why}`, {
+      symptom: "file-unusable",
+      uncertain: true,
+      remedy: "set it to a PEM file that this server can read",
+      cause,
+    });
+  let text: string;
+  try {
+    text = await Deno.readTextFile(path);
+  } catch (error) {
+    throw fault(`can't be read (${(error as Error).message})`, error);
+  }
+  if (!text.includes("-----BEGIN CERTIFICATE-----")) throw fault("holds no certificate in PEM");
+  return text;
+}

@@ -1,0 +1,218 @@
+/**
+ * The logic that the database monitors share. Every check opens a new connection, because an open one does not show
+ * whether a client could connect. A check that can't log in falls back to the handshake, so that a wrong password never
+ * hides a dead or hung server.
+ *
+ * @module
+ */
+import { isTimeout, remainingMs, withDeadline } from "../../core/base/deadline.ts";
+import { duration } from "../../core/base/durations.ts";
+import { FAULT_CODES } from "../../core/base/fault.ts";
+import type { Symptom } from "../../core/base/symptom.ts";
+import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
+import { doubtful, type Finding, fine } from "../../core/plugin/finding.ts";
+import { socketFault } from "../../core/plugin/http.ts";
+import { hostAndPort } from "../../core/plugin/tcp.ts";
+import { faultVerdict, normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
+import { ClientCache } from "./aws_store_options.ts";
+import { readCa } from "./ca_file.ts";
+import { Session } from "./database_session.ts";
+import { PASSWORD, Password, passwordPermissions } from "./password.ts";
+import { serviceVerdict } from "./service_verdict.ts";
+
+export type Role = "primary" | "replica";
+
+export interface DatabaseOptions {
+  host: string;
+  port: number;
+  user?: string;
+  password?: string;
+  database?: string;
+  query?: string;
+  role?: Role;
+  tls?: "none" | "unverified" | "verify";
+  caFile?: string;
+  requestTimeout: number;
+}
+
+/** The parameters of one connection. */
+export interface Request {
+  host: string;
+  port: number;
+  tls: { rejectUnauthorized: boolean; ca?: string } | undefined;
+  /** Undefined: only the handshake. */
+  login: Login | undefined;
+  /** The server has to cancel a query after this time. Otherwise every check that gives up would leave one behind. */
+  timeoutMs: number;
+}
+
+interface Login extends Pick<DatabaseOptions, "database" | "query"> {
+  user: string;
+  /** Empty: none. */
+  password: string;
+}
+
+/** The parts that differ between databases. */
+export interface Database {
+  name: string;
+  port: number;
+  /** Help texts: the meaning of a path as `host`, and the default of `database`. */
+  socket: string;
+  defaultDatabase: string;
+  /** Connects, and returns the role if the request has a login. Rejects with an error of the driver. */
+  ask(request: Request, session: Session): Promise<Role | undefined>;
+  /** Returns the meaning of an error of the server or the driver, if it has a known one. */
+  symptomOf(error: Error): Symptom | undefined;
+}
+
+/** The pause before a rejected password is tried again. The server logs every attempt. */
+const RETRY_LOGIN_MS = 10_000;
+
+/** The state of one monitor between its checks. */
+interface State {
+  password: Password | undefined;
+  rejected?: { password: string; verdict: Verdict; untilMs: number };
+  /** The role at the latest login. */
+  role?: Role;
+}
+
+const STATES = new ClientCache<State>();
+
+/** Returns the monitor type for a database. */
+export function databaseMonitor(database: Database): MonitorPlugin<DatabaseOptions> {
+  return {
+    kind: "monitor",
+    description:
+      `Checks the handshake of ${database.name}. With a user, it logs in, runs a query and can check the role.`,
+    options: {
+      host: { type: "string", default: "127.0.0.1", description: `name or address, or ${database.socket}` },
+      port: { type: "integer", default: database.port, min: 1, max: 65_535, description: "port of the server" },
+      user: { type: "string", description: "user to log in as; default: check only the handshake" },
+      password: PASSWORD,
+      database: { type: "string", description: `database to connect to; default: ${database.defaultDatabase}` },
+      query: { type: "string", description: "a further SQL statement that must succeed; its rows are ignored" },
+      role: { type: "string", oneOf: ["primary", "replica"], description: "the required role; default: any" },
+      tls: {
+        type: "string",
+        oneOf: ["none", "unverified", "verify"],
+        description: "whether to encrypt, and to verify certificate and name; default: verify with caFile, else none",
+      },
+      caFile: { type: "path", description: "PEM file with the CA that has signed the server's certificate" },
+      requestTimeout: {
+        type: "duration",
+        default: "5s",
+        min: 10,
+        max: 60_000,
+        description: "time limit for connection, login and query",
+      },
+    },
+    defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "always" },
+    validate,
+    permissions: ({ password }) => passwordPermissions(password),
+    preflight,
+    check: (context) => check(database, context),
+  };
+}
+
+function validate(options: DatabaseOptions): string[] {
+  const { user, caFile, tls = "verify" } = options;
+  const problems = (["password", "database", "query", "role"] as const)
+    .filter((name) => user === undefined && options[name] !== undefined)
+    .map((name) => `${name}: needs a login; set user, or remove ${name}`);
+  if (caFile !== undefined && tls !== "verify") {
+    problems.push("caFile: is not used; set tls to verify, or remove caFile");
+  }
+  return problems;
+}
+
+/** Checks only the password and the CA file, because a standby's database may be stopped. */
+async function preflight(context: PluginContext<DatabaseOptions>): Promise<Finding[]> {
+  const { name, signal, options: { password, caFile } } = context;
+  const findings: Finding[] = [];
+  const unusable = (message: string): Finding => doubtful(name, FAULT_CODES.internal, message, "", "file-unusable");
+  if (password !== undefined) {
+    const read = await stateOf(context).password?.read(signal) ?? { problem: "the password was not read in time" };
+    findings.push("text" in read ? fine(name, "the password can be read") : unusable(read.problem));
+  }
+  if (caFile !== undefined) {
+    await readCa(caFile).catch((error) => findings.push(unusable(unknownVerdict(error).message)));
+  }
+  return findings;
+}
+
+function stateOf(context: PluginContext<DatabaseOptions>): State {
+  const { memory, name, options } = context;
+  return STATES.of(memory, [name, options], () => ({
+    password: options.password === undefined ? undefined : new Password(options.password, context),
+  }));
+}
+
+async function check(database: Database, context: PluginContext<DatabaseOptions>): Promise<Verdict> {
+  const { options, options: { user, role }, signal } = context;
+  signal.throwIfAborted();
+  if (user === undefined) return await attempt(database, context);
+  const ifAlive = async (verdict: Verdict): Promise<Verdict> => {
+    const handshake = await attempt(database, context);
+    return handshake.status === "error" ? handshake : verdict;
+  };
+  const state = stateOf(context);
+  const read = state.password ? await state.password.read(signal) : { text: "" };
+  if (read === undefined) {
+    const message = "the password is still being read";
+    return await ifAlive({ status: "unknown", code: FAULT_CODES.timeout, symptom: "too-slow", message });
+  }
+  if ("problem" in read) {
+    return await ifAlive(serviceVerdict("login-refused", `the check can't log in: ${read.problem}`));
+  }
+  const password = read.text;
+  if (state.rejected?.password === password && performance.now() < state.rejected.untilMs) {
+    return await ifAlive(state.rejected.verdict);
+  }
+  const verdict = await attempt(database, context, { ...options, user, password });
+  if (verdict.symptom === "login-refused") {
+    state.rejected = { password, verdict, untilMs: performance.now() + RETRY_LOGIN_MS };
+    state.password?.forget();
+  }
+  // An overloaded server keeps its last known role: a warning would let the address move to a busy replica.
+  const isUp = verdict.status === "normal" || verdict.status === "warning";
+  if (isUp && role !== undefined && (state.role ?? role) !== role) {
+    return serviceVerdict("role-wrong", `${verdict.message}; expected a ${role}, found a ${state.role}`);
+  }
+  return verdict;
+}
+
+/** Makes one connection, and records the role if it learns it. */
+async function attempt(database: Database, context: PluginContext<DatabaseOptions>, login?: Login): Promise<Verdict> {
+  const { signal, options: { host, port, requestTimeout, caFile, tls: mode = caFile ? "verify" : "none" } } = context;
+  const place = `${database.name} at ${host.startsWith("/") ? host : hostAndPort(host, port)}`;
+  const ca = caFile === undefined ? {} : { ca: await readCa(caFile) };
+  const tls = mode === "none" ? undefined : { rejectUnauthorized: mode === "verify", ...ca };
+  const startedMs = performance.now();
+  try {
+    const role = await withDeadline(signal, requestTimeout, async (within) => {
+      within.throwIfAborted();
+      using session = new Session(within);
+      const timeoutMs = Math.max(1, Math.ceil(remainingMs(within) ?? requestTimeout));
+      return await database.ask({ host, port, tls, login, timeoutMs }, session);
+    });
+    if (role !== undefined) stateOf(context).role = role;
+  } catch (thrown) {
+    signal.throwIfAborted();
+    if (isTimeout(thrown)) {
+      return serviceVerdict("silent", `${place} did not answer within ${duration(requestTimeout)}`);
+    }
+    const verdict = failure(database, place, thrown as Error, login?.password ?? "");
+    // A server that asks for credentials has completed the handshake.
+    if (login || verdict.symptom !== "login-refused") return verdict;
+  }
+  const answerMs = Math.round((performance.now() - startedMs) * 10) / 10;
+  return normal(`${place} ${login ? "answers queries" : "accepts connections"}`, { answerMs });
+}
+
+function failure(database: Database, place: string, error: Error & { code?: unknown }, password: string): Verdict {
+  // A server that has stopped leaves no Unix socket.
+  const symptom = error.code === "ENOENT" ? "connection-refused" : database.symptomOf(error);
+  if (symptom === undefined && typeof error.code === "string") return faultVerdict(socketFault(place, error));
+  const said = password === "" ? error.message : error.message.replaceAll(password, "(secret)");
+  return serviceVerdict(symptom ?? "answer-wrong", `${place}: ${said}`);
+}

@@ -1,0 +1,57 @@
+/**
+ * One connection of a database check. It owns the sockets, so that none outlives the check, whatever the driver does.
+ *
+ * @module
+ */
+import { Socket } from "node:net";
+import { atMost, until } from "../../core/base/deadline.ts";
+
+/** How long the server gets to close the connection after a logout. */
+const LOGOUT_MS = 200;
+
+export class Session implements Disposable {
+  readonly socket: Socket = new Socket();
+  readonly #sockets = new Set<Socket>();
+  readonly #failed = new AbortController();
+  readonly #closed = Promise.withResolvers<void>();
+  readonly #signal: AbortSignal;
+
+  constructor(signal: AbortSignal) {
+    this.#signal = AbortSignal.any([signal, this.#failed.signal]);
+    this.adopt(this.socket);
+  }
+
+  /** Ends the current wait, and all later ones, with `error`. */
+  readonly fail = (error: unknown): void => this.#failed.abort(error);
+
+  /** Takes ownership of a socket, such as the one that a driver creates for TLS. */
+  adopt(socket: Socket): void {
+    if (this.#sockets.has(socket)) return;
+    this.#sockets.add(socket);
+    socket.on("error", this.fail).on("close", () => this.#closed.resolve());
+    // A driver's parser throws inside its listener on input that it does not know. Uncaught, that would end the agent.
+    const emit = socket.emit.bind(socket) as (...args: unknown[]) => boolean;
+    socket.emit = (...args: unknown[]): boolean => {
+      try {
+        return emit(...args);
+      } catch (error) {
+        this.fail(error);
+        return true;
+      }
+    };
+  }
+
+  /** Waits for a step of the driver, until the deadline or a failure of the connection. */
+  wait<T>(step: Promise<T>): Promise<T> {
+    return until(step, this.#signal);
+  }
+
+  /** Waits briefly for the end of a logout, because servers log connections that are cut. Never rejects. */
+  async closed(): Promise<void> {
+    await atMost(LOGOUT_MS, this.wait(this.#closed.promise));
+  }
+
+  [Symbol.dispose](): void {
+    for (const socket of [...this.#sockets].reverse()) socket.destroy();
+  }
+}

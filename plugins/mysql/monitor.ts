@@ -1,0 +1,111 @@
+/**
+ * Checks MySQL or MariaDB. The driver is loaded with this module, when the configuration is read and not during a
+ * failover.
+ *
+ * @module
+ */
+import type { Socket } from "node:net";
+import mysql from "mysql2";
+import { defined } from "../../core/base/defined.ts";
+import type { Symptom } from "../../core/base/symptom.ts";
+import { databaseMonitor, type Request, type Role } from "../lib/database_monitor.ts";
+import type { Session } from "../lib/database_session.ts";
+
+/**
+ * The user of a handshake. Hanging up after the greeting would count towards `max_connect_errors`, so the check goes on
+ * until it is rejected. MariaDB logs every unknown user, but not this account, which it installs locked.
+ */
+const HANDSHAKE_USER = "mariadb.sys";
+
+async function ask({ host, port, tls, login, timeoutMs }: Request, session: Session): Promise<Role | undefined> {
+  const stream = session.socket.connect(host.startsWith("/") ? { path: host } : { host, port }).setNoDelay();
+  // The driver passes no IP address to TLS, which then verifies this name, or else "localhost".
+  Object.assign(stream, { _host: host });
+  const connection = mysql.createConnection({
+    host,
+    port,
+    stream,
+    user: login?.user ?? HANDSHAKE_USER,
+    ...defined({ password: login?.password, database: login?.database }),
+    ...tls && { ssl: { ...tls, verifyIdentity: tls.rejectUnauthorized } },
+    connectTimeout: 0,
+    disableEval: true,
+    flags: ["-LOCAL_FILES"],
+  });
+  connection.on("error", session.fail);
+  try {
+    await session.wait(new Promise((resolve) => connection.once("connect", resolve)));
+  } finally {
+    session.adopt((connection as unknown as { stream: Socket }).stream);
+  }
+  /** Returns the first row, and discards the others. */
+  const run = (sql: string): Promise<unknown> =>
+    session.wait(
+      new Promise((resolve, reject) => {
+        let first: unknown;
+        connection.query({ sql, rowsAsArray: true })
+          .on("result", (row) => first ??= row).on("error", reject).on("end", () => resolve(first));
+      }),
+    );
+  try {
+    if (!login) return undefined;
+    const [readOnly] = await run("SELECT @@global.read_only") as [number | string];
+    if (login.query !== undefined) {
+      await run(timeLimits(timeoutMs));
+      await run(login.query);
+    }
+    return ["0", "OFF"].includes(String(readOnly)) ? "primary" : "replica";
+  } finally {
+    connection.end(() => {});
+    await session.closed();
+  }
+}
+
+/** Only MariaDB executes the first comment, and only MySQL the second. */
+function timeLimits(ms: number): string {
+  const seconds = Math.ceil(ms / 1_000);
+  return `SET /*M! max_statement_time = ${seconds}, */ /*!50708 max_execution_time = ${ms}, */ ` +
+    `lock_wait_timeout = ${seconds}, innodb_lock_wait_timeout = ${seconds}`;
+}
+
+const BY_NUMBER: readonly (readonly [Symptom, readonly number[]])[] = [
+  // A Galera node that has not joined its cluster.
+  ["starting", [1047]],
+  // The limits of the server, of its threads, and of the user.
+  ["overloaded", [1040, 1135, 1203, 1226]],
+  // Wrong credentials or method, a host that is blocked or not allowed, a connection without TLS.
+  ["login-refused", [1045, 1698, 1251, 1524, 1129, 1130, 3159]],
+  // An expired password, a locked account.
+  ["login-refused", [1820, 1862, 3118, 3955, 4150, 4151]],
+  // Missing privileges.
+  ["login-refused", [1044, 1142, 1143, 1227, 1370]],
+  // The time limits above.
+  ["silent", [1205, 1969, 3024]],
+  // A shutdown.
+  ["connection-refused", [1053]],
+];
+
+const BY_DRIVER_CODE: Readonly<Record<string, Symptom>> = {
+  AUTH_SWITCH_PLUGIN_ERROR: "login-refused",
+  MYSQL_CLEAR_PASSWORD_NOT_ENABLED: "login-refused",
+  HANDSHAKE_NO_SSL_SUPPORT: "certificate-invalid",
+  HANDSHAKE_SSL_ERROR: "certificate-invalid",
+  PROTOCOL_CONNECTION_LOST: "connection-refused",
+};
+
+function symptomOf(error: Error & { code?: string; errno?: number }): Symptom | undefined {
+  const { code = "", errno = 0, message } = error;
+  if ("sqlState" in error) return BY_NUMBER.find(([, numbers]) => numbers.includes(errno))?.[0] ?? "answer-wrong";
+  // The driver gives this code also to a server that dies during the TLS handshake.
+  if (code === "HANDSHAKE_SSL_ERROR" && /ECONNRESET|EPIPE|disconnected/.test(message)) return "connection-refused";
+  return BY_DRIVER_CODE[code] ?? (/^(?:PROTOCOL|HANDSHAKE|ERR)_/.test(code) ? "answer-wrong" : undefined);
+}
+
+export default databaseMonitor({
+  name: "MySQL/MariaDB",
+  port: 3306,
+  socket: "the path of a Unix socket",
+  defaultDatabase: "none",
+  ask,
+  symptomOf,
+});

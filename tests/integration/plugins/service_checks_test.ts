@@ -1,0 +1,91 @@
+/** The checks that speak a protocol, with wrong options and wrong servers. `tests/protocols` has the real servers. */
+import assert from "node:assert/strict";
+import { parse } from "yaml";
+import { writtenMs } from "../../../core/base/durations.ts";
+import { RECIPES } from "../../../core/features/setup/init/recipes.ts";
+import type { MonitorPlugin } from "../../../core/plugin/contract.ts";
+import { parseOptions } from "../../../core/plugin/option_values.ts";
+import { thrownCheckVerdict } from "../../../core/plugin/verdict.ts";
+import { builtIns } from "../../../plugins/mod.ts";
+import { createBench } from "../../conformance/bench.ts";
+import { freePorts } from "../../unit/agent/helpers.ts";
+
+type Values = Record<string, unknown>;
+
+async function read(type: string, written: Values): Promise<{ plugin: MonitorPlugin; values: Values; said: string }> {
+  const plugin = (await builtIns.monitor[type]!()).default as MonitorPlugin;
+  const { values, problems } = parseOptions(plugin.options, written, { baseDir: "/etc/baton" });
+  return { plugin, values, said: [...problems.map(({ problem }) => problem), ...plugin.validate!(values)].join("\n") };
+}
+
+Deno.test("checks: options that contradict each other are rejected, and a password is not shown", async () => {
+  const place = { host: "127.0.0.1", port: 1 };
+  const wrong: [string, Values, RegExp][] = [
+    ["postgresql", { user: "a", password: "hunter2" }, /^must be the location of the password.*Manager$/],
+    ["postgresql", { role: "primary" }, /^role: needs a login/],
+    ["mysql", { caFile: "ca.pem", tls: "none" }, /^caFile: is not used/],
+    ["tcp", { ...place, send: "PING" }, /^expect: is missing/],
+    ["tcp", { ...place, send: "a", sendHex: "61", expect: "b" }, /either it or send/],
+    ["tcp", { ...place, sendHex: "abc", expect: "b" }, /pairs of hexadecimal digits/],
+    ["http", { url: "http://127.0.0.1/", status: [200], statusBelow: 500 }, /either it or status/],
+  ];
+  for (const [type, written, said] of wrong) assert.match((await read(type, written)).said, said);
+});
+
+Deno.test("checks: a password in AWS needs a permission, and preflight finds a missing file", async () => {
+  await using bench = await createBench();
+  const { plugin, values } = await read("mysql", { user: "a", password: "aws:db" });
+  assert.match(plugin.permissions!(values)[0]!.resources[0]!, /:secret:db-\?{6}$/);
+  const local = (await read("mysql", { user: "a", password: `file:${bench.folder}/password` })).values;
+  assert.deepEqual(plugin.permissions!(local), []);
+  const found = async (): Promise<string[]> =>
+    (await plugin.preflight!(bench.context(local) as never)).map(({ status }) => status);
+  assert.deepEqual(await found(), ["warning"]);
+  await Deno.writeTextFile(`${bench.folder}/password`, "hunter2", { mode: 0o600 });
+  assert.deepEqual(await found(), ["ok"]);
+});
+
+for (const [type, more] of [["postgresql", {}], ["mysql", {}], ["tcp", { expect: "+PONG" }]] as const) {
+  Deno.test(`${type}: another service on the port is an error, and an abort closes the connection`, async () => {
+    await using bench = await createBench();
+    using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    const { plugin, values } = await read(type, { host: "127.0.0.1", port: listener.addr.port, ...more });
+    for (const reply of ["", "SSH-2.0-OpenSSH\r\n", "\x01\0\0\0\x0a", "x".repeat(70_000)]) {
+      const verdict = plugin.check(bench.context(values));
+      using connection = await listener.accept();
+      await connection.write(new TextEncoder().encode(reply));
+      await connection.closeWrite().catch(() => {});
+      assert.equal((await verdict).status, "error", (await verdict).message);
+    }
+    const abort = new AbortController();
+    const ended = assert.rejects(plugin.check(bench.context(values, { signal: abort.signal })), { name: "AbortError" });
+    using connection = await listener.accept();
+    abort.abort();
+    await ended;
+    while (await connection.read(new Uint8Array(1_024)).catch(() => null) !== null);
+  });
+}
+
+Deno.test("checks: a refused connection of a helper is an error, and a mistake of the drop-in is not", async () => {
+  await using bench = await createBench();
+  const { http, tcp, signal } = bench.context({});
+  const port = freePorts(1)[0]!;
+  const calls = [
+    http.request(`http://127.0.0.1:${port}/`),
+    tcp.connect("127.0.0.1", port, { signal }),
+    http.request("no URL"),
+    Promise.reject(new TypeError("a bug")),
+  ];
+  const statuses = await Promise.all(calls.map((call) => call.catch((error) => thrownCheckVerdict(error).status)));
+  assert.deepEqual(statuses, ["error", "error", "unknown", "unknown"]);
+});
+
+Deno.test("recipes: every check needs an answer, and fails within 10 s by the values in the recipe", () => {
+  for (const [name, text] of Object.entries(RECIPES)) {
+    const { groups, monitors } = parse(text);
+    const { type, expect, interval, requestTimeout, timeout = requestTimeout, retries } =
+      groups.main.resources.app?.check ?? monitors.leader;
+    assert.ok(type !== "tcp" || expect !== undefined, name);
+    assert.ok(retries > 0 && writtenMs(interval)! + (retries + 1) * writtenMs(timeout)! < 10_000, name);
+  }
+});
