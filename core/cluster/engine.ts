@@ -266,14 +266,19 @@ export class Engine {
 
   #requested(request: OperatorRequest): void {
     const { local, leave, fencing, monitors, intents, standing, groups, candidates, freezeRequests } = this.#parts;
-    const { replacements, dependencies } = this.#parts;
+    const { replacements, dependencies, witness } = this.#parts;
     if (isStanding(request)) return void (local.refused = standing.ask(request));
     switch (request.op) {
       case "leave":
         return leave.begin({ kind: "asked-to-leave", by: request.by }, request.keep);
       case "confirm-stopped":
-        local.refused = fencing.confirm(request.server, request.by, replacements.waits(request.server));
+        local.refused = fencing.confirm(
+          request.server,
+          request.by,
+          replacements.waits(request.server) || witness.lacksRecord,
+        );
         if (local.refused !== undefined) return;
+        witness.vouch(request.server);
         if (replacements.waits(request.server)) replacements.gone(request.server);
         return freezeRequests.isOff(request.server, request.by);
       case "freeze":
@@ -370,6 +375,7 @@ export class Engine {
     this.#parts.editions.receive(heartbeat);
     this.#parts.replacements.receive(heartbeat);
     fencing.heard(heartbeat.from);
+    this.#parts.witness.heard(heartbeat.from);
     // A vote that moves brings the pins of its giver.
     local.data.doubtFrozen(heartbeat, local.pins);
     local.pins.receive(heartbeat);

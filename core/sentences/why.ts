@@ -203,6 +203,8 @@ const CLAUSES: Wording<Whys> = {
   "target-not-ready": ({ server, group, is }) => `${group} can't move to ${server}, which ${predicate(is)}.`,
   "intents-ended": ({ group, version }) => ended(group, version),
   "not-off": ({ server, heardAgoMs }) => `${server} is not off: it was heard ${ago(heardAgoMs)}.`,
+  "off-is-not-enough": ({ server }) =>
+    `That is not enough: this server has no saved votes, and only ${server} may know what it has promised. Start the agent of ${server} once.`,
   "nothing-waits": () =>
     "Nothing waits for that: cluster.yaml has no fence, and all servers that are heard are understood.",
   "monitor-not-running": ({ monitor, server }) =>

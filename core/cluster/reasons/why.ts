@@ -321,6 +321,8 @@ interface RefusalWhys {
   "intents-ended": { group: string; version: number };
   "not-off": { server: string; heardAgoMs: number };
   "nothing-waits": unknown;
+  /** A server without memory needs what `server` remembers, whether that is off or not. */
+  "off-is-not-enough": { server: string };
   "monitor-not-running": { monitor: string; server: string };
   "monitor-not-forced": { monitor: string; server: string };
   "monitor-suspended": { monitor: string; by: string };

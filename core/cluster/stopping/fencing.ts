@@ -243,7 +243,7 @@ export class Fencing {
       target.stoppedMs = this.local.nowMs;
       target.said = { kind: "confirmed-by", by };
     } else if (!excused) {
-      return { kind: "nothing-waits" };
+      return this.voter.unheard().includes(server) ? { kind: "off-is-not-enough", server } : { kind: "nothing-waits" };
     }
     this.local.urgent = true;
     this.local.say(warning({ kind: "fence-confirmed-by", peer: server, by }));

@@ -23,7 +23,10 @@
  * several times in each lease, so an unreachable witness causes a warning before it is needed.
  *
  * A record that was deleted has forgotten its promises. Only a carrier with a lease, or a server that sees all the others, may
- * create it again.
+ * create it again. An operator's word that a server is off counts as seeing it: its groups are down, and when it returns
+ * it needs a majority, which shares a vote with the new holder's. It may have won epochs that only it and the deleted
+ * record knew, so the new holder skips far more epochs than that. Mirrored data still needs votes that remember
+ * (`copies/copy_fitness.ts`).
  *
  * @module
  */
@@ -57,6 +60,9 @@ const READS_PER_LEASE = 3;
 /** The number of unanswered writes that a server remembers, so that it recognizes them when they turn up. */
 const MAX_LOST_WRITES = 16;
 
+/** The epochs that are skipped when a server that is off may know later ones than anybody else. */
+const SKIPPED_EPOCHS = 1_000_000;
+
 /** A write that was sent. */
 export interface WitnessWrite {
   record: WitnessRecord;
@@ -73,6 +79,8 @@ export interface Page {
   /** A write may have changed the record. Nothing is decided before the next read. */
   stale: boolean;
   record: WitnessRecord | null;
+  /** The servers that an operator has confirmed to be off while there is no record, and an epoch beyond theirs. */
+  vouched?: { servers: string[]; epoch: number };
   /** Its stamp (`files/editions.ts`). A record that has nothing else counts as none. */
   stamp: Stamp | null;
   /** When the first answer with this version arrived. */
@@ -128,6 +136,10 @@ export function newPage(): Page {
   };
 }
 
+function isEmpty({ version, record }: Page): boolean {
+  return version !== undefined && record === null;
+}
+
 /** The witness as this server has seen it. */
 export class Witness {
   constructor(
@@ -158,7 +170,27 @@ export class Witness {
 
   /** Returns the epoch of the latest yes of the witness. */
   epoch(group: string): number {
-    return this.state.pages.get(group)?.record?.epoch ?? 0;
+    const page = this.state.pages.get(group);
+    return (page?.record ?? page?.vouched)?.epoch ?? 0;
+  }
+
+  /** Returns whether a missing record waits for servers that are not heard. */
+  get lacksRecord(): boolean {
+    return this.voter.unheard().length === 0 && [...this.state.pages.values()].some(isEmpty);
+  }
+
+  /** Notes that an operator is certain that `server` is off. */
+  vouch(server: string): void {
+    for (const [group, page] of this.state.pages) {
+      if (!isEmpty(page)) continue;
+      const { servers = [], epoch = this.voter.voteRecord(group).epoch + SKIPPED_EPOCHS } = page.vouched ?? {};
+      page.vouched = { servers: [...new Set([...servers, server])], epoch };
+    }
+  }
+
+  /** Notes that a server is not off any more. */
+  heard(server: string): void {
+    for (const page of this.state.pages.values()) if (page.vouched?.servers.includes(server)) delete page.vouched;
   }
 
   /** Returns why the witness would not give the group to this server now, or undefined if it would. */
@@ -171,7 +203,9 @@ export class Witness {
     if (server !== undefined) return { kind: "frozen", group, server };
     const silentMs = Math.floor(this.local.nowMs - page.sinceMs);
     if (page.record === null) {
-      const unseen = this.local.others.filter((server) => !this.peers.mutual(server));
+      const unseen = this.local.others.filter((server) =>
+        !this.peers.mutual(server) && !page.vouched?.servers.includes(server)
+      );
       if (unseen.length > 0) return { kind: "witness-empty", group, unseen };
       if (silentMs < this.waits.waitMs(group)) return { kind: "witness-forgot", group, agoMs: silentMs };
       return undefined;
@@ -430,6 +464,7 @@ export class Witness {
     if (version !== page.version) page.sinceMs = this.local.nowMs;
     page.version = version;
     page.record = record?.holder === null ? null : record;
+    if (page.record !== null) delete page.vouched;
     page.stamp = record?.stamp ?? null;
     this.editions.seen(page.stamp);
     page.stale = false;

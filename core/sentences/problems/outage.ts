@@ -178,6 +178,16 @@ function onItsWay(
       todo: [`wait a moment; ${later} on ${server}`],
     };
   }
+  const empty = waiting?.kind === "too-few-agree"
+    ? waiting.third.find((why) => why.kind === "witness-empty")
+    : undefined;
+  if (empty) {
+    return {
+      what: `${group} is down, and waits for ${list(empty.unseen)}`,
+      why: `The witness has no record of ${group}, so it can't tell whether another server is active.`,
+      todo: [...away.map((one) => bringBack(one, "the others")), ...empty.unseen.map((one) => `or ${confirmOff(one)}`)],
+    };
+  }
   return {
     what: `${group} is down, and will start by itself`,
     why: waiting === null ? "A server is about to take it." : `It waits: ${clause(waiting)}.`,
