@@ -42,6 +42,7 @@ import { Isolation } from "./interconnect/isolation.ts";
 import { Journal } from "./journal.ts";
 import { watchKeys } from "./keys/key_ring.ts";
 import { ListenWatch, portFinder } from "./listen_watch.ts";
+import { MaintenanceWatch } from "./maintenance_watch.ts";
 import { type AgentView, downGroups, modulesOf, pathViews, troubleViews, unguardedGroups } from "./view.ts";
 import { CheckLeftovers } from "./monitors/monitor_runner.ts";
 import { Monitors } from "./monitors/monitors.ts";
@@ -79,6 +80,7 @@ export class Agent {
   readonly #groups: Groups;
   readonly #monitors: Monitors;
   readonly #services: ServiceWatch;
+  readonly #maintenance: MaintenanceWatch;
   readonly #probe: StandbyProbe;
   readonly #listening: ListenWatch;
   readonly #contexts: Contexts;
@@ -132,6 +134,7 @@ export class Agent {
         this.#followTiming(cloudCalls);
         this.#services.stepped();
         this.#probe.stepped();
+        this.#maintenance.stepped();
         if (core.newResources.observe(engine.state())) soon("the new resources", () => this.#tellNewResources());
         for (const one of this.#extensions) one.stepped?.();
       },
@@ -174,8 +177,20 @@ export class Agent {
     });
     journal.onLine((line) => services.readLine(line));
     journal.onLine(() => this.onChange());
-    const checked = (event: Event) =>
-      event.type === "verdict" ? services.verdict(event.monitor, event.verdict, () => handle(event)) : handle(event);
+    this.#maintenance = new MaintenanceWatch({
+      ...watching,
+      server,
+      os,
+      state: () => engine.state(),
+      background: this.#background,
+      signal: this.#stop.signal,
+    });
+    const checked = (event: Event) => {
+      if (event.type !== "verdict") return handle(event);
+      this.#maintenance.verdict(event.monitor, event.verdict, (verdict) => {
+        services.verdict(event.monitor, verdict, () => handle({ ...event, verdict }));
+      });
+    };
     const membersOf = (group: string, resource: string) =>
       inCgroup(resourceMark(markOf(config.stateDir, server, group), resource));
     this.#monitors = new Monitors(config.monitors, this.#contexts, checked, leftoversOf, membersOf);
@@ -428,6 +443,7 @@ export class Agent {
       ...awaitedChecks(this.engine.state()),
       ...this.#listening.troubles(),
       ...this.#probe.troubles(),
+      ...this.#maintenance.troubles(),
     ];
   }
 

@@ -2,6 +2,7 @@ import { declaredIn, defined, without } from "../base/defined.ts";
 import { CLUSTER_KEYS } from "../cluster/keys.ts";
 import type { ClusterSpec, GroupSpec } from "../cluster/spec.ts";
 import type { ClusterConfig, GroupConfig } from "./config.ts";
+import { coverageOf } from "./coverage.ts";
 import { unseenIn } from "./lookers.ts";
 
 /**
@@ -19,7 +20,7 @@ export function toSpec(config: ClusterConfig): ClusterSpec {
     ...declaredIn(CLUSTER_KEYS, config),
     ...defined({ killStopMs, lastServer, fence: fence && { wait: fence.wait } }),
     groups: config.groups.map((group) => groupSpec(group, config)),
-    monitors: config.monitors.map((monitor) => without(monitor, OF_MONITOR)),
+    monitors: config.monitors.map((monitor) => ({ ...without(monitor, OF_MONITOR), ...coverageOf(monitor, config) })),
   };
 }
 
@@ -41,6 +42,7 @@ const OF_MONITOR = [
   "plugin",
   "options",
   "companion",
+  "companionOf",
   "graceless",
   "watches",
   "intervalMs",

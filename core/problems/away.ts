@@ -32,7 +32,9 @@ export function maintenanceProblems({ view: { servers, monitors } }: Seen): Prob
       drained ? [problem("server-drained", { kind: "server", name }, drained)] : []
     ),
     ...monitors.flatMap(({ name, group, suspended }) =>
-      suspended ? [problem("monitor-suspended", { kind: "monitor", name, ...(group ? { group } : {}) }, suspended)] : []
+      suspended && !suspended.with
+        ? [problem("monitor-suspended", { kind: "monitor", name, ...(group ? { group } : {}) }, suspended)]
+        : []
     ),
   ];
 }

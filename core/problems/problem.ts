@@ -165,6 +165,8 @@ export interface Problems {
   // Warnings.
   /** A check passes on loopback, but nothing listens on the group's address. */
   "not-listening": { server: string; address: string; port: number };
+  /** Baton waits for somebody's restart or upgrade of a service. */
+  "maintenance-wait": { server: string; work: string | null };
   "no-reserve": { carrier: string; servers: Unready[] };
   /** `optional`: `cluster.yaml` says that the group goes on without it. */
   "resource-down": { server: string; failure: Said | null; optional: boolean };
@@ -276,6 +278,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "timing-changes": "notice",
   "replacement-waits": "warning",
   "not-listening": "warning",
+  "maintenance-wait": "warning",
   "monitor-unsure": "warning",
   "monitor-forced": "warning",
   "recovery-loop": "warning",

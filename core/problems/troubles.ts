@@ -24,6 +24,8 @@ export function troubleProblems({ view, troubles = [] }: Seen): Problem[] {
         if (is === undefined || port === undefined) return [];
         return [problem("not-listening", { kind: "monitor", name, group }, { server, address: is.name, port })];
       }
+      case "maintenance":
+        return [problem("maintenance-wait", resource, { server, work: trouble.message ?? null })];
       case "unchecked": {
         const facts = { server, failure, unserved: trouble.unserved ?? false };
         return [problem("group-unchecked", { kind: "monitor", name, group }, facts)];

@@ -10,7 +10,7 @@
  * `name` is one of them. On another server: `stray`: the resource runs there.
  *
  * `awaited`: a start waits for the check `name`. `not-listening`: the check passes on loopback at `port`, but nothing
- * listens on the address `is`.
+ * listens on the address `is`. `maintenance`: the active server waits for somebody's work on the resource.
  */
 export const TROUBLE_KINDS = [
   "monitor-error",
@@ -19,6 +19,7 @@ export const TROUBLE_KINDS = [
   "stray",
   "awaited",
   "not-listening",
+  "maintenance",
 ] as const;
 
 /** Something that is wrong with a group on one server. */

@@ -12,7 +12,7 @@ import type { Leave } from "../groups/leave.ts";
 import type { Local } from "../local.ts";
 import { MonitorRun, type MonitorState } from "./monitor_run.ts";
 import type { Why } from "../reasons/why.ts";
-import { suspensionIn } from "../protocol/standing.ts";
+import { silencerOf, suspensionIn } from "../protocol/standing.ts";
 import type { FinalAction, MonitorSpec, RecoveryTarget } from "../spec.ts";
 import type { Starts } from "../groups/starts.ts";
 
@@ -59,7 +59,8 @@ export class Monitors implements RecoveryHands {
   }
 
   suspended(monitor: string): boolean {
-    return suspensionIn(this.local.durable.standing, monitor) !== undefined;
+    const { standing } = this.local.durable;
+    return standing?.suspend !== undefined && silencerOf(standing, this.#find(monitor)!.spec) !== undefined;
   }
 
   /** Makes a monitor fail for an operator, or ends that. Returns why it can't. */

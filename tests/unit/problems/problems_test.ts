@@ -122,6 +122,10 @@ const CASES: Record<ProblemKind, Case> = {
   "file-differs": ["warning", /server2 has another cluster\.yaml/, (seen) => {
     seen.file!.others[0]!.digest = "b";
   }],
+  "maintenance-wait": ["warning", /of app1 on server1.*systemd is starting db.*baton suspend app1/s, (seen) => {
+    const message = "systemd is starting db";
+    seen.troubles = [{ server: "server1", kind: "maintenance", group: "failover1", name: "app1", message }];
+  }],
   "monitor-unsure": ["warning", /the monitor tcp1 can't check its target.*\(106 : timed out\)/s, (seen) => {
     Object.assign(monitor(seen), { status: "unknown", code: 106, message: "timed out" });
   }],
