@@ -8,6 +8,7 @@
 import * as z from "zod/mini";
 import { elapsed } from "../base/deadline.ts";
 import type { Engine } from "../cluster/engine.ts";
+import { monitorsMeant } from "../cluster/protocol/standing.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import type { Field, PassedRequest, Values } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
@@ -117,9 +118,13 @@ export class Operations {
       return { on: me, refused: { kind: "unknown-server", server: on, servers: servers.map(({ name }) => name) } };
     }
     if (on !== undefined && on !== me) {
-      const operated = await this.#pass(on, request);
-      if (operated.refused === undefined) await this.#awaitHeard(request);
-      return operated;
+      const requests = this.#split(request);
+      for (const one of requests) {
+        const operated = await this.#pass(on, one);
+        if (operated.refused !== undefined) return operated;
+      }
+      await Promise.all(requests.map((one) => this.#awaitHeard(one)));
+      return { on };
     }
     const refused = this.here(request);
     if (refused === undefined) return { on: me };
@@ -154,6 +159,13 @@ export class Operations {
     const signal = AbortSignal.timeout(ANSWER_MS);
     const isHeard = () => OPERATIONS[request.op]?.isHeard?.(request as Values, this.engine.view()) ?? true;
     while (!signal.aborted && !isHeard()) await elapsed(LOOK_MS, signal);
+  }
+
+  /** Splits a suspension by monitor, because earlier releases take no resource or group. */
+  #split(request: PassedRequest): PassedRequest[] {
+    if (request.op !== "suspend" && request.op !== "resume") return [request];
+    const meant = monitorsMeant(this.engine.view().monitors, request.monitor);
+    return meant.length > 0 ? meant.map(({ name }) => ({ ...request, monitor: name })) : [request];
   }
 
   async #pass(on: string, request: PassedRequest): Promise<Operated> {

@@ -158,6 +158,10 @@ export interface MonitorSpec {
   timing: "always" | "active";
   /** The servers on which it runs. Left out: all. */
   servers?: readonly string[];
+  /** The resources whose suspension includes this monitor. Left out: none. */
+  covers?: readonly string[];
+  /** For the implicit watch of a service: the monitors whose suspension silences it too. */
+  suspendedWith?: readonly string[];
   /** Failures that are forgiven before the monitor is in error. */
   retries: number;
   /** Passes in a row after which the monitor is normal. Left out: one. */

@@ -13,6 +13,7 @@ import type { Local } from "./local.ts";
 import { hasNext } from "./numbers.ts";
 import type { AdmittedHeartbeat } from "./protocol/message.ts";
 import {
+  monitorsMeant,
   replaces,
   type Standing,
   STANDING_KINDS,
@@ -128,6 +129,18 @@ export class StandingRequests {
 
   /** Answers an operator. Returns why the request is refused. */
   ask(request: AskedStanding): Why | undefined {
+    if (request.op !== "suspend" && request.op !== "resume") return this.#ask(request);
+    const monitors = this.local.spec.monitors.map((spec) => {
+      const { target } = spec.recovery;
+      return { ...spec, group: "group" in target ? target.group : null };
+    });
+    // One request for each monitor, because earlier releases ignore other names.
+    const meant = monitorsMeant(monitors, request.monitor);
+    if (meant.length === 0) return this.#ask(request);
+    return meant.map(({ name }) => this.#ask({ ...request, monitor: name })).find((why) => why !== undefined);
+  }
+
+  #ask(request: AskedStanding): Why | undefined {
     const { kind, name, on } = subjectOf(request);
     const names = namesOf(this.local.spec, kind);
     if (!names.includes(name)) return unknown(kind, name, names);

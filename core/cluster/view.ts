@@ -8,7 +8,8 @@ import type { GroupRun } from "./groups/group.ts";
 import type { Parts } from "./parts.ts";
 import type { VersionView } from "./protocol/cluster_version.ts";
 import type { Intent } from "./protocol/message.ts";
-import type { StandingKind } from "./protocol/standing.ts";
+import { silencerOf, type StandingKind } from "./protocol/standing.ts";
+import type { MonitorSpec } from "./spec.ts";
 import type { Condition, Obscurity, Why } from "./reasons/why.ts";
 import type { MonitorStatus } from "./recovery/monitor_run.ts";
 import { uncutStopMs } from "./stopping/stop_budget.ts";
@@ -197,12 +198,16 @@ export interface MonitorView {
   recoveries: number;
   /** The operator who makes the monitor fail; null if nobody does. */
   forcedBy: string | null;
+  /** The resources whose suspension includes it. Left out: none. */
+  covers?: string[];
   /** Left out: nobody has suspended it. */
   suspended?: SuspensionView;
 }
 
 /** A suspension of a monitor. */
 export interface SuspensionView {
+  /** The monitor with which this implicit watch is suspended. Left out: it is suspended itself. */
+  with?: string;
   by: string;
   reason: string | null;
   /** The time that is left, in milliseconds; null if it lasts until somebody resumes the monitor. */
@@ -248,7 +253,8 @@ export function view(parts: Parts): View {
       begun: escalation.begun,
       recoveries: state.escalation.recoveries,
       forcedBy: state.forcedBy,
-      ...suspensionOf(parts, state.name),
+      ...spec.covers && { covers: [...spec.covers] },
+      ...suspensionOf(parts, spec),
     })),
   };
 }
@@ -316,11 +322,20 @@ function drainOf(parts: Parts, server: string): { drained?: DrainView } {
   return { drained: { by, reason, force, known: !unheardBy(parts, "drain", server).includes(server), left } };
 }
 
-function suspensionOf(parts: Parts, monitor: string): { suspended?: SuspensionView } {
+function suspensionOf(parts: Parts, spec: MonitorSpec): { suspended?: SuspensionView } {
+  const monitor = silencerOf(parts.local.durable.standing, spec) ?? spec.name;
   const suspension = parts.standing.suspension(monitor);
   if (!suspension) return {};
   const { by, reason = null, leftMs = null } = suspension;
-  return { suspended: { by, reason, leftMs, unheard: unheardBy(parts, "suspend", monitor) } };
+  return {
+    suspended: {
+      by,
+      reason,
+      leftMs,
+      unheard: unheardBy(parts, "suspend", monitor),
+      ...monitor !== spec.name && { with: monitor },
+    },
+  };
 }
 
 /** Returns the servers that are not known to have heard of the latest standing request about `name`. */

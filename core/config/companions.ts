@@ -125,6 +125,7 @@ async function readCompanion(
     type: asked.type,
     plugin,
     companion: true,
+    companionOf: config.name,
     options: await readPerServer({
       at: at ?? resource.typeAt,
       written: section?.written ?? new Map(),

@@ -176,6 +176,8 @@ export interface MonitorConfig extends MonitorSpec {
   options: PerServer;
   /** True when the monitor was added for its resource. */
   companion: boolean;
+  /** The name of that resource. */
+  companionOf?: string;
   /** True for a companion that has no grace after a start. */
   graceless?: true;
   /** The resource whose crash brings the checks of this companion forward. Absent: they keep their interval. */

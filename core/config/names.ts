@@ -62,17 +62,19 @@ export class Names {
 // Reads names from `cluster.yaml`, also from one that is not valid: what completes words while somebody types must be
 // quick and must not complain, so it loads no types and no drop-ins.
 
-/** The names of groups, servers and monitors, in the order of the file. */
-type DeclaredNames = Record<"groups" | "servers" | "monitors", string[]>;
+/** The names of groups, servers, monitors and resources, in the order of the file. */
+type DeclaredNames = Record<"groups" | "servers" | "monitors" | "resources", string[]>;
 
 /** Returns no names for text that can't be read. */
 export function declaredNames(text: string): DeclaredNames {
   const document = parseDocument(text);
-  const keysOf = (key: string): string[] => {
-    const part = isMap(document.contents) ? document.get(key) : undefined;
+  const keysOf = (...path: string[]): string[] => {
+    const part = isMap(document.contents) ? document.getIn(path) : undefined;
     return isMap(part) ? part.items.flatMap(({ key }) => isScalar(key) ? [String(key.value)] : []) : [];
   };
-  return { groups: keysOf("groups"), servers: keysOf("servers"), monitors: keysOf("monitors") };
+  const groups = keysOf("groups");
+  const resources = groups.flatMap((group) => keysOf("groups", group, "resources"));
+  return { groups, servers: keysOf("servers"), monitors: keysOf("monitors"), resources };
 }
 
 /** Returns the sentence about an unknown name, with a similar known one. */

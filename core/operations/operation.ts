@@ -77,7 +77,7 @@ export interface CommandWords<Some extends Fields = Fields> {
   /** The help of `--yes`, and the refusal without it. */
   consent?: { help: string; refusal(values: Values<Some>): string };
   /** The result to wait for (`core/cli/operations/command.ts`). Left out: none. */
-  waitsFor?: "group" | "drain" | "suspension" | "version";
+  waitsFor?: "group" | "drain" | "suspension" | "resumption" | "version";
   /** Returns the sentence for a request that was accepted by the server `on`, if nothing is waited for. */
   accepted?(values: Values<Some>, on: string | undefined, opposite: boolean): string;
   /** The exit statuses, if they are not the usual ones. */

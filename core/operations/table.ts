@@ -12,6 +12,7 @@ import { type Operation, operation } from "./operation.ts";
 
 const group = { kind: "name", about: "the name of the group", arg: "GROUP" } as const;
 const monitor = { kind: "name", about: "the name of the monitor", arg: "MONITOR" } as const;
+const monitors = { kind: "name", about: "the name of a monitor, a resource or a group", arg: "TARGET" } as const;
 const server = (about = "the server") => ({ kind: "name", about, arg: "SERVER" } as const);
 const reason = (
   help = "for the status and the journal",
@@ -20,7 +21,8 @@ const reason = (
 const named = <One extends { name: string }>(all: readonly One[], name: string) => all.find((one) => one.name === name);
 const isFrozen = ({ groups }: View, group: string) => named(groups, group)?.frozen?.ending === false;
 const isDrained = ({ servers }: View, server: string) => named(servers, server)?.drained !== undefined;
-const isSuspended = ({ monitors }: View, monitor: string) => named(monitors, monitor)?.suspended !== undefined;
+const isSuspended = ({ monitors }: View, monitor: string) =>
+  monitors.some(({ name, suspended }) => name === monitor && suspended && !suspended.with);
 
 /** All operations by their names, in the order of `baton help` and of the buttons. */
 export const OPERATIONS: Readonly<Record<string, Operation>> = {
@@ -283,7 +285,7 @@ soon as nothing more can move now.`,
     id: "suspendMonitor",
     summary: "let a monitor recover nothing for a while",
     fields: {
-      monitor,
+      monitor: monitors,
       forMs: {
         kind: "time",
         about: "for how long, in milliseconds; default: until `resume`",
@@ -295,9 +297,11 @@ soon as nothing more can move now.`,
     request: ({ monitor, forMs, reason }, by) => ({ op: "suspend", monitor, by, ...defined({ forMs, reason }) }),
     isHeard: ({ monitor }, view) => isSuspended(view, monitor),
     command: {
-      summary: "keep a monitor from running, so that nothing recovers",
-      help: `The monitor runs on no server and triggers no recovery, also after restarts. So
-you can repair or patch what it checks.
+      summary: "suspend a monitor, or those of a resource or group",
+      help: `TARGET is a monitor, or a resource or group with all of its monitors. They run
+on no server and trigger no recovery, also after restarts. So you can repair or
+patch what they check. A monitor of a service also silences Baton's own watch of
+that service.
 
 Time for which no agent runs does not count.`,
       waitsFor: "suspension",
@@ -316,14 +320,14 @@ Time for which no agent runs does not count.`,
   "resume": operation({
     id: "resumeMonitor",
     summary: "let a suspended monitor recover again",
-    fields: { monitor },
+    fields: { monitor: monitors },
     dryRun: true,
     request: ({ monitor }, by) => ({ op: "resume", monitor, by }),
     isHeard: ({ monitor }, view) => !isSuspended(view, monitor),
     command: {
       summary: "let a suspended monitor run again",
-      help: "Ends `baton suspend`.",
-      accepted: ({ monitor }) => `${monitor} runs again`,
+      help: "Ends `baton suspend` for a monitor, or for all monitors of a resource or group.",
+      waitsFor: "resumption",
     },
     buttons: {
       monitor: ({ name, status }) =>

@@ -36,6 +36,17 @@ export interface ServiceHealth {
   restarts: number;
   /** A part that runs. */
   runningPart?: string;
+  /** The requested job or the package run that has it in hand, as a clause. Absent: there is none, or it has crashed. */
+  work?: string;
+  /** Changes with each start. Absent: the manager does not tell. */
+  run?: string;
+}
+
+/** Returns the health of a service whose manager tells only its state. */
+export function healthByState(service: string, state: ServiceState): ServiceHealth {
+  const known = { detail: state, restarts: 0 };
+  if (state !== "starting" && state !== "stopping") return { state: state === "running" ? state : "down", ...known };
+  return { state: "changing", ...known, work: `the service manager is ${state} ${service}` };
 }
 
 /** The occasions on which the manager starts a service by itself. */

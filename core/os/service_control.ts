@@ -17,8 +17,11 @@ export interface ServiceControl extends Fencing {
   serviceState(service: string, signal: AbortSignal): Promise<ServiceState>;
   /**
    * Returns how a service and its parts are. It is cheap while nothing changes. Absent: the state is all that is known.
+   * `fresh` also finds a job that has not ended the main process yet.
    */
-  serviceHealth?(service: string, signal: AbortSignal): Promise<ServiceHealth>;
+  serviceHealth?(service: string, signal: AbortSignal, options?: { fresh: boolean }): Promise<ServiceHealth>;
+  /** Returns the last lines that a unit has just logged, as one short line; empty if they can't be had quickly. */
+  serviceLog?(unit: string, signal: AbortSignal): Promise<string>;
   /**
    * Returns the processes of a service that runs, by name and number; none if it, or a part of it, has no process.
    * Absent: Baton sees all of every service.

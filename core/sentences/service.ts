@@ -15,6 +15,15 @@ export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
       : `${group} has begun to answer ${monitor}.`,
   "stray": ({ group, resource, me, is }) =>
     `${resource} runs on ${me}, although ${group} is offline there. To do: ${strayRemedy(resource, me, is ?? null)}.`,
+  "maintenance-wait": ({ resource, work, limitMs }) =>
+    `Baton waits up to ${measured(limitMs)} before it recovers ${resource}: ${work}.`,
+  "maintenance-over": ({ resource, outcome, waitedMs }) =>
+    ({
+      back: `${resource} is back after ${measured(waitedMs)}, without a recovery.`,
+      failed: `The work on ${resource} has ended after ${measured(waitedMs)}, and it has not come back.`,
+      timeout: `${resource} is not back after ${measured(waitedMs)} (maintenanceWait), so its failures count now.`,
+      dropped: `Baton no longer waits for the work on ${resource}.`,
+    })[outcome],
 };
 
 /** Returns how to end a resource that runs where it should not. */

@@ -36,11 +36,14 @@ const service: MonitorPlugin<ServiceMonitorOptions> = {
   defaults: { intervalMs: 1_000, timeoutMs: 30_000, retries: 0, startDelayMs: 0, timing: "active" },
 
   async check(context) {
-    const { options } = context;
+    const { options, os, signal } = context;
     const health = await serviceHealth(context);
     const text = healthText(options.service, health);
     const restarts = await recentRestarts(context.state, health.restarts);
-    if (health.state === "down") return unwell("error", "service-down", text);
+    if (health.state === "down") {
+      const log = health.work === undefined && await os.serviceLog?.(health.unit ?? options.service, signal);
+      return unwell("error", "service-down", log ? `${text}; its log: ${log}` : text);
+    }
     if (restarts > options.restarts) {
       const often = `${restarts} times within ${duration(REMEMBERED_MS)}`;
       return unwell("error", "service-restarts", `${text}, and was restarted ${often}`);

@@ -19,6 +19,13 @@ const service: ResourcePlugin<ServiceOptions> = {
       required: true,
       description: "name of the systemd unit or the Windows service; it must not start by itself at boot",
     },
+    maintenanceWait: {
+      type: "duration",
+      min: 0,
+      max: 86_400_000,
+      default: "60s",
+      description: "longest wait for a restart or package upgrade by somebody else before the recovery; 0s: no wait",
+    },
   },
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },
 

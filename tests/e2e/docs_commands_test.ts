@@ -16,7 +16,8 @@ const PAGES = ["operating", "upgrading", "clients", "from-pacemaker", "from-expr
 const MEANT: readonly [RegExp, string][] = [
   [/\b(?:G|GROUP)\b/g, "failover1"],
   [/\b(?:N|SERVER)\b/g, "server2"],
-  [/\b(?:M|dbw)\b/g, "awsazw1"],
+  [/\bM\b/g, "awsazw1"],
+  [/(?<=suspend |resume )db\b/g, "app1"],
   [/\bFILE\b/g, "new.yaml"],
   [/"[^"]*"/g, '"a reason"'],
 ];
@@ -65,7 +66,8 @@ const NEEDS = {
 const CHANGING: readonly (readonly [string, ...(keyof typeof NEEDS)[]])[] = [
   ["baton init", "an empty folder"],
   ["baton suspend awsazw1"],
-  ['baton suspend awsazw1 --for 2h --reason "a reason"'],
+  ['baton suspend app1 --for 2h --reason "a reason"'],
+  ["baton resume app1"],
   ["baton resume awsazw1"],
   ["baton fail awsazw1"],
   ["baton fail awsazw1 --clear"],

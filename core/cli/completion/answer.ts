@@ -31,8 +31,8 @@ function names(commands: readonly ListedCommand[]): Candidate[] {
 /** Without a file that can be read there are no names. */
 async function fileNames(path: string | undefined): Promise<Names> {
   const text = await configPath(path).then((found) => Deno.readTextFile(found)).catch(() => "");
-  const { groups, servers, monitors } = declaredNames(text);
-  return { GROUP: groups, SERVER: servers, MONITOR: monitors };
+  const { groups, servers, monitors, resources } = declaredNames(text);
+  return { GROUP: groups, SERVER: servers, MONITOR: monitors, RESOURCE: resources };
 }
 
 // Finds the words that can stand at the cursor.
@@ -48,6 +48,7 @@ export interface Names {
   GROUP: readonly string[];
   SERVER: readonly string[];
   MONITOR: readonly string[];
+  RESOURCE: readonly string[];
 }
 
 /** Options whose values are names of `cluster.yaml`. The values of others are files, or nothing that can be listed. */
@@ -88,6 +89,7 @@ function ofArgument(argument: string | undefined, names: Names): Candidate[] {
   const name = argument?.replace(/\?$/, "");
   if (name === undefined) return [];
   if (name === "WHAT") return (["GROUP", "SERVER", "MONITOR"] as const).flatMap((kind) => namesOf(kind, names));
+  if (name === "TARGET") return ["GROUP", "RESOURCE", "MONITOR"].flatMap((kind) => namesOf(kind, names));
   // Words in lower case stand for themselves.
   return /^[a-z]/.test(name) ? name.split("|").map((word) => ({ word })) : namesOf(name, names);
 }

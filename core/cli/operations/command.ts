@@ -4,7 +4,8 @@
  * @module
  */
 import { localClock } from "../../base/local_time.ts";
-import type { SuspensionView } from "../../cluster/view.ts";
+import { monitorsMeant } from "../../cluster/protocol/standing.ts";
+import type { MonitorView, SuspensionView } from "../../cluster/view.ts";
 import { type CommandWords, type Fields, MAX_FOR_MS, type Values } from "../../operations/operation.ts";
 import { OPERATIONS } from "../../operations/table.ts";
 import type { ToldView } from "../../sentences/view.ts";
@@ -141,6 +142,7 @@ async function run(name: string, options: Options): Promise<number> {
       return await reach(client, [{ about, missing: `${about} is not drained`, fate }], waitMs, options);
     }
     if (waitsFor === "suspension") await tellSuspension(client, about, options);
+    else if (waitsFor === "resumption") await tellResumption(client, about, options);
     else if (waitsFor === "version") await tellVersion(client, options);
     else printDone(options, { about, state: "accepted", text: accepted?.(values, on, reversed) ?? "it is accepted" });
     return 0;
@@ -191,13 +193,37 @@ async function tellVersion(client: AgentClient, options: Options): Promise<void>
   printDone(options, { about: cluster, state: "done", text });
 }
 
-async function tellSuspension(client: AgentClient, monitor: string, options: Options): Promise<void> {
-  const suspended = await client.waiting.for("all servers to hear of it", () => heard(client, monitor));
+async function tellResumption(client: AgentClient, name: string, options: Options): Promise<void> {
+  const meant = monitorsMeant((await client.status()).view.monitors, name);
+  const other = meant.find(({ suspended }) => suspended?.with);
+  const text = other
+    ? `${other.name} stays suspended with ${other.suspended?.with}`
+    : meant.some((one) => one.name !== name)
+    ? `${name} is monitored again`
+    : `${name} runs again`;
+  printDone(options, { about: name, state: "accepted", text });
+}
+
+async function tellSuspension(client: AgentClient, name: string, options: Options): Promise<void> {
+  const monitors = await client.waiting.for("all servers to hear of it", () => heard(client, name));
+  const meant = monitorsMeant(monitors, name);
+  const suspended = meant[0]?.suspended;
+  const names = (some: readonly MonitorView[]) => list(some.map((one) => one.name));
+  const also = monitors.filter((one) =>
+    one.name !== name && meant.some((other) => other === one || other.name === one.suspended?.with)
+  );
   const text = suspended === undefined
-    ? `${monitor} is not suspended any more`
-    : `${monitor} is suspended ${suspensionText(suspended, Date.now())}`;
-  const unheard = suspended?.unheard ?? [];
-  printDone(options, { about: monitor, state: unheard.length === 0 ? "done" : "accepted", text });
+    ? `${name} is not suspended any more`
+    : `${name} is suspended ${suspensionText(suspended, Date.now())}${
+      also.length > 0 ? ` (includes ${names(also)})` : ""
+    }`;
+  const unheard = [...new Set(meant.flatMap((one) => one.suspended?.unheard ?? []))];
+  printDone(options, { about: name, state: unheard.length === 0 ? "done" : "accepted", text });
+  const resource = meant.find((one) => one.name === name)?.covers?.at(-1);
+  const left = resource === undefined ? [] : monitorsMeant(monitors, resource).filter((one) => !one.suspended);
+  if (suspended && left.length > 0) {
+    printMessage(`${names(left)} can still recover ${resource}; to prevent that: baton suspend ${resource}`);
+  }
   if (unheard.length > 0) {
     printMessage(`${list(unheard)} did not hear of it yet, and will when the network and the agents allow`);
   }
@@ -209,14 +235,13 @@ function suspensionText({ by, reason, leftMs }: SuspensionView, nowMs: number): 
   return `by ${by}, ${until}${reason === null ? "" : `: ${reason}`}`;
 }
 
-/** Waits a moment until all servers have heard of the suspension. Returns it as it is then. */
-async function heard(client: AgentClient, monitor: string): Promise<SuspensionView | undefined> {
+/** Waits a moment until all servers have heard of the suspension. Returns all monitors as they are then. */
+async function heard(client: AgentClient, name: string): Promise<readonly MonitorView[]> {
   const untilMs = performance.now() + HEARD_MS;
   for (;;) {
     const { view } = await client.status();
-    const suspended = view.monitors.find(({ name }) => name === monitor)?.suspended;
-    const waits = suspended === undefined || suspended.unheard.length > 0;
-    if (!waits || performance.now() >= untilMs) return suspended;
+    const waits = monitorsMeant(view.monitors, name).some(({ suspended }) => suspended?.unheard.length !== 0);
+    if (!waits || performance.now() >= untilMs) return view.monitors;
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
   }
 }

@@ -40,6 +40,25 @@ export function suspensionIn(standing: Standing | undefined, monitor: string): S
 }
 
 /**
+ * Returns the monitor whose suspension silences this one: itself, or one that it follows. The latter is not stored, so
+ * it also holds for a request that an earlier release has taken, and can't outlast that request.
+ */
+export function silencerOf(
+  standing: Standing | undefined,
+  { name, suspendedWith }: { name: string; suspendedWith?: readonly string[] },
+): string | undefined {
+  return suspensionIn(standing, name) ? name : suspendedWith?.find((other) => suspensionIn(standing, other));
+}
+
+/** Returns the monitors that the name of a monitor, a resource or a group stands for in a suspension. */
+export function monitorsMeant<Monitor extends { name: string; group: string | null; covers?: readonly string[] }>(
+  monitors: readonly Monitor[],
+  name: string,
+): Monitor[] {
+  return monitors.filter((one) => one.name === name || one.group === name || one.covers?.includes(name));
+}
+
+/**
  * Returns whether `a` replaces `b`. Of two different requests with the same version, exactly one replaces the other,
  * and one that holds something back goes before one that takes that back.
  */

@@ -11,11 +11,27 @@ export interface ServiceHappenings {
   "service-answers": { group: string; epoch: number; monitor: string; agoMs: number; again: boolean };
   /** A resource runs here although its group is offline here. */
   "stray": { group: string; resource: string; me: string; is?: Stray };
+  /** Checks fail, and somebody's `work` on the service explains it. No recovery begins for up to `limitMs`. */
+  "maintenance-wait": {
+    group: string;
+    epoch: number;
+    resource: string;
+    work: string;
+    limitMs: number;
+    passedAgoMs: number | null;
+    failedAgoMs: number;
+  };
+  "maintenance-over": { group: string; epoch: number; resource: string; outcome: MaintenanceOutcome; waitedMs: number };
 }
+
+/** `dropped`: the resource was stopped or paused for another reason, or its monitors were suspended. */
+export type MaintenanceOutcome = "back" | "failed" | "timeout" | "dropped";
 
 /** Their words for `baton explain`. */
 export const SERVICE_CODES = {
   "service-fails": "monitor",
   "service-answers": "monitor",
   "stray": "stray",
+  "maintenance-wait": "recovery-skipped",
+  "maintenance-over": "monitor",
 } as const;

@@ -129,7 +129,9 @@ const MONITOR = z.object({
   failovers: z.number().check(z.describe("failovers of this recovery")),
   begun: z.number().check(z.describe("recoveries that began within the last hour")),
   recoveries: z.number().check(z.describe("recoveries that began since the agent started")),
+  covers: z.optional(z.array(text("a resource whose suspension includes it"))),
   suspended: z.optional(z.object({
+    with: z.optional(text("the monitor with which this implicit watch is suspended")),
     by: text("the operator"),
     reason: z.nullable(text("why")),
     leftMs: z.nullable(ms("how long it still lasts; null: until somebody resumes the monitor")),

@@ -34,11 +34,14 @@ import {
   vitalUnits,
   workingUnits,
 } from "./unit_family.ts";
-import { canBar, writeDropIns } from "./unit_bar.ts";
+import { runningPackageManager } from "./package_manager.ts";
+import { canBar, liftPackageBars, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
+import { hadStopJob, lastLog } from "./unit_journal.ts";
 import { keepKilling, killFenced, release, UnitFence } from "./unit_fence.ts";
 import { targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { killCommand, stopCommand } from "./unit_scripts.ts";
+import { jobOf, packageWorkOf, runOf } from "./unit_work.ts";
 
 /** Its messages are parsed, so they must not be translated. */
 const ENGLISH = { LC_ALL: "C" };
@@ -52,6 +55,10 @@ const START_RESTARTS = 2;
 const KNOWN_MS = 30_000;
 /** The steps around a start share an answer of systemd for this long, in milliseconds. */
 const RECENT_MS = 1_000;
+/** Older log lines say nothing about a failure, in milliseconds. */
+const LOG_MS = 60_000;
+/** A stop that other jobs keep canceling fails after this many attempts. */
+const STOP_ATTEMPTS = 3;
 
 /** The service manager of Linux. */
 export class Systemd implements ServiceControl {
@@ -61,6 +68,10 @@ export class Systemd implements ServiceControl {
   readonly #restartsBefore = new Map<string, number>();
   /** The family of a service just before or after its start. A failover need not wait for the same answer twice. */
   readonly #recent = new Map<string, { family: Unit[]; untilMs: number }>();
+  /** The latest answer if it showed work or a failure. A fresh look reuses it: no recovery waits for it twice. */
+  readonly #unwell = new Map<string, { health: ServiceHealth; untilMs: number }>();
+  /** For each unit, the latest run that a stop job is known to have ended. The journal may be too slow next time. */
+  readonly #stoppedRuns = new Map<string, string>();
   /** The fences by service and mark. */
   readonly #fences = new Map<string, Map<string, UnitFence>>();
   /** The units whose drop-ins a reload has not loaded. Another reload would not either. */
@@ -90,8 +101,10 @@ export class Systemd implements ServiceControl {
     return parseServiceState(await checked(commands.showService(service), { env: ENGLISH, signal }));
   }
 
-  async serviceHealth(service: string, signal: AbortSignal): Promise<ServiceHealth> {
-    const known = this.#well.get(service);
+  async serviceHealth(service: string, signal: AbortSignal, { fresh } = { fresh: false }): Promise<ServiceHealth> {
+    const unwell = this.#unwell.get(service);
+    if (fresh && unwell && performance.now() < unwell.untilMs) return unwell.health;
+    const known = fresh ? undefined : this.#well.get(service);
     if (
       known && performance.now() < known.untilMs && !(await Promise.all(known.vital.map(isUnchanged))).includes(false)
     ) {
@@ -100,13 +113,26 @@ export class Systemd implements ServiceControl {
     this.#well.delete(service);
     const family = await familyOf(service, signal);
     await this.#updateFences(service, family, signal);
-    const health = healthOf(family);
+    const health: ServiceHealth = { ...healthOf(family), run: runOf(family) };
+    const work = jobOf(family) ?? (health.state === "down" ? await this.#packageWork(family, signal) : undefined);
+    if (work !== undefined) health.work = work;
+    // The process of a package manager can outlive its work, and its number can be reused.
+    if ((await withPackageBar(family)).length > 0 && !await runningPackageManager()) {
+      await liftPackageBars(family).catch(() => {});
+    }
     if (health.restarts < (this.#restartsBefore.get(service) ?? 0)) this.#restartsBefore.delete(service);
     health.restarts -= this.#restartsBefore.get(service) ?? 0;
-    if (health.state === "running" || health.state === "idle") {
+    this.#unwell.delete(service);
+    if (work !== undefined || health.state === "down") {
+      this.#unwell.set(service, { health, untilMs: performance.now() + RECENT_MS });
+    } else if (health.state !== "changing") {
       this.#well.set(service, { health, vital: vitalUnits(family), untilMs: performance.now() + KNOWN_MS });
     }
     return health;
+  }
+
+  serviceLog(unit: string, signal: AbortSignal): Promise<string> {
+    return lastLog(unit, LOG_MS, signal);
   }
 
   async serviceMembers(service: string, signal: AbortSignal): Promise<string[]> {
@@ -151,7 +177,17 @@ export class Systemd implements ServiceControl {
       isTrigger(unit) && isDown(unit) && unit.UnitFileState === "enabled" &&
       before.every((other) => !unit.Triggers.includes(other.Id) || isDown(other))
     );
-    await checked(commands.startUnits([...triggers.map(({ Id }) => Id), service]), { env: ENGLISH, signal });
+    await liftPackageBars(before);
+    const beganMs = performance.now();
+    const command = commands.startUnits([...triggers.map(({ Id }) => Id), service]);
+    const result = await exec(command, { env: ENGLISH, signal });
+    if (result.status !== 0) {
+      const unit = before[0]?.Id ?? service;
+      const log = await lastLog(unit, performance.now() - beganMs, signal);
+      // Systemd's own reason matters where the unit did not run: a failed dependency, a mask, a canceled job.
+      const [, reason] = /^Job for \S+ failed because (.*?)\./m.exec(result.stderr) ?? [];
+      throw log && reason ? startFault(service, unit, reason, log) : commandFault(command, result);
+    }
     let first: number | undefined;
     for (;; await pause(ASK_MS, signal)) {
       const family = await familyOf(service, signal);
@@ -159,14 +195,13 @@ export class Systemd implements ServiceControl {
       first ??= restarts;
       this.#restartsBefore.set(service, restarts);
       if (state === "down" || restarts - first >= START_RESTARTS) {
-        throw new Fault(FAULT_CODES.internal, `the service ${service} did not start: ${unit} is ${detail}`, {
-          symptom: "command-failed",
-          remedy: `systemctl status ${unit}`,
-        });
+        const log = await lastLog(unit, performance.now() - beganMs, signal);
+        throw startFault(service, unit, `${unit} is ${detail}`, log);
       }
       if (state === "changing" || !await haveBegun(vitalUnits(family), signal)) continue;
       await this.#updateFences(service, family, signal, "running");
       this.#remember(service, family);
+      this.#unwell.delete(service);
       return;
     }
   }
@@ -176,17 +211,23 @@ export class Systemd implements ServiceControl {
     this.#recent.delete(service);
     const show = shower(signal);
     const others = [holdOf(service), SHUTDOWN];
-    const first = await show([service, ...others]);
+    const [first, manager] = await Promise.all([show([service, ...others]), runningPackageManager()]);
     const isShutdown = first.some(({ Id, Job }) => others.includes(Id) && Job !== "");
     const family = await reached(first.filter(({ Id }) => !others.includes(Id)), kinOf, show);
     const names = inStopOrder(family).filter((unit) => unit.LoadState !== "not-found" || !isDown(unit))
       .map(({ Id }) => Id);
     // The stop would thaw a paused unit, and wait for stop commands that have nothing left to stop.
     using _killing = keepKilling(killFenced(family));
+    // A full /run must not keep the service up.
+    if (manager) await setPackageBars(family, manager.pid).catch(() => {});
     for (const step of isShutdown || names.length === 0 ? names.map((name) => [name]) : [names]) {
       const command = commands.stopUnits(step, isShutdown);
-      const result = await exec(command, { env: ENGLISH, signal });
-      if (result.status !== 0 && !(await show(step)).every(isDown)) throw commandFault(command, result);
+      // A stop replaces the jobs of others, but a later one of theirs replaces the stop.
+      for (let attempt = 1;; attempt++) {
+        const result = await exec(command, { env: ENGLISH, signal });
+        if (result.status === 0 || (await show(step)).every((unit) => isDown(unit) && unit.Job === "")) break;
+        if (attempt === STOP_ATTEMPTS) throw commandFault(command, result);
+      }
     }
     this.#well.delete(service);
     if (!keepsLeftovers) await endLeftovers(family, signal);
@@ -204,6 +245,17 @@ export class Systemd implements ServiceControl {
 
   killServiceCommand(service: string): CommandLine {
     return killCommand(service);
+  }
+
+  #packageWork(family: readonly Unit[], signal: AbortSignal): Promise<string | undefined> {
+    return packageWorkOf(family, {
+      packageManager: runningPackageManager,
+      hadStopJob: async (unit) => {
+        if (this.#stoppedRuns.get(unit.Id) !== unit.InvocationID && !await hadStopJob(unit, signal)) return false;
+        this.#stoppedRuns.set(unit.Id, unit.InvocationID);
+        return true;
+      },
+    });
   }
 
   #fencesOf(service: string): UnitFence[] {
@@ -246,6 +298,11 @@ export class Systemd implements ServiceControl {
     for (const { Id } of lacking()) this.#unbarrable.add(Id);
     return family;
   }
+}
+
+function startFault(service: string, unit: string, reason: string, log: string): Fault {
+  const message = `the service ${service} did not start: ${reason}${log && `; its log: ${log}`}`;
+  return new Fault(FAULT_CODES.internal, message, { symptom: "command-failed", remedy: `systemctl status ${unit}` });
 }
 
 function shower(signal: AbortSignal): ShowUnits {

@@ -3,10 +3,15 @@
  * drop-in, installed in advance, refuses each start while a flag file exists. So setting the bar only creates a file.
  * Without the flag the drop-in has no effect, and neither survives a reboot.
  *
+ * A package upgrade may start a unit long after Baton has stopped it and released its group. So a stop during a package
+ * run sets a second flag, the package bar. It makes systemd skip a start instead of failing it, which would fail the
+ * upgrade. It is a link to the package manager's folder in /proc, so it ends with that process, also without an agent.
+ *
  * @module
  */
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { rename } from "../../base/held_files.ts";
 import { entryNames, removeIfThere } from "../machine_files.ts";
 import { ignoreGone, unlessGone } from "./freezer.ts";
 import type { Unit } from "./unit_family.ts";
@@ -15,6 +20,8 @@ import type { Unit } from "./unit_family.ts";
 export const FENCING_DIR = "/run/baton-fencing";
 /** The folder of the flags, which are named after their units. */
 export const BARS_DIR = `${FENCING_DIR}/barred`;
+/** The folder of the package bars. */
+export const PACKAGE_BARS_DIR = `${FENCING_DIR}/upgrading`;
 const RUNTIME_UNITS = "/run/systemd/system";
 
 /** The drop-ins sort last, because another one could reset their settings. */
@@ -24,6 +31,7 @@ const START = { name: "zz-baton-start.conf", text: `[Unit]\nAssertPathExists=!${
  * versions an automatic restart is. This check costs a process, so only units that restart get it.
  */
 const RESTART = { name: "zz-baton-restart.conf", text: `[Service]\nExecCondition=+test ! -e ${BARS_DIR}/%n\n` };
+const PACKAGE = { name: "zz-baton-package.conf", text: `[Unit]\nConditionPathExists=!${PACKAGE_BARS_DIR}/%n\n` };
 const HEADER = "# Written by Baton. Refuses a start while this server has fenced the unit.\n";
 
 /** Returns whether systemd may restart a unit after a kill. */
@@ -32,7 +40,9 @@ export function restartsItself({ Restart, RestartForceExitStatus }: Unit): boole
 }
 
 function missingDropIns(unit: Unit): (typeof START)[] {
-  return [START, ...restartsItself(unit) ? [RESTART] : []].filter(({ name }) => !unit.DropInPaths.includes(`/${name}`));
+  return [START, PACKAGE, ...restartsItself(unit) ? [RESTART] : []].filter(({ name }) =>
+    !unit.DropInPaths.includes(`/${name}`)
+  );
 }
 
 /** Returns whether systemd has loaded the drop-ins that a unit needs. */
@@ -62,7 +72,7 @@ export async function removeBars(): Promise<void> {
   await Deno.remove(FENCING_DIR, { recursive: true }).catch(ignoreGone);
   for (const entry of (await entryNames(RUNTIME_UNITS)).filter((name) => name.endsWith(".service.d"))) {
     const folder = join(RUNTIME_UNITS, entry);
-    for (const { name } of [START, RESTART]) await removeIfThere(join(folder, name));
+    for (const { name } of [START, PACKAGE, RESTART]) await removeIfThere(join(folder, name));
     if ((await entryNames(folder)).length === 0) await removeIfThere(folder);
   }
 }
@@ -85,4 +95,25 @@ export function isBarred(unit: Unit): boolean {
 /** Removes the flag of a unit. */
 export function liftBar(unit: Unit): void {
   if (isBarred(unit)) unlessGone(() => Deno.removeSync(barOf(unit)));
+}
+
+/** Makes systemd skip the starts of these units for as long as the process `pid` lives. */
+export async function setPackageBars(units: readonly Unit[], pid: number): Promise<void> {
+  for (const { Id } of units.filter(canBar)) {
+    const [path, next] = [join(PACKAGE_BARS_DIR, Id), join(PACKAGE_BARS_DIR, `.${crypto.randomUUID()}`)];
+    await Deno.mkdir(PACKAGE_BARS_DIR, { recursive: true, mode: 0o755 });
+    await Deno.symlink(`/proc/${pid}`, next);
+    await rename(next, path);
+  }
+}
+
+/** Returns those of these units that have a package bar, also one whose process has ended. */
+export async function withPackageBar(units: readonly Unit[]): Promise<Unit[]> {
+  const names = await entryNames(PACKAGE_BARS_DIR).catch((): string[] => []);
+  return units.filter(({ Id }) => names.includes(Id));
+}
+
+/** Removes the package bars of these units. */
+export async function liftPackageBars(units: readonly Unit[]): Promise<void> {
+  for (const { Id } of await withPackageBar(units)) await removeIfThere(join(PACKAGE_BARS_DIR, Id));
 }

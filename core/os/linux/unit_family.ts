@@ -18,7 +18,7 @@ const WORDS = [
   ...["Id", "LoadState", "ActiveState", "SubState", "UnitFileState", "Job", "Type", "Restart", "NRestarts", "Result"],
   ...["MainPID", "InvocationID", "ControlGroup", "ConditionResult", "ConditionTimestampMonotonic", "RemainAfterExit"],
   ...["Slice", "DropInPaths", "FreezerState", "RestartForceExitStatus", "Accept", "PAMName"],
-  ...["RootDirectory", "RootImage", "ExecStart", "ExecStop", "ExecStopPost"],
+  ...["RootDirectory", "RootImage", "ExecStart", "ExecStop", "ExecStopPost", "ExecMainCode", "ExecMainStatus"],
 ] as const;
 
 /** The properties that are asked for. */

@@ -5,7 +5,8 @@
  */
 import type { CommandLine } from "../exec.ts";
 import { ENGINE_CLIENTS } from "../engine_clients.ts";
-import { BARS_DIR } from "./unit_bar.ts";
+import { PACKAGE_LOCKS } from "./package_manager.ts";
+import { BARS_DIR, PACKAGE_BARS_DIR } from "./unit_bar.ts";
 import { CGROUP_MOUNTS } from "./unit_family.ts";
 import { holdOf } from "./unit_order.ts";
 import SCRIPT from "./unit_stop.sh" with { type: "text" };
@@ -21,6 +22,6 @@ export function killCommand(service: string): CommandLine {
 }
 
 function command(name: string, action: string, service: string): CommandLine {
-  const lists = [CGROUP_MOUNTS.join(" "), ENGINE_CLIENTS.join(" ")];
-  return ["sh", "-c", SCRIPT, name, action, service, holdOf(service), BARS_DIR, ...lists];
+  const lists = [CGROUP_MOUNTS.join(" "), ENGINE_CLIENTS.join(" "), PACKAGE_LOCKS.join(" ")];
+  return ["sh", "-c", SCRIPT, name, action, service, holdOf(service), BARS_DIR, ...lists, PACKAGE_BARS_DIR];
 }

@@ -1,12 +1,14 @@
 # shellcheck shell=sh
 # Stops or kills a systemd unit with its family (unit_family.ts), without the agent.
 #
-# Arguments: ACTION SERVICE HOLD BARS MOUNTS CLIENTS
+# Arguments: ACTION SERVICE HOLD BARS MOUNTS CLIENTS LOCKS SKIPS
 #   ACTION   stop: stop it and wait for its processes; keep: stop it and let them stay; kill
 #   HOLD     its hold (unit_order.ts)
 #   BARS     the folder of the flags that bar a start (unit_bar.ts)
 #   MOUNTS   the possible mount points of cgroups
 #   CLIENTS  the programs that only ask another manager to run a service
+#   LOCKS    the lock files of package managers (package_manager.ts)
+#   SKIPS    the folder of the package bars (unit_bar.ts)
 #
 # A kill succeeds only if it has fenced the service: all of its processes were sent SIGKILL, and its stop is queued.
 #
@@ -14,12 +16,12 @@
 # shellcheck disable=SC2086
 set -f
 export LC_ALL=C
-action=$1 service=$2 hold=$3 bars=$4 mounts=$5 clients=$6
+action=$1 service=$2 hold=$3 bars=$4 mounts=$5 clients=$6 locks=$7 skips=$8
 units='' cgroups=''               # the family, triggers first
 killable='' killable_cgroups=''   # those that a kill ends
 fenced='' fenced_cgroups=''       # those that were paused or killed before (unit_fence.ts)
 unreached='' parents=''          # those whose work a kill does not end; those that may only group their parts
-kin='' up='' mode=replace
+kin='' up='' queued='' mode=replace
 
 # Asks systemd about units and records them. Sets `up` if one is not down.
 show() {
@@ -61,6 +63,7 @@ record() {
     inactive | failed) [ "$load" != not-found ] || return ;;
     *) up=$id ;;
   esac
+  [ -z "$job" ] || queued=$id
   case " $units " in *" $id "*) return ;; esac
   if [ -n "$triggers" ]; then units="$id $units"; else units="$units $id"; fi
   kin="$kin $near"
@@ -172,7 +175,7 @@ kill_fenced() {
 # Queues the stop first, or systemd would take the kill of a unit without a bar for a crash, and might restart it.
 # Stop commands are killed too, and may begin only after a round. An account that may not signal may still ask systemd.
 kill_units() {
-  [ -z "$up" ] || systemctl stop --no-block --job-mode=$mode -- $units || unreached=$units
+  [ -z "$up$queued" ] || systemctl stop --no-block --job-mode=$mode -- $units || unreached=$units
   signalled=''
   for _ in 1 2 3 4 5 6 7 8; do
     members $killable_cgroups
@@ -192,6 +195,37 @@ all_signalled() {
     case " $signalled " in *" $pid "*) ;; *) return 1 ;; esac
   done
   [ -n "$pids" ]
+}
+
+stop_units() {
+  # A start by somebody else cancels the stop.
+  for _ in 1 2 3; do
+    systemctl stop --job-mode=$mode -- $units && return
+    up='' queued=''
+    show $units
+    [ -n "$up$queued" ] || return 0
+  done
+  exit 1
+}
+
+# Sets `manager` to the process of a running package manager. Fails if there is none.
+find_package_manager() {
+  holders=''
+  while read -r _ kind _ access pid _; do
+    [ "$kind $access" = "POSIX WRITE" ] || continue
+    case "$holders " in *" $pid "*) ;; *) holders="$holders $pid" ;; esac
+  done </proc/locks
+  for lock in $locks; do
+    [ -e "$lock" ] || continue
+    for manager in $holders; do
+      set +f
+      set -- "/proc/$manager/fd/"*
+      set -f
+      # shellcheck disable=SC3013
+      for fd; do [ "$fd" -ef "$lock" ] && return 0; done
+    done
+  done
+  return 1
 }
 
 show "$service" "$hold" shutdown.target
@@ -222,10 +256,11 @@ if [ "$action" = kill ]; then
   exit 1
 fi
 [ -z "$fenced" ] || kill_units
-if ! systemctl stop --job-mode=$mode -- $units; then
-  up=''
-  show $units
-  [ -z "$up" ] || exit 1
+stop_units
+# The search must not delay the stop, so a start that came in between needs a second one.
+if [ -d "$bars" ] && find_package_manager 2>/dev/null && mkdir -p "$skips"; then
+  for id in $units; do ln -sfn "/proc/$manager" "$skips/$id"; done
+  stop_units
 fi
 if [ "$action" != keep ]; then
   while members $cgroups; [ -n "$pids" ]; do sleep 0.02 2>/dev/null || sleep 1; done

@@ -26,7 +26,7 @@ import { type CommandLine, exec } from "../exec.ts";
 import { posixGuard } from "../guard_script.ts";
 import { entryNames, readIfThere, removeIfThere } from "../machine_files.ts";
 import { CGROUPS, killMarked, marked } from "../marked_processes.ts";
-import type { Nic, NicAddress, ServiceState } from "../machine_state.ts";
+import { healthByState, type Nic, type NicAddress, type ServiceHealth, type ServiceState } from "../machine_state.ts";
 import type { DeadMansSwitch, Os, SwitchPlan } from "../os.ts";
 import { ifThere, removeCommand, writeCommand } from "./commands.ts";
 import { SimulatedVolumes } from "./volumes.ts";
@@ -160,6 +160,10 @@ export class SimulatedOs implements Os {
     // Systemd calls a frozen unit active too.
     if (state === PAUSED) return "running";
     return state !== undefined && SERVICE_STATES.includes(state) ? state : "missing";
+  }
+
+  async serviceHealth(service: string, signal: AbortSignal): Promise<ServiceHealth> {
+    return healthByState(service, await this.serviceState(service, signal));
   }
 
   async startService(service: string, signal: AbortSignal): Promise<void> {

@@ -16,7 +16,7 @@ import {
   SERVICE_STATUS_PROCESS,
 } from "./win32/structures.ts";
 import { errorText } from "./win32/texts.ts";
-import type { SelfStarts, ServiceHealth, ServiceState } from "../machine_state.ts";
+import { healthByState, type SelfStarts, type ServiceHealth, type ServiceState } from "../machine_state.ts";
 import type { StopOptions } from "../service_control.ts";
 import { ERROR, windowsFault } from "./fault.ts";
 import { killProcess, processParents, programOf } from "./processes.ts";
@@ -104,13 +104,13 @@ export async function serviceState(name: string, signal: AbortSignal): Promise<S
 
 /** Returns how a service is, and keeps track of its processes. */
 export async function serviceHealth(name: string, signal: AbortSignal): Promise<ServiceHealth> {
-  const state = await serviceState(name, signal);
+  const status = await withService(name, MAY.look, signal, statusOf);
+  const state = STATES[status?.number("dwCurrentState") ?? 0]!;
   if (state === "running" && performance.now() - (lookedMs.get(name) ?? -Infinity) >= MEMBERS_MS) {
     lookedMs.set(name, performance.now());
     await membersOf(name, signal);
   }
-  const isChanging = state === "starting" || state === "stopping";
-  return { state: state === "running" ? state : isChanging ? "changing" : "down", detail: state, restarts: 0 };
+  return { ...healthByState(name, state), ...state === "running" && { run: String(status!.number("dwProcessId")) } };
 }
 
 /**

@@ -96,7 +96,7 @@ export function isDiskless(is: Condition): boolean {
 
 // The words for what operators have asked for while they maintain something.
 
-type Kinds = "server-drained" | "monitor-suspended";
+type Kinds = "server-drained" | "monitor-suspended" | "maintenance-wait";
 
 /** The words. */
 export const MAINTENANCE_WORDS: Words<Kinds> = {
@@ -113,6 +113,11 @@ export const MAINTENANCE_WORDS: Words<Kinds> = {
       ...left.flatMap(({ group, why }) => resetAfter(group, why) ?? []),
       endDrain(name),
     ],
+  }),
+  "maintenance-wait": ({ server, work }, { name }) => ({
+    what: `Baton waits for a restart or upgrade of ${name} on ${server}`,
+    why: `Its checks fail${work === null ? "" : `: ${work}`}. The recovery begins when maintenanceWait is over.`,
+    todo: [`if the work needs longer: baton suspend ${name} --for 1h`],
   }),
   "monitor-suspended": ({ by, reason, leftMs, unheard }, { name }) => ({
     what: `${by} has suspended the monitor ${name}${inBrackets(reason)}`,

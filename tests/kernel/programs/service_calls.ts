@@ -30,6 +30,8 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
     const { state, unit, detail } = await systemd.serviceHealth(name, signal);
     return `${state} ${unit} ${detail}`;
   },
+  work: async (name, signal) => (await systemd.serviceHealth(name, signal)).work ?? "none",
+  log: (name, signal) => systemd.serviceLog(name, signal),
   async untilDown(name, signal) {
     while ((await systemd.serviceHealth(name, signal)).state !== "down") await pause(100, signal);
   },

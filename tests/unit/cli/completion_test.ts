@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { candidates } from "../../../core/cli/completion/answer.ts";
 import { COMMANDS } from "../../../core/cli/commands.ts";
 
-const NAMES = { GROUP: ["orders"], SERVER: ["server1", "server2"], MONITOR: ["web"] };
+const NAMES = { GROUP: ["orders"], SERVER: ["server1", "server2"], MONITOR: ["web"], RESOURCE: ["db"] };
 const MOVE = { string: ["config", "on"], boolean: ["dry-run"], args: ["GROUP", "SERVER"] };
 const of = (options: Parameters<typeof candidates>[0], ...words: string[]) =>
   candidates(options, words, NAMES).map(({ word }) => word);

@@ -163,6 +163,7 @@ Deno.test("config: a resource brings its companion with what it knows", async ()
     name: "vw1",
     type: "aws-vip-monitor",
     companion: true,
+    companionOf: "v1",
     graceless: true,
     intervalMs: 60_000,
     timeoutMs: 30_000,
@@ -349,6 +350,7 @@ Deno.test("config: the engine gets names, orders and times", async () => {
     }],
     monitors: [{
       name: "vw1",
+      covers: ["v1"],
       timing: "active",
       servers: ["server2", "server1"],
       retries: 1,

@@ -105,3 +105,12 @@ Deno.test("leftovers that may stay reach the stop of the service, and that of th
   await service.stopPlan!(context);
   assert.deepEqual(told, [deactivation, deactivation]);
 });
+
+Deno.test("the watch of a service quotes the log of the unit that is down", async () => {
+  const os = {
+    serviceHealth: () => Promise.resolve({ state: "down", unit: "db@1.service", detail: "failed", restarts: 0 }),
+    serviceLog: (unit: string) => Promise.resolve(`${unit} has no space`),
+  };
+  const { message } = await watch.check({ options: { service: "db" }, os, state: memoryState() } as never);
+  assert.match(message, /is failed; its log: db@1.service has no space$/);
+});

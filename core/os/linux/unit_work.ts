@@ -1,0 +1,58 @@
+/**
+ * Tells an administrator's work on a unit family from a crash. A restart by `Restart=` follows a crash, so it is no
+ * such work. Systemd counts those restarts, and resets the count at a requested start.
+ *
+ * @module
+ */
+import type { PackageManager } from "./package_manager.ts";
+import { isDown, type Unit, vitalUnits } from "./unit_family.ts";
+
+/** `ExecMainCode` after a signal, without and with a core dump; and SIGHUP, SIGINT and SIGTERM. */
+const KILLED: readonly string[] = ["2", "3"];
+const STOP_SIGNALS: readonly string[] = ["1", "2", "15"];
+
+/** The evidence outside systemd's properties. It is asked for only when a unit is down. */
+export interface WorkEvidence {
+  packageManager(): Promise<PackageManager | undefined>;
+  hadStopJob(unit: Unit): Promise<boolean>;
+}
+
+/** Describes the requested job that is queued or runs for a family; undefined if there is none. */
+export function jobOf(family: readonly Unit[]): string | undefined {
+  const busy = lastingUnits(family).filter((unit) => unit.Job !== "" && !isRestartingItself(unit));
+  const unit = busy.find(({ ActiveState }) => ActiveState.endsWith("ing")) ?? busy[0];
+  if (unit === undefined) return undefined;
+  const verbs: Record<string, string> = { activating: "starting", deactivating: "stopping", reloading: "reloading" };
+  const verb = verbs[unit.ActiveState];
+  return verb ? `systemd is ${verb} ${unit.Id}` : `systemd has queued a job for ${unit.Id}`;
+}
+
+/** Describes the package run for which a family that is down was stopped; undefined after a crash, or without a run. */
+export async function packageWorkOf(family: readonly Unit[], evidence: WorkEvidence): Promise<string | undefined> {
+  const down = lastingUnits(family).filter((unit) => isDown(unit) || unit.ActiveState === "deactivating");
+  const manager = down.length > 0 ? await evidence.packageManager() : undefined;
+  if (manager === undefined) return undefined;
+  // Some programs answer a stop with a failure status; Java does.
+  for (const unit of down) if (!endedCleanly(unit) && !await evidence.hadStopJob(unit)) return undefined;
+  return `${down[0]!.Id} is stopped while ${manager.program} (process ${manager.pid}) changes packages`;
+}
+
+/** Returns a text that changes with each start of a part of the family. */
+export function runOf(family: readonly Unit[]): string {
+  return lastingUnits(family).map(({ InvocationID }) => InvocationID).sort().join(" ");
+}
+
+/** Leaves out the units that start and end all the time by design. */
+function lastingUnits(family: readonly Unit[]): Unit[] {
+  return vitalUnits(family).filter(({ Type, RemainAfterExit }) => Type !== "oneshot" || RemainAfterExit === "yes");
+}
+
+function isRestartingItself({ ActiveState, SubState, NRestarts }: Unit): boolean {
+  return SubState.startsWith("auto-restart") || (ActiveState === "activating" && Number(NRestarts) > 0);
+}
+
+/** With `ExecStart=-...`, systemd calls even a crash a success. */
+function endedCleanly({ ActiveState, Result, ExecMainCode, ExecMainStatus }: Unit): boolean {
+  if (ActiveState !== "inactive" || !["", "success"].includes(Result)) return false;
+  return KILLED.includes(ExecMainCode) ? STOP_SIGNALS.includes(ExecMainStatus) : Number(ExecMainStatus) === 0;
+}

@@ -1,0 +1,123 @@
+/** Which failed checks reach the engine while somebody works on a service. */
+import assert from "node:assert/strict";
+import { Background } from "../../../core/agent/background.ts";
+import { MaintenanceWatch } from "../../../core/agent/maintenance_watch.ts";
+import type { EngineVerdict } from "../../../core/cluster/events.ts";
+import { newMonitor } from "../../../core/cluster/recovery/monitor_run.ts";
+import type { ServiceHealth } from "../../../core/os/machine_state.ts";
+import { stack } from "../config/stack.ts";
+import { timerTest } from "../fake_clock.ts";
+import { sleep } from "./helpers.ts";
+
+const [DEFAULT, NO_WAIT] = [await stack(), await stack("maintenanceWait: 0s,")];
+const RUNS: ServiceHealth = { state: "running", detail: "running", restarts: 0, run: "1" };
+const RESTARTED: ServiceHealth = { ...RUNS, run: "2" };
+const STARTING: ServiceHealth = { ...RESTARTED, state: "changing", detail: "starting", work: "systemd is starting db" };
+const STOPPED: ServiceHealth = { ...RUNS, state: "down", detail: "stopped" };
+const CRASHED: ServiceHealth = { ...STOPPED, detail: "failed (signal)" };
+const PASS: EngineVerdict = { status: "normal", message: "" };
+const FAIL: EngineVerdict = { status: "error", message: "refused" };
+const CHANGING: EngineVerdict = { status: "warning", symptom: "service-down", message: "db is starting" };
+
+async function online(config = DEFAULT) {
+  const db = { health: RUNS, hangs: false };
+  const group = { name: "g", phase: "online" as "online" | "emergency-stop", epoch: 1, raised: 4 };
+  const monitors = config.monitors.map(({ name }) => ({ ...newMonitor(name), running: true }));
+  const [lines, stop] = [[] as string[], new AbortController()];
+  const background = new Background((error) => assert.fail(error as Error));
+  const watch = new MaintenanceWatch({
+    server: "a",
+    os: {
+      serviceHealth: (unit) => db.hangs ? new Promise(() => {}) : Promise.resolve(unit === "db" ? db.health : RUNS),
+    },
+    background,
+    signal: stop.signal,
+    config: () => config,
+    state: () => ({ groups: [group], monitors }),
+    record: (reasons) => lines.push(...reasons.map((one) => "outcome" in one ? String(one.outcome) : one.kind)),
+  });
+  /** Takes a second, and returns the status that the engine got. */
+  const check = async (health: ServiceHealth, verdict = FAIL, monitor = "db-check"): Promise<string> => {
+    let got = "nothing";
+    db.health = health;
+    watch.verdict(monitor, verdict, ({ status }) => got = status);
+    await sleep(1_000);
+    return got;
+  };
+  watch.stepped();
+  await check(RUNS, PASS);
+  const monitor = monitors.find(({ name }) => name === "db-check")!;
+  return { db, group, monitor, lines, watch, check, [Symbol.asyncDispose]: () => (stop.abort(), background.settled()) };
+}
+
+timerTest("maintenance: a restart is waited for until the check passes, and no longer", async () => {
+  await using it = await online();
+  for (const health of [STARTING, STOPPED, STARTING, RESTARTED, RESTARTED]) {
+    assert.equal(await it.check(health), "nothing");
+  }
+  assert.match(it.watch.troubles()[0]!.message!, /db was restarted/);
+  assert.equal(await it.check(RESTARTED, PASS), "normal");
+  assert.equal(await it.check(RESTARTED), "error");
+  assert.deepEqual([it.lines, it.watch.troubles()], [["maintenance-wait", "back"], []]);
+});
+
+timerTest("maintenance: a restart that was too quick to be seen counts, unless it followed a crash", async () => {
+  await using it = await online();
+  assert.equal(await it.check(RESTARTED), "nothing");
+  assert.equal(await it.check({ ...RUNS, run: "3", restarts: 1 }), "error");
+});
+
+timerTest("maintenance: a crash or a plain stop counts at once, also during a wait", async () => {
+  await using it = await online();
+  assert.deepEqual([await it.check(CRASHED), await it.check(STOPPED), it.lines], ["error", "error", []]);
+  assert.deepEqual([await it.check(STARTING), await it.check(CRASHED)], ["nothing", "error"]);
+  assert.deepEqual(it.lines, ["maintenance-wait", "failed"]);
+});
+
+timerTest("maintenance: one job after the other gets 60 s in all, and then even the watch fails", async () => {
+  await using it = await online();
+  for (let second = 0; second < 60; second++) {
+    assert.equal(await it.check({ ...second % 2 ? RUNS : STARTING, run: `r${second}` }), "nothing");
+  }
+  assert.deepEqual([await it.check(STARTING), await it.check(STARTING, CHANGING, "dbw")], ["error", "error"]);
+  assert.deepEqual([it.lines, it.watch.troubles()], [["maintenance-wait", "timeout"], []]);
+});
+
+timerTest("maintenance: only monitors that depend on the service wait", async () => {
+  await using it = await online();
+  const withheld: string[] = [];
+  for (const { name } of DEFAULT.monitors) if (await it.check(STARTING, FAIL, name) === "nothing") withheld.push(name);
+  assert.deepEqual(withheld.sort(), ["db-check", "dbw", "page", "web-check"]);
+});
+
+timerTest("maintenance: a forced failure, a wrong role, a running recovery and 0s don't wait", async () => {
+  await using it = await online();
+  assert.equal(await it.check(STARTING, { ...FAIL, symptom: "role-wrong" }), "error");
+  it.monitor.status = "error";
+  assert.equal(await it.check(RESTARTED), "error");
+  it.monitor.forcedBy = "alice";
+  assert.equal(await it.check(STARTING), "error");
+  await using off = await online(NO_WAIT);
+  assert.deepEqual([await off.check(STARTING), await off.check(STARTING, CHANGING, "dbw")], ["error", "warning"]);
+});
+
+timerTest("maintenance: a suspension or a fence ends the wait, and Baton's own start begins none", async () => {
+  await using it = await online();
+  await it.check(STARTING);
+  it.monitor.running = false;
+  it.watch.stepped();
+  it.monitor.running = true;
+  await it.check(STARTING);
+  for (it.group.phase of ["emergency-stop", "online"] as const) it.watch.stepped();
+  assert.equal(await it.check(RESTARTED), "error");
+  assert.deepEqual(it.lines, ["maintenance-wait", "dropped", "maintenance-wait", "dropped"]);
+});
+
+timerTest("maintenance: verdicts arrive in their order although the service manager hangs", async () => {
+  await using it = await online();
+  const got: string[] = [];
+  it.db.hangs = true;
+  for (const verdict of [FAIL, FAIL, PASS]) it.watch.verdict("db-check", verdict, ({ status }) => got.push(status));
+  await sleep(6_000);
+  assert.deepEqual(got, ["error", "error", "normal"]);
+});

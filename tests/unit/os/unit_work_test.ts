@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { parseUnits, type Unit } from "../../../core/os/linux/unit_family.ts";
+import { quoteLog } from "../../../core/os/linux/unit_journal.ts";
+import { jobOf, packageWorkOf, runOf } from "../../../core/os/linux/unit_work.ts";
+
+/** A unit that only groups its part `a`, which has these properties. */
+function family(part: string): Unit[] {
+  const top = "Id=pg ActiveState=active Type=oneshot RemainAfterExit=yes ConsistsOf=a Wants=a";
+  return parseUnits(`${top}  Id=a ${part}`.replaceAll(" ", "\n"));
+}
+
+Deno.test("unit work: a requested job on a part is work, an automatic restart is not", () => {
+  for (
+    const [part, expected] of [
+      ["ActiveState=deactivating Job=7 NRestarts=1", "systemd is stopping a"],
+      ["ActiveState=activating Job=7 NRestarts=0", "systemd is starting a"],
+      ["ActiveState=inactive Job=7", "systemd has queued a job for a"],
+      ["ActiveState=deactivating", undefined],
+      ["ActiveState=activating Job=7 NRestarts=1", undefined],
+      ["ActiveState=activating Job=7 SubState=auto-restart", undefined],
+      ["ActiveState=activating Job=7 Type=oneshot", undefined],
+    ] as const
+  ) assert.equal(jobOf(family(part)), expected, part);
+  assert.notEqual(runOf(family("InvocationID=1")), runOf(family("InvocationID=2")));
+});
+
+Deno.test("unit work: a package run explains a stop, but no crash", async () => {
+  const explains = async (part: string, { runs = true, job = false } = {}): Promise<boolean> =>
+    await packageWorkOf(family(part), {
+      packageManager: () => Promise.resolve(runs ? { pid: 7, program: "dpkg" } : undefined),
+      hadStopJob: () => Promise.resolve(job),
+    }) !== undefined;
+  assert.ok(await explains("ActiveState=inactive ExecMainCode=2 ExecMainStatus=15"));
+  assert.ok(await explains("ActiveState=failed ExecMainCode=1 ExecMainStatus=143", { job: true }));
+  assert.ok(!await explains("ActiveState=inactive", { runs: false }));
+  assert.ok(!await explains("ActiveState=failed Result=signal"));
+  assert.ok(!await explains("ActiveState=deactivating Result=success"));
+  assert.ok(!await explains("ActiveState=inactive Result=success ExecMainCode=2 ExecMainStatus=9"));
+});
+
+Deno.test("unit log: a quote is short and printable, and keeps the newest lines", () => {
+  assert.equal(quoteLog(["gave\x1bup", "bind failed", "bind failed"]), "bind failed | gave up");
+  assert.equal(quoteLog(["last", "b".repeat(9_000), "a".repeat(9_000)]), `${"b".repeat(200)} | last`);
+});
