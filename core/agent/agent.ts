@@ -43,6 +43,7 @@ import { Journal } from "./journal.ts";
 import { watchKeys } from "./keys/key_ring.ts";
 import { ListenWatch, portFinder } from "./listen_watch.ts";
 import { MaintenanceWatch } from "./maintenance_watch.ts";
+import { Readiness } from "./readiness/readiness.ts";
 import { type AgentView, downGroups, modulesOf, pathViews, troubleViews, unguardedGroups } from "./view.ts";
 import { CheckLeftovers } from "./monitors/monitor_runner.ts";
 import { Monitors } from "./monitors/monitors.ts";
@@ -83,6 +84,7 @@ export class Agent {
   readonly #maintenance: MaintenanceWatch;
   readonly #probe: StandbyProbe;
   readonly #listening: ListenWatch;
+  readonly #readiness: Readiness;
   readonly #contexts: Contexts;
   readonly #scripts: RecoveryScripts;
   readonly #commands: Commands;
@@ -135,6 +137,7 @@ export class Agent {
         this.#services.stepped();
         this.#probe.stepped();
         this.#maintenance.stepped();
+        this.#readiness.stepped();
         if (core.newResources.observe(engine.state())) soon("the new resources", () => this.#tellNewResources());
         for (const one of this.#extensions) one.stepped?.();
       },
@@ -222,6 +225,13 @@ export class Agent {
       handle,
       record,
     });
+    const readiness = this.#readiness = new Readiness({
+      ...watching,
+      state: () => engine.state(),
+      publish: (obstacles) => handle({ type: "obstacles", obstacles }),
+    });
+    if (this.#arbiters.writeProbe) readiness.add(this.#arbiters.writeProbe);
+    journal.onLine((line) => readiness.readLine(line));
     const machineEnd = new MachineEnd(
       parts,
       powerLog,
@@ -248,7 +258,7 @@ export class Agent {
     });
     const { ask } = this;
     const status = () => ({ version: parts.version ?? "unknown", ...this.view() });
-    this.operations = new Operations(server, engine, (request) => this.request(request), ask, status, clock);
+    this.operations = new Operations(server, engine, (request) => this.request(request), ask, status, clock, readiness);
   }
 
   /** Starts an agent. Throws if the state folder or the interconnect can't be opened. */
@@ -385,6 +395,7 @@ export class Agent {
       groups: this.#groups,
       monitors: this.#monitors,
       arbiters: this.#arbiters,
+      readiness: this.#readiness,
       isolation: this.#isolation,
       background: this.#background,
       signal: this.#stop.signal,

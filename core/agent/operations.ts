@@ -6,14 +6,16 @@
  * @module
  */
 import * as z from "zod/mini";
-import { elapsed } from "../base/deadline.ts";
+import { atMost, elapsed } from "../base/deadline.ts";
 import type { Engine } from "../cluster/engine.ts";
 import { monitorsMeant } from "../cluster/protocol/standing.ts";
+import { blockingObstacle, type Obstacle } from "../cluster/protocol/obstacle.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import type { Field, PassedRequest, Values } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
 import { type Ask, type Handler, handler, type Question } from "./channel/question.ts";
 import type { Clock } from "./clock.ts";
+import type { Readiness } from "./readiness/readiness.ts";
 import { clockMs, name, reasonSchema, words } from "./schemas.ts";
 import type { AgentView } from "./view.ts";
 
@@ -28,6 +30,9 @@ export interface Operated {
 /** Another server has this long to answer, in milliseconds. */
 const ANSWER_MS = 4_000;
 
+/** The target of a move has this long to repeat its preflight, in milliseconds. A command waits for 5 s. */
+const RECHECK_MS = 3_000;
+
 /** The time between two looks whether this server has heard of a request, in milliseconds. */
 const LOOK_MS = 50;
 
@@ -39,6 +44,7 @@ const SCHEMAS: Readonly<Record<Field["kind"], z.ZodMiniType>> = {
 };
 /** A request has the name and the fields of its operation, except these, which earlier releases fix. */
 const OTHER_FORMS: Readonly<Record<string, Readonly<Record<string, z.ZodMiniType>>>> = {
+  "move": { group: name, to: name, force: z.exactOptional(z.boolean()) },
   "freeze": { group: name, note: z.object({ reason: SCHEMAS.reason, forMs: SCHEMAS.time }) },
   "fail-monitor": { monitor: name, clear: z.boolean() },
 };
@@ -64,6 +70,13 @@ const tookQuestion: Question<{ group: string }, Took> = {
   name: "took",
   asked: z.object({ group: name }),
   answered: z.object({ startMs: z.nullable(clockMs), stopMs: z.nullable(clockMs) }),
+};
+
+/** "Test again: would this group work on you?" */
+const recheckQuestion: Question<{ group: string }, boolean> = {
+  name: "recheck",
+  asked: z.object({ group: name }),
+  answered: z.boolean(),
 };
 
 /** How long the latest start and stop of a group took, in milliseconds; null if there was none. */
@@ -98,10 +111,12 @@ export class Operations {
     private readonly ask: Ask,
     status: () => AgentStatus,
     private readonly clock: Pick<Clock, "nowMs">,
+    private readonly readiness: Pick<Readiness, "recheck">,
   ) {
     this.statuses = new Statuses(server, () => engine.view().servers.map(({ name }) => name), status, ask);
     this.handlers = [
-      handler(operateQuestion, (request) => this.here(request) ?? null),
+      handler(operateQuestion, async (request) => this.here(await this.#rechecked(request)) ?? null),
+      handler(recheckQuestion, ({ group }) => this.#isFit(group)),
       handler(tookQuestion, ({ group }) => this.#took(group)),
       this.statuses.handler,
     ];
@@ -126,7 +141,7 @@ export class Operations {
       await Promise.all(requests.map((one) => this.#awaitHeard(one)));
       return { on };
     }
-    const refused = this.here(request);
+    const refused = this.here(await this.#rechecked(request));
     if (refused === undefined) return { on: me };
     if (refused.kind === "is-blocked" && on === undefined) return await this.#pass(refused.server, request);
     const elsewhere = refused.kind === "monitor-not-running" || refused.kind === "monitor-not-forced";
@@ -138,7 +153,8 @@ export class Operations {
   }
 
   /** Returns what would come of a request. Nothing is done. */
-  async rehearse(request: PassedRequest): Promise<Rehearsed> {
+  async rehearse(asked: PassedRequest): Promise<Rehearsed> {
+    const request = await this.#rechecked(asked);
     const { refused } = this.engine.fork().step({ type: "operator", request }, this.clock.nowMs());
     if (!("group" in request)) return refused === undefined ? {} : { refused };
     const carrier = this.engine.view().groups.find(({ name }) => name === request.group)?.carrier ?? this.server;
@@ -147,6 +163,29 @@ export class Operations {
       : await this.ask(carrier, tookQuestion, { group: request.group }, AbortSignal.timeout(ANSWER_MS))
         .catch(() => this.#took(request.group));
     return refused === undefined ? { took } : { refused, took };
+  }
+
+  /**
+   * Lets the target of a move repeat a preflight that has failed, because the operator may just have fixed the cause. If
+   * it passes now, the move is forced: the heartbeat with that news may still be on its way.
+   */
+  async #rechecked(request: PassedRequest): Promise<PassedRequest> {
+    if (request.op !== "move" || request.force) return request;
+    const { group, to } = request;
+    if (this.#obstacle(to, group)?.kind !== "preflight") return request;
+    const isFit = to === this.server
+      ? await this.#isFit(group)
+      : await this.ask(to, recheckQuestion, { group }, AbortSignal.timeout(RECHECK_MS)).catch(() => false);
+    return isFit ? { ...request, force: true } : request;
+  }
+
+  async #isFit(group: string): Promise<boolean> {
+    await atMost(RECHECK_MS, this.readiness.recheck());
+    return this.#obstacle(this.server, group) === undefined;
+  }
+
+  #obstacle(server: string, group: string): Obstacle | undefined {
+    return blockingObstacle(this.engine.view().servers.find(({ name }) => name === server)?.obstacles, group);
   }
 
   #took(group: string): Took {

@@ -10,6 +10,7 @@ import { type Edition, RETIMED, type Stamp } from "../cluster/files/edition.ts";
 import type { GroupPins } from "../cluster/freeze/pin.ts";
 import { MAX_CLOCK_MS, MAX_COUNT, MAX_PROMISE_MS } from "../cluster/numbers.ts";
 import type { GroupNews, Heartbeat, Pulse } from "../cluster/protocol/message.ts";
+import { MAX_OBSTACLES, type Obstacle, OBSTACLE_KINDS } from "../cluster/protocol/obstacle.ts";
 import { type Standing, STANDING_KINDS } from "../cluster/protocol/standing.ts";
 import { STRAY_KINDS, type Trouble, TROUBLE_KINDS } from "../cluster/protocol/trouble.ts";
 import type { Asker, Condition } from "../cluster/reasons/why.ts";
@@ -187,6 +188,18 @@ const troubles = z.pipe(
   z.array(z.unknown()),
   z.transform((all) => all.slice(0, 64).flatMap((one) => trouble.safeParse(one).data ?? [])),
 );
+const obstacle: z.ZodMiniType<Obstacle> = z.object({
+  kind: z.enum(OBSTACLE_KINDS),
+  group: z.exactOptional(name),
+  name: words,
+  blocks: z.exactOptional(z.literal(true)),
+  code: z.exactOptional(z.int()),
+  message: z.exactOptional(words),
+});
+const obstacles = z.pipe(
+  z.array(z.unknown()),
+  z.transform((all) => all.slice(0, MAX_OBSTACLES).flatMap((one) => obstacle.safeParse(one).data ?? [])),
+);
 
 /** The part of a heartbeat that is new each time. */
 export const pulseSchema: z.ZodMiniType<Pulse> = z.object({
@@ -259,6 +272,7 @@ export const serverNewsSchema: z.ZodMiniType<Omit<Heartbeat, keyof Pulse | "grou
   instance: z.exactOptional(z.string().check(z.regex(INSTANCE_ID))),
   askedToLeave: z.exactOptional(z.literal(true)),
   troubles: z.exactOptional(troubles),
+  obstacles: z.exactOptional(obstacles),
 });
 
 /** The durable memory. */

@@ -10,6 +10,7 @@ import type { VersionView } from "./protocol/cluster_version.ts";
 import type { Intent } from "./protocol/message.ts";
 import { silencerOf, type StandingKind } from "./protocol/standing.ts";
 import type { MonitorSpec } from "./spec.ts";
+import type { Obstacle } from "./protocol/obstacle.ts";
 import type { Condition, Obscurity, Why } from "./reasons/why.ts";
 import type { MonitorStatus } from "./recovery/monitor_run.ts";
 import { uncutStopMs } from "./stopping/stop_budget.ts";
@@ -78,6 +79,8 @@ export interface ServerView {
   replacement?: true;
   /** The drain of the server. Left out: it is not drained. */
   drained?: DrainView;
+  /** The reasons why it could not take groups over. Left out: it is not heard, or is of an earlier release. */
+  obstacles?: Obstacle[];
 }
 
 /** The late answers of a server. */
@@ -236,7 +239,7 @@ export function view(parts: Parts): View {
     fence: local.spec.fence ? { required: fencing.required, targets: fencing.view() } : null,
     disk: { lastMs: disk.lastMs, waitingMs: disk.waitingMs, slow: disk.slow ?? null },
     ...filesOf(parts),
-    servers: local.spec.servers.map((name) => serverView(parts, name)),
+    servers: local.spec.servers.map((name) => ({ ...serverView(parts, name), ...obstaclesOf(parts, name) })),
     groups: parts.groups.filter(({ spec }) => !spec.removed).map((run) => groupView(parts, run)),
     monitors: parts.monitors.monitors.map(({ spec, state, escalation }) => ({
       name: state.name,
@@ -300,6 +303,11 @@ function serverView(parts: Parts, name: string): ServerView {
     ...lateOf(parts, name),
     ...drained,
   };
+}
+
+function obstaclesOf({ candidates }: Parts, server: string): Pick<ServerView, "obstacles"> {
+  const obstacles = candidates.obstacles(server);
+  return obstacles ? { obstacles: [...obstacles] } : {};
 }
 
 function lateOf({ local, peers, detectionPromise }: Parts, server: string): { late?: LateView } {

@@ -88,9 +88,9 @@ export interface CommandWords<Some extends Fields = Fields> {
 interface GroupSummary {
   name: string;
   state: string;
-  /** The servers that carry it, and those that could take it. */
+  /** The servers that carry it, and those that it can be moved to. */
   servers: readonly string[];
-  reserve: readonly string[];
+  targets: readonly { server: string; unfit: boolean }[];
   frozen: boolean;
   freezeConfirmed: boolean;
 }

@@ -29,9 +29,17 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "move": operation({
     id: "moveGroup",
     summary: "move a group to another server, once",
-    fields: { group, to: server("the server that gets the group") },
+    fields: {
+      group,
+      to: server("the server that gets the group"),
+      force: {
+        kind: "flag",
+        about: "true: even if the last start or the preflight has failed there; default false",
+        help: "even if the last start or the preflight has failed there",
+      },
+    },
     dryRun: true,
-    request: ({ group, to }, by) => ({ op: "move", group, to, by }),
+    request: ({ group, to, force }, by) => ({ op: "move", group, to, by, ...force && { force } }),
     isHeard({ group, to }, { groups }) {
       const intent = named(groups, group)?.intent;
       return intent?.run === true && intent.to === to;
@@ -43,11 +51,15 @@ This sets no preference: a later failure may move the group again.`,
       waitsFor: "group",
     },
     buttons: {
-      group: ({ name, state, frozen, servers, reserve }) =>
-        frozen || state !== "online" ? [] : reserve.map((to) => ({
-          label: `Move to ${to}`,
-          effect: `${name} stops on ${servers[0]}, and then starts on ${to}. Clients wait meanwhile.`,
-          fields: { to },
+      group: ({ name, state, frozen, servers, targets }) =>
+        frozen || state !== "online" ? [] : [
+          ...targets.map(({ server }) => ({ to: server, force: false })),
+          ...targets.filter(({ unfit }) => unfit).map(({ server }) => ({ to: server, force: true })),
+        ].map(({ to, force }) => ({
+          label: force ? `Force a move to ${to}` : `Move to ${to}`,
+          effect: `${name} stops on ${servers[0]}, and then starts on ${to}. Clients wait meanwhile.` +
+            (force ? ` It will probably not work on ${to}.` : ""),
+          fields: { to, ...force && { force } },
           isDone: (now) => now.state === "online" && now.servers[0] === to,
         })),
     },

@@ -26,6 +26,11 @@ export interface Finding {
   remedy: string;
   /** For mirrored data: this server's partition, which the others compare with theirs. */
   volume?: VolumeSize;
+  /**
+   * For an error: the path of the file that is missing, or true if some file may be. It does not count against a standby
+   * if the file is on the storage of the group.
+   */
+  missing?: string | true;
 }
 
 /** The partition of one copy of mirrored data. */

@@ -5,7 +5,7 @@
  */
 import { delimiter, isAbsolute, join } from "node:path";
 import { FAULT_CODES } from "../base/fault.ts";
-import { interpreterProblem } from "../base/interpreter.ts";
+import { type InterpreterProblem, interpreterProblem } from "../base/interpreter.ts";
 import { exposed } from "../base/ownership.ts";
 import { broken, doubtful, type Finding, fine } from "./finding.ts";
 import { commandLine, findProgram } from "../os/windows/win32/command_line.ts";
@@ -24,7 +24,7 @@ export async function programFinding(
   const states = await Promise.all(places.map(stateOf));
   if (!states.includes("executable")) {
     const there = states.includes("file");
-    return broken(
+    const finding = broken(
       subject,
       FAULT_CODES.internal,
       there
@@ -32,22 +32,26 @@ export async function programFinding(
         : `${option}: the program ${program} does not exist${isAbsolute(program) ? "" : " in PATH"}`,
       there ? `chmod +x ${program}` : "install it on this server too, or correct its path",
     );
+    return there ? finding : { ...finding, missing: program };
   }
   const started = places[states.indexOf("executable")]!;
   const problem = interpreterProblem(started) ?? lineProblem(started, args);
   if (problem !== undefined) {
-    return broken(subject, FAULT_CODES.internal, `${option}: ${started} exists, but ${problem.said}`, problem.remedy);
+    const { said, remedy, missing } = problem;
+    const finding = broken(subject, FAULT_CODES.internal, `${option}: ${started} exists, but ${said}`, remedy);
+    return missing === undefined ? finding : { ...finding, missing };
   }
   const script = INTERPRETER.test(program.split(/[/\\]/).at(-1) ?? "")
     ? args.find((arg) => !arg.startsWith("-"))
     : undefined;
   if (script !== undefined && !args.includes("-c") && isAbsolute(script) && await stateOf(script) === "missing") {
-    return broken(
+    const finding = broken(
       subject,
       FAULT_CODES.internal,
       `${option}: ${program} has to run ${script}, which does not exist`,
       "copy it to this server too, or correct its path",
     );
+    return { ...finding, missing: script };
   }
   if (script !== undefined && isAbsolute(script)) {
     // The command names the interpreter, so the script's first line is not used. But if it ends as on Windows, all
@@ -91,7 +95,7 @@ async function placesOf(program: string): Promise<string[]> {
   return isAbsolute(program) ? [program] : searchPath().map((folder) => join(folder, program));
 }
 
-function lineProblem(file: string, args: readonly string[]): { said: string; remedy: string } | undefined {
+function lineProblem(file: string, args: readonly string[]): InterpreterProblem | undefined {
   try {
     if (Deno.build.os === "windows") commandLine(file, args);
   } catch (error) {

@@ -6,6 +6,7 @@
  */
 import type { AgentView } from "../agent/agent.ts";
 import type { Took } from "../agent/groups/resource_times.ts";
+import { type MoveTarget, moveTargets } from "../problems/reserve.ts";
 import type { Layout } from "./layout.ts";
 import { reportOf, type StatusReport } from "./report.ts";
 
@@ -23,6 +24,7 @@ export interface Summary extends Omit<StatusReport, "groups" | "servers" | "moni
 export type GroupSummary = StatusReport["groups"][number] & {
   /** The servers that may carry it. */
   candidates: string[];
+  targets: MoveTarget[];
   frozen: boolean;
   /** True if enough votes remember the freeze, so that the agent may be stopped. */
   freezeConfirmed: boolean;
@@ -79,6 +81,7 @@ export function summaryOf(status: AgentView, version: string, layout: Layout, no
       return {
         ...group,
         candidates: servers.map(({ name }) => name),
+        targets: moveTargets(status, view.groups[index]!),
         frozen: frozen !== undefined,
         freezeConfirmed: frozen?.confirmed === true,
         waiting: waiting?.text ?? null,

@@ -24,6 +24,8 @@ export class EtcdFault extends Fault {
     readonly token = false,
     /** True when another member may succeed. */
     readonly elsewhere = false,
+    /** True when the user's role does not cover the key. */
+    readonly denied = false,
   ) {
     super(code, message, details);
   }
@@ -34,13 +36,18 @@ export function refusal(where: string, what: string, { status, text }: EtcdAnswe
   const { message, code } = said(text);
   const sentence = `${what} was refused by ${where}: ${message ?? "no reason given"} (HTTP ${status}` +
     `${code === undefined ? "" : `, gRPC ${code}`})`;
-  const fault = (remedy: string, uncertain: boolean, more: { token?: boolean; elsewhere?: boolean } = {}) =>
+  const fault = (
+    remedy: string,
+    uncertain: boolean,
+    more: { token?: boolean; elsewhere?: boolean; denied?: boolean } = {},
+  ) =>
     new EtcdFault(
       FAULT_CODES.requestFailed,
       sentence,
       { symptom: "store-refuses", remedy, uncertain },
       more.token,
       more.elsewhere,
+      more.denied,
     );
   if (/CommonName/.test(text)) {
     return fault("use a client certificate without a CN: with authentication, the gateway refuses any other", false);
@@ -51,7 +58,9 @@ export function refusal(where: string, what: string, { status, text }: EtcdAnswe
     return fault("set user and passwordFile to a user of this etcd and its password", true);
   }
   if (code === GRPC.denied || status === 403) {
-    return fault("grant the user a role that may read and write the keys that begin with prefix", true);
+    return fault("grant the user a role that may read and write the keys that begin with prefix", true, {
+      denied: true,
+    });
   }
   if (code === GRPC.failedPrecondition && /authentication is not enabled/.test(message ?? "")) {
     return fault("remove user and passwordFile, or enable authentication in etcd", false);

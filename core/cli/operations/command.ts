@@ -106,7 +106,9 @@ function valuesOf(fields: Fields, options: Options): Values {
   return Object.fromEntries(
     Object.entries(fields).map(([name, { kind }]) => {
       if (kind === "time") return [name, time === undefined ? undefined : durationOf("for", time, MAX_FOR_MS)];
-      return [name, kind === "name" ? args.shift() : kind === "flag" ? options.boolean(name) : options.string(name)];
+      // An agent of an earlier release may not know the flag.
+      if (kind === "flag") return [name, options.boolean(name) || undefined];
+      return [name, kind === "name" ? args.shift() : options.string(name)];
     }),
   );
 }

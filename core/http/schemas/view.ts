@@ -103,6 +103,16 @@ const SERVER = z.object({
     z.literal(true).check(z.describe("a new machine with its name waits for proof that it is gone")),
   ),
   drained: z.optional(DRAIN),
+  obstacles: z.optional(
+    z.array(z.object({
+      kind: text("start, preflight, vote, write or write-untested; later versions may add some"),
+      group: z.optional(text("the group; absent: all groups")),
+      name: text("the resource, check, vote or file that has failed"),
+      blocks: z.optional(z.boolean().check(z.describe("true: a move to this server needs `force`"))),
+      code: z.optional(z.number().check(z.describe("the number that `baton explain` takes"))),
+      message: z.optional(text("what was seen")),
+    })).check(z.describe("why it could not take groups over; absent: not known")),
+  ),
   silentMs: z.nullable(ms("how long it has been silent; null: this server itself, or never heard")),
   unclear: z.nullable(z.object({ cause: text("a word for the cause"), message: text("what was received") })),
   late: z.optional(

@@ -3,6 +3,7 @@ import { measured } from "../../base/durations.ts";
 import type { Condition, Why } from "../../cluster/reasons/why.ts";
 import { within } from "../../cluster/reasons/within.ts";
 import type { Away, MissingVotes, Unready } from "../../problems/problem.ts";
+import { obstacleRemedy } from "../obstacle.ts";
 import { clause, predicate } from "../why.ts";
 import { list, quoted } from "../words.ts";
 import type { Words } from "./told.ts";
@@ -82,6 +83,7 @@ export function unreadyText({ server, is, found, failure }: Unready): string {
 export function makeReady(unready: Unready, group: string, me: string): string {
   const { server, away, failed } = unready;
   if (away !== null) return bringBack(away, me);
+  if (unready.is?.kind === "unfit") return obstacleRemedy(unready.is.obstacle, server);
   if (unready.is?.kind === "drained") return endDrain(server);
   if (unready.is && isDiskless(unready.is)) {
     return `see whether the disk of ${server} is sound; if it is, type there: baton mirror recover ${group} --yes`;
@@ -133,6 +135,9 @@ export const MAINTENANCE_WORDS: Words<Kinds> = {
  * for another reason.
  */
 export function resetAfter(group: string, why: Why | null): string | undefined {
+  for (const { server, is } of why?.kind === "no-other-able" ? why.before : []) {
+    if (is.kind === "unfit") return obstacleRemedy(is.obstacle, server);
+  }
   if (!within(why, "has-errors") && !within(why, "cools-down")) return undefined;
   return `repair what keeps ${group} from starting elsewhere, then: baton reset ${group}`;
 }

@@ -61,6 +61,12 @@ const CASES: Record<ProblemKind, Case> = {
   "resource-down": ["critical", /failover1 is online without \w+1/, (seen) => {
     group(seen).resources.at(-1)!.status = "online-failure";
   }],
+  "witness-read-only": ["warning", /accepts no writes from server2.*\(5 : full\).*stop no server/s, (seen) => {
+    other(seen).obstacles = [{ kind: "write", name: "votes", code: 5, message: "full" }];
+  }],
+  "witness-untested": ["notice", /not tested on server2.*baton iam-policy/s, (seen) => {
+    other(seen).obstacles = [{ kind: "write-untested", name: "votes", code: 5, message: "denied" }];
+  }],
   "vote-unreachable": ["warning", /the witness votes does not answer.*timed out/s, (seen) => {
     Object.assign(seen.view.witness!, { reached: false });
     Object.assign(seen.witness!, { reached: false, message: "timed out" });
