@@ -18,6 +18,7 @@ import { InstanceWatch } from "./power/instance_watch.ts";
 import type { ClusterMark } from "./votes/cluster_mark.ts";
 import { TieBreakers } from "./votes/tie_breakers.ts";
 import { WitnessRunner } from "./votes/witness_runner.ts";
+import { WriteProbe } from "./votes/write_probe.ts";
 
 /** The surroundings of this part. */
 interface OutsidePorts {
@@ -36,15 +37,17 @@ interface OutsidePorts {
 export class Arbiters {
   readonly tieBreakers: TieBreakers;
   readonly witness: WitnessRunner | undefined;
+  readonly writeProbe: WriteProbe | undefined;
   readonly fencing: FenceRunner;
   readonly instances: InstanceWatch | undefined;
   readonly #stop = new AbortController();
-  #watching: Promise<void> | undefined;
+  #watching: Promise<unknown> | undefined;
 
   constructor(
-    { config, server, noPower }: { config: ClusterConfig; server: string; noPower?: boolean },
+    parts: { config: ClusterConfig; server: string; noPower?: boolean },
     { contexts, clock, isolation, marks, timing, lastHeard, handle, record }: OutsidePorts,
   ) {
+    const { config, server, noPower } = parts;
     const servers = config.servers.map(({ name }) => name);
     const others = servers.filter((name) => name !== server);
     this.tieBreakers = new TieBreakers(
@@ -64,6 +67,14 @@ export class Arbiters {
     );
     this.witness = config.witness &&
       new WitnessRunner(config.witness, config.cluster, servers, contexts, handle, isolation.now, marks);
+    const { witness } = this;
+    this.writeProbe = witness && new WriteProbe({
+      config: () => parts.config,
+      contexts,
+      isReached: () => witness.state.reached === true,
+      isVoteDenied: () => witness.isWriteDenied,
+      signal: this.#stop.signal,
+    });
     const fenced = (answer: FenceAnswer) => handle({ type: "fenced", ...answer });
     // Right after an isolation nobody has been heard yet, and a stop would hit a server that is well.
     const deaf = () => isolation.since(clock.nowMs() - timing().detectionMs);
@@ -95,7 +106,7 @@ export class Arbiters {
   start(): Promise<Unprepared | undefined> {
     this.tieBreakers.start();
     this.fencing.start();
-    this.#watching = this.instances?.run(this.#stop.signal);
+    this.#watching = Promise.all([this.instances?.run(this.#stop.signal), this.writeProbe?.run()]);
     return this.witness?.prepare() ?? Promise.resolve(undefined);
   }
 

@@ -25,6 +25,7 @@ import type { Isolation } from "./interconnect/isolation.ts";
 import type { Journal, JournalListener } from "./journal.ts";
 import type { KeyRing } from "./keys/key_ring.ts";
 import type { Monitors } from "./monitors/monitors.ts";
+import type { Readiness } from "./readiness/readiness.ts";
 import type { AgentView } from "./view.ts";
 import type { ClusterMark } from "./votes/cluster_mark.ts";
 
@@ -44,6 +45,7 @@ export interface ExtensionHost {
   groups: Groups;
   monitors: Monitors;
   arbiters: Arbiters;
+  readiness: Readiness;
   isolation: Isolation;
   background: Background;
   /** Aborts when the agent stops. */

@@ -13,6 +13,8 @@ const MAX_LINE = 256;
 export interface InterpreterProblem {
   said: string;
   remedy: string;
+  /** The interpreter, if it does not exist. */
+  missing?: string;
 }
 
 /**
@@ -42,6 +44,7 @@ export function interpreterProblem(
   return {
     said: `its interpreter ${interpreter} does not exist`,
     remedy: `install ${interpreter} on this server too, or correct the first line of ${path}`,
+    missing: interpreter,
   };
 }
 

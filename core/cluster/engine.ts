@@ -205,6 +205,10 @@ export class Engine {
         return monitors.judge(event.monitor, event.verdict);
       case "script-done":
         return monitors.ran(event.monitor, event.request, event.failure);
+      case "obstacles":
+        this.#state.local.obstacles = event.obstacles;
+        this.#state.local.urgent = true;
+        return;
       case "new-resources":
         this.#state.blocks.newResources = event.resources;
         return;
@@ -308,7 +312,15 @@ export class Engine {
         if (local.refused !== undefined) return;
         const run = groups.find(({ name, spec }) => name === request.group && !spec.removed);
         const stays = !run || request.op !== "move" || [undefined, request.to].includes(candidates.online(run));
-        return intents.ask(request, run && candidates.of(run), stays ? undefined : dependencies.holdsBack(run));
+        const obstacle = run && request.op === "move" && !request.force
+          ? candidates.obstacle(run, request.to)
+          : undefined;
+        return intents.ask(
+          request,
+          run && candidates.of(run),
+          stays ? undefined : dependencies.holdsBack(run),
+          obstacle,
+        );
       }
     }
   }

@@ -7,6 +7,7 @@ import type { Copy } from "./copies/copy.ts";
 import type { DataRecord } from "./copies/data_record.ts";
 import type { Edition, Proposal, Stamp } from "./files/edition.ts";
 import type { GroupPins } from "./freeze/pin.ts";
+import type { Obstacle } from "./protocol/obstacle.ts";
 import type { Write } from "./votes/durable.ts";
 import type { Frozen, Heartbeat, Moment, SwitchRelease } from "./protocol/message.ts";
 import type { Reason } from "./reasons.ts";
@@ -94,6 +95,8 @@ export type Event =
   | { type: "swept"; group: string; failure?: Failure; seen?: true; resources?: readonly string[] }
   /** All resources that have never been online and have the default final action (`groups/blocks.ts`). */
   | { type: "new-resources"; resources: readonly string[] }
+  /** Everything that would keep this server from taking a group over. */
+  | { type: "obstacles"; obstacles: readonly Obstacle[] }
   /**
    * The agent has looked whether a frozen group still runs that an earlier agent left. `failure`: a resource is not
    * there; then `swept` follows.
@@ -166,7 +169,7 @@ export type Event =
 export type OperatorRequest =
   | { op: "start"; group: string; by: string }
   | { op: "stop"; group: string; by: string }
-  | { op: "move"; group: string; to: string; by: string }
+  | { op: "move"; group: string; to: string; force?: boolean; by: string }
   /** Lets the group run where it is without its agent, until `thaw`. */
   | { op: "freeze"; group: string; note: Frozen; by: string }
   | { op: "thaw"; group: string; by: string }

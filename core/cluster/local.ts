@@ -5,6 +5,7 @@
  * @module
  */
 import { DataRecords } from "./copies/data_records.ts";
+import type { Obstacle } from "./protocol/obstacle.ts";
 import type { DurableState } from "./votes/durable.ts";
 import type { Command } from "./events.ts";
 import { Pins } from "./freeze/pins.ts";
@@ -34,6 +35,8 @@ export interface LocalState {
   dirty: boolean;
   /** True if the others should hear of this step at once, not with the next heartbeat. */
   urgent: boolean;
+  /** The obstacles that the agent has found on this server. Left out: it has not reported yet. */
+  obstacles?: readonly Obstacle[];
   /** Why the request of this step was refused. */
   refused: Why | undefined;
   commands: Command[];
@@ -102,6 +105,10 @@ export class Local {
   /** This boot of the machine; undefined if the system can't tell boots apart. */
   get boot(): string | undefined {
     return this.state.boot ?? undefined;
+  }
+
+  get obstacles(): readonly Obstacle[] | undefined {
+    return this.state.obstacles;
   }
 
   get startedMs(): number {

@@ -7,6 +7,7 @@
  *
  * @module
  */
+import type { Obstacle } from "../cluster/protocol/obstacle.ts";
 import type { Stray } from "../cluster/protocol/trouble.ts";
 import type { FileWait } from "../cluster/reasons/file.ts";
 import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
@@ -78,7 +79,7 @@ export interface MissingVotes {
 export interface Unready {
   server: string;
   is: Condition | null;
-  /** The finding of its preflight, if that is the reason. */
+  /** The finding of its preflight, if that is the reason and its release shares no obstacles. */
   found: string | null;
   /** True if a start or stop of the group failed there. */
   failed: boolean;
@@ -170,7 +171,10 @@ export interface Problems {
   "no-reserve": { carrier: string; servers: Unready[] };
   /** `optional`: `cluster.yaml` says that the group goes on without it. */
   "resource-down": { server: string; failure: Said | null; optional: boolean };
-  "vote-unreachable": { vote: "witness" | "tie-breaker"; message: string };
+  /** `servers`: those that can't reach it, if the viewing server can. */
+  "vote-unreachable": { vote: "witness" | "tie-breaker"; message: string; servers?: string[] };
+  /** `obstacle`: that of the first of the `servers`. */
+  "witness-read-only": { servers: string[]; obstacle: Obstacle };
   "fence-failed": { said: Why | string };
   "fence-unready": { fence: string; status: string; found: Said };
   "server-unclear": { cause: Obscurity; message: string };
@@ -218,6 +222,7 @@ export interface Problems {
   "version-can-rise": { uses: number; couldUse: number };
   "key-change": { accepted: number; waiting: string[] };
   "no-power": unknown;
+  "witness-untested": { servers: string[]; obstacle: Obstacle };
 }
 
 /** The name of a kind, for metrics and alerts. */
@@ -254,6 +259,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "resource-down": "critical",
   "no-reserve": "warning",
   "vote-unreachable": "warning",
+  "witness-read-only": "warning",
   "fence-failed": "warning",
   "fence-unready": "warning",
   "server-unclear": "warning",
@@ -294,6 +300,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "version-can-rise": "notice",
   "key-change": "notice",
   "no-power": "notice",
+  "witness-untested": "notice",
 };
 
 /** All kinds, the most urgent first. */

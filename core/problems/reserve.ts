@@ -1,30 +1,73 @@
 /** Which servers could take a group over now, and why the others could not. */
-import type { GroupView } from "../cluster/view.ts";
+import { blockingObstacle, type Obstacle } from "../cluster/protocol/obstacle.ts";
+import type { GroupView, View } from "../cluster/view.ts";
 import { awayServer } from "./away.ts";
 import type { Unready } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 
-/**
- * Returns the servers besides `carrier` that could take the group over, by what is heard of them and by their latest
- * preflights.
- */
+/** A server that a group can be moved to. `unfit`: only with force. */
+export interface MoveTarget {
+  server: string;
+  unfit: boolean;
+}
+
+/** Returns the servers besides `carrier` that could take the group over. */
 export function reserveOf(seen: Seen, group: GroupView, carrier: string): string[] {
-  const failing = seen.preflight?.readiness.filter((one) => one.ready === false && one.group === group.name) ?? [];
   return group.servers.filter(({ name, ready }) =>
-    name !== carrier && ready && !failing.some(({ server }) => server === name)
+    name !== carrier && ready && !obstacleOf(seen.view, group, name) && legacyFinding(seen, group, name) === null
   ).map(({ name }) => name);
+}
+
+/** Returns what would make a failover of the group to `server` fail; undefined if nothing is known. */
+export function obstacleOf(view: View, group: GroupView, server: string): Obstacle | undefined {
+  const all = view.servers.find(({ name }) => name === server)?.obstacles;
+  return blockingObstacle(all, group.name) ??
+    all?.find((one) =>
+      isAboutVotes(one)
+        ? one.kind !== "write-untested" && needsFurtherVote(view, group)
+        : (one.group ?? group.name) === group.name
+    );
+}
+
+/** Returns the standbys that an operator can move the group to. */
+export function moveTargets({ view }: Pick<Seen, "view">, group: GroupView): MoveTarget[] {
+  return group.servers.filter(({ name, ready }) => ready && name !== group.carrier).map(({ name: server }) => ({
+    server,
+    unfit: blockingObstacle(view.servers.find(({ name }) => name === server)?.obstacles, group.name) !== undefined,
+  }));
+}
+
+/** Returns the cluster as a planned move finds it: the active server still votes, so the witness is not needed. */
+export function withoutVoteObstacles(seen: Seen): Seen {
+  const servers = seen.view.servers.map((server) =>
+    server.obstacles ? { ...server, obstacles: server.obstacles.filter((one) => !isAboutVotes(one)) } : server
+  );
+  return { ...seen, view: { ...seen.view, servers } };
 }
 
 /** Returns why each of these servers could not take the group. */
 export function unreadyServers(seen: Seen, group: GroupView, servers: readonly string[]): Unready[] {
-  return group.servers.filter(({ name }) => servers.includes(name)).map(({ name, ready, why, status, errors }) => ({
-    server: name,
-    is: ready ? null : why,
-    found: ready ? preflightOf(seen, group, name)?.message ?? null : null,
-    failed: errors > 0 || status.endsWith("failure"),
-    failure: name === seen.view.me ? failureOf(group) : null,
-    away: awayServer(seen, name),
-  }));
+  return group.servers.filter(({ name }) => servers.includes(name)).map(({ name, ready, why, status, errors }) => {
+    const obstacle = ready ? obstacleOf(seen.view, group, name) : undefined;
+    return {
+      server: name,
+      is: obstacle ? { kind: "unfit", obstacle } : ready ? null : why,
+      found: ready ? legacyFinding(seen, group, name) : null,
+      failed: errors > 0 || status.endsWith("failure"),
+      failure: obstacle ? null : name === seen.view.me ? failureOf(group) : failedStartOf(seen.view, group, name),
+      away: awayServer(seen, name),
+    };
+  });
+}
+
+function isAboutVotes({ kind }: Obstacle): boolean {
+  return kind !== "start" && kind !== "preflight";
+}
+
+/** Returns whether the standbys have no quorum by themselves. A fence makes up for a missing vote. */
+function needsFurtherVote({ servers, votes, fence }: View, { carrier }: GroupView): boolean {
+  const left = servers.filter(({ name, status }) => name !== carrier && status === "online");
+  return fence === null && left.flatMap((server) => server.votes).length < votes.majority;
 }
 
 function failureOf({ resources }: GroupView): Unready["failure"] {
@@ -32,6 +75,15 @@ function failureOf({ resources }: GroupView): Unready["failure"] {
   return failed?.failure ? { resource: failed.name, ...failed.failure } : null;
 }
 
-function preflightOf({ preflight }: Seen, { name }: GroupView, server: string) {
-  return preflight?.readiness.find((one) => one.group === name && one.server === server);
+function failedStartOf({ servers }: View, group: GroupView, server: string): Unready["failure"] {
+  const all = servers.find(({ name }) => name === server)?.obstacles;
+  const { name, code, message } = all?.find((one) => one.kind === "start" && one.group === group.name) ?? {};
+  return name && message ? { resource: name, message, ...code !== undefined && { code } } : null;
+}
+
+/** Returns the preflight error of a server whose release shares no obstacles; null if it has none. */
+function legacyFinding({ view, preflight }: Seen, { name }: GroupView, server: string): string | null {
+  if (view.servers.find((one) => one.name === server)?.obstacles) return null;
+  return preflight?.readiness.find((one) => one.ready === false && one.group === name && one.server === server)
+    ?.message ?? null;
 }

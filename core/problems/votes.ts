@@ -1,4 +1,5 @@
 /** Problems with votes: no majority, and a witness or tie-breaker that does not answer. */
+import type { Obstacle } from "../cluster/protocol/obstacle.ts";
 import { within } from "../cluster/reasons/within.ts";
 import type { GroupView, View } from "../cluster/view.ts";
 import { awayServers } from "./away.ts";
@@ -41,7 +42,7 @@ export function unheardOf({ me }: View, { waiting, servers }: GroupView): readon
 export function voteProblems(seen: Seen): Problem[] {
   const { view, tieBreakers = [], witness } = seen;
   const subject = { kind: "server", name: view.me } as const;
-  return [
+  const own = [
     ...(view.votes.quorum || view.leaving ? [] : [problem("no-majority", subject, { votes: missingVotes(seen) })]),
     ...(view.witness?.reached === false
       ? [vote("witness", witness?.name ?? "witness", witness?.message ?? view.witness.message)]
@@ -55,6 +56,24 @@ export function voteProblems(seen: Seen): Problem[] {
       ? [vote("tie-breaker", tieBreakers[0]?.name ?? "tie-breaker", tieBreakers[0]?.message ?? view.tieBreaker.message)]
       : []),
   ];
+  const isKnown = (shared: Problem): boolean => own.some(({ kind }) => kind === shared.kind);
+  return [...own, ...sharedProblems(view).filter((one) => !isKnown(one))];
+}
+
+/** Returns one problem for each way in which servers report that they can't use the witness or tie-breaker. */
+function sharedProblems(view: View): Problem[] {
+  return (["vote", "write", "write-untested"] as const).flatMap((kind) => {
+    const isOfKind = (obstacle: Obstacle): boolean => obstacle.kind === kind;
+    const affected = view.servers.filter(({ obstacles }) => obstacles?.some(isOfKind));
+    const obstacle = affected[0]?.obstacles?.find(isOfKind);
+    if (obstacle === undefined) return [];
+    const { name, message = "" } = obstacle;
+    const servers = affected.map((server) => server.name);
+    const subject = { kind: "vote", name } as const;
+    return kind === "vote"
+      ? problem("vote-unreachable", subject, { vote: view.witness ? "witness" : "tie-breaker", message, servers })
+      : problem(kind === "write" ? "witness-read-only" : "witness-untested", subject, { servers, obstacle });
+  });
 }
 
 function vote(vote: "witness" | "tie-breaker", name: string, message: string): Problem {

@@ -19,6 +19,7 @@ import type {
 import type { CopyState } from "../cluster/copies/copy.ts";
 import { ago, measured } from "../base/durations.ts";
 import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";
+import { obstacleRemedy, obstacleText } from "./obstacle.ts";
 import { PAUSE_CLAUSES } from "./pause.ts";
 import { list, quoted, worded, type Wording } from "./words.ts";
 import { RESTART_CLAUSES } from "./restart.ts";
@@ -200,6 +201,9 @@ const CLAUSES: Wording<Whys> = {
   "not-its-target": ({ server, group, servers, known }) =>
     `${known ? `${server} does not have ${group}` : `There is no server ${server}`}; ` +
     `the servers of ${group} are ${servers.join(", ")}.`,
+  "target-unfit": ({ server, group, obstacle }) =>
+    `${group} can't move to ${server}, which ${obstacleText(obstacle)}. First ${obstacleRemedy(obstacle, server)}. ` +
+    `To try anyway: baton move ${group} ${server} --force`,
   "target-not-ready": ({ server, group, is }) => `${group} can't move to ${server}, which ${predicate(is)}.`,
   "intents-ended": ({ group, version }) => ended(group, version),
   "not-off": ({ server, heardAgoMs }) => `${server} is not off: it was heard ${ago(heardAgoMs)}.`,
@@ -274,6 +278,7 @@ const CONDITIONS: Wording<Conditions> = {
   "unwell": ({ monitor }) => `has the monitor ${monitor} in error`,
   "unchecked": ({ monitor }) => `has not passed the monitor ${monitor} yet`,
   "drained": ({ by, reason }) => `is drained by ${by}${reason === null ? "" : ` (${reason})`}`,
+  "unfit": ({ obstacle }) => obstacleText(obstacle),
   "has-errors": ({ count }) => `has ${count} recorded error${count === 1 ? "" : "s"}`,
   "yields": ({ to }) => `gives way to ${to}, whose release can't hear it; upgrade ${to}, or stop its agent`,
   "not-ready": () => "is not ready",

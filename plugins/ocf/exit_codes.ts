@@ -15,6 +15,7 @@ export const OCF = {
   unimplemented: 3,
   noRights: 4,
   notInstalled: 5,
+  notConfigured: 6,
   notRunning: 7,
   runningPromoted: 8,
   failedPromoted: 9,

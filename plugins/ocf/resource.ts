@@ -14,6 +14,9 @@ import { isSecret, optionsOf, parameterOf } from "./options.ts";
 const PROBE = { OCF_RESKEY_CRM_meta_interval: "0" };
 /** Runs a probe. Only one status says that nothing runs. */
 const SAYS_NOT_RUNNING = `"$@"; [ $? -eq ${OCF.notRunning} ]`;
+/** The message of `check_binary` in the agents' shell library. */
+const MISSING_COMMAND = /couldn't find command: (\S+)/;
+const PATH = /(?<![\w/])\/[\w./-]*\w/;
 
 /** Returns the resource of an agent, which runs its actions `start` and `stop`. */
 export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
@@ -87,13 +90,17 @@ function validated(subject: PluginContext["name"], { name }: OcfAgent, result: E
   if (result.status === OCF.unimplemented || couldNotLook(result.status)) {
     return unclear(subject, FAULT_CODES.internal, `${name} can't check its parameters: ${said}`);
   }
-  return broken(
+  const finding = broken(
     subject,
     FAULT_CODES.program,
     `${name} refuses its parameters: ${ocfWords(result.status)}: ${said}`,
     remedy,
     "program-failed",
   );
+  // Agents differ in the status for a missing file. "Not configured" means wrong on every server, unless it names one.
+  const missing = MISSING_COMMAND.exec(said)?.[1] ??
+    (result.status === OCF.notConfigured ? PATH.exec(said)?.[0] : true);
+  return missing === undefined ? finding : { ...finding, missing };
 }
 
 function actionFault({ name }: OcfAgent, action: string, result: ExecResult): Fault {

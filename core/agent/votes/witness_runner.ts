@@ -18,6 +18,7 @@ import type { Contexts } from "../contexts.ts";
 import { saidOf } from "../fault_text.ts";
 import { type ClusterMark, foreignFailure } from "./cluster_mark.ts";
 import { readRecord, recordText } from "./witness_record.ts";
+import { isDenied } from "./write_probe.ts";
 
 /** A command of the engine for the witness. */
 export type WitnessCommand = Extract<Command, { do: "witness-read" | "witness-write" }>;
@@ -50,6 +51,8 @@ interface Queue {
 /** The witness of one agent. */
 export class WitnessRunner {
   readonly state: WitnessState;
+  /** True if a write was denied, and none has succeeded since. */
+  isWriteDenied = false;
   readonly #stop = new AbortController();
   readonly #queues = new Map<string, Queue>();
   /** Group -> why its record is that of another cluster; null if it is this one's. */
@@ -161,6 +164,7 @@ export class WitnessRunner {
           command.do === "witness-read" ? this.#read(key, command, within) : this.#write(key, command, within),
       );
     } catch (error) {
+      if (command.do === "witness-write" && isDenied(error)) this.isWriteDenied = true;
       return unreached(saidOf(error));
     }
   }
@@ -211,6 +215,7 @@ export class WitnessRunner {
     if (written === "conflict") return { kind: "conflict" };
     const { version } = (written ?? {}) as Record<string, unknown>;
     if (!isVersion(version)) throw new TypeError(`${type} gave no version for what it wrote to ${key}`);
+    this.isWriteDenied = false;
     return { kind: "written", version };
   }
 

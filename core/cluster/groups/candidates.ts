@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { blockingObstacle, type Obstacle } from "../protocol/obstacle.ts";
 import type { Fitness } from "./fitness.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
@@ -33,6 +34,19 @@ export class Candidates {
       if (server === this.local.me) return { server, alive: true, last, ...this.fitness.self(run) };
       return this.others.candidate(server, run.name, last);
     });
+  }
+
+  /** Returns all obstacles of a server; undefined if they are not known. */
+  obstacles(server: string): readonly Obstacle[] | undefined {
+    return server === this.local.me ? this.local.obstacles : this.others.obstacles(server);
+  }
+
+  /** Returns why no planned change should send the group to `server`; undefined if nothing is known against it. */
+  obstacle(run: GroupRun, server: string): Obstacle | undefined {
+    const obstacle = blockingObstacle(this.obstacles(server), run.name);
+    if (obstacle === undefined || this.statusOn(run, server) !== undefined) return undefined;
+    // Another attempt costs nothing while the group is down.
+    return obstacle.kind === "start" && !run.active && !this.isTaken(run) ? undefined : obstacle;
   }
 
   /** Returns the candidate that should carry the group. */

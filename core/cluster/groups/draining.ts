@@ -8,6 +8,7 @@
  *
  * @module
  */
+import type { Obstacle } from "../protocol/obstacle.ts";
 import type { Candidates } from "./candidates.ts";
 import type { Dependencies } from "./dependencies.ts";
 import type { GroupRun } from "./group.ts";
@@ -67,7 +68,8 @@ export class Draining {
     const first = this.groups.find((other) => other !== run && this.isOnItsWay(other, server));
     if (first) return { kind: "drains-after", group: first.name };
     if (this.#target(run, server, false) !== undefined) return this.dependencies.holdsBack(run);
-    return { kind: "no-other-able", before: this.#others(run, server).map(passed) };
+    const before = this.#others(run, server).map((other) => passed(other, this.candidates.obstacle(run, other.server)));
+    return { kind: "no-other-able", before };
   }
 
   /** Returns whether the drain of `server` has sent the group to another one, and it is not online anywhere yet. */
@@ -81,9 +83,8 @@ export class Draining {
   #target(run: GroupRun, server: string, force: boolean): string | undefined {
     // A drained server may be ready, to take back what fails to start. It would send the group here again.
     const others = this.#others(run, server).filter((other) => !this.standing.drain(other.server));
-    const well = others.filter(({ slow, unwell, errors }) =>
-      slow === undefined && unwell === undefined && errors === 0
-    );
+    const well = others.filter(({ slow, unwell, errors }) => slow === undefined && unwell === undefined && errors === 0)
+      .filter((other) => !this.candidates.obstacle(run, other.server));
     return place(force ? others : well, { policy: run.spec.policy }).server;
   }
 
@@ -102,7 +103,8 @@ export class Draining {
   }
 }
 
-function passed({ server, why, slow, unwell, crowded, errors }: Candidate): Passed {
+function passed({ server, why, slow, unwell, crowded, errors }: Candidate, obstacle: Obstacle | undefined): Passed {
   const is = why ?? slow ?? unwell ?? (crowded?.kind === "drained" ? crowded : undefined);
+  if (is === undefined && errors === 0 && obstacle) return { server, is: { kind: "unfit", obstacle } };
   return { server, is: is ?? (errors > 0 ? { kind: "has-errors", count: errors } : { kind: "not-ready" }) };
 }

@@ -9,6 +9,7 @@ import type { OperatorRequest } from "../events.ts";
 import type { Local } from "../local.ts";
 import { type AdmittedHeartbeat, type Intent, overrules } from "../protocol/message.ts";
 import { hasNext } from "../numbers.ts";
+import type { Obstacle } from "../protocol/obstacle.ts";
 import type { Candidate } from "./placement.ts";
 import { error, info } from "../reasons.ts";
 import type { Asker, Why } from "../reasons/why.ts";
@@ -87,12 +88,13 @@ export class Intents {
 
   /**
    * Answers an operator. A request that is impossible now is refused with the reason, not kept for later. `held`: why
-   * the group could not start again.
+   * the group could not start again. `obstacle`: why it would not work on the target of a move.
    */
   ask(
     request: Extract<OperatorRequest, { op: "start" | "stop" | "move" }>,
     candidates: readonly Candidate[] | undefined,
     held?: Why,
+    obstacle?: Obstacle,
   ): void {
     const { op, group, by } = request;
     if (!candidates) {
@@ -115,6 +117,7 @@ export class Intents {
         return;
       }
       if (held !== undefined) return void (this.local.refused = { kind: "move-held", group, why: held });
+      if (obstacle) return void (this.local.refused = { kind: "target-unfit", group, server: request.to, obstacle });
       this.want(group, { run: true, to: request.to }, by);
       this.local.say(info({ kind: "operator-moves", group, by, to: request.to }));
       return;

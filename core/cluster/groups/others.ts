@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Obstacle } from "../protocol/obstacle.ts";
 import { said } from "./fitness.ts";
 import type { Local } from "../local.ts";
 import type { Candidate } from "./placement.ts";
@@ -40,6 +41,11 @@ export class Others {
       if (status !== undefined && !this.peers.news(server, group)?.waives) return { server, status };
     }
     return undefined;
+  }
+
+  /** Returns the obstacles of another server; undefined if it is not heard, or its release reports none. */
+  obstacles(server: string): readonly Obstacle[] | undefined {
+    return this.peers.fresh(server) && !this.peers.left(server) ? this.peers.heartbeat(server)?.obstacles : undefined;
   }
 
   /** Returns the state of a group of which another server has something; undefined if that is not known. */

@@ -44,6 +44,7 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
     ...(version === undefined ? {} : { version }),
     ...(editions === undefined ? {} : { editions: { ...editions, stage: parts.retiming.stage } }),
     ...parts.replacements.news(),
+    ...(local.obstacles && { obstacles: local.obstacles }),
   };
 }
 

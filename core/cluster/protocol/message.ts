@@ -12,6 +12,7 @@ import type { GroupPins } from "../freeze/pin.ts";
 import type { Asker, Condition } from "../reasons/why.ts";
 import type { VoteRecord } from "../votes/vote_record.ts";
 import type { GroupStatus } from "../groups/status.ts";
+import type { Obstacle } from "./obstacle.ts";
 import type { Standing } from "./standing.ts";
 import type { Trouble } from "./trouble.ts";
 
@@ -88,6 +89,8 @@ export interface Heartbeat {
    * nothing, or it is of an earlier release.
    */
   troubles?: Trouble[];
+  /** The reasons why the sender could not take groups over. Left out: it is of an earlier release. */
+  obstacles?: readonly Obstacle[];
 }
 
 /** The sender's knowledge of the files (`files/editions.ts`). */

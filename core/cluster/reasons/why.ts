@@ -4,6 +4,7 @@
  * @module
  */
 import type { CopyState } from "../copies/copy.ts";
+import type { Obstacle } from "../protocol/obstacle.ts";
 import type { FailedStopWhys } from "./failed_stop.ts";
 import type { Said, Union } from "./kinds.ts";
 import type { PauseWhys } from "./pause.ts";
@@ -52,6 +53,8 @@ export interface Conditions {
   "unchecked": { monitor: string };
   /** An operator has drained the server. */
   "drained": { by: string; reason: string | null };
+  /** The group is known not to work there. This only holds planned changes back. */
+  "unfit": { obstacle: Obstacle };
   "has-errors": { count: number };
   "not-ready": unknown;
   /** The server `to` runs a release that can't hear this one, and would carry beside it. */
@@ -318,6 +321,7 @@ interface RefusalWhys {
   "no-monitor": { monitor: string; monitors: readonly string[] };
   "not-its-target": { server: string; group: string; servers: readonly string[]; known: boolean };
   "target-not-ready": { server: string; group: string; is: Condition };
+  "target-unfit": { server: string; group: string; obstacle: Obstacle };
   "intents-ended": { group: string; version: number };
   "not-off": { server: string; heardAgoMs: number };
   "nothing-waits": unknown;

@@ -50,7 +50,8 @@ export async function extend(host: ExtensionHost): Promise<Extension> {
         changed: host.reconfigure,
         signal: host.signal,
       }),
-    move: (group, to, by) => host.request({ op: "move", group, to, by }),
+    // The new configuration may be the fix for an obstacle.
+    move: (group, to, by) => host.request({ op: "move", group, to, by, force: true }),
     restart: (by) => host.leave(`baton apply (${by})`, "again"),
   });
   return {

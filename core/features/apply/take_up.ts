@@ -7,6 +7,7 @@
  */
 import { downGroups } from "../../agent/view.ts";
 import { waitsForServers } from "../../cluster/files/take_up.ts";
+import { blockingObstacle } from "../../cluster/protocol/obstacle.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { FileWait, TakenUp } from "../../cluster/reasons/file.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
@@ -265,7 +266,10 @@ function isAwaited({ groups, me }: View): boolean {
  */
 export function takerOf(name: string, { me, applied, view, board }: RestartOrderFacts): string | undefined {
   const ready = view.groups.find((group) => group.name === name)?.servers.filter((one) => one.name !== me && one.ready);
-  return (ready?.find((one) => board.of(one.name)?.running === applied.digest) ?? ready?.[0])?.name;
+  const unfit = view.servers.filter(({ obstacles }) => blockingObstacle(obstacles, name)).map((one) => one.name);
+  const fit = ready?.filter((one) => !unfit.includes(one.name));
+  const best = fit?.length ? fit : ready;
+  return (best?.find((one) => board.of(one.name)?.running === applied.digest) ?? best?.[0])?.name;
 }
 
 /** Returns true if a group that has left this server is online on another one, or nobody wants it online. */

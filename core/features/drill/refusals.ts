@@ -10,7 +10,7 @@ import type { Why } from "../../cluster/reasons/why.ts";
 import type { GroupView } from "../../cluster/view.ts";
 import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
-import { reserveOf } from "../../problems/reserve.ts";
+import { reserveOf, withoutVoteObstacles } from "../../problems/reserve.ts";
 import type { Seen } from "../../problems/seen.ts";
 import { tellProblem } from "../../sentences/problems/tell.ts";
 import { clause } from "../../sentences/why.ts";
@@ -49,6 +49,7 @@ const OF_SERVERS: readonly ProblemKind[] = ["server-drained", "leaving"];
 /** Problems that speak against the loss of a server, because a vote or the fence may be missing then. */
 const OF_LOSSES: readonly ProblemKind[] = [
   "vote-unreachable",
+  "witness-read-only",
   "fence-failed",
   "fence-unready",
   "server-unclear",
@@ -60,7 +61,8 @@ const OF_LOSSES: readonly ProblemKind[] = [
 ];
 
 /** Returns the servers of a drill, or why it may not begin. */
-export function planDrill(seen: Seen, name: string, how: DrillHow): DrillPlan | DrillHindrance {
+export function planDrill(all: Seen, name: string, how: DrillHow): DrillPlan | DrillHindrance {
+  const seen = how === "move" ? withoutVoteObstacles(all) : all;
   const { groups } = seen.view;
   const group = groups.find((each) => each.name === name);
   if (group === undefined) return { kind: "no-group", group: name, groups: groups.map((each) => each.name) };

@@ -11,7 +11,8 @@ declare module "../../agent/extension.ts" {
 }
 
 /** Lets an agent run preflights, on a schedule and for somebody who waits. */
-export function extend({ parts, engine, contexts, ask, interconnect, marks, journal }: ExtensionHost): Extension {
+export function extend(host: ExtensionHost): Extension {
+  const { parts, engine, contexts, ask, interconnect, marks, journal, arbiters, readiness, background } = host;
   const runner = new PreflightRunner({
     get config() {
       return parts.config;
@@ -23,14 +24,25 @@ export function extend({ parts, engine, contexts, ask, interconnect, marks, jour
     ask: (peer, asked, signal) => ask(peer, preflightQuestion, asked, signal),
     paths: () => pathViews(interconnect()?.paths() ?? []),
     unclear: () => unclearServers(engine.view()),
-    groups: () => engine.view().groups,
+    view: () => engine.view(),
+    isOnline: (group) => engine.queries.status(group) === "online",
+    probeWitness: async () => {
+      await arbiters.writeProbe?.now();
+      return arbiters.writeProbe?.obstacles() ?? [];
+    },
+    publish: () => readiness.publish(),
     isOwnMark: (mark) => marks.isOwn(mark),
     record: journal.record,
   });
+  readiness.add(runner);
   return {
     api: { preflight: (all) => runner.now(all) },
     handlers: [runner.handler],
     start: () => runner.start(),
+    receive({ from, obstacles }) {
+      const fetching = runner.receive(from, obstacles);
+      if (fetching) background.spawn(fetching);
+    },
     view: () => ({ preflight: runner.state }),
     close: () => runner.close(),
   };

@@ -13,6 +13,7 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../plugin/finding.ts";
 import { canonicalIp, isLoopback } from "../../base/ip_address.ts";
 import { programFinding } from "../../plugin/program_finding.ts";
+import { withGroupStorage } from "./group_storage.ts";
 import type { PreflightParts } from "./parts.ts";
 
 /** The time limit for questions to the operating system, in milliseconds. */
@@ -84,12 +85,17 @@ async function watchdogFindings({ config: { watchdog }, os, bounded }: Preflight
 }
 
 /** Checks the programs of the recoveries of all monitors that run here. */
-async function scriptFindings({ config, server }: PreflightParts): Promise<ReportedFinding[]> {
+async function scriptFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
+  const { config, server } = parts;
   const looks = config.monitors.filter(({ servers }) => servers === undefined || servers.includes(server))
-    .flatMap(({ name, scripts = {} }) =>
-      Object.entries(scripts).map(([step, { command }]) =>
-        programFinding(name, STEPS[step as keyof typeof STEPS], command)
+    .flatMap((monitor) =>
+      Object.entries(monitor.scripts ?? {}).map(([step, { command }]) =>
+        withGroupStorage(
+          parts,
+          monitor,
+          async () => [await programFinding(monitor.name, STEPS[step as keyof typeof STEPS], command)],
+        )
       )
     );
-  return (await Promise.all(looks)).map((finding) => ({ ...finding, group: null }));
+  return (await Promise.all(looks)).flat().map((finding) => ({ ...finding, group: null }));
 }

@@ -36,6 +36,8 @@ export interface PreflightParts {
   readRecord(text: string): { record: WitnessRecord; mark?: string } | { problem: string };
   /** Returns whether the mark of a record is that of this cluster; undefined if this server is too new to know. */
   isOwnMark?(mark: string): boolean | undefined;
+  /** Returns whether a group is online on this server. Absent without an agent. */
+  isOnline?(group: string): boolean;
   /** Runs `work` with a deadline in milliseconds. Settles soon after it, whatever `work` does. */
   bounded<T>(ms: number, work: (signal: AbortSignal) => Promise<T>): Promise<T>;
 }

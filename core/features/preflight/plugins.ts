@@ -11,6 +11,7 @@ import type { PreflightContext } from "../../plugin/contract.ts";
 import { broken, doubtful, type Finding, findingOfThrown, findingOfVerdict, unclear } from "../../plugin/finding.ts";
 import { everywhere } from "../../plugin/permission.ts";
 import { FOREIGN_REMEDY, foreignHolder } from "../../sentences/witness.ts";
+import { withGroupStorage } from "./group_storage.ts";
 import type { PreflightParts, PreflightSubject } from "./parts.ts";
 
 /** The time limit of one check, in milliseconds. */
@@ -72,7 +73,7 @@ async function carryOut(parts: PreflightParts, { name, group, withinMs, work }: 
     if (!Array.isArray(findings) || !findings.every(isFinding)) {
       throw new TypeError("preflight gave no list of findings with a status, a subject and a message");
     }
-    return findings.slice(0, MAX_FINDINGS).map((finding) => ({ ...finding, group }));
+    return findings.slice(0, MAX_FINDINGS).map(({ missing: _, ...finding }) => ({ ...finding, group }));
   } catch (thrown) {
     const late = isTimeout(thrown);
     const finding = late
@@ -85,7 +86,8 @@ async function carryOut(parts: PreflightParts, { name, group, withinMs, work }: 
 function resources(parts: PreflightParts): Look[] {
   const groups = parts.config.groups.filter(({ servers }) => servers.includes(parts.server));
   return groups.flatMap((group) =>
-    group.resources.flatMap(({ name, plugin, options }, index) => {
+    group.resources.flatMap((resource, index) => {
+      const { name, plugin, options } = resource;
       const { preflight } = plugin;
       if (preflight === undefined) return [];
       const all = group.resources.map((other) => ({
@@ -97,7 +99,8 @@ function resources(parts: PreflightParts): Look[] {
         name,
         group: group.name,
         withinMs: LOOK_MS,
-        work: (signal: AbortSignal) => preflight.call(plugin, parts.context(subject, signal)),
+        work: (signal: AbortSignal) =>
+          withGroupStorage(parts, resource, () => preflight.call(plugin, parts.context(subject, signal))),
       }];
     })
   );
@@ -107,7 +110,8 @@ function resources(parts: PreflightParts): Look[] {
  * Companions are checked with their resource. Monitors that run only where their target is active would find nothing.
  */
 function monitors(parts: PreflightParts): Look[] {
-  return parts.config.monitors.flatMap(({ name, plugin, options, companion, timing, timeoutMs, servers }) => {
+  return parts.config.monitors.flatMap((monitor) => {
+    const { name, plugin, options, companion, timing, timeoutMs, servers } = monitor;
     if (companion || (servers !== undefined && !servers.includes(parts.server))) return [];
     if (!options.has(parts.server)) return [];
     const subject = { name, options };
@@ -120,7 +124,7 @@ function monitors(parts: PreflightParts): Look[] {
       work: async (signal: AbortSignal) =>
         preflight === undefined
           ? [findingOfVerdict(name, await plugin.check(parts.context(subject, signal)))]
-          : await preflight.call(plugin, parts.context(subject, signal)),
+          : await withGroupStorage(parts, monitor, () => preflight.call(plugin, parts.context(subject, signal))),
     }];
   });
 }

@@ -6,8 +6,10 @@
 import type { PreflightReport, Readiness } from "../../agent/reports.ts";
 import { ago } from "../../base/durations.ts";
 import { plainValue } from "../../base/plain_text.ts";
+import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import type { GroupView } from "../../cluster/view.ts";
 import type { Finding, FindingStatus } from "../../plugin/finding.ts";
+import { obstacleText } from "../../sentences/obstacle.ts";
 import { predicate } from "../../sentences/why.ts";
 
 /** From the worst to the best. */
@@ -70,12 +72,20 @@ function troublesOf(report: PreflightReport): PreflightReport["findings"] {
 /**
  * `ageMs` is the age of the preflight, or null when there is none. `group` is the view of the asked server's engine.
  */
-export function readyNow(foreseen: Readiness, group: GroupView | undefined, ageMs: number | null): Readiness {
+export function readyNow(
+  foreseen: Readiness,
+  group: GroupView | undefined,
+  ageMs: number | null,
+  obstacle?: Obstacle,
+): Readiness {
   const { server, ready, message } = foreseen;
   const aged = ageMs === null ? foreseen : { ...foreseen, message: `${message} (checked ${ago(ageMs)})` };
   const now = group?.servers.find(({ name }) => name === server);
   if (ready === false || group === undefined || now === undefined) return aged;
   if (group.carrier === server) return { ...aged, message: `${server} carries ${group.name}; ${aged.message}` };
+  if (now.ready && obstacle) {
+    return { ...aged, ready: false, message: `${server} ${obstacleText({ group: group.name, ...obstacle })}` };
+  }
   if (now.ready) return aged;
   return {
     ...aged,

@@ -1,18 +1,21 @@
 /**
  * Runs preflights on a schedule, so that it is known in advance whether each server is ready to take each group.
  *
- * A preflight reports and never decides: its findings move no group, and keep no server from taking one. `cloud.ts`
+ * Its errors are obstacles (`obstacles.ts`): they can hold back a planned change, but never a failover. `cloud.ts`
  * counts its calls to EC2, which are its cost.
  *
  * @module
  */
 import type { PreflightReport, PreflightState, Readiness } from "../../agent/reports.ts";
+import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import { slowMs } from "../../cluster/votes/disk.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
-import type { GroupView } from "../../cluster/view.ts";
+import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
+import { obstacleOf } from "../../problems/reserve.ts";
 import { bootTime } from "./boot.ts";
+import { obstaclesOf, withWriteFailure } from "./obstacles.ts";
 import type { HeardPath, PeerAnswer, PeerNews } from "./peers.ts";
 import { readinessOf, readyNow } from "./report.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
@@ -38,8 +41,13 @@ export interface PreflightRunnerParts {
   paths(): HeardPath[];
   /** Returns the servers that are there but not understood, each with the reason. */
   unclear(): ReadonlyMap<string, string>;
-  /** Returns the groups as the engine of this server sees them. */
-  groups(): readonly GroupView[];
+  /** Returns the cluster as the engine of this server sees it. */
+  view(): View;
+  isOnline(group: string): boolean;
+  /** Tests that the witness accepts writes. Never rejects. */
+  probeWitness(): Promise<readonly Obstacle[]>;
+  /** Shares the obstacles with the other servers at once. */
+  publish(): void;
   isOwnMark?(mark: string): boolean | undefined;
   record(reasons: Reason[]): void;
 }
@@ -48,7 +56,7 @@ export interface PreflightRunnerParts {
 const FIRST_MS = 10_000;
 /** The largest random change of an interval, as a part of it. It keeps the servers from asking EC2 together. */
 const JITTER = 0.1;
-/** The least time between two preflights. */
+/** The least time between two preflights, unless the first has found an obstacle. */
 const APART_MS = 10_000;
 /** The time that others have to answer a question, and to carry out a preflight that somebody waits for. */
 const ANSWER_MS = 1_500;
@@ -57,6 +65,8 @@ const FRESH_MS = 25_000;
 const POLL_MS = 500;
 /** The interval at which the others are asked for their readiness between preflights. */
 const NEWS_MS = 60_000;
+/** The time after which the obstacles of a preflight expire, if no schedule repeats it. */
+const VALID_MS = 600_000;
 
 /** Runs the preflights of one agent. */
 export class PreflightRunner {
@@ -70,21 +80,50 @@ export class PreflightRunner {
   #own: PreflightReport | null = null;
   #running: Promise<PreflightReport> | null = null;
   #startedMs = -Infinity;
+  #endedMs = -Infinity;
+  #obstacles: readonly Obstacle[] = [];
+  /** The preflight obstacles in the latest heartbeat of each server, as text. */
+  readonly #heard = new Map<string, string>();
   #runs = 0;
   #ended: Promise<void> = Promise.resolve();
 
   constructor(private readonly parts: PreflightRunnerParts) {}
 
   get state(): PreflightState {
-    const views = new Map(this.parts.groups().map((group) => [group.name, group]));
+    const view = this.parts.view();
+    const views = new Map(view.groups.map((group) => [group.name, group]));
     const ages = new Map(this.parts.config.servers.map(({ name }) => [name, this.#ageMs(name)]));
     return {
       own: this.#own,
       peers: Object.fromEntries([...this.#peers].map(([name, { report }]) => [name, report])),
-      readiness: this.#foreseen().map((foreseen) =>
-        readyNow(foreseen, views.get(foreseen.group), ages.get(foreseen.server) ?? null)
-      ),
+      readiness: this.#foreseen().map((foreseen) => {
+        const { server } = foreseen;
+        const group = views.get(foreseen.group);
+        return readyNow(foreseen, group, ages.get(server) ?? null, group && obstacleOf(view, group, server));
+      }),
     };
+  }
+
+  /** Returns the errors of the latest preflight, unless it is too old or was of another configuration. */
+  obstacles(): readonly Obstacle[] {
+    const isCurrent = this.#own?.digest === this.parts.config.digest && performance.now() - this.#endedMs < VALID_MS;
+    return isCurrent ? this.#obstacles : [];
+  }
+
+  /** Repeats a preflight that has found an obstacle. One that is in flight may have begun before the fix. */
+  async recheck(): Promise<void> {
+    await this.#running;
+    if (this.obstacles().length > 0) await this.#run(false);
+    this.#settle();
+  }
+
+  /** Fetches the report of a server whose preflight has a new result. Returns undefined if it has none. */
+  receive(server: string, obstacles: readonly Obstacle[] = []): Promise<void> | undefined {
+    const text = obstacles.filter(({ kind }) => kind === "preflight").map(({ group, name }) => `${group} ${name}`)
+      .join();
+    if (text === (this.#heard.get(server) ?? "")) return undefined;
+    this.#heard.set(server, text);
+    return this.#askPeer(server).then(() => this.#settle());
   }
 
   /** Returns the readiness by the latest preflights, whatever has happened since. */
@@ -116,7 +155,7 @@ export class PreflightRunner {
   /** Answers another agent. */
   answer({ fresh }: { fresh: boolean }): PreflightAnswer {
     // The answer does not wait for this, because the other agent asks again. Failures are findings; nothing is thrown.
-    if (fresh) this.#run(false).catch(() => {});
+    if (fresh) Promise.all([this.#run(false), this.parts.probeWitness()]).catch(() => {});
     const { config, version } = this.parts;
     return preflightAnswer({ version, digest: config.digest, paths: this.parts.paths(), report: this.#own });
   }
@@ -127,9 +166,15 @@ export class PreflightRunner {
 
   /** Runs a new preflight of this server, and of the others if `all` is set, for somebody who waits for it. */
   async now(all: boolean): Promise<PreflightState> {
-    await Promise.all([this.#run(true), ...(all ? this.#others.map((server) => this.#freshly(server)) : [])]);
+    const others = all ? this.#others.map((server) => this.#freshly(server)) : [];
+    const [own, probed] = await Promise.all([this.#run(true), this.parts.probeWitness(), ...others]);
+    this.parts.publish();
     this.#settle();
-    return this.state;
+    return { ...this.state, own: withWriteFailure(own, probed) };
+  }
+
+  get #isInDoubt(): boolean {
+    return this.#obstacles.length > 0 || this.#own?.digest !== this.parts.config.digest;
   }
 
   async #loop(): Promise<void> {
@@ -138,7 +183,8 @@ export class PreflightRunner {
     if (intervalMs === 0) return;
     if (!await elapsed(Math.min(FIRST_MS, intervalMs) * (1 + Math.random() * JITTER), signal)) return;
     for (let nextMs = performance.now(); !signal.aborted;) {
-      if (performance.now() >= nextMs) {
+      // A fix, or a mistake in a new configuration, should show soon.
+      if (performance.now() >= nextMs || this.#isInDoubt) {
         await this.#run(false);
         nextMs = performance.now() + intervalMs * (1 + (Math.random() * 2 - 1) * JITTER);
       }
@@ -153,9 +199,17 @@ export class PreflightRunner {
    */
   #run(thorough: boolean): Promise<PreflightReport> {
     if (this.#running !== null) return this.#running;
-    if (this.#own !== null && performance.now() - this.#startedMs < APART_MS) return Promise.resolve(this.#own);
+    if (this.#own !== null && !this.#isInDoubt && performance.now() - this.#startedMs < APART_MS) {
+      return Promise.resolve(this.#own);
+    }
     this.#startedMs = performance.now();
-    const running = this.#carryOut(thorough).then((report) => this.#own = report).finally(() => this.#running = null);
+    const running = this.#carryOut(thorough).then((report) => {
+      this.#own = report;
+      this.#endedMs = performance.now();
+      this.#obstacles = obstaclesOf(report.findings, this.parts.config.groups, this.parts.server);
+      this.parts.publish();
+      return report;
+    }).finally(() => this.#running = null);
     this.#running = running;
     return running;
   }
@@ -168,6 +222,7 @@ export class PreflightRunner {
     const peers = await this.#askAll();
     return await runPreflight({
       readRecord,
+      isOnline: (group) => this.parts.isOnline(group),
       isOwnMark: (mark) => this.parts.isOwnMark?.(mark),
       config,
       server,
@@ -217,9 +272,9 @@ export class PreflightRunner {
     const first = await this.#askPeer(server, true);
     if (typeof first === "string") return void this.#peers.delete(server);
     const before = first.report?.run ?? 0;
-    // A report of a moment ago is fresh enough. The server then makes no new one, and this one does not wait for it.
+    // A recent report without obstacles is fresh enough. The server then makes no new one.
     const ageMs = first.report === null ? Infinity : Date.now() - Date.parse(first.report.at);
-    const endsMs = performance.now() + (ageMs > APART_MS ? FRESH_MS : 0);
+    const endsMs = performance.now() + (ageMs > APART_MS || this.#heard.get(server) ? FRESH_MS : 0);
     while (performance.now() < endsMs && (this.#peers.get(server)?.report.run ?? 0) === before) {
       if (!await elapsed(POLL_MS, signal)) return;
       await this.#askPeer(server);

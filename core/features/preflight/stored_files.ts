@@ -32,7 +32,10 @@ export async function withStoredFiles(
   ];
   if (more.length === 0) return found;
   const own = { ...found.own, findings: sorted([...findings, ...more]) };
-  const readiness = found.readiness.map((one) => one.server === server ? readinessOf(one.group, server, own) : one);
+  // The agent knows more reasons than the findings.
+  const readiness = found.readiness.map((one) =>
+    one.server === server && one.ready !== false ? readinessOf(one.group, server, own) : one
+  );
   return { ...found, own, readiness };
 }
 

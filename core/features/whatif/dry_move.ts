@@ -22,7 +22,8 @@ import { folded } from "../../cli/style.ts";
 export async function dryMove(options: Options): Promise<number> {
   const [group = "", to = ""] = options.args;
   const client = await AgentClient.find(options);
-  const { took = { startMs: null, stopMs: null } } = await client.operate("move", { group, to, dryRun: true });
+  const force = options.boolean("force") || undefined;
+  const { took = { startMs: null, stopMs: null } } = await client.operate("move", { group, to, force, dryRun: true });
   const { view } = await client.status();
   const config = await openConfig(options.string("config"));
   const spec = toSpec(config);

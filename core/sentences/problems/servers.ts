@@ -1,5 +1,6 @@
 /** The words for problems of servers, votes and the fence. */
 import { measured } from "../../base/durations.ts";
+import { obstacleRemedy, obstacleText } from "../obstacle.ts";
 import { predicate, told } from "../why.ts";
 import { list, quoted, sentence } from "../words.ts";
 import { bringBack, confirmOff, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
@@ -8,6 +9,8 @@ import type { Words } from "./told.ts";
 type Kinds =
   | "no-majority"
   | "vote-unreachable"
+  | "witness-read-only"
+  | "witness-untested"
   | "fence-failed"
   | "fence-unready"
   | "server-unclear"
@@ -38,10 +41,25 @@ export const SERVER_WORDS: Words<Kinds> = {
     why: votesText(votes),
     todo: votesTodo(votes),
   }),
-  "vote-unreachable": ({ vote, message }, { name }) => ({
-    what: `the ${vote} ${name === vote ? "" : `${name} `}does not answer`,
+  "vote-unreachable": ({ vote, message, servers }, { name }) => ({
+    what: `the ${vote} ${name === vote ? "" : `${name} `}does not answer${servers ? ` ${list(servers)}` : ""}`,
     why: sentence(`Its vote will be missing when a server fails: ${message}`),
-    todo: [`repair it, or the way to it: baton explain ${name === vote ? `${vote}-lost` : name}`],
+    todo: [
+      `repair it, or the way to it: baton explain ${name === vote ? `${vote}-lost` : name}` +
+      (servers ? ` on ${servers[0]}` : ""),
+    ],
+  }),
+  "witness-read-only": ({ servers, obstacle }) => ({
+    what: `the witness accepts no writes from ${list(servers)}`,
+    why: sentence(
+      `Its vote will be missing when a server fails or is stopped: ${servers[0]} ${obstacleText(obstacle)}`,
+    ),
+    todo: [obstacleRemedy(obstacle, list(servers)), "until then, stop no server"],
+  }),
+  "witness-untested": ({ servers, obstacle }) => ({
+    what: `writes to the witness are not tested on ${list(servers)}`,
+    why: sentence(`A full or read-only store would go unnoticed: ${servers[0]} ${obstacleText(obstacle)}`),
+    todo: [obstacleRemedy(obstacle, list(servers))],
   }),
   "fence-failed": ({ said }, { name }) => ({
     what: `the fence could not stop ${name}`,

@@ -23,6 +23,7 @@ Deno.test("an isolated server reaches nothing, and stops no other server before 
     servers: [{ name: "server1" }, { name: "server2" }],
     quorum: [tieBreaker("nat", () => Promise.resolve(normal("answers")))],
     tieBreaker: "any",
+    preflight: { intervalMs: 0 },
     witness: {
       name: "votes",
       type: "fake",

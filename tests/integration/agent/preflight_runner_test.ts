@@ -172,3 +172,23 @@ Deno.test("an answer is believed only when it is one, and what is too long is cu
   }
   assert.equal(await askPreflight(() => Promise.reject(new Error("no"))), "no");
 });
+
+Deno.test("a move to a server that fails its preflight is refused, and accepted right after the fix", () =>
+  withAgents(async (dir) => {
+    const yaml = yamlOf(freePorts(2)).replace("timing: fast", "timing: { detection: 6s }");
+    const [one, two] = [await startAgent(dir, "server1", yaml), await startAgent(dir, "server2", yaml)];
+    const move = { op: "move", group: "failover1", to: "server2", by: "alice" } as const;
+    const unit = join(two.home, "services", "db");
+    await eventually("both are ready", () => one.agent.view().view.groups[0]!.servers.every(({ ready }) => ready));
+    await Deno.remove(unit);
+    await two.agent.api.preflight(false);
+    await eventually("server1 has fetched the report", () => one.agent.view().preflight!.peers.server2 !== undefined);
+    for (const { agent: { operations } } of [one, two]) {
+      assert.equal((await operations.rehearse(move)).refused?.kind, "target-unfit");
+      assert.equal((await operations.carryOut(move, "server2")).refused?.kind, "target-unfit");
+      assert.equal((await operations.rehearse({ ...move, force: true })).refused, undefined);
+    }
+    await Deno.writeTextFile(unit, "stopped");
+    assert.deepEqual(await one.agent.operations.carryOut(move), { on: "server1" });
+    assert.deepEqual(two.agent.view().view.servers[1]!.obstacles, []);
+  }));

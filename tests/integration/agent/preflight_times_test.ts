@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Contexts } from "../../../core/agent/contexts.ts";
+import type { View } from "../../../core/cluster/view.ts";
 import { PreflightRunner, type PreflightRunnerParts } from "../../../core/features/preflight/runner.ts";
 import { preflightAnswer } from "../../../core/features/preflight/question.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
@@ -49,7 +50,10 @@ groups:
       ask: () => Promise.reject(new Error("nobody is there")),
       paths: () => [],
       unclear: () => new Map(),
-      groups: () => [],
+      view: () => ({ groups: [] }) as unknown as View,
+      isOnline: () => false,
+      probeWitness: () => Promise.resolve([]),
+      publish: () => {},
       record: () => {},
       ...parts(config),
     });

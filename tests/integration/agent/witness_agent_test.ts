@@ -16,6 +16,7 @@ class MemoryStore {
   readonly records = new Map<string, { version: string; text: string }>();
   prepared = 0;
   down = false;
+  full = false;
   #writes = 0;
 
   readonly plugin: WitnessPlugin = {
@@ -30,6 +31,7 @@ class MemoryStore {
     read: (_, key) => this.#answer(() => this.records.get(key) ?? null),
     write: (_, key, expected, text) =>
       this.#answer(() => {
+        if (this.full) throw new Error("the store is full");
         if ((this.records.get(key)?.version ?? null) !== expected) return "conflict";
         const version = `v${++this.#writes}`;
         this.records.set(key, { version, text });
@@ -54,6 +56,7 @@ Deno.test("of two servers and a witness, the one that is left takes over; the st
     const start = async (server: string) => {
       const home = join(dir, server);
       await Deno.mkdir(home, { recursive: true });
+      await Deno.writeFile(join(home, "baton.key"), KEY, { mode: 0o600 });
       const path = join(home, "cluster.yaml");
       await Deno.writeTextFile(
         path,
@@ -88,6 +91,16 @@ groups:
     const { name, type, message, latencyMs } = two.agent.view().witness!;
     assert.deepEqual([name, type, message], ["store", "memory", "answered"]);
     assert.ok(latencyMs !== null && latencyMs >= 0);
+
+    const heard = () => two.agent.view().view.servers[0]!.obstacles?.map(({ kind }) => kind).join();
+    store.full = true;
+    const { own } = await one.agent.api.preflight(false);
+    assert.deepEqual([own!.findings[0]!.status, own!.findings[0]!.message], ["error", "the store is full"]);
+    await eventually("the standby hears that the active server can't write", () => heard() === "write");
+    store.full = false;
+    await eventually("the witness answers", () => one.agent.view().witness?.reached === true);
+    await one.agent.api.preflight(false);
+    await eventually("it clears", () => heard() === "");
 
     one.agent.abandon("the test ends it");
     await one.agent.ended;

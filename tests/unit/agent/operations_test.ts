@@ -29,8 +29,8 @@ function cluster() {
     all.set(
       machine.name,
       new Operations(machine.name, machine.engine!, here, ask, status, {
-        nowMs: () => machine.engine.state().local.nowMs,
-      }),
+        nowMs: () => machine.engine!.state().local.nowMs,
+      }, { recheck: () => Promise.resolve() }),
     );
   }
   return { world, silent, at: (server: string) => all.get(server)! };

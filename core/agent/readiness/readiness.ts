@@ -1,0 +1,91 @@
+/**
+ * Collects everything that would keep this server from taking a group over, and hands it to the engine, which shares
+ * it with the other servers (`core/cluster/protocol/obstacle.ts`).
+ *
+ * @module
+ */
+import { soon } from "../../base/callbacks.ts";
+import { type Obstacle, sharedObstacles } from "../../cluster/protocol/obstacle.ts";
+import type { Reason } from "../../cluster/reasons.ts";
+import type { EngineState } from "../../cluster/state.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { FailedStarts } from "./failed_starts.ts";
+
+/** A vote is an obstacle when it has been out of reach for this time, in milliseconds. */
+const UNREACHED_MS = 5_000;
+
+/** A part of the agent that finds obstacles. */
+export interface ObstacleSource {
+  /** Returns those that hold now. It is called after every step, and must be cheap. */
+  obstacles(): readonly Obstacle[];
+  /** Tests again whether those that block still hold. Never rejects. */
+  recheck?(): Promise<void>;
+}
+
+/** The agent's side. */
+export interface ReadinessParts {
+  config(): Pick<ClusterConfig, "digest" | "groups" | "witness" | "quorum">;
+  state(): Pick<EngineState, "groups" | "monitors" | "peers" | "durable" | "witness" | "tieBreaker">;
+  nowMs(): number;
+  /** Steps the engine with a new list. */
+  publish(obstacles: readonly Obstacle[]): void;
+}
+
+/** The readiness of one agent. */
+export class Readiness {
+  readonly #starts: FailedStarts;
+  readonly #sources: ObstacleSource[] = [];
+  /** The first message is kept, because one that changes with each request would change each heartbeat. */
+  #unreached: { sinceMs: number; message: string } | undefined;
+  #published: string | undefined;
+
+  constructor(private readonly parts: ReadinessParts) {
+    this.#starts = new FailedStarts(parts);
+  }
+
+  add(source: ObstacleSource): void {
+    this.#sources.push(source);
+  }
+
+  /** Reads a line of the journal. */
+  readLine(line: Reason): void {
+    this.#starts.readLine(line);
+  }
+
+  /** Follows a step of the engine. */
+  stepped(): void {
+    this.#starts.stepped();
+    const { witness, tieBreaker } = this.parts.state();
+    const { reached, message } = this.parts.config().witness ? witness : tieBreaker;
+    this.#unreached = reached === false ? this.#unreached ?? { sinceMs: this.parts.nowMs(), message } : undefined;
+    if (JSON.stringify(this.#obstacles()) !== this.#published) soon("the readiness", () => this.publish());
+  }
+
+  /** Hands a change to the engine at once. Must not be called within a step. */
+  publish(): void {
+    const obstacles = this.#obstacles();
+    const text = JSON.stringify(obstacles);
+    if (text === this.#published) return;
+    this.#published = text;
+    this.parts.publish(obstacles);
+  }
+
+  /** Tests again what can be tested, because an operator may have fixed it. */
+  async recheck(): Promise<void> {
+    await Promise.all(this.#sources.map((source) => source.recheck?.()));
+    this.publish();
+  }
+
+  #obstacles(): Obstacle[] {
+    const found = this.#sources.flatMap((source) => source.obstacles());
+    return sharedObstacles([...this.#votes(), ...found, ...this.#starts.obstacles()]);
+  }
+
+  #votes(): Obstacle[] {
+    if (!this.#unreached || this.parts.nowMs() - this.#unreached.sinceMs < UNREACHED_MS) return [];
+    const { witness, quorum } = this.parts.config();
+    if (!witness && quorum.length === 0) return [];
+    const name = witness?.name ?? (quorum.length === 1 ? quorum[0]!.name : "tie-breaker");
+    return [{ kind: "vote", name, message: this.#unreached.message }];
+  }
+}

@@ -1,0 +1,49 @@
+/**
+ * The reasons why a server could not take a group over, as its own agent has found them (`core/agent/readiness`).
+ * Heartbeats carry them, so all servers judge a standby by the same facts.
+ *
+ * An obstacle can hold back a planned change: a move, a drain or a failback. Placement and claims never read it,
+ * because in a failover a server that will probably fail is better than none.
+ *
+ * @module
+ */
+
+/**
+ * `start`: its last start of the group failed. `preflight`: its preflight has an error. `vote`: it can't reach the
+ * witness or tie-breaker. `write`: it can't write to the witness. `write-untested`: it is not allowed to test that.
+ */
+export const OBSTACLE_KINDS = ["start", "preflight", "vote", "write", "write-untested"] as const;
+
+/** One obstacle of one server. */
+export interface Obstacle {
+  kind: typeof OBSTACLE_KINDS[number];
+  /** Left out: it concerns all groups. */
+  group?: string;
+  /** The resource, check, vote or file that has failed. */
+  name: string;
+  /** True if the group is known not to work there, so that no planned change should send it there. */
+  blocks?: true;
+  code?: number;
+  /** Left out: the heartbeat has no room for it. */
+  message?: string;
+}
+
+/** A heartbeat has at most so many obstacles, and so many of them with a message of this length. */
+export const MAX_OBSTACLES = 64;
+const MAX_MESSAGES = 4;
+const MAX_MESSAGE_LENGTH = 600;
+
+/** Returns the obstacles as they fit into a heartbeat: first those of the whole server, then those that block. */
+export function sharedObstacles(obstacles: readonly Obstacle[]): Obstacle[] {
+  const rank = ({ group, blocks }: Obstacle): number => group === undefined ? 0 : blocks ? 1 : 2;
+  return obstacles.toSorted((a, b) => rank(a) - rank(b)).slice(0, MAX_OBSTACLES).map(({ message, ...rest }, index) => {
+    if (message === undefined || index >= MAX_MESSAGES) return rest;
+    const isLong = message.length > MAX_MESSAGE_LENGTH;
+    return { ...rest, message: isLong ? `${message.slice(0, MAX_MESSAGE_LENGTH - 3)}...` : message };
+  });
+}
+
+/** Returns the obstacle that holds back planned changes of a group; undefined if there is none. */
+export function blockingObstacle(obstacles: readonly Obstacle[] | undefined, group: string): Obstacle | undefined {
+  return obstacles?.find((one) => one.blocks && one.group === group);
+}
