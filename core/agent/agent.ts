@@ -7,6 +7,7 @@
 import { soon } from "../base/callbacks.ts";
 import { atMost } from "../base/deadline.ts";
 import { defined } from "../base/defined.ts";
+import { resolver } from "../base/resolver.ts";
 import { Engine } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
 import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
@@ -149,6 +150,7 @@ export class Agent {
     const cloudCalls = new CloudCalls(config.timing.detectionMs);
     const changing: Contexts["changing"] = (group, resource) => recorder()?.changing(group, resource) ?? (() => {});
     this.#contexts = new Contexts(server, os, config.aws, log, leaseLeftMs, changing, cloudCalls);
+    const stateOf = (group: string) => engine.state().groups.find(({ name }) => name === group);
     this.#groups = new Groups({
       get config() {
         return parts.config;
@@ -166,6 +168,7 @@ export class Agent {
       holds: (group) => engine.queries.holds(group),
       sweeps: (group) => engine.queries.sweeps(group),
       adopts: (group) => engine.queries.adopts(group),
+      staysUp: (group) => stateOf(group)?.floor ?? 0,
       thawed: (group) => engine.queries.intent(group)?.frozen === undefined,
       record,
       signal: this.#stop.signal,
@@ -196,7 +199,15 @@ export class Agent {
     };
     const membersOf = (group: string, resource: string) =>
       inCgroup(resourceMark(markOf(config.stateDir, server, group), resource));
-    this.#monitors = new Monitors(config.monitors, this.#contexts, checked, leftoversOf, membersOf);
+    this.#monitors = new Monitors(config.monitors, this.#contexts, checked, leftoversOf, membersOf, {
+      epoch: (group) => {
+        const { phase, frozen, epoch } = stateOf(group) ?? {};
+        return phase === "online" && !frozen && engine.queries.intent(group)?.frozen === undefined ? epoch : undefined;
+      },
+      repair: async (group, resource, timeoutMs) =>
+        await this.#groups.orders.get(group)?.repair(resource, timeoutMs) ?? false,
+      record,
+    });
     this.#probe = new StandbyProbe({
       ...watching,
       contexts: this.#contexts,
@@ -343,6 +354,7 @@ export class Agent {
     const { config, server, keys } = this.parts;
     await this.#contexts.discovery.find(config, true);
     await this.#groups.findInherited();
+    await this.#contexts.remembered.open(config.stateDir);
     await this.#extend();
     const extensions = this.#extensions;
     const inbox = this.#inbox = new Inbox((event) => void this.#driver.handle(event), config.timing.intervalMs / 4);
@@ -374,6 +386,7 @@ export class Agent {
     const { signal } = this.#stop;
     this.#background.spawn(this.#probe.run(signal));
     this.#background.spawn(this.#listening.run(signal));
+    this.#background.spawn(resolver.keepFresh(signal));
     this.#background.spawn(watchKeys(keys, this.journal.record, signal));
     this.#background.spawn(this.core.state.folder.watch(this.journal.record, signal));
     const counted = (count: number) => void this.#driver.handle({ type: "power-actions", count });
@@ -524,6 +537,7 @@ export class Agent {
     await Promise.all([
       this.journal.flush(),
       this.core.marks.saved(),
+      this.#contexts.remembered.saved(),
       this.core.newResources.saved(),
       ...this.#extensions.map((one) => one.flush?.()),
     ]);

@@ -120,6 +120,10 @@ async function readCompanion(
   const graceless = asked.grace === false || config.address || config.plugin.mirrored !== undefined;
   const hasOwnPace = section?.values.interval !== undefined || section?.values.retries !== undefined;
   const isWatched = !hasOwnPace && asksProgram(config) && !written.some((monitor) => asksTheSame(monitor, config));
+  // A configuration that says how the recovery begins gets exactly that.
+  const hasOwnSteps = ["target", "script", "reactivations", "before"].some((key) => recoveryAt?.get(key) !== undefined);
+  const symptoms = hasOwnSteps ? undefined : config.plugin.repair?.symptoms;
+  const tolerated = section?.values.retries ?? 0;
   return {
     name,
     type: asked.type,
@@ -138,6 +142,7 @@ async function readCompanion(
     ...times,
     ...defined({ successes: section?.values.successes, graceless: graceless || undefined }),
     ...isWatched ? { watches: { group: config.group, resource: config.name } } : {},
+    ...symptoms && { repairs: { group: config.group, resource: config.name, symptoms, tolerated } },
     timing: asked.everywhere ? "always" : "active",
     servers: [...config.options.keys()],
     recovery,

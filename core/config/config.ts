@@ -182,6 +182,8 @@ export interface MonitorConfig extends MonitorSpec {
   graceless?: true;
   /** The resource whose crash brings the checks of this companion forward. Absent: they keep their interval. */
   watches?: { group: string; resource: string };
+  /** The resource that this companion repairs in place, after more than `tolerated` errors in a row. */
+  repairs?: { group: string; resource: string; symptoms: readonly string[]; tolerated: number };
   intervalMs: number;
   timeoutMs: number;
   startDelayMs: number;

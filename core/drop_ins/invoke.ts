@@ -19,6 +19,7 @@ import type { OptionSpec } from "../plugin/options.ts";
 import { EC2_CALLS, INSPECTIONS } from "./ec2_calls.ts";
 import type { CallFacts, ToHost } from "./protocol.ts";
 import type { AskFor } from "./requests.ts";
+import { withLastGoodAddresses } from "../base/resolver.ts";
 
 type Log = (level: "debug" | "info" | "warn", text: string) => void;
 type PluginFunction = (...args: unknown[]) => unknown;
@@ -42,7 +43,8 @@ export async function invoke(
   const own = (plugin as unknown as Record<string, PluginFunction>)[method];
   if (typeof own !== "function") throw new Error(`it has no function ${method}`);
   if (facts === undefined) return await own.call(plugin, ...args);
-  return await own.call(plugin, withPreviewNames(contextOf(facts, method, machine, signal, ask, log)), ...args);
+  const call = () => own.call(plugin, withPreviewNames(contextOf(facts, method, machine, signal, ask, log)), ...args);
+  return await (plugin.kind === "quorum" || plugin.kind === "fence" ? withLastGoodAddresses(call) : call());
 }
 
 /** The memory of this thread. Its drop-ins use objects of their own as keys, so they can't collide. */

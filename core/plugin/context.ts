@@ -37,6 +37,7 @@ export interface ContextParts<Options> {
   state?: PluginState;
   /** Absent: nothing is kept between calls. */
   memory?: PluginMemory;
+  remembered?: PluginContext["remembered"];
 }
 
 /** Creates the context of one call of a plugin. The functions below add `reason` and `epoch`. */
@@ -57,6 +58,7 @@ export function createContext<Options = Record<string, unknown>>(parts: ContextP
       leaseRemainingMs: parts.leaseRemainingMs,
       folder: parts.folder,
       mirror: parts.mirror,
+      remembered: parts.remembered,
     }),
     ...defined({ deactivation: parts.deactivation }),
     state: parts.state ?? (parts.folder === undefined ? memoryState() : fileState(parts.folder, parts.name)),

@@ -35,6 +35,12 @@ export interface PluginLog {
   warn(message: string): void;
 }
 
+/** Lists of names that all plugins of an agent share, and that outlive it. */
+export interface RememberedLists {
+  get(key: string): readonly string[];
+  set(key: string, list: readonly string[]): void;
+}
+
 /** The context of every call of a plugin. */
 export interface PluginContext<Options = Record<string, unknown>> {
   /** The options of this server: the common values overlaid with the server's own, validated, with defaults. */
@@ -73,6 +79,8 @@ export interface PluginContext<Options = Record<string, unknown>> {
   readonly files: FilesHelper;
   readonly state: PluginState;
   readonly memory: PluginMemory;
+  /** Only built-in types have it. */
+  readonly remembered?: RememberedLists;
   /** The folder of a drop-in, the only one that it may write to. Built-in types have none. */
   readonly folder?: string;
   /**
@@ -154,6 +162,8 @@ export interface ActivateContext<Options = Record<string, unknown>> extends Plug
 /** The context of `deactivate`. */
 export interface DeactivateContext<Options = Record<string, unknown>> extends PluginContext<Options> {
   readonly reason: DeactivationReason;
+  /** Only for built-in addresses. True: the clients' connections won't survive this stop, and should be closed. */
+  readonly disconnects?: boolean;
 }
 
 /**
@@ -291,6 +301,11 @@ export interface ResourcePlugin<Options = Record<string, unknown>> extends Prefl
    * takeover; that, or an error, ends the pause.
    */
   obstruction?(context: PluginContext<Options>): Promise<string | undefined>;
+  /**
+   * Only for built-in types. Restores the resource in the cloud, without a stop, when its companion reports an error
+   * with one of these symptoms. It must change nothing on this machine.
+   */
+  repair?: { symptoms: readonly string[]; run(context: PluginContext<Options>): Promise<unknown> };
   /** Returns the monitor that is added for a resource called `name`. */
   companion?(options: Options, name: string): CompanionMonitor;
   /** Only for built-in types whose data has a copy on each server. */

@@ -1,6 +1,7 @@
 import { measured } from "../base/durations.ts";
 import { isTimeout } from "../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
+import { connectTcp } from "../base/connect.ts";
 
 /**
  * Opens a TCP connection and closes it at once. Returns the milliseconds that it took. Throws a certain {@linkcode
@@ -24,19 +25,11 @@ export async function tcpOpen(host: string, port: number, signal: AbortSignal): 
   const startedAt = performance.now();
   const place = hostAndPort(host, port);
   try {
-    return await Deno.connect({ hostname: host, port, signal: onlyCancelling(signal) });
+    return await connectTcp(host, port, signal);
   } catch (error) {
     if (signal.aborted && !isTimeout(signal.reason)) throw signal.reason;
     throw connectFault(place, signal.aborted, performance.now() - startedAt, error);
   }
-}
-
-/**
- * Returns a signal that cancels a connection in flight, but lets one be returned that is open already. Deno 2.9 calls
- * `throwIfAborted` after it has opened the connection, and then nobody could close that.
- */
-function onlyCancelling(signal: AbortSignal): AbortSignal {
-  return Object.assign(AbortSignal.any([signal]), { throwIfAborted() {} });
 }
 
 /** Returns the fault for the error of a connection. */

@@ -8,6 +8,7 @@ import type { MonitorConfig } from "../../config/config.ts";
 import { type CheckLeftovers, type LatestCheck, MonitorRunner } from "./monitor_runner.ts";
 import type { Contexts } from "../contexts.ts";
 import { CrashWatch } from "./crash_watch.ts";
+import { type RepairParts, withRepair } from "../groups/repairs.ts";
 
 /** All monitors, by their names. */
 export class Monitors {
@@ -24,6 +25,7 @@ export class Monitors {
     private readonly leftoversOf?: (monitor: string) => CheckLeftovers,
     /** Returns the processes of a resource, cheaply. None if they can't be seen so. */
     private readonly membersOf: (group: string, resource: string) => Promise<number[]> = () => Promise.resolve([]),
+    private readonly repairs?: RepairParts,
   ) {
     for (const config of configs) this.#runners.set(config.name, this.#runner(config));
   }
@@ -74,7 +76,7 @@ export class Monitors {
   #runner(config: MonitorConfig): MonitorRunner {
     const { watches, retries } = config;
     return new MonitorRunner(
-      config,
+      this.repairs ? withRepair(config, this.repairs) : config,
       this.contexts,
       (name, verdict, check) => this.handle({ type: "verdict", monitor: name, verdict: { ...verdict, ...check } }),
       undefined,

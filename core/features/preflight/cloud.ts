@@ -26,6 +26,7 @@ import { broken, doubtful, type Finding, findingOfThrown, fine, unclear } from "
 import { type Filters, type PathEnd, pathFindings } from "../../plugin/packet_filters.ts";
 import type { PreflightParts } from "./parts.ts";
 import { usesAws, usesEc2 } from "./plugins.ts";
+import { lastGoodLookup } from "../../base/resolver.ts";
 
 /** The time limit of each of the three checks, in milliseconds. */
 const LOOK_MS = 20_000;
@@ -196,7 +197,7 @@ function boundConnect(
   signal.throwIfAborted();
   return new Promise((resolve, reject) => {
     const startedMs = performance.now();
-    const socket = connect({ host, port, ...defined({ localAddress: address }) });
+    const socket = connect({ host, port, lookup: lastGoodLookup, ...defined({ localAddress: address }) });
     const end = (settle: () => void) => {
       clearTimeout(timer);
       off();
