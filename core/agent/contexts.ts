@@ -21,6 +21,7 @@ import { memoryState } from "../plugin/state.ts";
 import { Discovery } from "./discovery.ts";
 import { ResourceTimes } from "./groups/resource_times.ts";
 import { StartOutputs } from "./groups/start_output.ts";
+import { Remembered } from "./state/remembered.ts";
 
 /** The subject of a context. */
 export interface Subject extends Partial<Pick<ResourceConfig, "deactivateTimeoutMs" | "keepsLeftovers">> {
@@ -42,6 +43,7 @@ export class Contexts {
   /** The output of the programs of activations. */
   readonly starts = new StartOutputs();
   readonly times = new ResourceTimes();
+  readonly remembered = new Remembered();
   readonly discovery: Discovery;
 
   constructor(
@@ -85,6 +87,7 @@ export class Contexts {
       ...defined({ way: this.aws.way, mirror: this.mirrors.get(name) }),
       state: this.#stateOf(name),
       memory: this.#memory,
+      remembered: this.remembered,
       ...timeoutMs === undefined ? {} : { deactivation: { timeoutMs, keepsLeftovers } },
       ...defined({ leaseRemainingMs }),
     });

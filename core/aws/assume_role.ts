@@ -11,6 +11,7 @@ import type { Imds } from "./imds.ts";
 import { withRetries } from "./retry.ts";
 import { connections } from "./tunnel.ts";
 import type { AwsWay } from "./proxy_settings.ts";
+import { UNCACHED_FILES } from "./credential_reload.ts";
 
 /** Credentials in the form of the SDK, which asks again shortly before they expire. */
 export interface RoleCredentials {
@@ -84,6 +85,7 @@ async function assume(
     new sdk.STSClient({
       region,
       ...(way?.instead ? { endpoint: way.instead.endpoints.sts, credentials: way.instead.credentials } : {}),
+      ...UNCACHED_FILES,
       maxAttempts: 1,
       // It is asked once an hour: a pooled connection would have died unnoticed by then.
       requestHandler: connections(way, { connectMs: CONNECT_MS, keepAlive: false, maxSockets: 1 }),

@@ -16,6 +16,7 @@ import { createImds } from "./imds_client.ts";
 import { findRegion } from "./region.ts";
 import { connections } from "./tunnel.ts";
 import type { AwsWay } from "./proxy_settings.ts";
+import { UNCACHED_FILES, withCredentialReload } from "./credential_reload.ts";
 
 /** Settings of the client. Everything else comes from the SDK's standard environment. */
 export interface Ec2SdkSettings {
@@ -127,7 +128,7 @@ export class Ec2Sdk {
     const region = this.settings.region ?? this.settings.way?.instead?.region ??
       await findRegion(this.#client(commands, undefined), this.imds, this.#closed.signal, "aws.region");
     this.#closed.signal.throwIfAborted();
-    return { client: this.#client(commands, region), commands, region };
+    return { client: withCredentialReload(this.#client(commands, region)), commands, region };
   }
 
   #client(commands: LoadedSdk["commands"], region: string | undefined): EC2Client {
@@ -145,6 +146,7 @@ export class Ec2Sdk {
             ),
           }
           : {}),
+        ...UNCACHED_FILES,
         // We retry ourselves (retry.ts), because the SDK's pause between attempts can't be aborted.
         maxAttempts: 1,
         requestHandler: connections(way, {

@@ -13,6 +13,7 @@ import type { Imds } from "./imds.ts";
 import { findRegion, type RegionProbe } from "./region.ts";
 import { type Connections, connections } from "./tunnel.ts";
 import type { AwsInstead, AwsWay } from "./proxy_settings.ts";
+import { UNCACHED_FILES, withCredentialReload } from "./credential_reload.ts";
 
 /** How to reach a store. */
 export interface StoreSettings {
@@ -123,6 +124,7 @@ export class StoreSdk<Sdk, Client extends StoreClient> {
         ...(region ? { region } : {}),
         ...(url ? { endpoint: url } : {}),
         ...(instead ? { credentials: instead.credentials } : {}),
+        ...UNCACHED_FILES,
         maxAttempts: 1,
         // A new connection for each call. Calls are few, and a pooled connection that has died unnoticed would leave
         // the outcome of the write unknown that a failover waits for.
@@ -133,7 +135,7 @@ export class StoreSdk<Sdk, Client extends StoreClient> {
       await findRegion(create(undefined), imds, AbortSignal.timeout(CALL_MS), "region beside the type");
     const own = `the ${this.parts.service.name} endpoint${this.parts.global ? "" : ` of ${region}`}`;
     const endpoint = this.settings.endpoint ?? own;
-    return { sdk, client: create(region), endpoint };
+    return { sdk, client: withCredentialReload(create(region)), endpoint };
   }
 }
 

@@ -21,6 +21,7 @@ import {
   shownProxy,
   trusted,
 } from "./proxy_settings.ts";
+import { hostOf, lastGoodLookup as lookup } from "../base/resolver.ts";
 
 /** The connections of the SDK's clients. They have the time limit: the SDK's would outlive one that a proxy refuses. */
 export interface Connections {
@@ -101,7 +102,7 @@ class PlainAgent extends HttpAgent {
 
   // deno-lint-ignore no-explicit-any -- Node's own types leave out that it may answer later, by the callback.
   override createConnection(options: any, connected: any): any {
-    const socket = super.createConnection(options, connected) as Socket;
+    const socket = super.createConnection({ ...options, lookup }, connected) as Socket;
     return limited(socket, this.connectMs);
   }
 }
@@ -118,7 +119,7 @@ class SecureAgent extends HttpsAgent {
 
   // deno-lint-ignore no-explicit-any -- as above.
   override createConnection(options: any, connected: any): any {
-    const socket = super.createConnection(options, connected) as Socket;
+    const socket = super.createConnection({ ...options, lookup }, connected) as Socket;
     return limited(socket, this.connectMs);
   }
 }
@@ -219,10 +220,10 @@ function openTunnel(
 }
 
 function connectTo(url: URL, ca: string[] | undefined): Socket {
-  const host = url.hostname.replace(/^\[|\]$/g, "");
+  const host = hostOf(url);
   const port = Number(url.port || (url.protocol === "https:" ? 443 : 80));
-  if (url.protocol === "http:") return tcpConnect({ host, port });
-  return tlsConnect({ host, port, servername: host, ...defined({ ca }) });
+  if (url.protocol === "http:") return tcpConnect({ host, port, lookup });
+  return tlsConnect({ host, port, lookup, servername: host, ...defined({ ca }) });
 }
 
 function requestFor(url: URL, target: string): string {

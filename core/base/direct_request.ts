@@ -16,6 +16,7 @@ import {
 } from "node:http";
 import { Agent as SecureAgent, request as httpsRequest } from "node:https";
 import { defined } from "./defined.ts";
+import { mayResolve, sharedLookup } from "./resolver.ts";
 
 /** Options of a request, with the local address to connect from; `ca`, `cert` and `key` are PEM text, for `https:`. */
 export interface DirectOptions extends Pick<RequestOptions, "method" | "headers" | "signal" | "localAddress"> {
@@ -34,7 +35,7 @@ export function directRequest(
   onResponse: (response: IncomingMessage) => void,
 ): ClientRequest {
   // An empty environment for proxies, instead of that of this process.
-  const shared = { keepAlive: false, proxyEnv: {} };
+  const shared = { keepAlive: false, proxyEnv: {}, ...mayResolve() && { lookup: sharedLookup } };
   if (!String(url).startsWith("https:")) {
     return httpRequest(url, { ...options, agent: new Agent(shared) }, onResponse);
   }

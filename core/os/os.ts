@@ -54,6 +54,13 @@ export interface Os extends ServiceControl {
   addAddress(nic: string, ip: string, signal: AbortSignal, options?: { detect?: boolean }): Promise<void>;
   /** Removes `ip` from the NIC that has it. Succeeds when none has it. */
   removeAddress(ip: string, signal: AbortSignal): Promise<void>;
+  /**
+   * Resets the TCP connections of a host address that is about to be removed, and may remove it. Absent: the system
+   * can't.
+   */
+  closeAddress?(ip: string, signal: AbortSignal): Promise<void>;
+  /** Resets the inbound TCP connections of an IPv4 address that stays, except those from the CIDR blocks in `spared`. */
+  resetClients?(ip: string, spared: readonly string[], signal: AbortSignal): Promise<void>;
   /** Returns the command line that removes `ip` from `nic` without the agent, for the dead man's switch. */
   removeAddressCommand(nic: string, ip: string): readonly [string, ...string[]];
   /**

@@ -6,7 +6,7 @@
  */
 import { duration } from "../../core/base/durations.ts";
 import type { DnsRecord, Route53Records } from "../../core/aws/route53_client.ts";
-import type { ActivateContext, DeactivateContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import type { ActivateContext, DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { pause, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { doubtful, fine } from "../../core/plugin/finding.ts";
@@ -91,26 +91,11 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
   permissions: (options) => dnsPermissions(options.zone, true),
 
   async activate(context) {
-    const { options, signal, log } = context;
-    const wanted = wantedRecord(options);
-    const records = recordsOf(context);
-    // Each attempt first reads the record, so that a change whose answer was lost is not made twice.
-    const changeId = await persist(`${wanted.type} ${wanted.name}`, context, async () => {
-      const found = await records.find(wanted.name, wanted.type, signal);
-      refusePolicy(found, wanted.name);
-      if (found !== null && says(found, wanted) && found.ttlSeconds === wanted.ttlSeconds) {
-        log.info(`${wanted.type} ${wanted.name} is already ${wanted.values[0]}`);
-        return undefined;
-      }
-      const id = await records.upsert(wanted, context);
-      log.info(
-        `${wanted.type} ${wanted.name} is now ${wanted.values[0]}; before it ` +
-          `${found === null ? "did not exist" : `was ${found.values.join(", ")}`}`,
-      );
-      return id;
-    });
-    if (changeId !== undefined) await awaitSync(context, records, changeId);
+    const changeId = await writeRecord(context);
+    if (changeId !== undefined) await awaitSync(context, recordsOf(context), changeId);
   },
+
+  repair: { symptoms: ["record-changed"], run: writeRecord },
 
   async deactivate(context) {
     const { options, signal, log, reason } = context;
@@ -136,6 +121,28 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
 };
 
 export default awsDns;
+
+/** Returns the id of the change; undefined if the record needed none. */
+async function writeRecord(context: PluginContext<AwsDnsOptions>): Promise<string | undefined> {
+  const { options, signal, log } = context;
+  const wanted = wantedRecord(options);
+  const records = recordsOf(context);
+  // Each attempt first reads the record, so that a change whose answer was lost is not made twice.
+  return await persist(`${wanted.type} ${wanted.name}`, context, async () => {
+    const found = await records.find(wanted.name, wanted.type, signal);
+    refusePolicy(found, wanted.name);
+    if (found !== null && says(found, wanted) && found.ttlSeconds === wanted.ttlSeconds) {
+      log.info(`${wanted.type} ${wanted.name} is already ${wanted.values[0]}`);
+      return undefined;
+    }
+    const id = await records.upsert(wanted, context);
+    log.info(
+      `${wanted.type} ${wanted.name} is now ${wanted.values[0]}; before it ` +
+        `${found === null ? "did not exist" : `was ${found.values.join(", ")}`}`,
+    );
+    return id;
+  });
+}
 
 /** An alias or a set of weighted records was made on purpose. Overwriting it would be wrong, and could even succeed. */
 function refusePolicy(found: { policy?: string } | null, name: string): void {

@@ -14,6 +14,7 @@ import { type AwsEipOptions, EIP_OPTIONS } from "../lib/aws_options.ts";
 import { targetOf } from "./plan.ts";
 import { ownInterface, placeOf } from "../lib/own_eni.ts";
 import { EIP_READS, eipChanges, eipPreflight } from "./preflight.ts";
+import { releasePublicAddress } from "../lib/client_connections.ts";
 
 /** The latest association by allocation id: the one to remove when EC2 can't be read. */
 const MADE = new ClientCache<Map<string, string>>();
@@ -45,29 +46,9 @@ const awsEip: ResourcePlugin<AwsEipOptions> = {
     ]);
   },
 
-  async activate(context) {
-    const { options, signal, log } = context;
-    const ec2 = await context.ec2();
-    await persist(`${options.allocation} on ${options.eni}`, context, async () => {
-      await ownInterface(ec2, context, context.os.nics(signal));
-    });
-    await persistUntilSeen(
-      `${options.allocation} on ${options.eni}`,
-      context,
-      async () => {
-        const associationId = await ec2.associateAddress(targetOf(options), { signal });
-        madeBy(context).set(options.allocation, associationId);
-      },
-      async () => {
-        const eip = await ec2.elasticIp(options.allocation, { signal });
-        if (!isInPlace(eip, options)) return false;
-        // Also recorded after a call whose answer was lost.
-        if (eip.associationId !== undefined) madeBy(context).set(options.allocation, eip.associationId);
-        log.info(`${eip.publicIp} is associated with ${options.eni} (${eip.associationId})`);
-        return true;
-      },
-    );
-  },
+  activate: associate,
+
+  repair: { symptoms: ["elastic-ip-elsewhere"], run: associate },
 
   async deactivate(context) {
     const { allocation, eni } = context.options;
@@ -91,6 +72,30 @@ export function isInPlace(eip: ElasticIp, { eni, privateIp }: AwsEipOptions): bo
   return eip.eniId === eni && (privateIp === undefined || eip.privateIp === privateIp);
 }
 
+async function associate(context: PluginContext<AwsEipOptions>): Promise<void> {
+  const { options, signal, log } = context;
+  const ec2 = await context.ec2();
+  await persist(`${options.allocation} on ${options.eni}`, context, async () => {
+    await ownInterface(ec2, context, context.os.nics(signal));
+  });
+  await persistUntilSeen(
+    `${options.allocation} on ${options.eni}`,
+    context,
+    async () => {
+      const associationId = await ec2.associateAddress(targetOf(options), { signal });
+      madeBy(context).set(options.allocation, associationId);
+    },
+    async () => {
+      const eip = await ec2.elasticIp(options.allocation, { signal });
+      if (!isInPlace(eip, options)) return false;
+      // Also recorded after a call whose answer was lost.
+      if (eip.associationId !== undefined) madeBy(context).set(options.allocation, eip.associationId);
+      log.info(`${eip.publicIp} is associated with ${options.eni} (${eip.associationId})`);
+      return true;
+    },
+  );
+}
+
 function madeBy({ memory }: Pick<PluginContext, "memory">): Map<string, string> {
   return MADE.of(memory, null, () => new Map());
 }
@@ -108,9 +113,13 @@ async function release(context: DeactivateContext<AwsEipOptions>, signal: AbortS
     // An association with the ENI of another server belongs to that server.
     if (here === false) return log.warn(`${options.allocation} is not changed: ${said}`);
   }
-  const associationId = await ownAssociation(ec2, options, made, signal);
+  const { associationId, privateIp } = await ownAssociation(ec2, options, made, signal);
   if (associationId === undefined) return log.info(`${options.allocation} is not on ${options.eni}`);
-  await ec2.disassociateAddress(associationId, { signal });
+  await releasePublicAddress(
+    { ...context, signal },
+    privateIp,
+    () => ec2.disassociateAddress(associationId, { signal }),
+  );
   madeBy(context).delete(options.allocation);
   await refuseAnother(ec2, options, associationId, signal);
   log.info(`${options.allocation} is off ${options.eni}`);
@@ -141,13 +150,13 @@ async function ownAssociation(
   options: AwsEipOptions,
   made: string | undefined,
   signal: AbortSignal,
-): Promise<string | undefined> {
+): Promise<Pick<ElasticIp, "associationId" | "privateIp">> {
   try {
     const eip = await ec2.elasticIp(options.allocation, { signal });
     // EC2 may still show the state before our own association. The id that we created is ours wherever it is.
-    return eip.eniId === options.eni ? eip.associationId : made;
+    return eip.eniId === options.eni ? eip : { associationId: made };
   } catch (error) {
     if (made === undefined || signal.aborted) throw error;
-    return made;
+    return { associationId: made };
   }
 }

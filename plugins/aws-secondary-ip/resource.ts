@@ -14,6 +14,7 @@ import { persist, persistUntilSeen } from "../lib/retry.ts";
 import { type AwsSecondaryIpOptions, ENI, NIC, SECONDARY_IP } from "../lib/aws_options.ts";
 import { ownInterface, placeOf } from "../lib/own_eni.ts";
 import { SECONDARY_IP_READS, secondaryIpChanges, secondaryIpPreflight } from "./preflight.ts";
+import { removeLocalAddress } from "../lib/client_connections.ts";
 
 const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
   kind: "resource",
@@ -46,21 +47,23 @@ const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
     });
     // The address is added before the assignment, so that packets that arrive because of the assignment find it.
     await os.addAddress(nic, options.ip, signal);
-    await persistUntilSeen(
-      what,
-      context,
-      () => ec2.assignAddress({ eniId: eni.id, vpcId: eni.vpcId, ip: options.ip }, { signal }),
-      async () => hasAddress(await ec2.networkInterface(options.eni, { signal }), options.ip),
-    );
+    await assign(ec2, eni, context);
     log.info(`${options.ip} is on ${nic} and assigned to ${eni.id}`);
   },
 
   async deactivate(context) {
-    const { options, signal, os, log } = context;
-    await os.removeAddress(options.ip, signal);
-    log.info(`${options.ip} is off this server`);
+    const { options } = context;
+    await removeLocalAddress(context);
     // Nothing answers for the address here any more, so an assignment that is left misleads nobody.
     await releaseInCloud(options.ip, options.eni, context, (within) => unassign(context, within), true);
+  },
+
+  repair: {
+    symptoms: ["secondary-ip-elsewhere"],
+    async run(context) {
+      const ec2 = await context.ec2();
+      await assign(ec2, await ownInterface(ec2, context, context.os.nics(context.signal)), context);
+    },
   },
 
   stopTraits: ({ ip }) => ({ fencedBy: "routed-address", occupies: { kind: "address", name: ip } }),
@@ -82,6 +85,16 @@ export default awsSecondaryIp;
 /** Returns true when the ENI has the address. */
 export function hasAddress(eni: NetworkInterface, ip: string): boolean {
   return eni.privateIps.includes(ip) || eni.ipv6Addresses.includes(ip);
+}
+
+async function assign(ec2: Ec2, eni: NetworkInterface, context: PluginContext<AwsSecondaryIpOptions>): Promise<void> {
+  const { options, signal } = context;
+  await persistUntilSeen(
+    `${options.ip} on ${options.eni}`,
+    context,
+    () => ec2.assignAddress({ eniId: eni.id, vpcId: eni.vpcId, ip: options.ip }, { signal }),
+    async () => hasAddress(await ec2.networkInterface(options.eni, { signal }), options.ip),
+  );
 }
 
 async function refuseOutside(

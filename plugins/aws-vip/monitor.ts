@@ -12,6 +12,7 @@ import { VIP_READS, vipPreflight } from "./preflight.ts";
 import { placeVerdict } from "../lib/own_eni.ts";
 import { type AwsVipOptions, VIP_OPTIONS } from "../lib/aws_options.ts";
 import { noTableFault, readVipTables, strayTables, targetOf, type VipTable } from "./tables.ts";
+import { lostRoutes, rememberRoutes } from "./lost_routes.ts";
 
 const awsVip: MonitorPlugin<AwsVipOptions> = {
   kind: "monitor",
@@ -89,14 +90,25 @@ async function checkRoutes(context: PluginContext<AwsVipOptions>): Promise<Verdi
     return unknownVerdict(error);
   }
   if (tables.length === 0) return changed("route-gone", noTableFault(options).message);
+  rememberRoutes(context, tables);
   const stray = strayTables(tables, options);
-  if (stray.length === 0) return normal(`${tables.length} route table(s) lead to ${options.eni}`);
+  if (stray.length === 0) return await checkLost(context, tables).catch(unknownVerdict);
   const places = stray.map((table) => `${table.id} leads to ${targetOf(table, options.ip) ?? "no network interface"}`);
   return changed(
     stray.every((table) => targetOf(table, options.ip) === undefined) ? "route-gone" : "route-elsewhere",
     `the routing for the VIP ${options.ip} was changed: ${places.join(", ")} instead of ${options.eni}; ` +
       "check whether another cluster uses the same VIP",
   );
+}
+
+/** Only a warning: no restart or failover brings such a route back, and both would disturb the other clients. */
+async function checkLost(context: PluginContext<AwsVipOptions>, tables: readonly VipTable[]): Promise<Verdict> {
+  const { ip, eni } = context.options;
+  const lost = await lostRoutes(await context.ec2(), context, tables);
+  if (lost.length === 0) return normal(`${tables.length} route table(s) lead to ${eni}`);
+  const message = `the route for the VIP ${ip} was deleted from ${lost.join(", ")}, so clients there can't reach it; ` +
+    `add it again with the target ${eni}, or if that was intended, list the remaining route tables in the option tables`;
+  return { ...changed("route-gone", message), status: "warning" };
 }
 
 function changed(symptom: Symptom, message: string): Verdict {

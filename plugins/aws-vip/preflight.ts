@@ -15,6 +15,7 @@ import { together } from "../../core/base/deadline.ts";
 import { isStranger } from "../lib/own_eni.ts";
 import { hasRoute, stepOf, type TableStep } from "./plan.ts";
 import { noTableFault, readVipTables, tableSets, targetOf, type VipTable } from "./tables.ts";
+import { rememberRoutes } from "./lost_routes.ts";
 
 /** Most tables whose permission is tested; a policy that lists tables one by one is rarely longer. */
 const MAX_ATTEMPTS = 20;
@@ -69,6 +70,7 @@ async function checkCloud(context: PreflightContext<AwsVipOptions>, changes: boo
     inspectEni(context, options.eni),
     inspection.tables(options.vpc, { signal }),
   ]);
+  rememberRoutes(context, tables);
   const findings = [await ownershipAndNicFinding(context, eni), sourceDestFinding(context, eni)];
   if (eni.vpcId !== options.vpc) {
     findings.push(broken(
@@ -177,6 +179,7 @@ function gatewayFinding(name: string, { id, gatewayIds }: InspectedTable, block:
 async function roleFindings(context: PreflightContext<AwsVipOptions>, changes: boolean): Promise<Finding[]> {
   const { name, options } = context;
   const tables = await readVipTables(await context.ec2(), options, context);
+  rememberRoutes(context, tables);
   const block = hostBlock(options.ip);
   const found = await Promise.all(
     tableSets(options).map(async ({ role }) => {

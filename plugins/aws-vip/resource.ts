@@ -6,7 +6,7 @@
  */
 import type { Ec2 } from "../../core/aws/ec2.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
-import type { ActivateContext, DeactivateContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import type { ActivateContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { cidrContains, unusable } from "../../core/base/ip_address.ts";
 import { candidateNics, localNic, vpcCidrs } from "../lib/eni_waiting.ts";
@@ -18,6 +18,8 @@ import { switchOffCheck, warnOfCheck } from "../lib/source_dest_check.ts";
 import { VIP_READS, vipChanges, vipPreflight } from "./preflight.ts";
 import { pointAhead, pointRoutes } from "./routes.ts";
 import { noTableFault, readVipTables, rememberedTables, tableProblems, type VipTable } from "./tables.ts";
+import { removeLocalAddress } from "../lib/client_connections.ts";
+import { forgetListed, rememberRoutes } from "./lost_routes.ts";
 
 const awsVip: ResourcePlugin<AwsVipOptions> = {
   kind: "resource",
@@ -39,12 +41,14 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
 
   async prepare(context) {
     const { options } = context;
+    forgetListed(context);
     const ec2 = await context.ec2();
-    const [eni, cidrs] = await Promise.all([
+    const [eni, cidrs, tables] = await Promise.all([
       ownInterface(ec2, context, context.os.nics(context.signal)),
       vpcCidrs(ec2, options.vpc, context),
       readVipTables(ec2, options, context),
     ]);
+    rememberRoutes(context, tables);
     refuseInside(options, cidrs);
     if (eni.sourceDestCheck && options.sourceDestCheck !== "disable") warnOfCheck(context);
   },
@@ -56,11 +60,22 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
     await pointRoutes(ec2, options, tables, { memory, signal, log, ahead });
   },
 
-  /** Local and quick. The routes stay unchanged until the next carrier points them to itself. */
-  async deactivate({ options, signal, log, os }: DeactivateContext<AwsVipOptions>) {
-    await os.removeAddress(options.ip, signal);
-    log.info(`${options.ip} is off this server`);
+  repair: {
+    symptoms: ["route-elsewhere", "route-gone"],
+    async run(context) {
+      const { options, signal, log, memory } = context;
+      const ec2 = await context.ec2();
+      const [tables] = await together([
+        readVipTables(ec2, options, context),
+        ownInterface(ec2, context, context.os.nics(signal)),
+      ]);
+      if (tables.length === 0) throw noTableFault(options);
+      await pointRoutes(ec2, options, tables, { memory, signal, log, ahead: false });
+    },
   },
+
+  /** Local and quick. The routes stay unchanged until the next carrier points them to itself. */
+  deactivate: removeLocalAddress,
 
   stopTraits: ({ ip }) => ({ fencedBy: "routed-address", occupies: { kind: "address", name: ip } }),
 

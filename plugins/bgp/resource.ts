@@ -14,6 +14,7 @@ import { announcedTo, configure, notIncluded, outdatedFiles, sessionsDown, sessi
 import { LOOPBACK } from "./bird_config.ts";
 import { addressProblems, BGP_OPTIONS, type BgpOptions } from "./options.ts";
 import { preflightPermissions, routeServerFindings } from "./route_server_preflight.ts";
+import { removeLocalAddress } from "../lib/client_connections.ts";
 
 /** The pause between two looks at BIRD doubles from the first to the longest. In milliseconds. */
 const [FIRST_LOOK_MS, LONGEST_LOOK_MS] = [10, 500];
@@ -37,10 +38,7 @@ const bgp: ResourcePlugin<BgpOptions> = {
     log.info(`${ip} is announced to ${(await announced(context)).join(", ")}`);
   },
 
-  async deactivate({ options, os, signal, log }) {
-    await os.removeAddress(options.ip, signal);
-    log.info(`${options.ip} is off this server`);
-  },
+  deactivate: removeLocalAddress,
 
   // BIRD announces the address only while the machine has it.
   stopTraits: ({ ip }) => ({ fencedBy: "address", occupies: { kind: "address", name: ip } }),

@@ -10,6 +10,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { base64, fromBase64, rangeAnswer, tokenAnswer, txnAnswer } from "./answers.ts";
 import { EtcdFault, noAnswer, notSent, refusal, strange } from "./fault.ts";
 import { type EtcdRequest, postJson, type TlsFiles } from "./request.ts";
+import { hostOf, resolver } from "../../core/base/resolver.ts";
 
 /** How to reach etcd. */
 export interface EtcdSettings {
@@ -44,7 +45,10 @@ export class EtcdClient {
   #first = 0;
   #token: string | undefined;
 
-  constructor(private readonly settings: EtcdSettings) {}
+  constructor(private readonly settings: EtcdSettings) {
+    // The other members are first asked when one has failed, perhaps together with a name server.
+    for (const endpoint of settings.endpoints) resolver.watch(hostOf(new URL(endpoint)));
+  }
 
   /**
    * Returns the latest version of a record. A range request without `serializable` is linearizable: it is confirmed by

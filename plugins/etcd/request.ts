@@ -10,6 +10,7 @@ import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import { answeredWithin } from "../../core/aws/aws_call.ts";
 import { directRequest } from "../../core/base/direct_request.ts";
+import { withLastGoodAddresses } from "../../core/base/resolver.ts";
 
 /** The certificates and the key of a connection, in PEM. */
 export interface TlsFiles {
@@ -37,7 +38,7 @@ const MAX_BYTES = 65_536;
 
 /** Sends a request. Rejects with the error of the operating system, or with the reason of `signal` when that aborts. */
 export function postJson(request: EtcdRequest, ms: number, signal: AbortSignal): Promise<EtcdAnswer> {
-  return answeredWithin(signal, ms, (within) => exchange(request, within));
+  return answeredWithin(signal, ms, (within) => withLastGoodAddresses(() => exchange(request, within)));
 }
 
 function exchange({ url, body, token, tls }: EtcdRequest, signal: AbortSignal): Promise<EtcdAnswer> {

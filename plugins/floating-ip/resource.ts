@@ -13,6 +13,7 @@ import { findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { unusable } from "../../core/base/ip_address.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 import { nicOfSubnet } from "../lib/local_address.ts";
+import { removeLocalAddress } from "../lib/client_connections.ts";
 
 /** Options of `floating-ip`. */
 export interface FloatingIpOptions {
@@ -89,10 +90,7 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
     await announce(context, nic.name);
   },
 
-  async deactivate({ options, os, signal, log }) {
-    await os.removeAddress(options.ip, signal);
-    log.info(`${options.ip} is off this server`);
-  },
+  deactivate: removeLocalAddress,
 
   stopTraits: ({ ip }) => ({ fencedBy: "address", occupies: { kind: "address", name: ip } }),
 

@@ -9,6 +9,7 @@
  */
 import type { TieBreakerPlugin } from "../../core/plugin/contract.ts";
 import { type Expectation, type HttpOptions, httpOptions, httpProbe, httpProblems } from "./probe.ts";
+import { withLastGoodAddresses } from "../../core/base/resolver.ts";
 
 const ANSWER: Expectation = { text: "any status below 500", holds: (status) => status < 500 };
 
@@ -19,7 +20,7 @@ const http: TieBreakerPlugin<HttpOptions> = {
   options: httpOptions("the tie-breaker", { method: "HEAD", requestTimeout: "1s" }, ANSWER),
   defaults: { intervalMs: 5_000, timeoutMs: 3_000 },
   validate: httpProblems,
-  probe: (context) => httpProbe(context, ANSWER),
+  probe: (context) => withLastGoodAddresses(() => httpProbe(context, ANSWER)),
 };
 
 export default http;

@@ -5,6 +5,7 @@
  */
 import type { TieBreakerPlugin } from "../../core/plugin/contract.ts";
 import { type TcpOptions, tcpOptions, tcpProbe } from "./probe.ts";
+import { withLastGoodAddresses } from "../../core/base/resolver.ts";
 
 const tcp: TieBreakerPlugin<TcpOptions> = {
   kind: "quorum",
@@ -12,7 +13,7 @@ const tcp: TieBreakerPlugin<TcpOptions> = {
   vote: "weak",
   options: tcpOptions("the tie-breaker", "1s"),
   defaults: { intervalMs: 5_000, timeoutMs: 3_000 },
-  probe: tcpProbe,
+  probe: (context) => withLastGoodAddresses(() => tcpProbe(context)),
 };
 
 export default tcp;

@@ -43,3 +43,20 @@ Deno.test("helpers work in a host; what a drop-in keeps survives its process and
     await removeFolder(stateDir);
   }
 });
+
+const BY_NAME =
+  `export default { kind: "monitor", description: "Asks.", options: { port: { type: "integer", description: "p" } },
+  async check({ options: { port }, tcp, http, signal }) {
+    await tcp.connect("localhost", port, { signal });
+    return { status: "normal", message: (await http.request("http://localhost:" + port)).text };
+  } };`;
+
+Deno.test("helpers reach a host by name, also if only that name is allowed", async () => {
+  await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, () => new Response("pong"));
+  for (const net of [true, ["localhost"]]) {
+    await DropInAgent.with({ "asker.js": BY_NAME }, async (agent) => {
+      const plugin = await agent.load("asker", "monitor", { allow: { net } });
+      assert.equal((await agent.check(plugin, 10_000, { port: server.addr.port })).message, "pong", String(net));
+    });
+  }
+});

@@ -99,7 +99,7 @@ async function logs(cluster: DemoCluster): Promise<string> {
 }
 
 /**
- * Somebody changes the cloud under a running cluster with the AWS CLI; the monitor sees it and reactivation repairs it.
+ * Somebody changes the cloud under a running cluster with the AWS CLI; the monitor sees it and repairs it in place.
  */
 async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, noticed: RegExp): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "baton-cli-" });
@@ -128,10 +128,8 @@ async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, not
       { told },
     );
     const texts = await said();
-    const [error, recovery, normal] = [noticed, /reactivation 1 of \d+/, /is normal( again)?\.$/].map((pattern) =>
-      texts.findLastIndex((text) => pattern.test(text))
-    );
-    assert.ok(error! >= 0 && error! < recovery! && recovery! < normal!, texts.join("\n"));
+    assert.match(texts.findLast((text) => noticed.test(text))!, /was repaired in place/);
+    assert.doesNotMatch(texts.join("\n"), /reactivation/);
     assert.deepEqual(cluster.observer.carriers(), ["server1"], "the group did not move");
     assert.equal(cluster.observer.overlaps, 0);
     if (kind === "vip") {
@@ -151,7 +149,7 @@ async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, not
   }
 }
 
-Deno.test("aws cli: a route that somebody changed is error 8, and reactivation repairs it", () =>
+Deno.test("aws cli: a route that somebody changed is error 8, and is repaired in place", () =>
   stolen(
     "vip",
     [
@@ -167,7 +165,7 @@ Deno.test("aws cli: a route that somebody changed is error 8, and reactivation r
     /detected an error\. \(8 : the routing for the VIP 10\.1\.0\.20 was changed: rtb-0000ab01 leads to eni-5a3a7902/,
   ));
 
-Deno.test("aws cli: an address that somebody took away is error 7, and reactivation takes it back", () =>
+Deno.test("aws cli: an address that somebody took away is error 7, and is taken back in place", () =>
   stolen(
     "eip",
     [

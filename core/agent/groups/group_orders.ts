@@ -49,6 +49,8 @@ export interface GroupOrdersExtras extends SwitchExtras {
   watchdog?: Watchdog;
   /** Returns whether a monitor has scripts, which may leave processes that no pause reaches. */
   hasRecoveryScripts?(): boolean;
+  /** Returns how many resources stay up during the present restart. */
+  staysUp?(): number;
 }
 
 /** Carries out the orders of one group. */
@@ -73,6 +75,8 @@ export class GroupOrders {
   /** True if the group came up while its lease lasted, and so before its switch could fire; until the next start. */
   #upInTime = false;
   #current = new AbortController();
+  /** Each aborts a repair that is in flight. */
+  readonly #repairs = new Set<AbortController>();
   #idle: Promise<unknown> = Promise.resolve();
   /** The work after self-fencing or a resume for which the answer does not wait. */
   #afterwards: Promise<void> = Promise.resolve();
@@ -116,7 +120,8 @@ export class GroupOrders {
   live(): void {
     if (!this.#guard.isArmed) return;
     this.#guard.live();
-    const isQuiet = this.#up && this.#inFlight.isEmpty && this.contexts.cloudCalls.isQuiet(this.group.name);
+    const isQuiet = this.#up && this.#inFlight.isEmpty && this.#repairs.size === 0 &&
+      this.contexts.cloudCalls.isQuiet(this.group.name);
     void this.#guard.settle(isQuiet);
     if (isQuiet) this.#guard.reseal();
   }
@@ -149,6 +154,7 @@ export class GroupOrders {
       this.extras.watchdog?.confirmed(order.group);
     }
     this.#current.abort(later);
+    if (order.do === "emergency-stop") this.#repairs.forEach((repair) => repair.abort(later));
     const current = this.#current = new AbortController();
     const before = this.#idle;
     let done = () => {};
@@ -197,6 +203,25 @@ export class GroupOrders {
     return undefined;
   }
 
+  /** Repairs a resource in place. Resolves with false if that is not allowed now; `repairs.ts` has the proof. */
+  async repair(name: string, timeoutMs: number): Promise<boolean> {
+    const resource = this.group.resources.find((one) => one.name === name);
+    const isLeased = this.contexts.leaseLeftMs(this.group.name) > 0;
+    if (!resource?.plugin.repair || !this.#up || !isLeased || this.#guard.hasFired) return false;
+    const repair = new AbortController();
+    this.#repairs.add(repair);
+    const work = bounded(repair.signal, timeoutMs, async (within) => {
+      await this.#guard.settle(false);
+      within.throwIfAborted();
+      await resource.plugin.repair!.run(this.#context(resource, within));
+    }).finally(() => this.#repairs.delete(repair));
+    // Self-fencing gives such an address back, and has to do so again after a late call.
+    if (resource.plugin.cloudOnly) this.#inFlight.track(name, work);
+    this.#idle = Promise.allSettled([this.#idle, work]).then(() => {});
+    await work;
+    return true;
+  }
+
   #cameUp(): void {
     const isLeased = this.contexts.leaseLeftMs(this.group.name) > 0;
     this.#upInTime = isLeased && this.#inFlight.isEmpty && !this.#guard.hasFired;
@@ -236,6 +261,7 @@ export class GroupOrders {
     const reason = new DOMException("the agent stops", "AbortError");
     this.#running.clear(reason);
     this.#current.abort(reason);
+    this.#repairs.forEach((repair) => repair.abort(reason));
     await this.#idle;
     this.#letGo();
     await this.#afterwards;
@@ -463,7 +489,8 @@ export class GroupOrders {
       // The lease is back, so storage has no reason to use force.
       const reason = cause === "start" ? "stop" : cause === "emergency-stop" && planned.storage ? "failover" : cause;
       const took = this.contexts.times.measure(resource.name, "stopMs");
-      const [failure] = await this.#stops.run({ mode: "planned", reason, resources: [planned] }, signal);
+      const disconnects = this.#disconnects(cause);
+      const [failure] = await this.#stops.run({ mode: "planned", reason, disconnects, resources: [planned] }, signal);
       if (failure) return failureOf(failure.cause);
       took();
       await this.#note(resource.name, true);
@@ -475,6 +502,14 @@ export class GroupOrders {
     } catch (error) {
       return failureOf(error);
     }
+  }
+
+  /** Returns whether a stop ends the clients' connections. Those of a service that stays up survive a restart. */
+  #disconnects(cause: Cause): boolean {
+    if (cause !== "recover") return true;
+    const firstService = this.group.resources.map((one) => this.#stops.planned(one))
+      .findIndex(({ address, storage, fencedBy }) => !address && !storage && fencedBy !== "cloud");
+    return firstService >= (this.extras.staysUp?.() ?? 0);
   }
 
   /**

@@ -53,6 +53,8 @@ export interface GroupStopsParts {
 /** One run of a plan. */
 export interface StopOrder extends StopRequest {
   reason: DeactivationReason;
+  /** True if an address closes its clients' connections first. */
+  disconnects?: boolean;
   report?(progress: StopProgress): void;
   /** Is called when the stop of a resource has succeeded. */
   stopped?(resource: string): void;
@@ -138,9 +140,10 @@ export class GroupStops {
     }
   }
 
-  async #stop(resource: ResourceConfig, { mode, reason }: StopOrder, signal: AbortSignal): Promise<void> {
+  async #stop(resource: ResourceConfig, order: StopOrder, signal: AbortSignal): Promise<void> {
+    const { mode } = order;
     const { running } = this.parts;
-    const stop = (own: AbortSignal) => this.#deactivate(resource, reason, own);
+    const stop = (own: AbortSignal) => this.#deactivate(resource, order, own);
     if (mode === "planned" || mode === "sweep") {
       if (!await running.succeeds(resource.name, signal)) await stop(signal);
     } else if (this.planned(resource).storage) {
@@ -149,11 +152,12 @@ export class GroupStops {
     } else await running.run(resource.name, signal, stop);
   }
 
-  async #deactivate(resource: ResourceConfig, reason: DeactivationReason, signal: AbortSignal): Promise<void> {
+  async #deactivate(resource: ResourceConfig, { reason, disconnects }: StopOrder, signal: AbortSignal): Promise<void> {
     const { contexts, context, mark, starts } = this.parts;
     const down = async () => {
       if (!resource.plugin.cloudOnly) contexts.changing(resource.group, resource.name);
-      await startingFor(mark, () => resource.plugin.deactivate(deactivateContext(context(resource, signal), reason)));
+      const own = { ...deactivateContext(context(resource, signal), reason), disconnects };
+      await startingFor(mark, () => resource.plugin.deactivate(own));
     };
     const again = starts.has(resource.name);
     await down();

@@ -45,6 +45,8 @@ export interface GroupsParts extends ReleaseParts {
   sweeps(group: string): boolean;
   /** Returns whether a group may still run here that is frozen. */
   adopts(group: string): boolean;
+  /** Returns how many resources of a group stay up during its present restart. */
+  staysUp(group: string): number;
   /** Returns whether a group is not to be frozen any more. */
   thawed(group: string): boolean;
   record(reasons: readonly Reason[]): void;
@@ -107,6 +109,7 @@ export class Groups {
         mark: markOf(config.stateDir, server, group.name),
         emergencyStop: config.emergencyStop,
         hasRecoveryScripts: () => this.parts.config.monitors.some(({ scripts }) => scripts),
+        staysUp: () => this.parts.staysUp(group.name),
         mayEndMachine: !this.parts.noPower,
         report: (happening) => record([(isRoutine(happening) ? info : warning)(happening)]),
         ...(watchdog === undefined ? {} : { watchdog }),

@@ -1,7 +1,8 @@
 import { SERVICE_CODES, type ServiceHappenings } from "./service.ts";
+import { REPAIR_CODES, type RepairHappenings } from "./repair.ts";
 
 /** The lines of the journal about receivers of notifications. */
-export interface NotifyHappenings extends ServiceHappenings {
+export interface NotifyHappenings extends RepairHappenings, ServiceHappenings {
   /** The first failure of several in a row; `message` has words from outside. */
   "receiver-fails": { receiver: string; message: string };
   "receiver-works": { receiver: string };
@@ -11,6 +12,7 @@ export interface NotifyHappenings extends ServiceHappenings {
 
 /** Their words for `baton explain`. */
 export const NOTIFY_CODES = {
+  ...REPAIR_CODES,
   ...SERVICE_CODES,
   "receiver-fails": "notify",
   "receiver-works": "notify",

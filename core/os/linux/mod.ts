@@ -18,6 +18,7 @@ import { LinuxVolumes } from "./volumes.ts";
 import { endMachine } from "../power.ts";
 import { Systemd } from "./systemd.ts";
 import { WatchdogDevice } from "../watchdog.ts";
+import { closeAddress, resetClients } from "./connections.ts";
 
 /** Messages are parsed in some places, so they must not be translated. */
 const ENGLISH = { LC_ALL: "C" };
@@ -31,6 +32,8 @@ export class LinuxOs extends Systemd implements Os {
   readonly volumes = new LinuxVolumes();
   readonly cgroups = CGROUPS;
   readonly dropAddress = dropAddress;
+  readonly closeAddress = closeAddress;
+  readonly resetClients = resetClients;
 
   hostname(): string {
     return Deno.hostname();

@@ -47,6 +47,11 @@ export function dropAddress(ip: string): DroppedAddress {
   };
 }
 
+/** Returns whether an interface has `ip` as a host address. */
+export function hasHostAddress(ip: string): boolean {
+  return entriesOf(ip).length > 0;
+}
+
 function entriesOf(ip: string): Buffer[] {
   const [family, prefix] = ip.includes(":") ? [AF_INET6, 128] : [AF_INET, 32];
   const wanted = family === AF_INET ? ip : canonicalIpv6(ip);

@@ -18,6 +18,7 @@ import { ntdll } from "./win32/ntdll.ts";
 import { readValue } from "./win32/registry.ts";
 import { Struct } from "./win32/struct.ts";
 import { STORAGE_DEVICE_DESCRIPTOR } from "./win32/structures.ts";
+import { closeAddress, resetClients } from "./connections.ts";
 
 /** The time limit for reading the facts of this machine while it starts, in milliseconds. */
 const FACTS_MS = 20_000;
@@ -31,6 +32,8 @@ export class WindowsOs implements Os {
   readonly nics = nics;
   readonly addAddress = addAddress;
   readonly removeAddress = removeAddress;
+  readonly closeAddress = closeAddress;
+  readonly resetClients = resetClients;
   readonly whoHas = whoHas;
   readonly ping = ping;
   readonly serviceState = serviceState;

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { exec } from "../../../core/os/exec.ts";
 import { lacks } from "../../needs.ts";
+import { inFolder } from "../../unit/agent/helpers.ts";
 
 /** A network namespace that ends with its only process needs root and util-linux. */
 async function canUnshare(): Promise<boolean> {
@@ -43,3 +44,27 @@ Deno.test({
     assert.equal(result.status, 0, result.stderr);
   },
 });
+
+const PROGRAMS = {
+  "./connections_program.ts": "os linux: clients see the end of their connections when an address leaves",
+  "./dns_outage_program.ts": "os linux: the witness, tie-breakers and receivers are reached while DNS is silent",
+};
+
+for (const [path, name] of Object.entries(PROGRAMS)) {
+  Deno.test({
+    name,
+    ignore: Deno.build.os !== "linux" || lacks(name, "root, unshare and ip", await canUnshare()),
+    fn: () =>
+      inFolder(async (dir) => {
+        const program = fileURLToPath(new URL(path, import.meta.url));
+        const result = await exec(
+          ["unshare", "-nm", Deno.execPath(), "run", "-A", program, dir],
+          {
+            signal: AbortSignal.timeout(90_000),
+            env: { HTTP_PROXY: "", HTTPS_PROXY: "", http_proxy: "", https_proxy: "" },
+          },
+        );
+        assert.equal(result.status, 0, result.stderr);
+      }),
+  });
+}

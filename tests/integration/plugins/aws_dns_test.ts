@@ -247,3 +247,11 @@ Deno.test("aws-dns: who looks at a record may read, who moves it may change it t
     ["route53:GetChange", false],
   ]);
 });
+
+Deno.test("aws-dns repairs what its monitor reports", async () => {
+  await using one = await bench(THEIRS);
+  const { symptom } = await monitor.check(one.context(parsed(OPTIONS, monitor.options)) as never);
+  assert.ok(resource.repair!.symptoms.includes(symptom!));
+  await resource.repair!.run(one.context(parsed(OPTIONS)) as never);
+  assert.deepEqual(recordOf(one)?.values, [OURS]);
+});

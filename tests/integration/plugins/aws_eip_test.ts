@@ -101,3 +101,27 @@ Deno.test("aws-eip: an operator's stop does not fail if EC2 falls silent, or den
     assert.equal(bench.ec2.eips.get(EIP)?.eniId, ENI);
   }
 });
+
+Deno.test("aws-eip repairs what its monitor reports", async () => {
+  await using bench = await createBench();
+  await bench.ec2.associateAddress({ allocationId: EIP, eniId: PEER_ENI }, { signal });
+  assert.ok(awsEip.repair!.symptoms.includes((await monitor.check(bench.context(OPTIONS))).symptom!));
+  await awsEip.repair!.run(bench.context(OPTIONS));
+  assert.equal(bench.ec2.eips.get(EIP)?.eniId, ENI);
+});
+
+Deno.test("aws-eip resets its clients while it still has the address, and stops even if that fails", async () => {
+  await using bench = await createBench();
+  await activate(bench);
+  bench.ec2.eips.get(EIP)!.privateIp = "10.0.0.10";
+  const context = { ...deactivateContext(bench.context(OPTIONS), "move"), disconnects: true };
+  const resets: unknown[] = [];
+  context.os.resetClients = (ip, spared) => {
+    resets.push([ip, spared.includes("10.0.0.0/8"), bench.ec2.eips.get(EIP)?.eniId]);
+    return Promise.reject(new Error("no ss"));
+  };
+  await awsEip.deactivate(context);
+  assert.deepEqual(resets, [["10.0.0.10", true, ENI]]);
+  assert.equal(bench.ec2.eips.get(EIP)?.eniId, undefined);
+  assert.match(bench.warnings.join(), /clients may hang: no ss/);
+});

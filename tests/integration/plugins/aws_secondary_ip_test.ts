@@ -154,3 +154,13 @@ Deno.test("aws-secondary-ip: an operator's stop goes on until EC2 has taken the 
   assert.equal(calls, 3);
   assert.ok(!(await bench.ec2.networkInterface(ENI, { signal })).privateIps.includes(FOUR));
 });
+
+Deno.test("aws-secondary-ip repairs what its monitor reports", async () => {
+  await using bench = await createBench();
+  const context = bench.context({ ip: FOUR, eni: ENI });
+  await activate(bench);
+  await bench.ec2.unassignAddress({ eniId: ENI, vpcId: VPC, ip: FOUR }, { signal });
+  assert.ok(resource.repair!.symptoms.includes((await monitor.check(context)).symptom!));
+  await resource.repair!.run(context);
+  assert.equal((await monitor.check(context)).status, "normal");
+});

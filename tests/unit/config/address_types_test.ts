@@ -91,3 +91,14 @@ for (const [options, problem] of refused) {
     });
   });
 }
+
+Deno.test("a companion repairs in place, unless the configuration says how its recovery begins", async () => {
+  const tolerated = async (monitor: string) =>
+    (await read(group(`type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, monitor: { ${monitor} }, ${ENIS}`)))
+      .monitors.find(({ name }) => name === "thingw1")!.repairs?.tolerated;
+  assert.equal(await tolerated("interval: 5s, recovery: { failovers: 2 }"), 0);
+  assert.equal(await tolerated("retries: 2"), 2);
+  for (const recovery of ["reactivations: 0", "target: g", "script: { command: [fix] }"]) {
+    assert.equal(await tolerated(`recovery: { ${recovery} }`), undefined, recovery);
+  }
+});

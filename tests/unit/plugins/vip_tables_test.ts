@@ -7,6 +7,8 @@ import awsVipMonitor from "../../../plugins/aws-vip/monitor.ts";
 import awsVip from "../../../plugins/aws-vip/resource.ts";
 import { createBench, ENI, PEER_ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
 import { FakeEc2 } from "../../conformance/fake_ec2.ts";
+import { Remembered } from "../../../core/agent/state/remembered.ts";
+import { inFolder } from "../agent/helpers.ts";
 
 const OPTIONS: AwsVipOptions = { ip: VIP, vpc: VPC, eni: ENI };
 const ROLE = "arn:aws:iam::222233334444:role/baton-routes";
@@ -140,3 +142,38 @@ Deno.test("the options of aws-vip are checked before anything runs", () => {
     /rtb-2 is named twice/,
   );
 });
+
+Deno.test("a repair points a route back, and creates a deleted one only with createRoute", async () => {
+  await using bench = await createBench();
+  const options = { ...OPTIONS, tables: ["rtb-1", "rtb-2"] };
+  bench.ec2.tables[1]!.routes = [];
+  await assert.rejects(awsVip.repair!.run(bench.context(options)), /rtb-2/);
+  assert.deepEqual(targets(bench.ec2), { "rtb-1": ENI, "rtb-2": undefined, "rtb-other": undefined });
+  await awsVip.repair!.run(bench.context({ ...options, createRoute: true }));
+  assert.equal(targets(bench.ec2)["rtb-2"], ENI);
+  assert.deepEqual(await bench.addresses(), [], "a repair changes nothing on the machine");
+});
+
+Deno.test("a table that loses its route is a warning after a restart and a takeover, until it is deleted or left out", () =>
+  inFolder(async (dir) => {
+    await using bench = await createBench();
+    const account = otherAccount(bench);
+    const options = { ...OPTIONS, assumeRole: [ROLE] };
+    const [earlier, remembered] = [new Remembered(), new Remembered()];
+    await earlier.open(dir);
+    await awsVip.prepare!({ ...bench.context(options), remembered: earlier });
+    await earlier.saved();
+    bench.ec2.tables[1]!.routes = [];
+    account.tables[0]!.routes = [];
+    await remembered.open(dir);
+    await activate(bench, options);
+    const check = () => awsVipMonitor.check({ ...bench.context(options), remembered });
+    const { status, symptom, message } = await check();
+    assert.deepEqual([status, symptom], ["warning", "route-gone"]);
+    assert.match(message, /deleted from rtb-2, rtb-8,/);
+    account.tables.shift();
+    assert.match((await check()).message, /deleted from rtb-2, so/);
+    await awsVip.prepare!({ ...bench.context({ ...options, tables: ["rtb-1"] }), remembered });
+    assert.equal((await check()).status, "normal");
+    await remembered.saved();
+  }));

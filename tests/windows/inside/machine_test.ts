@@ -6,6 +6,8 @@ import { MEMBERS_KEY, serviceMembers } from "../../../core/os/windows/service_me
 import { SERVICES_KEY } from "../../../core/os/windows/services.ts";
 import { readTexts, writeValue } from "../../../core/os/windows/win32/registry.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";
+import { connectTcp } from "../../../core/base/connect.ts";
+import { connectionsIn, readTable } from "../../../core/os/windows/connections.ts";
 
 test("the adapters are those that the lab has made", async () => {
   const nics = await os.nics(signal);
@@ -121,4 +123,12 @@ test("the machine and its boot have ids that stay", async (folder) => {
   const first = await ids();
   assert.ok(first.boot && first.installation, JSON.stringify(first));
   assert.deepEqual(await ids(), first);
+});
+
+test("a client that has connected by name is found in the table of connections", async () => {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  using _client = await connectTcp("localhost", listener.addr.port, signal);
+  using _accepted = await listener.accept();
+  const ports = connectionsIn(await readTable(signal), "127.0.0.1", []).map((row) => row.field("dwLocalPort"));
+  assert.equal(ports.filter(([high, low]) => (high! << 8 | low!) === listener.addr.port).length, 1);
 });

@@ -10,6 +10,8 @@ import { Fault, FAULT_CODES } from "../../../base/fault.ts";
 import type { SmtpDestination } from "../../../config/receiver.ts";
 import { subjectOf, textOf } from "../alert.ts";
 import { readCaFile, Secrets, type Sender } from "./sender.ts";
+import { resolver } from "../../../base/resolver.ts";
+import { fallbackAddress } from "./dns_fallback.ts";
 
 const load = () => import("./smtp_library.ts");
 
@@ -17,6 +19,7 @@ const load = () => import("./smtp_library.ts");
 export function smtpSender(destination: SmtpDestination, aws: StoreSettings): Sender {
   const { server: { host, port }, from, to, tls, login, caFile } = destination;
   const secrets = new Secrets(destination, aws);
+  resolver.watch(host);
   return {
     prepare: () => Promise.all([load(), secrets.prepare()]),
     async send(notification, signal) {
@@ -31,8 +34,9 @@ export function smtpSender(destination: SmtpDestination, aws: StoreSettings): Se
         // RFC 3834: nobody sends an automatic answer to this.
         headers: { "Auto-Submitted": "auto-generated" },
       }).compile().build();
+      const address = await fallbackAddress(host, port, signal);
       const connection = new SmtpConnection({
-        host,
+        ...address === undefined ? { host } : { host: address, servername: host },
         port,
         secure: tls === "implicit",
         requireTLS: tls === "starttls",

@@ -11,11 +11,15 @@ import { Fault, FAULT_CODES } from "../../../base/fault.ts";
 import type { WebhookDestination } from "../../../config/receiver.ts";
 import { type Alert, type Notification, textOf } from "../alert.ts";
 import { readCaFile, Secrets, type Sender } from "./sender.ts";
+import { type Post, postWithoutDns, watchWebhook } from "./dns_fallback.ts";
+import { bounded } from "../../../base/deadline.ts";
 
 /** The prefix of a key in Base64. Any other key counts as it is written. */
 const BASE64_KEY = "whsec_";
 /** PagerDuty needs a request for each alert, and all of them share the time of one attempt. */
 const PAGERDUTY_ALERTS = 5;
+/** The time for reading a secret URL in advance. */
+const SECRET_MS = 2_000;
 
 /** Returns the sender. Any status from 200 to 299 means that the receiver has accepted the notification. */
 export function webhookSender(to: WebhookDestination, aws: StoreSettings): Sender {
@@ -23,7 +27,14 @@ export function webhookSender(to: WebhookDestination, aws: StoreSettings): Sende
   return {
     ...(to.format === "pagerduty" ? { maxAlerts: PAGERDUTY_ALERTS } : {}),
     ...(to.format === "alertmanager" ? { repeatMs: REPEAT_MS } : {}),
-    prepare: () => secrets.prepare(),
+    async prepare() {
+      await secrets.prepare();
+      const { url } = to;
+      if (typeof url === "string") return watchWebhook(url);
+      // The first delivery reports a secret that can't be read.
+      await bounded(new AbortController().signal, SECRET_MS, (signal) => secrets.read(url, signal))
+        .then(watchWebhook, () => {});
+    },
     async send(notification, signal) {
       const url = URL.parse(typeof to.url === "string" ? to.url : await secrets.read(to.url, signal));
       if (url === null || !/^https?:$/.test(url.protocol)) {
@@ -44,7 +55,7 @@ export function webhookSender(to: WebhookDestination, aws: StoreSettings): Sende
           ...(token === undefined || to.format === "pagerduty" ? {} : { Authorization: `Bearer ${token}` }),
           ...standardHeaders(id, Math.floor(Date.now() / 1_000), body, key),
         };
-        const problem = await post(url, { method: "POST", headers, body, client, signal });
+        const problem = await post(url, { headers, body, signal }, client, caCerts);
         if (problem === undefined) continue;
         // The path may be the secret.
         const said = secrets.hideIn(problem.replaceAll(url.href, url.origin));
@@ -64,15 +75,16 @@ export function standardHeaders(id: string, timeS: number, body: string, key?: s
 }
 
 /** Returns what went wrong, as the end of a sentence; undefined if nothing did. */
-async function post(url: URL, init: RequestInit & { client: Deno.HttpClient }): Promise<string | undefined> {
+async function post(url: URL, init: Post, client: Deno.HttpClient, caCerts: string[]): Promise<string | undefined> {
   try {
     // A redirect would take the secrets somewhere else.
-    const response = await fetch(url, { ...init, redirect: "manual" });
+    const response = await postWithoutDns(url, init, caCerts) ??
+      await fetch(url, { ...init, method: "POST", client, redirect: "manual" });
     // Its words may repeat the request, and may have any length.
     await response.body?.cancel();
     return response.ok ? undefined : `has answered ${response.status} ${response.statusText}`.trimEnd();
   } catch (thrown) {
-    init.signal?.throwIfAborted();
+    init.signal.throwIfAborted();
     const { message } = (thrown as Error).cause as Error | undefined ?? thrown as Error;
     return `can't be reached: ${message.replace(/^error sending request .*?\): /, "")}`;
   }

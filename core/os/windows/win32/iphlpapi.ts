@@ -6,6 +6,7 @@ export const iphlpapi = library("iphlpapi", {
   DeleteUnicastIpAddressEntry: { parameters: ["buffer"], result: "u32", nonblocking: true, optional: true },
   FreeMibTable: { parameters: ["usize"], result: "void" },
   GetIfTable2: { parameters: ["buffer"], result: "u32", nonblocking: true },
+  GetTcpTable: { parameters: ["buffer", "buffer", "i32"], result: "u32", nonblocking: true },
   GetUnicastIpAddressTable: { parameters: ["u16", "buffer"], result: "u32", nonblocking: true },
   Icmp6CreateFile: { parameters: [], result: "usize", nonblocking: true },
   Icmp6SendEcho2: {
@@ -34,4 +35,5 @@ export const iphlpapi = library("iphlpapi", {
     nonblocking: true,
   },
   ResolveIpNetEntry2: { parameters: ["buffer", "buffer"], result: "u32", nonblocking: true, optional: true },
+  SetTcpEntry: { parameters: ["buffer"], result: "u32", nonblocking: true },
 });

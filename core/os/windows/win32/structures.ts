@@ -149,3 +149,9 @@ export const SC_ACTION = { size: 8, fields: { Type: [0, 4], Delay: [4, 4] } } as
 
 /** From winioctl.h. */
 export const STORAGE_DEVICE_DESCRIPTOR = { size: 40, fields: { SerialNumberOffset: [24, 4] } } as const;
+
+/** From tcpmib.h. */
+export const MIB_TCPROW = {
+  size: 20,
+  fields: { dwState: [0, 4], dwLocalAddr: [4, 4], dwLocalPort: [8, 4], dwRemoteAddr: [12, 4] },
+} as const;

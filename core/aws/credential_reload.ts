@@ -1,0 +1,48 @@
+/**
+ * Reloads credentials that AWS refuses. The SDK keeps those without an expiry for ever, so a key that is rotated in the
+ * shared files would need a restart of the agent.
+ *
+ * @module
+ */
+import { atMost } from "../base/deadline.ts";
+import type { Limitable } from "./answer_limit.ts";
+import { classify } from "./failure.ts";
+
+/** A client's setting. Without it the SDK reads the shared files once per process. */
+export const UNCACHED_FILES = { ignoreCache: true } as const;
+
+/** The least time between two reloads, which may run a program, and the longest wait for one. */
+const RELOAD_MS = 1_000;
+
+interface Reloadable extends Limitable {
+  config: { credentials(options?: { forceRefresh: boolean }): Promise<unknown> };
+}
+
+/**
+ * Makes the client repeat a refused call once if a reload yields other credentials. That is safe for writes too: AWS
+ * has not carried out a request that it could not authenticate, and the lease is checked again.
+ */
+export function withCredentialReload<Client extends Reloadable>(client: Client): Client {
+  let reloadedMs = -Infinity;
+  let reloading: Promise<unknown> = Promise.resolve();
+  const current = async (): Promise<string> => {
+    const { accessKeyId, secretAccessKey, sessionToken } = await client.config.credentials() as Record<string, string>;
+    return [accessKeyId, secretAccessKey, sessionToken].join();
+  };
+  const middleware = (next: (request: unknown) => Promise<unknown>) => async (request: unknown) => {
+    const used = await current();
+    try {
+      return await next(request);
+    } catch (error) {
+      if (classify(error).kind !== "credentials") throw error;
+      if (performance.now() - reloadedMs >= RELOAD_MS) {
+        reloadedMs = performance.now();
+        reloading = client.config.credentials({ forceRefresh: true });
+      }
+      if (!await atMost(RELOAD_MS, reloading) || await current().catch(() => used) === used) throw error;
+      return await next(request);
+    }
+  };
+  client.middlewareStack.add(middleware, { step: "initialize", name: "credentialReload" });
+  return client;
+}

@@ -1,0 +1,151 @@
+/**
+ * Resolves host names so that a failure of DNS delays neither a failover nor anything else in the process.
+ *
+ * The system's resolver is used, for the sake of the hosts file and the search list. Its lookups can't be cancelled,
+ * and each occupies a thread of the pool that also writes the vote records. So callers share lookups, and all of
+ * these together get at most half of the pool.
+ *
+ * Every use asks again, so a changed record counts at once. Clients that a failover depends on fall back to the last
+ * good addresses when the answer is late or an error. That includes "no such name", which resolvers also report when
+ * they reach no server. Checks of a service don't fall back: they must fail when its clients do.
+ *
+ * @module
+ */
+import { AsyncLocalStorage } from "node:async_hooks";
+import { isIP, type LookupFunction } from "node:net";
+import { atMost, elapsed, until } from "./deadline.ts";
+
+/** The age of a lookup from which nobody with a fallback waits for it. */
+const PATIENCE_MS = 50;
+/** The pause between two rounds of background lookups. */
+const REFRESH_MS = 30_000;
+/** The runtime has 32 threads, and on Windows 4 per processor. */
+const MAX_LOOKUPS = Deno.build.os === "windows" ? 2 * navigator.hardwareConcurrency : 16;
+/** Beyond this, the least recently used name is forgotten. */
+const MAX_NAMES = 128;
+
+export interface Resolved {
+  addresses: readonly string[];
+  /** True if they come from an earlier lookup. */
+  isStale: boolean;
+}
+
+interface Lookup {
+  startedMs: number;
+  addresses: Promise<readonly string[]>;
+}
+
+export class Resolver {
+  /** The last good addresses of the watched names; empty before the first answer. */
+  readonly #known = new Map<string, readonly string[]>();
+  readonly #lookups = new Map<string, Lookup>();
+  readonly #queue: (() => void)[] = [];
+  /** The lookups that run or are queued. */
+  #pending = 0;
+
+  constructor(private readonly ask: (host: string) => Promise<string[]>, private readonly maxLookups = MAX_LOOKUPS) {}
+
+  /** Returns the present addresses of a host. The caller sets the deadline. */
+  current(host: string): Promise<readonly string[]> {
+    if (isIP(host)) return Promise.resolve([host]);
+    const running = this.#lookups.get(host);
+    // One lost packet must not fail several checks in a row, so a late lookup is shared only if threads are scarce.
+    const isScarce = this.#pending >= this.maxLookups / 2 || host === "localhost";
+    const shares = running && (isScarce || performance.now() - running.startedMs < PATIENCE_MS);
+    return (shares ? running : this.#lookUp(host)).addresses;
+  }
+
+  /** The same, with the fallback. Only a name that has never been resolved has to wait. */
+  async lastGood(host: string, patienceMs = PATIENCE_MS): Promise<Resolved> {
+    this.watch(host);
+    const before = this.#known.get(host);
+    if (!before?.length) return { addresses: await this.current(host), isStale: false };
+    const { startedMs, addresses } = this.#lookups.get(host) ?? this.#lookUp(host);
+    const leftMs = startedMs + patienceMs - performance.now();
+    const fresh = leftMs > 0 && await atMost(leftMs, addresses) ? await addresses.catch(() => undefined) : undefined;
+    return { addresses: fresh ?? before, isStale: fresh === undefined };
+  }
+
+  /** Adds a name to those that are resolved in the background. */
+  watch(host: string): void {
+    if (isIP(host)) return;
+    const addresses = this.#known.get(host) ?? [];
+    this.#known.delete(host);
+    this.#known.set(host, addresses);
+    if (this.#known.size > MAX_NAMES) this.#known.delete(this.#known.keys().next().value!);
+  }
+
+  /** Refreshes the watched names until `signal` aborts. A standby may not use some of them for months. */
+  async keepFresh(signal: AbortSignal): Promise<void> {
+    while (await elapsed(REFRESH_MS, signal)) {
+      for (const host of [...this.#known.keys()]) {
+        if (!signal.aborted) await until(this.current(host), signal).catch(() => {});
+      }
+    }
+  }
+
+  #lookUp(host: string): Lookup {
+    // A local check must not queue behind lookups that need a name server.
+    const asked = host === "localhost" ? this.ask(host) : this.#askInTurn(host);
+    const addresses = asked.then((found) => {
+      if (this.#known.has(host)) this.#known.set(host, found);
+      return found;
+    }).finally(() => {
+      if (this.#lookups.get(host) === lookup) this.#lookups.delete(host);
+    });
+    addresses.catch(() => {});
+    const lookup: Lookup = { startedMs: performance.now(), addresses };
+    this.#lookups.set(host, lookup);
+    return lookup;
+  }
+
+  async #askInTurn(host: string): Promise<string[]> {
+    if (++this.#pending > this.maxLookups) await new Promise<void>((resolve) => this.#queue.push(resolve));
+    try {
+      return await this.ask(host);
+    } finally {
+      this.#pending -= 1;
+      this.#queue.shift()?.();
+    }
+  }
+}
+
+/** The resolver of this process. */
+export const resolver: Resolver = new Resolver(async (host) => {
+  const { lookup } = await import("node:dns/promises");
+  return (await lookup(host, { all: true })).map(({ address }) => address);
+});
+
+const fallsBack = new AsyncLocalStorage<true>();
+
+/** Runs `work`, whose connections fall back to the last good addresses. */
+export function withLastGoodAddresses<Result>(work: () => Result): Result {
+  return fallsBack.run(true, work);
+}
+
+/** Returns false in a drop-in that may reach only some hosts. The runtime checks those by name. */
+export function mayResolve(): boolean {
+  return Deno.permissions.querySync({ name: "net" }).state === "granted";
+}
+
+/** Returns the addresses of a host, with the fallback inside {@linkcode withLastGoodAddresses}. */
+export async function addressesOf(host: string): Promise<readonly string[]> {
+  return fallsBack.getStore() ? (await resolver.lastGood(host)).addresses : await resolver.current(host);
+}
+
+/** {@linkcode addressesOf} as the `lookup` option of `node:net`. */
+export const sharedLookup: LookupFunction = (host, { all }, answer) => {
+  void addressesOf(host).then((addresses) => {
+    const entries = addresses.map((address) => ({ address, family: isIP(address) }));
+    if (all) answer(null, entries);
+    else answer(null, entries[0]!.address, entries[0]!.family);
+  }).catch((error) => answer(error, []));
+};
+
+/** The same, always with the fallback. */
+export const lastGoodLookup: LookupFunction = (...asked) => withLastGoodAddresses(() => sharedLookup(...asked));
+
+/** Returns the host of a URL, an IPv6 address without its brackets. */
+export function hostOf(url: URL): string {
+  return url.hostname.replace(/^\[|\]$/g, "");
+}

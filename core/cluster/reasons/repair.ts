@@ -1,0 +1,23 @@
+import type { Said } from "./kinds.ts";
+
+/** The lines of the journal about repairs in place. */
+export interface RepairHappenings {
+  /**
+   * The fault that `failure` describes has ended now. It began between the latest check that passed (null: none has
+   * since the start) and the first one that failed.
+   */
+  "repaired": {
+    group: string;
+    epoch: number;
+    resource: string;
+    monitor: string;
+    failure: Said;
+    passedAgoMs: number | null;
+    failedAgoMs: number;
+  };
+  /** `failure` is that of the repair. */
+  "repair-failed": { group: string; resource: string; monitor: string; failure: Said };
+}
+
+/** Their words for `baton explain`. */
+export const REPAIR_CODES = { "repaired": "recovery", "repair-failed": "recovery" } as const;

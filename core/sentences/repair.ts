@@ -1,0 +1,10 @@
+import type { RepairHappenings } from "../cluster/reasons/repair.ts";
+import type { Wording } from "./words.ts";
+
+/** The sentences about repairs in place. */
+export const REPAIR_SENTENCES: Wording<RepairHappenings> = {
+  "repaired": ({ resource, monitor, failure: { code, message } }) =>
+    `${resource} was repaired in place after ${monitor} detected an error. (${code ? `${code} : ` : ""}${message})`,
+  "repair-failed": ({ resource, monitor, failure }) =>
+    `${resource} could not be repaired in place, so the recovery of ${monitor} applies: ${failure.message}.`,
+};

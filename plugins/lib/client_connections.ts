@@ -1,0 +1,66 @@
+/**
+ * Closes the clients' connections while their address still leads here. The service stops after the address, so its own
+ * FIN would never arrive, and a client that waits for an answer would wait for ever.
+ *
+ * This is best effort: it never fails a stop, and takes only a small part of its time.
+ *
+ * @module
+ */
+import { elapsed, remainingMs, withDeadline } from "../../core/base/deadline.ts";
+import type { DeactivateContext } from "../../core/plugin/contract.ts";
+
+const CLOSE_MS = 2_000;
+/** The pause between two resets while a public address is on its way out. */
+const AGAIN_MS = 50;
+/** Networks whose packets can't have come through a public address. */
+const INTERNAL = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "198.18.0.0/15", "169.254.0.0/16"];
+
+/** Takes the group's address off this server. */
+export async function removeLocalAddress(context: DeactivateContext<{ ip: string }>): Promise<void> {
+  const { options: { ip }, os, signal, log, disconnects } = context;
+  if (disconnects && os.closeAddress) await attempt(context, ip, (within) => os.closeAddress!(ip, within));
+  await os.removeAddress(ip, signal);
+  log.info(`${ip} is off this server`);
+}
+
+/**
+ * Runs `release`, which takes away the public address that leads to `privateIp`. The server needs that private address
+ * itself, so it can't refuse new connections: they are reset too until the release has ended.
+ */
+export async function releasePublicAddress(
+  context: DeactivateContext<unknown>,
+  privateIp: string | undefined,
+  release: () => Promise<void>,
+): Promise<void> {
+  const { os, disconnects } = context;
+  if (!disconnects || !os.resetClients || privateIp === undefined) return await release();
+  // A VPC may use a public block, of at most this size.
+  const spared = [...INTERNAL, `${privateIp}/16`];
+  const reset = () => attempt(context, privateIp, (within) => os.resetClients!(privateIp, spared, within));
+  let works = await reset();
+  const released = new AbortController();
+  const resetting = (async () => {
+    while (works && await elapsed(AGAIN_MS, released.signal)) works = await reset();
+  })();
+  try {
+    await release();
+  } finally {
+    released.abort();
+    await resetting;
+  }
+}
+
+async function attempt(
+  { signal, log }: DeactivateContext<unknown>,
+  ip: string,
+  close: (signal: AbortSignal) => Promise<void>,
+): Promise<boolean> {
+  try {
+    await withDeadline(signal, Math.min(CLOSE_MS, (remainingMs(signal) ?? Infinity) / 4), close);
+    return true;
+  } catch (error) {
+    const said = error instanceof Error ? error.message : String(error);
+    if (!signal.aborted) log.warn(`the connections to ${ip} could not be closed, so clients may hang: ${said}`);
+    return false;
+  }
+}

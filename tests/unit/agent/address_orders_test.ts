@@ -1,0 +1,88 @@
+/** How repairs in place and the closing of connections fit between the orders of a group. */
+import assert from "node:assert/strict";
+import type { GroupOrder, GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
+import { pause } from "../../../core/base/deadline.ts";
+import { timerTest } from "../fake_clock.ts";
+import { down, emergencyStop, recording, up, withOrders } from "./group_orders_bench.ts";
+import { FakeOs, sleep } from "./helpers.ts";
+
+const RELEASING: GroupOrdersExtras = { mark: ":g:", releases: { seal: () => [{} as never], edition: () => "1" } };
+
+/** Runs `work` with an address that is up, and whose repair takes a second. */
+function withAddress(work: Parameters<typeof withOrders>[1]): Promise<void> {
+  const os = new FakeOs();
+  const run = async ({ signal }: { signal: AbortSignal }) => {
+    os.said.push("repairing");
+    await pause(1_000, signal);
+    os.said.push("repaired");
+  };
+  const started: typeof work = async (bench) => {
+    assert.equal(await bench.orders.repair("ip", 5_000), false);
+    await bench.order(up("ip"));
+    bench.orders.live();
+    os.said.length = 0;
+    await work(bench);
+  };
+  return withOrders(recording(os.said, ["ip"], { repair: { symptoms: [], run } }), started, os, RELEASING);
+}
+
+timerTest("the switch may not release the group during a repair", () =>
+  withAddress(async ({ os, orders }) => {
+    await Promise.all([orders.repair("ip", 5_000), sleep(500).then(() => orders.live())]);
+    orders.live();
+    assert.deepEqual(os.said, ["unsettled", "repairing", "repaired", "settled"]);
+  }));
+
+timerTest(
+  "a planned stop waits for a repair, and allows no further one",
+  () =>
+    withAddress(async ({ os, orders, order }) => {
+      const results = await Promise.all([orders.repair("ip", 5_000), order(down("ip")), orders.repair("ip", 5_000)]);
+      assert.deepEqual(results, [true, undefined, false]);
+      assert.deepEqual(os.said, ["unsettled", "repairing", "repaired", "down ip stop", "disarm"]);
+    }),
+);
+
+timerTest("self-fencing aborts a repair without waiting", () =>
+  withAddress(async ({ orders, order }) => {
+    const aborted = assert.rejects(orders.repair("ip", 5_000), /a later order/);
+    await sleep(100);
+    const startedMs = performance.now();
+    await Promise.all([order(emergencyStop(1_500)), aborted]);
+    assert.equal(performance.now(), startedMs);
+  }));
+
+timerTest("nothing is repaired after the switch has fired", () =>
+  withAddress(async ({ os, orders }) => {
+    os.fire();
+    await sleep(1);
+    assert.equal(await orders.repair("ip", 5_000), false);
+  }));
+
+timerTest("connections are closed by planned stops, unless their service stays up", async () => {
+  const because = (cause: string) => ({ ...down("ip"), cause }) as GroupOrder;
+  const cases: [names: string[], stop: GroupOrder, staysUp: number, closes: boolean][] = [
+    [["app", "ip"], because("move"), 0, true],
+    [["app", "ip"], because("failover"), 0, true],
+    [["ip"], because("stop"), 0, true],
+    [["app", "ip"], because("recover"), 0, true],
+    [["app", "ip"], because("recover"), 1, false],
+    [["ip"], because("recover"), 0, false],
+    [["ip"], emergencyStop(1_500), 0, false],
+  ];
+  for (const [names, stop, staysUp, closes] of cases) {
+    const seen: boolean[] = [];
+    const resources = recording([], names, {
+      deactivate: ({ disconnects = false }) => Promise.resolve(void seen.push(disconnects)),
+    });
+    await withOrders(
+      resources,
+      async ({ order }) => {
+        for (const one of [...names.map((name) => up(name)), stop]) await order(one);
+      },
+      new FakeOs(),
+      { staysUp: () => staysUp },
+    );
+    assert.deepEqual(seen, [closes], JSON.stringify([names, stop, staysUp]));
+  }
+});
