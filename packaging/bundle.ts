@@ -8,6 +8,7 @@ import { Buffer } from "node:buffer";
 import { join, resolve } from "node:path";
 import { brotliCompressSync, constants } from "node:zlib";
 import { BuildError } from "./build_error.ts";
+import { compact } from "./compact.ts";
 import { lastWords, run } from "./program.ts";
 
 /** A bundle. */
@@ -33,8 +34,6 @@ const AGENT = /^\s*\/\/ core\/(?:cli\/run|features\/(?!setup)\w+\/(?:extension|l
 const PACKAGE = /(?<=^\/\/ ).*\/npm\/.*?\/\d+\.\d+\.\d+[^/\n]*(?=\/.*\.[cm]?js$)/gm;
 /** Matches a static import or re-export in the output of the bundler. */
 const STATIC = /(?:^|[;\n])\s*(?:import|export)\b[^;"'()]*?["'](\.\/[^"']+\.js)["']/g;
-/** Matches the doc comment of a member, which the bundler keeps, unless it is a legal notice. */
-const MEMBER_COMMENT = /^[ \t]+\/\*\*\s(?:(?!\*\/|@license|@preserve)[^])*\*\/\n/gm;
 
 /** Bundles `main.ts` of the repository at `root` into `folder` with the running Deno. */
 export async function bundle(root: string, folder: string, env: Record<string, string>): Promise<Bundle> {
@@ -57,14 +56,15 @@ export async function bundle(root: string, folder: string, env: Record<string, s
     if (!texts.has(name)) throw new BuildError(`the bundler did not write ${name} into ${folder}`);
   }
   const eager = eagerFiles(texts);
-  // An agent keeps its source in memory. Other files stay as they are: some hold templates of code, with comments.
-  for (const name of eager) texts.set(name, texts.get(name)!.replace(MEMBER_COMMENT, ""));
+  const packages = [...new Set([...texts.values()].join("\n").match(PACKAGE))].map((path) => resolve(root, path))
+    .sort();
+  for (const [name, text] of texts) texts.set(name, compact(text));
   for (const [name, text] of texts) await Deno.writeTextFile(join(folder, name), text);
   const bytes = (names: Iterable<string>) => [...names].reduce((sum, name) => sum + texts.get(name)!.length, 0);
   return {
     files: [ENTRY, ...[...texts.keys()].filter((name) => name !== ENTRY).sort()],
     eager,
-    packages: [...new Set([...texts.values()].join("\n").match(PACKAGE))].map((path) => resolve(root, path)).sort(),
+    packages,
     eagerBytes: bytes(eager),
     totalBytes: bytes(texts.keys()),
   };

@@ -177,6 +177,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "@aws-sdk/client-sts": ["core/aws"],
   "@logtape/logtape": ["core/agent", "core/cli"],
   "@rgrove/parse-xml": ["plugins"],
+  acorn: ["packaging"],
   amaro: ["core/plugin"],
   hono: ["core/features/setup", "core/http", "core/console", "core/agent", "sandbox"],
   mysql2: ["plugins"],
