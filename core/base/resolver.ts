@@ -134,12 +134,14 @@ export async function addressesOf(host: string): Promise<readonly string[]> {
 }
 
 /** {@linkcode addressesOf} as the `lookup` option of `node:net`. */
-export const sharedLookup: LookupFunction = (host, { all }, answer) => {
-  void addressesOf(host).then((addresses) => {
-    const entries = addresses.map((address) => ({ address, family: isIP(address) }));
+export const sharedLookup: LookupFunction = async (host, { all }, answer) => {
+  try {
+    const entries = (await addressesOf(host)).map((address) => ({ address, family: isIP(address) }));
     if (all) answer(null, entries);
     else answer(null, entries[0]!.address, entries[0]!.family);
-  }).catch((error) => answer(error, []));
+  } catch (error) {
+    answer(error as Error, []);
+  }
 };
 
 /** The same, always with the fallback. */
