@@ -47,6 +47,9 @@ import { MaintenanceWatch } from "./maintenance_watch.ts";
 import { Readiness } from "./readiness/readiness.ts";
 import { type AgentView, downGroups, modulesOf, pathViews, troubleViews, unguardedGroups } from "./view.ts";
 import { CheckLeftovers } from "./monitors/monitor_runner.ts";
+import { groupOf } from "../cluster/recovery/grace.ts";
+import type { MonitorConfig } from "../config/config.ts";
+import { sampleService } from "./monitors/activity.ts";
 import { Monitors } from "./monitors/monitors.ts";
 import { RecoveryScripts } from "./monitors/recovery_scripts.ts";
 import { Operations } from "./operations.ts";
@@ -197,6 +200,16 @@ export class Agent {
         services.verdict(event.monitor, verdict, () => handle({ ...event, verdict }));
       });
     };
+    const sample = (monitor: MonitorConfig, signal: AbortSignal) => {
+      const groups = parts.config.groups.filter(({ name }) =>
+        name === groupOf(monitor) && stateOf(name)?.phase !== "offline"
+      );
+      return sampleService(
+        monitor,
+        { os, server, groups, markOf: (group) => markOf(config.stateDir, server, group) },
+        signal,
+      );
+    };
     const membersOf = (group: string, resource: string) =>
       inCgroup(resourceMark(markOf(config.stateDir, server, group), resource));
     this.#monitors = new Monitors(config.monitors, this.#contexts, checked, leftoversOf, membersOf, {
@@ -207,7 +220,7 @@ export class Agent {
       repair: async (group, resource, timeoutMs) =>
         await this.#groups.orders.get(group)?.repair(resource, timeoutMs) ?? false,
       record,
-    });
+    }, sample);
     this.#probe = new StandbyProbe({
       ...watching,
       contexts: this.#contexts,

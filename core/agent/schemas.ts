@@ -177,6 +177,7 @@ const trouble: z.ZodMiniType<Trouble> = z.object({
   group: name,
   name,
   unserved: z.exactOptional(z.literal(true)),
+  kept: z.exactOptional(z.enum(["refused", "unrecovered"])),
   optional: z.exactOptional(z.literal(true)),
   code: z.exactOptional(z.int()),
   message: z.exactOptional(words),
@@ -240,6 +241,9 @@ export const groupLineSchema: z.ZodMiniType<[string, GroupNews]> = z.tuple([
     errors: count,
     intent,
     served,
+    incidents: z.exactOptional(
+      z.array(z.object({ monitor: name, failedOn: servers, startTookMs: z.exactOptional(clockMs) })),
+    ),
   }),
 ]);
 

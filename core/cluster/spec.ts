@@ -172,7 +172,21 @@ export interface MonitorSpec {
   startDelayMs?: number;
   /** The resource that counts as started when this monitor has passed. Left out: the monitor is no `check`. */
   checks?: { group: string; resource: string };
+  /** True if a result that is unknown ends its grace too, because the resource's program may not implement the check. */
+  trustsStart?: true;
+  /** Left out: every step of the recovery is taken as it is written, with the full grace. */
+  adaptive?: AdaptiveRecovery;
   recovery: RecoverySpec;
+}
+
+/** The freedom that the configuration leaves to the recovery of a service. An explicit value turns a part off. */
+export interface AdaptiveRecovery {
+  /** While a standby is ready, a restart gets a few times the usual start time (`recovery/grace.ts`). */
+  shortRestart: boolean;
+  /** A start that never passes the check is not repeated before the failover. */
+  oneRestart: boolean;
+  /** If the recovery does not make the check pass, the service stays up (`recovery/incident.ts`). */
+  keepsService: boolean;
 }
 
 /** The guide's recovery action. Without a `failoverTarget` it has `stable`. */

@@ -148,6 +148,8 @@ export interface GroupView {
   restarting?: { server: string; leftMs: number };
   /** The pause of the group. `leftMs`: until `maxPause` ends it; null on another server. Left out: none is known. */
   paused?: { server: string; leftMs: number | null };
+  /** The preferred server to which `failback: auto` does not return yet, because of a check. Left out: there is none. */
+  failback?: FailbackView;
   intent: Intent;
   /** True if no other server takes the group over by itself. */
   byHand: boolean;
@@ -160,6 +162,15 @@ export interface GroupView {
   resources: { name: string; status: GroupStatus; failure: Failure | null; optional: boolean }[];
   /** The state of the group on each of its servers, in its order. */
   servers: { name: string; status: GroupStatus | "unknown"; ready: boolean; why: Condition | null; errors: number }[];
+}
+
+/** A failback that waits. */
+export interface FailbackView {
+  to: string;
+  /** The monitor that has to pass there; null if only an operator can clear the errors of that server. */
+  monitor: string | null;
+  /** How long it has to pass, in milliseconds; null if that is not known. */
+  passesMs: number | null;
 }
 
 /** A freeze. */
@@ -406,6 +417,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     ...(blockedOn && { blocked: { server: blockedOn, settled: run.blocked && parts.blocks.isSettled(run) } }),
     ...(restarting && { restarting }),
     ...pauseOf(parts, run),
+    ...failbackOf(parts, run, serves),
     intent: reminders.intent(run.name),
     byHand: run.spec.failover === "manual",
     startAfter: (run.spec.startAfter ?? []).map(({ group }) => group),
@@ -430,6 +442,21 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
 export function witnessedCarrier(waiting: Why | null): string | null {
   const third = waiting?.kind === "too-few-agree" ? waiting.third : [];
   return third.find((why) => why.kind === "witness-waits")?.holder ?? null;
+}
+
+function failbackOf(parts: Parts, run: GroupRun, active: string | undefined): Pick<GroupView, "failback"> {
+  if (run.spec.failback !== "auto") return {};
+  const all = parts.candidates.of(run);
+  const index = all.findIndex(({ server }) => server === active);
+  for (const { server: to, alive, errors } of all.slice(0, Math.max(0, index))) {
+    if (!alive) continue;
+    const news = to === parts.local.me ? parts.fitness.news(run) : parts.peers.news(to, run.name);
+    const is = news?.why ?? news?.unwell;
+    if (is?.kind === "unwell") return { failback: { to, monitor: is.monitor, passesMs: null } };
+    if (is?.kind === "unchecked") return { failback: { to, monitor: is.monitor, passesMs: is.forMs ?? null } };
+    if (errors > all[index]!.errors) return { failback: { to, monitor: null, passesMs: null } };
+  }
+  return {};
 }
 
 function pauseOf({ local, peers }: Parts, run: GroupRun): Pick<GroupView, "paused"> {

@@ -141,6 +141,7 @@ async function readCompanion(
     }, context),
     ...times,
     ...defined({ successes: section?.values.successes, graceless: graceless || undefined }),
+    ...asksProgram(config) ? { trustsStart: true } : {},
     ...isWatched ? { watches: { group: config.group, resource: config.name } } : {},
     ...symptoms && { repairs: { group: config.group, resource: config.name, symptoms, tolerated } },
     timing: asked.everywhere ? "always" : "active",

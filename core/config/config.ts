@@ -167,6 +167,8 @@ export interface ResourceConfig extends ResourceSpec {
   keepsLeftovers?: true;
   /** True if the final action of the deactivation is written, so it also holds while the resource is new. */
   explicitFinalAction?: true;
+  /** True if the timeout of the activation is written, so every restart gets all of it. */
+  explicitTimeout?: true;
 }
 
 /** A monitor. */
@@ -180,6 +182,8 @@ export interface MonitorConfig extends MonitorSpec {
   companionOf?: string;
   /** True for a companion that has no grace after a start. */
   graceless?: true;
+  /** True if the number of reactivations is written, so none is skipped. */
+  explicitReactivations?: true;
   /** The resource whose crash brings the checks of this companion forward. Absent: they keep their interval. */
   watches?: { group: string; resource: string };
   /** The resource that this companion repairs in place, after more than `tolerated` errors in a row. */

@@ -22,6 +22,7 @@ export function groupProblems(seen: Seen): Problem[] {
         problem("group-stuck", subject, { server: name }, { forMs: name === seen.view.me ? group.forMs : null })
       ),
       ...frozenProblems(seen, group),
+      ...(group.failback ? [problem("failback-waits", subject, group.failback)] : []),
       ...(carrier === undefined ? mayRunUnheard(seen, group) ? [] : [downProblem(seen, group, subject)] : [
         ...reserveProblems(seen, group, subject, carrier),
         ...resourceProblems(seen, group),

@@ -1,4 +1,5 @@
 /** Problems that monitors have found, or have themselves. */
+import type { Kept } from "../cluster/reasons/recovery.ts";
 import type { MonitorView } from "../cluster/view.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
 import type { Seen } from "./seen.ts";
@@ -14,8 +15,9 @@ export function monitorProblems({ view: { me, monitors, groups }, troubles = [] 
     // That is a critical problem of its own.
     const unchecked = troubles.some((one) => one.kind === "unchecked" && one.name === name && one.server === me);
     const isHere = groups.some((one) => one.name === group && one.status !== "offline");
+    const kept = troubles.find((one) => one.name === name && one.server === me)?.kept;
     return [
-      ...(unchecked ? [] : foundProblems(monitor, subject, isHere)),
+      ...(unchecked ? [] : foundProblems(monitor, subject, isHere, kept)),
       ...((begun ?? 0) >= LOOPS ? [problem("recovery-loop", subject, { times: begun })] : []),
     ];
   });
@@ -25,12 +27,17 @@ function foundProblems(
   { status, code, message, failures, forcedBy }: MonitorView,
   subject: Subject,
   isHere: boolean,
+  kept: Kept | undefined,
 ): Problem[] {
   if (forcedBy) return [problem("monitor-forced", subject, { by: forcedBy })];
   const failure = code === null ? { message } : { code, message };
   // An error of what clients use costs them something now. Other errors may cost a failover.
   if (status === "error") {
-    return [problem("monitor-error", subject, { failure, failures }, { severity: isHere ? "critical" : "warning" })];
+    return [
+      problem("monitor-error", subject, { failure, failures, ...kept && { kept } }, {
+        severity: isHere ? "critical" : "warning",
+      }),
+    ];
   }
   if (status !== "warning" && status !== "unknown") return [];
   return [problem("monitor-unsure", subject, { status, failure })];

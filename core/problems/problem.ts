@@ -11,10 +11,11 @@ import type { Obstacle } from "../cluster/protocol/obstacle.ts";
 import type { Stray } from "../cluster/protocol/trouble.ts";
 import type { FileWait } from "../cluster/reasons/file.ts";
 import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
+import type { Kept } from "../cluster/reasons/recovery.ts";
 import type { Said } from "../cluster/reasons/kinds.ts";
 import type { Asker, Carrier, Condition, Obscurity, Why } from "../cluster/reasons/why.ts";
 import type { GroupStatus } from "../cluster/groups/status.ts";
-import type { DrainView, FrozenView, SuspensionView } from "../cluster/view.ts";
+import type { DrainView, FailbackView, FrozenView, SuspensionView } from "../cluster/view.ts";
 
 /**
  * `critical`: clients are not served, or may soon not be, and somebody should look now. `warning`: the cluster serves,
@@ -157,7 +158,7 @@ export interface Problems {
   /** The agent ends when it can't remember its next vote. */
   "state-folder": { message: string };
   /** `server`: the carrier, if the viewing server has only heard of it. Then there may have been more `failures`. */
-  "monitor-error": { failure: Said; failures: number; server?: string };
+  "monitor-error": { failure: Said; failures: number; server?: string; kept?: Kept };
   /** No check of the group has passed on its carrier for long. `unserved`: the service does not answer this one. */
   "group-unchecked": { server: string; failure: Said | null; unserved: boolean };
   /** A resource runs on a server on which its group is offline. */
@@ -216,6 +217,7 @@ export interface Problems {
   "group-stopped": { by: string | null };
   "server-drained": DrainView;
   "monitor-suspended": SuspensionView;
+  "failback-waits": FailbackView;
   "leaving": unknown;
   "server-left": unknown;
   "versions-differ": { version: string; here: string; me: string };
@@ -294,6 +296,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "group-stopped": "notice",
   "server-drained": "notice",
   "monitor-suspended": "notice",
+  "failback-waits": "notice",
   "leaving": "notice",
   "server-left": "notice",
   "versions-differ": "notice",

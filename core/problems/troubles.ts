@@ -33,7 +33,12 @@ export function troubleProblems({ view, troubles = [] }: Seen): Problem[] {
       case "monitor-error": {
         const own = view.monitors.find((one) => one.name === name);
         if (server === view.me || (own?.status === "error" && !own.forcedBy)) return [];
-        const facts = { server, failure: failure ?? { message: "" }, failures: own?.of ?? 1 };
+        const facts = {
+          server,
+          failure: failure ?? { message: "" },
+          failures: own?.of ?? 1,
+          ...trouble.kept && { kept: trouble.kept },
+        };
         return [problem("monitor-error", { kind: "monitor", name, group }, facts)];
       }
       case "resource-down":

@@ -15,6 +15,7 @@ import { failedStopSentences } from "./failed_stop.ts";
 import { fileWaitText, startFailureText, takenUpText } from "./file.ts";
 import { pauseSentences } from "./pause.ts";
 import { REPAIR_SENTENCES } from "./repair.ts";
+import { RECOVERY_SENTENCES } from "./recovery.ts";
 import { SERVICE_SENTENCES } from "./service.ts";
 import { SWITCH_SENTENCES } from "./switch.ts";
 import { carriersText, clause, comingText, predicate, STEPS, stepText, voters } from "./why.ts";
@@ -24,6 +25,7 @@ import { RESTART_SENTENCES } from "./restart.ts";
 /** The sentences about receivers of notifications. */
 const NOTIFY_SENTENCES: Wording<NotifyHappenings> = {
   ...REPAIR_SENTENCES,
+  ...RECOVERY_SENTENCES,
   ...SERVICE_SENTENCES,
   "receiver-fails": ({ receiver, message }) =>
     `A notification has not reached ${receiver}, and Baton goes on trying. ${message}`,

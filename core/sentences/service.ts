@@ -9,8 +9,10 @@ export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
     `${group} does not serve: ${monitor} has not passed ${
       passedAgoMs === null ? "since its start" : `for ${measured(passedAgoMs)}`
     }.`,
-  "service-answers": ({ group, monitor, again }) =>
-    again
+  "service-answers": ({ group, monitor, again, kept }) =>
+    kept
+      ? `${group} counts as serving again, although ${monitor} still fails.`
+      : again
       ? `${group} counts as serving again: ${monitor} no longer fails.`
       : `${group} has begun to answer ${monitor}.`,
   "stray": ({ group, resource, me, is }) =>

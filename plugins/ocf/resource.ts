@@ -46,7 +46,7 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
       Object.entries(options)
         .filter(([, value]) => typeof value === "string" && value.includes("\n"))
         .map(([name]) => `${name} has more than one line: an agent accepts only one`),
-    companion: (options, name) => ({ type, options: { ...options, instance: name }, grace: false }),
+    companion: (options, name) => ({ type, options: { ...options, instance: name } }),
 
     async preflight(context) {
       const program = await programFinding(context.name, "type", [agent.file]);

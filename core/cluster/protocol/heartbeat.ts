@@ -81,6 +81,8 @@ function newsOf(parts: Parts, run: GroupRun): GroupNews {
   const copy = copies.news(run.name);
   if (copy !== undefined) news.copy = copy;
   parts.waits.tell(run, news);
+  const incidents = parts.monitors.incidents(run);
+  if (incidents.length > 0) news.incidents = incidents;
   if (ballot.isAsked(run)) news.claim = run.epoch;
   return news;
 }

@@ -203,6 +203,17 @@ export interface GroupNews {
   intent: Intent;
   /** The latest version of the intent whose move has been dealt with. */
   served: number;
+  /** The checks that no recovery has made pass yet. Left out: there are none, or the sender is of an earlier release. */
+  incidents?: readonly IncidentNews[];
+}
+
+/** An incident (`recovery/incident.ts`). */
+export interface IncidentNews {
+  monitor: string;
+  /** Empty if the sender has adopted the group, and does not know yet whether the check passes. */
+  failedOn: readonly string[];
+  /** The time that the service normally needs to start, in milliseconds. Left out: it was never measured. */
+  startTookMs?: number;
 }
 
 /** The wish of operators (and failback) for a group. The highest version wins everywhere. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Kept } from "../reasons/recovery.ts";
 
 /**
  * On the carrier: `monitor-error`; `resource-down`; `unchecked`: no check of the service has passed for long, and
@@ -30,6 +31,8 @@ export interface Trouble {
   name: string;
   /** True if it shows that the service does not serve its clients. */
   unserved?: true;
+  /** Why the group stays up although this monitor is in error. */
+  kept?: Kept;
   /** True if `cluster.yaml` says that the group goes on without the resource. */
   optional?: true;
   code?: number;

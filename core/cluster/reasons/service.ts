@@ -7,8 +7,8 @@ export interface ServiceHappenings {
    * start) and the first one that failed.
    */
   "service-fails": { group: string; epoch: number; monitor: string; passedAgoMs: number | null; failedAgoMs: number };
-  /** `again`: it had failed; otherwise it has needed time after its start. */
-  "service-answers": { group: string; epoch: number; monitor: string; agoMs: number; again: boolean };
+  /** `again`: it had failed; otherwise it has needed time after its start. `kept`: its check still fails. */
+  "service-answers": { group: string; epoch: number; monitor: string; agoMs: number; again: boolean; kept?: true };
   /** A resource runs here although its group is offline here. */
   "stray": { group: string; resource: string; me: string; is?: Stray };
   /** Checks fail, and somebody's `work` on the service explains it. No recovery begins for up to `limitMs`. */

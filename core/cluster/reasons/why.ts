@@ -49,8 +49,8 @@ export interface Conditions {
   "crowded": { groups: readonly string[]; rule: string };
   /** A monitor that the group needs to be well is in error there. */
   "unwell": { monitor: string };
-  /** Such a monitor is not in error there, but has not passed either. This only holds a failback back. */
-  "unchecked": { monitor: string };
+  /** Such a monitor is not in error there, but has not passed either. This only holds a failback back. `forMs`: how long it must pass. */
+  "unchecked": { monitor: string; forMs?: number };
   /** An operator has drained the server. */
   "drained": { by: string; reason: string | null };
   /** The group is known not to work there. This only holds planned changes back. */

@@ -148,6 +148,7 @@ export const STATUS = z.object({
     kind: text("monitor-error, resource-down, unchecked, stray, awaited or not-listening; later versions may add some"),
     group: text("the group"),
     name: text("the monitor or resource"),
+    kept: z.optional(z.enum(["refused", "unrecovered"]).check(z.describe("why the group stays up despite the error"))),
     unserved: z.optional(z.boolean().check(z.describe("true: it shows that the group does not serve"))),
     optional: z.optional(z.boolean().check(z.describe("true: the group goes on without the resource"))),
     code: z.optional(z.number().check(z.describe("the number that `baton explain` takes"))),

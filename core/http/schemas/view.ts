@@ -64,6 +64,11 @@ const GROUP = z.object({
     because: z.optional(facts("the same as data, if it was no operator")),
   }),
   byHand: z.boolean().check(z.describe("true when no other server takes the group over by itself")),
+  failback: z.optional(z.object({
+    to: text("the preferred server to which the group does not return yet"),
+    monitor: z.nullable(text("the monitor that has to pass there; null: it waits for baton reset")),
+    passesMs: z.nullable(ms("how long it has to pass")),
+  })),
   startAfter: z.array(text("a group that must be online before")),
   stopAfter: z.optional(z.readonly(z.array(text("a group that must be down before")))),
   uncutStopMs: z.optional(ms("how long a stop may take that an emergency would not cut off")),

@@ -1,4 +1,5 @@
 /** The words for problems that monitors have found, or have themselves. */
+import { duration } from "../../base/durations.ts";
 import type { Said } from "../../cluster/reasons/kinds.ts";
 import { quoted } from "../words.ts";
 import type { Words } from "./told.ts";
@@ -9,6 +10,7 @@ type Kinds =
   | "monitor-unsure"
   | "monitor-forced"
   | "recovery-loop"
+  | "failback-waits"
   | "not-listening";
 
 function said(failure: Said | null): string {
@@ -17,8 +19,16 @@ function said(failure: Said | null): string {
 
 /** The words. */
 export const MONITOR_WORDS: Words<Kinds> = {
-  "monitor-error": ({ failure, failures, server }, { name, group }) => {
+  "monitor-error": ({ failure, failures, server, kept }, { name, group }) => {
     const there = server === undefined ? "" : ` on ${server}`;
+    if (kept) {
+      const cause = kept === "refused" ? "It fails for its own credentials or trust" : "No recovery has made it pass";
+      return {
+        what: `the monitor ${name} is in error${there}`,
+        why: `${cause}, so ${group ?? "its group"} stays up without a working check.${said(failure)}`,
+        todo: [`fix the check${kept === "refused" ? "" : " or the service"}: baton explain ${name}${there}`],
+      };
+    }
     const failed = server !== undefined
       ? "fails there"
       : failures === 1
@@ -61,6 +71,17 @@ export const MONITOR_WORDS: Words<Kinds> = {
     what: `${by} makes the monitor ${name} fail`,
     why: "Its own checks do not count meanwhile.",
     todo: [`when the test is over: baton fail ${name} --clear`],
+  }),
+  "failback-waits": ({ to, monitor, passesMs }, { name }) => ({
+    what: `the failback of ${name} to ${to} waits`,
+    why: monitor === null
+      ? `${name} has failed on ${to}, and no monitor that runs on a standby shows that the cause is gone.`
+      : `The monitor ${monitor} must first pass${passesMs === null ? "" : ` for ${duration(passesMs)}`}.`,
+    todo: [
+      monitor === null
+        ? `when ${to} is fixed: baton reset ${name}`
+        : `if it keeps failing: baton explain ${monitor} on ${to}`,
+    ],
   }),
   "recovery-loop": ({ times }, { name }) => ({
     what: `the recovery of ${name} does not help`,

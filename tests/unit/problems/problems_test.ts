@@ -159,6 +159,9 @@ const CASES: Record<ProblemKind, Case> = {
   "monitor-suspended": ["notice", /alice has suspended the monitor tcp1\n.* It runs again in 2 h\./, (seen) => {
     monitor(seen).suspended = { by: "alice", reason: null, leftMs: 7_200_000, unheard: [] };
   }],
+  "failback-waits": ["notice", /failback of failover1 to server2 waits.*tcp1 must first pass for 20 s/s, (seen) => {
+    seen.view.groups[0]!.failback = { to: "server2", monitor: "tcp1", passesMs: 20_000 };
+  }],
   "leaving": ["notice", /server1 leaves the cluster/, (seen) => {
     seen.view.leaving = true;
   }],
