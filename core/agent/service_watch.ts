@@ -6,6 +6,8 @@
  * check that Baton can't carry out says nothing about the service: for long that is critical too, but a load balancer
  * is not told to drop the group. What AWS says, or does not say, is not about the service at all.
  *
+ * Neither is a monitor that only reports, or one in spite of which the engine keeps the service up.
+ *
  * @module
  */
 import { defined } from "../base/defined.ts";
@@ -18,6 +20,7 @@ import { error, info, type Reason } from "../cluster/reasons.ts";
 import type { MonitorState } from "../cluster/recovery/monitor_run.ts";
 import type { View } from "../cluster/view.ts";
 import type { ClusterConfig, MonitorConfig } from "../config/config.ts";
+import { recovers } from "../config/recovery.ts";
 
 /** "For long": at least so many checks in a row, over at least so many milliseconds. */
 const LONG_CHECKS = 3;
@@ -37,7 +40,10 @@ export interface ServiceWatchParts {
   config(): Pick<ClusterConfig, "groups" | "monitors">;
   state(): {
     groups: readonly Group[];
-    monitors: readonly Pick<MonitorState, "name" | "running" | "status" | "forcedBy" | "code" | "message">[];
+    monitors: readonly Pick<
+      MonitorState,
+      "name" | "running" | "status" | "forcedBy" | "code" | "message" | "kept" | "symptom"
+    >[];
   };
   view(): Pick<View, "groups">;
   nowMs(): number;
@@ -116,8 +122,9 @@ export class ServiceWatch {
       for (const [monitor, { missed }] of watched.results) {
         if (missed === null && watched.failing.size === 0) continue;
         const { status = "offline" } = this.#monitor(monitor) ?? {};
+        if (this.#isKept(monitor)) this.#answers(watched, state.epoch, monitor);
         // The end of a grace makes an error without a verdict.
-        if (status === "error") this.#fails(watched, state.epoch, monitor);
+        else if (status === "error") this.#fails(watched, state.epoch, monitor);
         else if (status !== "unknown") this.#answers(watched, state.epoch, monitor);
         // A monitor that was suspended begins anew.
         if (status === "offline" && !this.#monitor(monitor)?.running) watched.results.delete(monitor);
@@ -128,7 +135,7 @@ export class ServiceWatch {
   #fails({ group, results, failing }: Watched, epoch: number, monitor: string): void {
     const { passedMs = null, missed } = results.get(monitor) ?? {};
     if (!missed?.shown || missed.failedMs === null || failing.has(monitor) || this.#monitor(monitor)?.forcedBy) return;
-    if (failing.add(monitor).size > 1) return;
+    if (this.#isKept(monitor) || failing.add(monitor).size > 1) return;
     const times = {
       failedAgoMs: this.#ago(missed.failedMs),
       passedAgoMs: passedMs === null ? null : this.#ago(passedMs),
@@ -139,7 +146,14 @@ export class ServiceWatch {
   #answers({ group, results, failing }: Watched, epoch: number, monitor: string): void {
     if (!failing.delete(monitor) || failing.size > 0) return;
     const agoMs = this.#ago(results.get(monitor)?.answersMs ?? this.parts.nowMs());
-    this.parts.record([info({ kind: "service-answers", group, epoch, monitor, agoMs, again: true })]);
+    const kept = this.#isKept(monitor) ? { kept: true } as const : {};
+    this.parts.record([info({ kind: "service-answers", group, epoch, monitor, agoMs, again: true, ...kept })]);
+  }
+
+  /** A service that says itself that it is starting stays up, but does not serve. */
+  #isKept(name: string): boolean {
+    const { kept, symptom } = this.#monitor(name) ?? {};
+    return Boolean(kept) && symptom !== "starting";
   }
 
   #ago(ms: number): number {
@@ -148,16 +162,24 @@ export class ServiceWatch {
 
   /** Returns what is wrong with the groups that are online here. It is asked for each heartbeat. */
   troubles(): Trouble[] {
-    const ofMonitors = this.parts.state().monitors.flatMap(({ name, status, forcedBy, code, message }): Trouble[] => {
-      if ((status !== "error" && status !== "unknown") || forcedBy) return [];
-      const { target } = this.parts.config().monitors.find((one) => one.name === name)?.recovery ?? {};
-      if (!target || !("group" in target) || this.#group(target.group)?.phase !== "online") return [];
-      const { group } = target;
-      const unserved = this.#groups.get(group)?.failing.has(name) ? true as const : undefined;
-      if (status === "unknown" && !unserved && !this.#unchecked(group).includes(name)) return [];
-      const kind = status === "error" ? "monitor-error" : "unchecked";
-      return [{ kind, group, name, message, ...defined({ code, unserved }) }];
-    });
+    const ofMonitors = this.parts.state().monitors.flatMap(
+      ({ name, status, forcedBy, code, message, kept }): Trouble[] => {
+        if ((status !== "error" && status !== "unknown") || forcedBy) return [];
+        const { target } = this.parts.config().monitors.find((one) => one.name === name)?.recovery ?? {};
+        if (!target || !("group" in target) || this.#group(target.group)?.phase !== "online") return [];
+        const { group } = target;
+        const unserved = this.#groups.get(group)?.failing.has(name) ? true as const : undefined;
+        if (status === "unknown" && !unserved && !this.#unchecked(group).includes(name)) return [];
+        const kind = status === "error" ? "monitor-error" : "unchecked";
+        return [{
+          kind,
+          group,
+          name,
+          message,
+          ...defined({ code, unserved, kept: unserved ? undefined : kept ?? undefined }),
+        }];
+      },
+    );
     return this.#isWhole ? ofMonitors : [...ofMonitors, ...this.#down ??= this.#resourcesDown()];
   }
 
@@ -205,8 +227,8 @@ export class ServiceWatch {
 function serviceOf(monitor: MonitorConfig, groups: ClusterConfig["groups"]): string | undefined {
   const { name, type, timing, recovery: { target } } = monitor;
   if (!("group" in target) || SURROUNDINGS.test(type)) return undefined;
-  if (timing === "active") return target.group;
   const places = groups.find((one) => one.name === target.group)?.healthy?.monitors.includes(name);
+  if (timing === "active") return places || monitor.checks || recovers(monitor.recovery) ? target.group : undefined;
   return places && asksThisMachine(monitor) ? target.group : undefined;
 }
 

@@ -165,7 +165,17 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const blocks = new Blocks(state.blocks, local, disk, voter, leases, pinVotes);
   const alternatives = new Alternatives(local, peers, candidates, groups, leases);
   const finalActions = new FinalActions(state.finalActions, local, intents, leave, groups, alternatives, blocks);
-  const monitors = new Monitors(state.monitors, local, groups, decisions, leave, finalActions, starts);
+  const monitors = new Monitors(
+    state.monitors,
+    local,
+    groups,
+    decisions,
+    leave,
+    finalActions,
+    starts,
+    peers,
+    state.copies,
+  );
   const freezeRequests = new FreezeRequests(local, peers, intents, groups);
   const freeze = new Freeze(state.freeze, local, leases, intents, pinVotes, groups);
   const ending = new Ending(state.ending, local, disk, groups);

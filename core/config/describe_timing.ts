@@ -20,6 +20,7 @@ import {
   pausesMs,
   survivesLoss,
 } from "./longest_outage.ts";
+import { describeRecovery } from "./recovery_times.ts";
 import { describeStopLoad } from "./stop_load.ts";
 import { describeWatchdog } from "./watchdog.ts";
 
@@ -55,7 +56,7 @@ export function describeTiming(config: ClusterConfig): string[] {
     ...describeStopLoad(config),
     ...describeRouteLoad(config),
     ...config.groups.flatMap((group) => describeGroup(config, group)),
-    ...config.monitors.map(describeMonitor),
+    ...config.monitors.flatMap((monitor) => [describeMonitor(monitor), ...describeRecovery(monitor, config.groups)]),
   ];
 }
 

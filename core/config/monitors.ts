@@ -6,11 +6,12 @@
 import { defined } from "../base/defined.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import type { MonitorDefaults, MonitorPlugin } from "../plugin/contract.ts";
+import { traitsOf } from "../plugin/stop_plan.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
 import { INDIVIDUALLY_SHAPE, readPerServer, rulesOf } from "./per_server.ts";
-import { readRecovery, RECOVERY_SHAPE, serversOfTarget, type TargetGroup } from "./recovery.ts";
+import { readRecovery, recovers, RECOVERY_SHAPE, serversOfTarget, type TargetGroup } from "./recovery.ts";
 import { readServerNames } from "./servers.ts";
 import { readTable } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
@@ -170,15 +171,33 @@ export function monitorTimes(
 
 // Finds the monitors that a start waits for, and for how long (`core/cluster/recovery/grace.ts`).
 
-/** Returns the monitor with its grace: the time-out of its target's activation, for a group the longest one. */
+/** The types of monitors that see a fault directly, so that a failure is never the check's own. */
+const DIRECT = /^(?:aws-.*|bgp|floating-ip|mirror-disk|service)$/;
+
+/**
+ * Returns the monitor with its grace (the time-out of its target's activation, for a group the longest one), and with
+ * the parts of its recovery that no explicit value fixes.
+ */
 export function withGrace(monitor: MonitorConfig, groups: readonly GroupConfig[]): MonitorConfig {
-  const { name, checks, graceless, startDelayMs, recovery: { target } } = monitor;
+  const { name, type, checks, companion, graceless, startDelayMs, recovery } = monitor;
+  const target = checks ?? recovery.target;
   const group = groups.find((one) => "group" in target && one.name === target.group);
-  if (group === undefined || checks || graceless || startDelayMs > 0) return monitor;
+  if (group === undefined || graceless || !(checks || recovers(recovery))) return monitor;
   // It has to pass on a standby too, so it waits for no start.
   if (group.healthy?.monitors.includes(name)) return monitor;
-  const resources = group.resources.filter((one) => target.kind !== "resource" || one.name === target.resource);
-  return { ...monitor, graceMs: Math.max(...resources.map(({ activateTimeoutMs }) => activateTimeoutMs)) };
+  const resources = group.resources.filter((one) => !("resource" in target) || one.name === target.resource);
+  // A `check` that does not pass fails the activation, which may have actions of its own.
+  const actsOnFailedStart = checks !== undefined &&
+    resources.some((one) => one.activateFailovers !== undefined || one.activateStallAction !== undefined);
+  const checksStorage = (checks !== undefined || companion) &&
+    resources.every((one) => [...one.options.keys()].some((server) => traitsOf(one, server).storage));
+  const adaptive = {
+    shortRestart: !actsOnFailedStart && !resources.some(({ explicitTimeout }) => explicitTimeout),
+    oneRestart: !monitor.explicitReactivations,
+    keepsService: recovery.finalAction === "none" && !actsOnFailedStart && !checksStorage && !DIRECT.test(type),
+  };
+  if (checks || startDelayMs > 0) return { ...monitor, adaptive };
+  return { ...monitor, adaptive, graceMs: Math.max(...resources.map(({ activateTimeoutMs }) => activateTimeoutMs)) };
 }
 
 // Warns of monitors of a service for which a default does what hardly anybody means. The defaults stay, because files
@@ -205,7 +224,7 @@ export function monitorTraps(at: Cursor | undefined, { monitors, groups }: Clust
           "timing: active, or timing: always if that is meant",
       );
     }
-    if (onTimeout === undefined && onUnknown !== "recover" && recovers(monitor) && waitsForHang(monitor)) {
+    if (onTimeout === undefined && onUnknown !== "recover" && recovers(monitor.recovery) && waitsForHang(monitor)) {
       found.push(
         `${path}: if ${what} hangs, the check only times out, and nothing is recovered; set ` +
           "recovery.onTimeout: recover, or warn if that is meant",
@@ -218,12 +237,6 @@ export function monitorTraps(at: Cursor | undefined, { monitors, groups }: Clust
 /** Returns whether the type may ask the service itself, and not the network or the cloud. */
 function asksService({ type, plugin }: MonitorConfig): boolean {
   return [...PROBES, "script", "exec"].includes(type) || type.startsWith("ocf:") || plugin.remote !== undefined;
-}
-
-function recovers(
-  { recovery: { maxScripts = 0, maxReactivations, maxFailovers, finalAction } }: MonitorConfig,
-): boolean {
-  return maxScripts + maxReactivations + maxFailovers > 0 || finalAction !== "none";
 }
 
 /** Returns whether a check of a service that hangs lasts until the time-out of the monitor. */

@@ -117,7 +117,8 @@ const KEYS = {
     type: "integer",
     min: 0,
     max: 99,
-    description: "reactivations of the target before a failover; default 3, for LocalServer 0",
+    description: "reactivations of the target before a failover; default: up to 3, but none after a start that " +
+      "never passed the check; for LocalServer 0",
   },
   failovers: {
     type: "integer",
@@ -147,6 +148,7 @@ export interface TargetGroup {
 export interface ReadRecovery {
   recovery: RecoverySpec;
   scripts?: RecoveryScripts;
+  explicitReactivations?: true;
 }
 
 /** Reads `recovery`. `home` is the default target, `reactivations` their default number there. */
@@ -227,6 +229,7 @@ export function readRecovery(
       maxFailovers,
       ...declaredIn(RECOVERY_KEYS, values),
     },
+    ...(values.reactivations === undefined ? {} : { explicitReactivations: true }),
     ...(Object.keys(scripts).length === 0 ? {} : { scripts }),
   };
 }
@@ -264,4 +267,9 @@ function readTarget(
 export function serversOfTarget(target: RecoveryTarget, groups: readonly TargetGroup[]): readonly string[] | undefined {
   if (target.kind !== "group" && target.kind !== "resource") return undefined;
   return groups.find((group) => group.name === target.group)?.servers;
+}
+
+/** Returns whether a recovery has any step. Without one, its monitor only reports. */
+export function recovers({ maxScripts = 0, maxReactivations, maxFailovers, finalAction }: RecoverySpec): boolean {
+  return maxScripts + maxReactivations + maxFailovers > 0 || finalAction !== "none";
 }

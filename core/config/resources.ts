@@ -196,6 +196,7 @@ export async function readResource(
     activateTimeoutMs: activation?.timeout ?? plugin.defaults?.activateTimeoutMs ?? RESOURCE_DEFAULTS.activateTimeoutMs,
     deactivateTimeoutMs: deactivation?.timeout ?? plugin.defaults?.deactivateTimeoutMs ??
       RESOURCE_DEFAULTS.deactivateTimeoutMs,
+    ...(activation?.timeout === undefined ? {} : { explicitTimeout: true }),
     ...(values.leftovers === "keep" ? { keepsLeftovers: true } : {}),
     activateRetries: activation?.retries ?? plugin.defaults?.activateRetries ?? RESOURCE_DEFAULTS.activateRetries,
     ...defined({ activateFailovers: activation?.failovers, activateFinalAction: activation?.finalAction }),

@@ -35,6 +35,7 @@ const OF_RESOURCE = [
   "deactivateTimeoutMs",
   "keepsLeftovers",
   "explicitFinalAction",
+  "explicitTimeout",
 ] as const;
 /** The keys of a monitor that only the agent needs. */
 const OF_MONITOR = [
@@ -44,6 +45,7 @@ const OF_MONITOR = [
   "companion",
   "companionOf",
   "graceless",
+  "explicitReactivations",
   "watches",
   "intervalMs",
   "timeoutMs",

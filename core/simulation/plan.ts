@@ -55,6 +55,8 @@ export interface Plan {
   pauses?: boolean;
   /** True if a promise about pauses is tried at the end. Left out: no. */
   outage?: boolean;
+  /** True if the history consists of stories about the recovery policy, which follow from the seed. Left out: no. */
+  recovery?: boolean;
   /** When all faults stop. */
   quietMs: number;
   /** The actions in the order of time. */
@@ -74,6 +76,7 @@ const FLAGS = [
   "changes",
   "pauses",
   "outage",
+  "recovery",
 ] as const;
 
 /** Rounds a time to the precision in which it is written: tenths of a millisecond. */

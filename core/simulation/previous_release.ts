@@ -13,12 +13,14 @@ export function previousSpec(spec: ClusterSpec): ClusterSpec {
   const groups = spec.groups.map(({ maxPauseMs: _, endsAtOnce, ...group }) =>
     endsAtOnce && !group.mirrored ? { ...group, endsAtOnce } : group
   );
-  return { ...spec, groups };
+  return { ...spec, groups, monitors: spec.monitors.map(({ adaptive: _, ...monitor }) => monitor) };
 }
 
 /** Returns a heartbeat without the fields that it neither sends nor reads. */
 export function previousHeartbeat({ waivers: _, groups, ...known }: Heartbeat): Heartbeat {
-  const older = Object.entries(groups).map(([name, { paused: _paused, waives: _waives, ...news }]) => [name, news]);
+  const older = Object.entries(groups).map((
+    [name, { paused: _paused, waives: _waives, incidents: _incidents, ...news }],
+  ) => [name, news]);
   return { ...known, groups: Object.fromEntries(older) };
 }
 

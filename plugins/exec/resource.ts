@@ -23,7 +23,7 @@ const exec: ResourcePlugin<ExecOptions> = {
   options: EXEC_OPTIONS,
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },
   validate: execProblems,
-  companion: (options) => ({ type: "exec", options: { ...options }, grace: false }),
+  companion: (options) => ({ type: "exec", options: { ...options } }),
   preflight: async ({ name, options: { command } }) => [await programFinding(name, "command", command)],
   activate: (context) => run(context, "start", context.reason, context),
   deactivate: (context) => run(context, "stop", context.reason),

@@ -43,7 +43,8 @@ async function ready(pair: Pair, word: string): Promise<void> {
 }
 
 Deno.test("truth: both servers know of a broken service, of its outage, and of a unit on the standby", async () => {
-  const pair = await opened("finalAction: none");
+  // A recovery that is under way, and restarts nothing.
+  const pair = await opened(`script: { command: ["true"], count: 99 }`);
   try {
     await ready(pair, "ready");
     const { carrier } = await (await get(pair, "server1", "/groups/orders/active")).json();

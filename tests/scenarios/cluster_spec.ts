@@ -191,6 +191,7 @@ export function monitorOf(words: Words): MonitorSpec {
     ...(options.has("grace") ? { graceMs: durationOf(options.get("grace")) } : {}),
     ...(options.has("start-delay") ? { startDelayMs: durationOf(options.get("start-delay")) } : {}),
     ...(plain.includes("check") && target.kind === "resource" ? { checks: target } : {}),
+    ...(plain.includes("adaptive") ? { adaptive: { shortRestart: true, oneRestart: true, keepsService: true } } : {}),
     recovery: {
       target,
       maxScripts: numberOf(options, "script", 0),

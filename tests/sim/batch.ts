@@ -36,7 +36,7 @@ export function nothing(): Figures {
 
 /** Runs `seeds` histories, one after the other. */
 export async function runBatch({ first, seeds, ...wish }: Order): Promise<Figures> {
-  const previousEngine = wish.pauses ? await loadPreviousEngine() : undefined;
+  const previousEngine = wish.pauses || wish.recovery ? await loadPreviousEngine() : undefined;
   const startedMs = performance.now();
   const figures = nothing();
   for (let seed = first; seed < first + seeds; seed++) {
@@ -48,7 +48,9 @@ export async function runBatch({ first, seeds, ...wish }: Order): Promise<Figure
     for (const { what } of plan.actions) count(figures.faults, what);
     for (const [what, times] of Object.entries(world.fenceInvariants.counts)) count(figures.faults, what, times);
     if (plan.mirrored) count(figures.faults, "histories with mirrors");
-    if (plan.actions.some(({ what }) => what === "previous-release")) count(figures.faults, "histories with 0.2.0");
+    if (plan.actions.some(({ what }) => what === "previous-release") || world.machines.some((one) => one.isPrevious)) {
+      count(figures.faults, "histories with 0.2.0");
+    }
     if (applied > 0) count(figures.faults, "files that counted", applied);
     if (violation !== undefined) figures.failures.push({ seed, kind: plan.kind, violation });
   }

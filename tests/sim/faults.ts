@@ -21,6 +21,7 @@ import { drawMirrorFaults, isMirrored } from "./mirror_faults.ts";
 import { drawNewGroup } from "./new_groups.ts";
 import { Overload } from "./overload.ts";
 import { drawPauses } from "./pause_faults.ts";
+import { recoveryPlanOf } from "./recovery.ts";
 import { drawReleases } from "./releases.ts";
 import { drawSlowStops } from "./slow_stops.ts";
 import { ServiceFaults } from "./service_faults.ts";
@@ -60,10 +61,13 @@ export interface Wish {
   changes?: boolean | undefined;
   /** Only histories whose groups pause. */
   pauses?: boolean | undefined;
+  /** Only stories about the recovery policy. */
+  recovery?: boolean | undefined;
 }
 
 /** Draws the plan of a seed. */
 export function planOf(seed: number, wish: Wish = {}): Plan {
+  if (wish.recovery) return recoveryPlanOf(seed, wish.kind, wish.mirrored);
   const plan = faultsOf(seed, wish);
   return hasMistakes(plan) ? withMistakes(plan) : plan;
 }

@@ -15,6 +15,7 @@ import { maintain } from "./maintenance.ts";
 import { withPauses } from "./pause_faults.ts";
 import { tryPause } from "./pause_trials.ts";
 import { quiet, settle } from "./quiet.ts";
+import { RecoveryStories, withRecovery } from "./recovery.ts";
 import { withSlowServices } from "./slow_services.ts";
 import { tryPromise } from "./trials.ts";
 
@@ -57,7 +58,7 @@ export function play(
   if (!isKind(kind)) throw new Error(`${kind} is no kind of cluster`);
   const cluster = clusterOf(kind, groups, { cloud, mirrored, timed });
   const spec = plan.pauses ? withPauses(cluster) : cluster;
-  const file = plan.services ? withSlowServices(spec, plan.seed) : spec;
+  const file = plan.services ? withSlowServices(spec, plan.seed) : plan.recovery ? withRecovery(spec, plan.seed) : spec;
   const world = new World(plan.changes ? withDatabases(file) : file, plan.seed);
   const applies = plan.changes ? new Applies(world) : undefined;
   if (plan.services) world.openServices();
@@ -78,8 +79,11 @@ export function play(
       runner.perform(action);
     }
     world.runUntil(plan.quietMs);
-    quiet(world, applies);
-    settle(world);
+    if (plan.recovery) new RecoveryStories(world, plan.seed).play();
+    else {
+      quiet(world, applies);
+      settle(world);
+    }
     if (plan.grey) {
       grey(world);
       settle(world);

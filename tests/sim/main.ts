@@ -19,7 +19,8 @@ const ENOUGH = 20;
 
 const USAGE = folded(
   `deno task sim [--seeds N] [--first SEED] [--kind KIND] [--mirrored]
-              [--services] [--changes] [--pauses] [--jobs J] [--json]
+              [--services] [--changes] [--pauses] [--recovery] [--jobs J]
+              [--json]
 deno task sim --trace SEED | --plan FILE | --shrink SEED|FILE [--all]
 
 Runs many random histories of the real engine in virtual time.
@@ -32,6 +33,8 @@ Runs many random histories of the real engine in virtual time.
   --changes      only histories with such services, in which the file changes
   --pauses       only histories whose groups pause; their servers of 0.2.0 run
                  its real engine, which needs the history of git
+  --recovery     only short histories with broken services and broken checks;
+                 they also use the real engine of 0.2.0
   --jobs J       how many processes; default 1
   --json         print the figures as JSON
   --trace SEED   print the history of a seed
@@ -56,6 +59,7 @@ const args = taskOptions(USAGE, {
   services: { type: "boolean", default: false },
   changes: { type: "boolean", default: false },
   pauses: { type: "boolean", default: false },
+  recovery: { type: "boolean", default: false },
   json: { type: "boolean", default: false },
   all: { type: "boolean", default: false },
 });
@@ -77,8 +81,15 @@ const kind: Kind | undefined = args.kind === undefined
   ? args.kind
   : wrong(`--kind ${args.kind}: the kinds are ${KINDS.join(", ")}`);
 
-const wish = { kind, mirrored: args.mirrored, services: args.services, changes: args.changes, pauses: args.pauses };
-const previousEngine = args.pauses ? await loadPreviousEngine() : undefined;
+const wish = {
+  kind,
+  mirrored: args.mirrored,
+  services: args.services,
+  changes: args.changes,
+  pauses: args.pauses,
+  recovery: args.recovery,
+};
+const previousEngine = args.pauses || args.recovery ? await loadPreviousEngine() : undefined;
 
 /** Plays a plan and tells it. Returns the exit status. */
 function show(plan: Plan): number {
@@ -125,7 +136,7 @@ else {
   const [worst] = figures.failures;
   const wished = [
     kind && ` --kind ${kind}`,
-    ...(["mirrored", "services", "changes", "pauses"] as const).map((one) => args[one] && ` --${one}`),
+    ...(["mirrored", "services", "changes", "pauses", "recovery"] as const).map((one) => args[one] && ` --${one}`),
   ];
   if (worst) {
     console.log(`make the first one short: deno task sim --shrink ${worst.seed}${wished.filter(Boolean).join("")}`);

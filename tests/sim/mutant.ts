@@ -24,6 +24,8 @@ export interface Mutant extends Fault {
   changes?: true;
   /** True to draw only histories whose groups pause. */
   pauses?: true;
+  /** True to play only stories about the recovery policy. */
+  recovery?: true;
   /**
    * A kept history (`tests/scenarios/histories`) that is played in the place of drawn ones, which would be too many.
    */

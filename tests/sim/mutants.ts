@@ -14,6 +14,7 @@ import { MUTANTS_OF_HISTORIES } from "./mutants_of_histories.ts";
 import { MUTANTS_OF_LOAD } from "./mutants_of_load.ts";
 import { MUTANTS_OF_OPERATORS } from "./mutants_of_operators.ts";
 import { MUTANTS_OF_PAUSES } from "./mutants_of_pauses.ts";
+import { MUTANTS_OF_RECOVERY } from "./mutants_of_recovery.ts";
 import { MUTANTS_OF_RELEASES } from "./mutants_of_releases.ts";
 import { MUTANTS_OF_RESTARTS } from "./mutants_of_restarts.ts";
 import { MUTANTS_OF_SERVICES } from "./mutants_of_services.ts";
@@ -43,6 +44,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MUTANTS_OF_BLOCKS,
   ...MUTANTS_OF_RESTARTS,
   ...MUTANTS_OF_PAUSES,
+  ...MUTANTS_OF_RECOVERY,
   ...MUTANTS_OF_RELEASES,
   ...MUTANTS_OF_STOP_TIMES,
   ...MUTANTS_OF_VERSIONS,

@@ -41,14 +41,14 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     name: "grace: any verdict ends it",
     within: 200,
     file: "recovery/monitor_run.ts",
-    from: 'if (verdict.status === "normal" || verdict.status === "warning") this.endGrace();',
+    from: 'if (verdict.status === "normal" || verdict.status === "warning") this.#passed();',
     to: "this.endGrace();",
   },
   {
     name: "grace: its time is never over",
     within: 200,
     file: "recovery/monitor_run.ts",
-    from: "if (!forced && this.local.nowMs - grace.sinceMs < (isLate ? 2 : 1) * withinMs) return undefined;",
+    from: "if (!forced && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;",
     to: "if (!forced) return undefined;",
   },
   {
@@ -80,7 +80,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     within: 200,
     services: true,
     file: "recovery/escalation.ts",
-    from: 'if (this.state.stranded && this.hands.canFailOver(target)) return "failover";',
+    from: 'if (this.state.stranded && this.hands.canFailOver(target, this.spec.name)) return "failover";',
     to: "",
   },
   {

@@ -24,10 +24,10 @@ export async function hunt(
   seeds: number,
   { shrink = false, likely = 1 } = {},
 ): Promise<Caught | null> {
-  const { history, kind = "any", mirrored, services, changes, pauses } = mutant ?? {};
+  const { history, kind = "any" } = mutant ?? {};
   const what = history === undefined
     ? [
-      mirrored ? "mirrored" : services ? "services" : changes ? "changes" : pauses ? "pauses" : "drawn",
+      (["mirrored", "services", "changes", "pauses", "recovery"] as const).find((wish) => mutant?.[wish]) ?? "drawn",
       String(seeds),
       kind,
       String(likely),

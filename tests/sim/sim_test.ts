@@ -23,6 +23,12 @@ for (const kind of KINDS) {
   });
 }
 
+Deno.test("simulator: a broken service fails over in time, and one with a broken check is served", () => {
+  for (let seed = 1; seed <= 40; seed++) {
+    assert.equal(history(seed, { recovery: true }).violation, undefined, `deno task sim --recovery --trace ${seed}`);
+  }
+});
+
 function fingerprint(seed: number): string {
   const { world, violation, heartbeats, simulatedMs } = history(seed, { keepTrace: true });
   const told = world.trace.map((line) => `${line.ms} ${line.server} ${line.reason.code} ${textOf(line)}`);

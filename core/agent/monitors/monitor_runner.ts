@@ -10,6 +10,7 @@ import { bounded, elapsed, isTimeout } from "../../base/deadline.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { EngineVerdict } from "../../cluster/events.ts";
 import { type Reason, warning } from "../../cluster/reasons.ts";
+import { GRACE_PAUSE } from "../../cluster/recovery/grace.ts";
 import type { MonitorConfig } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
@@ -17,13 +18,11 @@ import { soundVerdict, thrownCheckVerdict, unknownVerdict, type Verdict } from "
 import { LOOK_MS } from "../../plugin/look.ts";
 import type { Contexts, Subject } from "../contexts.ts";
 import { lasting, named, withMark } from "../groups/leftover_processes.ts";
+import type { ActivityWatch } from "./activity.ts";
 import type { CrashWatch } from "./crash_watch.ts";
 
 /** The number of checks whose time the status has. */
 const RECENT_CHECKS = 20;
-
-/** During a grace the pause between two checks is this share of the wait so far, within these bounds. */
-const GRACE_PAUSE = { share: 0.1, leastMs: 100, mostMs: 1_000 } as const;
 
 /** The latest check of a monitor, for the status. */
 export interface LatestCheck {
@@ -35,8 +34,8 @@ export interface LatestCheck {
   verdict: Verdict;
 }
 
-/** The duration of a check, and whether it ended in time. */
-export type CheckTiming = Required<Pick<EngineVerdict, "timedOut" | "took">>;
+/** The duration of a check, whether it ended in time, and what the service did meanwhile. */
+export type CheckTiming = Required<Pick<EngineVerdict, "timedOut" | "took">> & Pick<EngineVerdict, "activity">;
 
 /** Runs one monitor of one agent. */
 export class MonitorRunner {
@@ -45,6 +44,7 @@ export class MonitorRunner {
   /** When the grace began; null if no start waits for the monitor. */
   #graceSinceMs: number | null = null;
   readonly #subject: Subject;
+  #activity: ActivityWatch | undefined;
   /** Makes the next check begin at once. */
   #soon = new AbortController();
   /** The loops so far. A check of the former loop may still be ending when the next one starts. */
@@ -57,6 +57,7 @@ export class MonitorRunner {
     private readonly lookMs = LOOK_MS,
     private readonly leftovers?: CheckLeftovers,
     private readonly newWatch?: () => CrashWatch | undefined,
+    private readonly newActivity?: () => ActivityWatch | undefined,
   ) {
     const { name, options, recovery: { target } } = config;
     this.#subject = { name, options, ...("group" in target ? { group: target.group } : {}) };
@@ -84,6 +85,7 @@ export class MonitorRunner {
 
   async #loop(signal: AbortSignal): Promise<void> {
     const { intervalMs, startDelayMs } = this.config;
+    this.#activity = this.newActivity?.();
     if (!await elapsed(startDelayMs, signal)) return;
     const watch = this.newWatch?.();
     for (let nextMs = performance.now(); !signal.aborted;) {
@@ -128,7 +130,7 @@ export class MonitorRunner {
         (within) => plugin.look!(this.contexts.of(this.#subject, within)),
       ).then((said) => soundVerdict(this.config.type, said)).catch(unknownVerdict);
       if (signal.aborted) return;
-      if (verdict.status === "error") this.#report(verdict, false, startedMs);
+      if (verdict.status === "error") this.#report(verdict, false, performance.now() - startedMs);
       // The check that follows reports the whole state, not only that of this machine.
       else if (bad) this.#soon.abort();
       bad = verdict.status === "error";
@@ -161,7 +163,11 @@ export class MonitorRunner {
         : (this.config.checks ? thrownCheckVerdict : unknownVerdict)(error);
     }
     if (signal.aborted || watch?.counts(verdict, performance.now() - startedMs, isEarly) === false) return false;
-    this.#report(verdict, timedOut, startedMs);
+    const tookMs = performance.now() - startedMs;
+    const fails = verdict.status === "error" || verdict.status === "unknown";
+    const activity = fails && this.#activity ? await this.#activity.look(signal) : undefined;
+    if (signal.aborted) return false;
+    this.#report(verdict, timedOut, tookMs, activity);
     return true;
   }
 
@@ -170,11 +176,15 @@ export class MonitorRunner {
     return this.leftovers?.context(context) ?? context;
   }
 
-  #report(verdict: Verdict, timedOut: boolean, startedMs: number): void {
-    const ms = Math.round(performance.now() - startedMs);
+  #report(verdict: Verdict, timedOut: boolean, tookMs: number, activity?: CheckTiming["activity"]): void {
+    const ms = Math.round(tookMs);
     const recentMs = [...this.latest?.recentMs ?? [], Math.round(ms)].slice(-RECENT_CHECKS);
     this.latest = { time: new Date().toISOString(), elapsedMs: ms, recentMs, verdict };
-    this.report(this.config.name, verdict, { timedOut, took: { ms, ofMs: this.config.timeoutMs } });
+    this.report(this.config.name, verdict, {
+      timedOut,
+      took: { ms, ofMs: this.config.timeoutMs },
+      ...activity && { activity },
+    });
   }
 }
 

@@ -7,6 +7,7 @@ import type { Event } from "../../cluster/events.ts";
 import type { MonitorConfig } from "../../config/config.ts";
 import { type CheckLeftovers, type LatestCheck, MonitorRunner } from "./monitor_runner.ts";
 import type { Contexts } from "../contexts.ts";
+import { ActivityWatch, type Sample } from "./activity.ts";
 import { CrashWatch } from "./crash_watch.ts";
 import { type RepairParts, withRepair } from "../groups/repairs.ts";
 
@@ -26,6 +27,8 @@ export class Monitors {
     /** Returns the processes of a resource, cheaply. None if they can't be seen so. */
     private readonly membersOf: (group: string, resource: string) => Promise<number[]> = () => Promise.resolve([]),
     private readonly repairs?: RepairParts,
+    /** Samples the processes of a monitor's service. If absent, nobody looks. */
+    private readonly sample?: (monitor: MonitorConfig, signal: AbortSignal) => Promise<Sample>,
   ) {
     for (const config of configs) this.#runners.set(config.name, this.#runner(config));
   }
@@ -82,6 +85,7 @@ export class Monitors {
       undefined,
       this.leftoversOf?.(config.name),
       () => watches && new CrashWatch(retries, () => this.membersOf(watches.group, watches.resource), this.#rationed),
+      () => config.adaptive && this.sample && new ActivityWatch((signal) => this.sample!(config, signal)),
     );
   }
 }

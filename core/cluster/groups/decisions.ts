@@ -42,6 +42,14 @@ export function newDecisions(): DecisionsState {
   };
 }
 
+/** The request of a monitor for a failover. `except`: the servers on which its check has failed too. */
+interface FailoverRequest {
+  why: Why;
+  by: Asker;
+  policy: "stable" | "priority";
+  except: readonly string[];
+}
+
 /** The decisions of one server about its groups. */
 export class Decisions {
   constructor(
@@ -132,12 +140,12 @@ export class Decisions {
   }
 
   /** Moves the group to the best of the other servers, because it is not well here. */
-  failOver(run: GroupRun, { why, by, policy }: { why: Why; by: Asker; policy: "stable" | "priority" }): Failover {
+  failOver(run: GroupRun, { why, by, policy, except }: FailoverRequest): Failover {
     const group = run.name;
     if (run.spec.failover === "manual") {
       return { group, to: undefined, why: { kind: "manual-failover" } };
     }
-    const to = this.failoverTarget(run, policy);
+    const to = this.failoverTarget(run, policy, except);
     if (to === undefined) return { group, to, why: { kind: "no-other-target" } };
     run.blame();
     // The intent names the server, so that no other takes the group first and this one does not take it back.
@@ -147,9 +155,10 @@ export class Decisions {
   }
 
   /** Returns the server to which a failover would move the group; undefined if there is none. */
-  failoverTarget(run: GroupRun, policy: "stable" | "priority"): string | undefined {
+  failoverTarget(run: GroupRun, policy: "stable" | "priority", except: readonly string[] = []): string | undefined {
     if (run.spec.failover === "manual") return undefined;
-    return place(this.candidates.of(run).filter(({ server }) => server !== this.local.me), { policy }).server;
+    const others = this.candidates.of(run).filter(({ server }) => server !== this.local.me && !except.includes(server));
+    return place(others, { policy }).server;
   }
 
   /** Handles a new intent. It clears the errors that were recorded against the group here. */

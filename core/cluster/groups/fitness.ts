@@ -12,6 +12,7 @@ import type { Lateness } from "../protocol/lateness.ts";
 import type { Presence } from "../protocol/presence.ts";
 import type { Restraints } from "./restraints.ts";
 import type { Condition } from "../reasons/why.ts";
+import { groupOf } from "../recovery/grace.ts";
 import { isUnproven, type MonitorState } from "../recovery/monitor_run.ts";
 import type { Disk } from "../votes/disk.ts";
 import type { Votes } from "../votes/votes.ts";
@@ -62,8 +63,14 @@ export class Fitness {
   news(run: GroupRun): Self {
     const self = this.self(run);
     const { failback, healthy } = run.spec;
-    if (failback !== "auto" || !healthy || !self.ready || self.unwell) return self;
-    const open = this.monitors.find((monitor) => healthy.monitors.includes(monitor.name) && isUnproven(monitor));
+    if (failback !== "auto" || !self.ready || self.unwell) return self;
+    const blamed = this.monitors.find(({ probation }) => probation.groups.includes(run.name));
+    if (blamed) return { ...self, unwell: { kind: "unchecked", monitor: blamed.name, forMs: blamed.probation.forMs } };
+    const { me, spec } = this.local;
+    const open = this.monitors.find((monitor, index) =>
+      (healthy?.monitors.includes(monitor.name) && isUnproven(monitor)) ||
+      (monitor.incident.failedOn.includes(me) && groupOf(spec.monitors[index]!) === run.name)
+    );
     return open ? { ...self, unwell: { kind: "unchecked", monitor: open.name } } : self;
   }
 

@@ -119,6 +119,16 @@ export class GroupRun extends GroupFacts {
     this.state.errors += 1;
   }
 
+  /** Takes one error back, because its cause is gone. */
+  pardon(): void {
+    this.state.errors = Math.max(0, this.errors - 1);
+  }
+
+  /** True if the latest start was a local restart by a recovery. */
+  get isRestart(): boolean {
+    return this.state.cause === "recover";
+  }
+
   /** Clears the errors that are recorded against this server. */
   forgive(): void {
     this.state.errors = 0;

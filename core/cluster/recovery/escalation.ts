@@ -36,8 +36,12 @@ export interface RecoveryHands {
   /** Returns whether the server leaves. Then there is nothing to recover any more. */
   leaving(): boolean;
   reactivate(target: RecoveryTarget, why: Why): void;
-  /** Returns whether a failover would move a group of the target now. */
-  canFailOver(target: RecoveryTarget): boolean;
+  /** Returns whether a standby is ready for a group of the target that is online or starts here. */
+  canFailOver(target: RecoveryTarget, monitor: string): boolean;
+  /** Returns whether another monitor shows that the group is stopped, or has the wrong role or storage here. */
+  isUnfit(monitor: MonitorSpec): boolean;
+  /** Returns whether a resource after this one has failed at its latest start here, or has a final action for that. */
+  hasFragileDependent(resource: { group: string; resource: string }): boolean;
   /** Returns where each group goes. */
   failOver(target: RecoveryTarget, why: Why, monitor: string): Failover[];
   finalAction(action: FinalAction, target: RecoveryTarget, why: Why, monitor: string): void;
@@ -55,6 +59,9 @@ export interface Failover {
 const LOOP = 5;
 const HOUR_MS = 3_600_000;
 const MAX_BEGUN = 99;
+
+/** The steps that may be taken for an error. */
+export type Steps = "all" | "no-reactivation" | "script-only";
 
 /** A step that is being taken. */
 export interface Taken {
@@ -116,6 +123,19 @@ export class Escalation {
     return this.state.waiting !== null;
   }
 
+  /** True if the failover is still to come, and has somewhere to go. */
+  get mayFailOver(): boolean {
+    const { name, recovery: { target, maxFailovers } } = this.spec;
+    return (this.state.failovers < maxFailovers || this.state.stranded) && this.hands.canFailOver(target, name);
+  }
+
+  /** Allows one more step of a kind, even if all were taken. */
+  allowAgain(step: "reactivations" | "failovers"): void {
+    const { maxReactivations, maxFailovers } = this.spec.recovery;
+    const most = step === "failovers" ? maxFailovers : maxReactivations;
+    this.state[step] = Math.max(0, Math.min(this.state[step], most - 1));
+  }
+
   /** Notes that the monitor is normal again. The next error begins with the first step. */
   clear(): void {
     this.#startOver();
@@ -142,7 +162,7 @@ export class Escalation {
    * Takes exactly one step. Takes none while the one before is in flight, or another monitor's step for the same
    * target.
    */
-  escalate(why: MonitorError): void {
+  escalate(why: MonitorError, steps: Steps = "all"): void {
     const { target, before } = this.spec.recovery;
     if (this.state.waiting || this.hands.leaving() || this.#frozen()) return;
     if (target.kind !== "local-server" && this.hands.targetMoving(target)) return;
@@ -153,7 +173,7 @@ export class Escalation {
     }
     this.state.toldSkipped = null;
     const fresh = this.state.scripts + this.state.reactivations + this.state.failovers === 0 && !this.state.finished;
-    const step = this.#next();
+    const step = this.#next(steps);
     if (step === undefined) return;
     if (fresh) this.#begin();
     const taken: Taken = { step: this.#count(step), why };
@@ -227,14 +247,15 @@ export class Escalation {
   }
 
   /** Returns the next step, which counts from now on; undefined if all have been taken. */
-  #next(): RecoveryStep | undefined {
+  #next(steps: Steps): RecoveryStep | undefined {
     const { target, maxScripts = 0, maxReactivations, maxFailovers } = this.spec.recovery;
     if (this.state.scripts < maxScripts) {
       this.state.scripts += 1;
       return "script";
     }
+    if (steps === "script-only") return undefined;
     if (target.kind !== "local-server") {
-      if (this.state.reactivations < maxReactivations) {
+      if (steps === "all" && this.state.reactivations < maxReactivations) {
         this.state.reactivations += 1;
         return "reactivation";
       }
@@ -242,7 +263,7 @@ export class Escalation {
         this.state.failovers += 1;
         return "failover";
       }
-      if (this.state.stranded && this.hands.canFailOver(target)) return "failover";
+      if (this.state.stranded && this.hands.canFailOver(target, this.spec.name)) return "failover";
     }
     if (this.state.finished) return undefined;
     this.state.finished = true;

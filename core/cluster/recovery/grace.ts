@@ -11,6 +11,9 @@
  * Only a check that began after the start ends a wait, because the monitor starts anew. Every wait ends: with the time
  * of the grace, or sooner if the monitor is suspended, removed or made to fail.
  *
+ * Two starts have a shorter budget. A local restart is given up early while a standby is ready. And during an incident
+ * (`incident.ts`) the start goes on early without its check. Only a failed check ends a budget, and progress extends it.
+ *
  * @module
  */
 import type { EngineVerdict, Failure } from "../events.ts";
@@ -19,13 +22,60 @@ import type { ClusterSpec, MonitorSpec } from "../spec.ts";
 /** The number of a failure that is a time-out. */
 const TIMEOUT_CODE = 6;
 
-/** The grace of one monitor. */
-export interface Grace {
+/** During a grace the pause between two checks is this share of the wait so far, within these bounds. */
+export const GRACE_PAUSE = { share: 0.1, leastMs: 100, mostMs: 1_000 } as const;
+/** The budgets of a local restart and of a start during an incident, as multiples of the usual start time. */
+export const RESTART_BUDGET = { factor: 3, leastMs: 5_000 } as const;
+const INCIDENT_BUDGET = { factor: 1.5, leastMs: 8_000 } as const;
+
+/** A start that a monitor waits for. */
+export interface Start {
   group: string;
+  /** When the service may have begun to start. */
+  beganMs: number;
+  isRestart: boolean;
+}
+
+/** The grace of one monitor. */
+export interface Grace extends Start {
   sinceMs: number;
+  /** When the service last showed progress, and when the check last failed. At first both are `sinceMs`. */
+  progressMs: number;
+  failedMs: number;
   /** Failures in a row, and the latest verdict. */
   failures: number;
   latest: EngineVerdict | null;
+}
+
+/** Returns the time for a local restart of a service that normally needs `usualMs`. */
+export function restartBudgetMs(usualMs: number): number {
+  return Math.max(RESTART_BUDGET.leastMs, RESTART_BUDGET.factor * usualMs);
+}
+
+/** Returns the time for which a start waits for a check that has failed before in this incident. */
+export function incidentBudgetMs(usualMs: number): number {
+  return Math.max(INCIDENT_BUDGET.leastMs, INCIDENT_BUDGET.factor * usualMs);
+}
+
+/** Returns whether a check has failed after the budget. A long crash recovery may be quiet for as long as it has worked. */
+export function isSpent({ sinceMs, progressMs, failedMs, failures }: Grace, budgetMs: number): boolean {
+  return failures > 0 && failedMs - progressMs >= Math.max(budgetMs, progressMs - sinceMs);
+}
+
+/**
+ * Returns the usual start time after a start that has passed at `nowMs`. One quick start at most halves it. A restart
+ * never lowers it, because it may have left the slow resource running; nor does a crash recovery raise it.
+ */
+export function usualStartMs(before: number | null, grace: Grace, nowMs: number): number {
+  const tookMs = Math.round(nowMs - grace.beganMs);
+  if (before === null) return tookMs;
+  if (!grace.isRestart) return Math.max(tookMs, Math.round(before / 2));
+  return grace.progressMs > grace.sinceMs ? before : Math.max(tookMs, before);
+}
+
+/** Returns the group that a monitor recovers; undefined if it recovers the server or all groups. */
+export function groupOf({ recovery: { target } }: MonitorSpec): string | undefined {
+  return "group" in target ? target.group : undefined;
 }
 
 /** Returns the check of a resource; undefined if it has none. */

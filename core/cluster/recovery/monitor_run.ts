@@ -3,12 +3,27 @@
  * failure takes one step of the recovery (`escalation.ts`). The counts belong to this server and go back to zero when
  * the monitor is normal again, after `successes` passes in a row. During a grace (`grace.ts`) no failure counts.
  *
+ * No step is taken that can't help: while the service waits for its mirror or says that it is starting, when only the
+ * check was refused, or when the same step has been in vain in this incident (`incident.ts`).
+ *
  * @module
  */
 import type { EngineVerdict, Failure } from "../events.ts";
 import type { Local } from "../local.ts";
-import { Escalation, type EscalationState, newEscalation, type RecoveryHands } from "./escalation.ts";
-import { failedStart, type Grace } from "./grace.ts";
+import { Escalation, type EscalationState, newEscalation, type RecoveryHands, type Steps } from "./escalation.ts";
+import { isConclusive, isRefusal, mayBeStall, showsProgress } from "./evidence.ts";
+import {
+  failedStart,
+  type Grace,
+  incidentBudgetMs,
+  isSpent,
+  restartBudgetMs,
+  type Start,
+  usualStartMs,
+} from "./grace.ts";
+import { addFailed, type Incident, isRetryDue, noIncident } from "./incident.ts";
+import { newProbation, type Probation } from "./probation.ts";
+import type { Kept } from "../reasons/recovery.ts";
 import { shownCode } from "../numbers.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Said } from "../reasons/kinds.ts";
@@ -20,6 +35,8 @@ export type MonitorStatus = "normal" | "warning" | "error" | "unknown" | "offlin
 
 /** Share of its timeout from which on a check is reported as slow. */
 const SLOW_SHARE = 0.8;
+/** The longest wait for a running service that is starting or blocked, if the monitor has no grace. */
+const DEFERRAL_MS = 60_000;
 
 /** The results of one monitor on this server. */
 export interface MonitorState {
@@ -42,6 +59,20 @@ export interface MonitorState {
   /** True if the journal knows that its checks are slow. */
   toldSlow: boolean;
   escalation: EscalationState;
+  /** Whether the service has answered since its latest start; null if this agent has seen neither. */
+  hasAnswered: boolean | null;
+  /** The time that the service normally needs to pass after a start; null if it was never measured. */
+  startTookMs: number | null;
+  /** Why the group counts as serving although the monitor is in error; null if it does not. */
+  kept: Kept | null;
+  /** The end of a grace that the group has stopped waiting for. No step is taken before it. */
+  patientUntilMs: number;
+  /** When the recovery was first deferred since the latest pass; null if it was not. */
+  deferredMs: number | null;
+  /** When the mirror of the group was last seen to hold writes back. */
+  mirrorWaitedMs: number;
+  incident: Incident;
+  probation: Probation;
 }
 
 /** Returns the state of a monitor that does not run yet. */
@@ -59,6 +90,14 @@ export function newMonitor(name: string): MonitorState {
     forcedBy: null,
     toldSlow: false,
     escalation: newEscalation(),
+    hasAnswered: null,
+    startTookMs: null,
+    kept: null,
+    patientUntilMs: -Infinity,
+    deferredMs: null,
+    mirrorWaitedMs: -Infinity,
+    incident: noIncident(),
+    probation: newProbation(),
   };
 }
 
@@ -105,12 +144,14 @@ export class MonitorRun {
       this.state.failures = 0;
       this.state.passes = 0;
       this.state.grace = null;
+      this.state.kept = null;
+      this.state.deferredMs = null;
     }
     this.local.order({ do: "monitor", monitor: this.spec.name, run: wanted });
   }
 
-  /** Starts the monitor anew because its target in `group` has just started, with a grace if it has one. */
-  started(group: string): void {
+  /** Starts the monitor anew because its target has just started, with a grace if it has one. */
+  started(start: Start): void {
     if (!this.wanted) return;
     const { name: monitor, graceMs } = this.spec;
     // A check that is in flight says nothing of this start.
@@ -118,7 +159,15 @@ export class MonitorRun {
     this.state.running = true;
     this.state.failures = 0;
     this.state.passes = 0;
-    this.state.grace = graceMs === undefined ? null : { group, sinceMs: this.local.nowMs, failures: 0, latest: null };
+    this.state.hasAnswered = false;
+    this.state.kept = null;
+    this.state.incident.retryMs = null;
+    this.state.incident.revisits = false;
+    this.#endPatience();
+    const { nowMs } = this.local;
+    this.state.grace = graceMs === undefined
+      ? null
+      : { ...start, sinceMs: nowMs, progressMs: nowMs, failedMs: nowMs, failures: 0, latest: null };
     this.local.order({ do: "monitor", monitor, run: true, ...(this.state.grace ? { grace: true } : {}) });
   }
 
@@ -140,16 +189,91 @@ export class MonitorRun {
     if (!grace) return undefined;
     // An operator who tries a recovery out is not kept waiting.
     const forced = forcedBy !== null && grace.failures > 0;
-    if (!forced && this.local.nowMs - grace.sinceMs < (isLate ? 2 : 1) * withinMs) return undefined;
+    const afterMs = Math.round(this.local.nowMs - grace.sinceMs);
+    const isOver = this.local.nowMs - grace.sinceMs >= (isLate ? 2 : 1) * withinMs;
+    if (!forced && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;
     this.endGrace();
-    if (!forced) this.local.say(warning({ kind: "grace-over", monitor, withinMs }));
+    const verdict = grace.latest ?? { status: "error", ...failedStart(monitor, grace) };
+    const keeps = this.#keeps(verdict);
+    if (isOver && !forced) this.local.say(warning({ kind: "grace-over", monitor, withinMs }));
+    else if (keeps) this.state.patientUntilMs = grace.sinceMs + withinMs;
+    else if (!forced) {
+      this.local.say(warning({ kind: "restart-given-up", monitor, afterMs, usualMs: this.state.startTookMs ?? 0 }));
+    }
     // A check that could not find out has found nothing wrong.
     if (grace.latest !== null && grace.failures === 0) return undefined;
-    if (checks) return { ...failedStart(monitor, grace), timedOut: !forced };
-    if (grace.latest === null) return undefined;
-    this.state.failures = Math.min(grace.failures - 1, retries);
-    this.#failed(grace.latest);
+    if (checks && !keeps) {
+      this.giveUp();
+      return { ...failedStart(monitor, grace), timedOut: !forced };
+    }
+    if (grace.latest === null && !checks) return undefined;
+    this.state.failures = keeps ? retries : Math.min(grace.failures - 1, retries);
+    this.#failed(verdict);
     return undefined;
+  }
+
+  #isBudgetSpent(grace: Grace, isLate: boolean): boolean {
+    const { adaptive, checks } = this.spec;
+    const { incident, startTookMs } = this.state;
+    if (incident.failedOn.length > 0 && this.#mayKeep(this.state)) {
+      // A resource that needs the service would fail, and take down a start that is only slow.
+      if (checks && this.hands.hasFragileDependent(checks)) return false;
+      return isSpent(grace, incidentBudgetMs(startTookMs ?? 0));
+    }
+    if (!adaptive?.shortRestart || !grace.isRestart || startTookMs === null || isLate) return false;
+    return isSpent(grace, restartBudgetMs(startTookMs)) && this.escalation.mayFailOver;
+  }
+
+  /** Notes that the group leaves this server while the check fails. */
+  giveUp(): void {
+    if (this.#mayKeep(this.state)) addFailed(this.state.incident, [this.local.me]);
+  }
+
+  /** Returns whether the failure may be the check's own, and the configuration lets the service stay up then. */
+  #mayKeep(found: { symptom?: string | undefined }): boolean {
+    return this.spec.adaptive?.keepsService === true && this.state.forcedBy === null && !isConclusive(found) &&
+      !this.hands.isUnfit(this.spec);
+  }
+
+  /** Returns whether the service stays up: a failover has been in vain, or a start has and there is no standby. */
+  #keeps(verdict: EngineVerdict): boolean {
+    const { name, checks, recovery: { target } } = this.spec;
+    const { incident, hasAnswered, escalation: { finished } } = this.state;
+    if (!this.#mayKeep(verdict) || !(checks || this.hands.targetActive(target))) return false;
+    if (incident.failedOn.length > 0) return true;
+    // A failed start fails over whatever the counts of the recovery are.
+    if (checks && hasAnswered === false && !finished) return !this.hands.canFailOver(target, name);
+    return (hasAnswered === false || finished) && !this.escalation.mayFailOver;
+  }
+
+  /** Under `healthy` a refusal counts, because the check can't confirm the role of this server. */
+  #isOnlyRefused(verdict: EngineVerdict): boolean {
+    const { name, recovery: { onUnknown } } = this.spec;
+    return isRefusal(verdict) && onUnknown !== "recover" &&
+      !this.local.spec.groups.some(({ healthy }) => healthy?.monitors.includes(name));
+  }
+
+  /** Notes that the service has answered, which ends the grace and the incident. */
+  #answered(): void {
+    this.endGrace();
+    this.state.hasAnswered = true;
+    this.state.incident = noIncident();
+  }
+
+  #passed(): void {
+    const { grace, startTookMs } = this.state;
+    // A restart of a part of the group says nothing about the whole.
+    const isPartial = grace?.isRestart && startTookMs === null && this.spec.recovery.target.kind === "group";
+    if (grace && this.spec.adaptive && !isPartial) {
+      this.state.startTookMs = usualStartMs(startTookMs, grace, this.local.nowMs);
+    }
+    this.#answered();
+    this.#endPatience();
+  }
+
+  #endPatience(): void {
+    this.state.patientUntilMs = -Infinity;
+    this.state.deferredMs = null;
   }
 
   /** Makes the monitor fail for an operator, or ends that. Returns why it can't. */
@@ -170,7 +294,7 @@ export class MonitorRun {
       status: "error",
       message: `${this.state.forcedBy} makes it fail; the check itself found: ${found.status}`,
     };
-    if (verdict.status === "normal" || verdict.status === "warning") this.endGrace();
+    if (verdict.status === "normal" || verdict.status === "warning") this.#passed();
     const { successes = 1, recovery: { onUnknown, onTimeout = onUnknown } } = this.spec;
     this.state.passes = verdict.status === "normal" ? Math.min(this.state.passes + 1, successes) : 0;
     // Until then the status keeps the words of what was wrong.
@@ -189,17 +313,56 @@ export class MonitorRun {
       case "warning":
         return this.#become("warning", verdict);
       case "unknown":
+        if (this.spec.trustsStart) this.endGrace();
         if (this.state.grace) this.state.grace = { ...this.state.grace, failures: 0, latest: verdict };
         return policy === "warn" ? this.#become("unknown", verdict) : undefined;
       case "error":
+        if (this.#isOnlyRefused(verdict)) return this.#refused(verdict);
+        if (!this.state.grace && this.#waitsForMirror(verdict)) return;
         return this.state.grace ? this.#notYet(verdict, this.state.grace) : this.#failed(verdict);
     }
+  }
+
+  #refused(verdict: EngineVerdict): void {
+    const { name: monitor, retries } = this.spec;
+    // No start waits for the retries, and the group must not look healthy meanwhile.
+    if (this.state.grace) this.state.failures = retries;
+    this.#answered();
+    if (!this.#countFailure(verdict)) return;
+    this.#keep("refused", verdict);
+    this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#said(verdict) }, "script-only");
+  }
+
+  /** Returns whether the mirror has held writes back during the check. */
+  #overlapsMirrorWait(verdict: EngineVerdict): boolean {
+    const { nowMs, spec: { timing } } = this.local;
+    // The wait may have lasted until the step after the one that saw it.
+    return mayBeStall(verdict) && nowMs - (verdict.took?.ms ?? 0) <= this.state.mirrorWaitedMs + timing.intervalMs;
+  }
+
+  /** Returns whether the failure does not count. A slow disk of the standby shows only in blocked processes. */
+  #waitsForMirror(verdict: EngineVerdict): boolean {
+    if (this.state.forcedBy !== null) return false;
+    const isHeld = this.#overlapsMirrorWait(verdict);
+    if (!isHeld && !(verdict.activity === "blocked" && mayBeStall(verdict))) return false;
+    return this.#defer("mirror") || isHeld;
+  }
+
+  /** Defers the recovery of a running service. Returns false once it has had as long as a start gets. */
+  #defer(because: "mirror" | "starting"): boolean {
+    const { name: monitor, graceMs = DEFERRAL_MS } = this.spec;
+    if (this.state.deferredMs === null) this.local.say(info({ kind: "recovery-deferred", monitor, because }));
+    this.state.deferredMs ??= this.local.nowMs;
+    return this.local.nowMs - this.state.deferredMs < graceMs;
   }
 
   #notYet(verdict: EngineVerdict, grace: Grace): void {
     const told = grace.latest !== null;
     grace.failures += 1;
     grace.latest = verdict;
+    grace.failedMs = this.local.nowMs;
+    const waits = verdict.activity === "blocked" || this.#overlapsMirrorWait(verdict);
+    if (waits || showsProgress(verdict)) grace.progressMs = this.local.nowMs;
     if (told || this.state.forcedBy !== null) return;
     const { name: monitor, graceMs = 0 } = this.spec;
     const leftMs = Math.max(0, Math.round(grace.sinceMs + graceMs - this.local.nowMs));
@@ -218,20 +381,77 @@ export class MonitorRun {
   }
 
   #failed(verdict: EngineVerdict): void {
+    const { name: monitor, adaptive, retries } = this.spec;
+    // Refusals have not used up the retries of a real failure.
+    if (this.state.kept === "refused" && this.state.failures > retries) this.state.failures = 0;
+    if (!this.#countFailure(verdict)) return;
+    const isStarting = adaptive && verdict.symptom === "starting" && this.state.hasAnswered !== false;
+    this.#keep(this.#keeps(verdict) ? "unrecovered" : null, verdict);
+    if (isStarting && this.#defer("starting")) return;
+    if (this.state.kept && this.local.nowMs < this.state.patientUntilMs) return;
+    this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#said(verdict) }, this.#steps(verdict));
+  }
+
+  #keep(because: Kept | null, verdict: EngineVerdict): void {
+    const { kept, incident } = this.state;
+    this.state.kept = because;
+    if (because === "unrecovered") addFailed(incident, [this.local.me]);
+    if (because === null || because === kept) return;
+    const { failedOn } = incident;
+    this.local.say(
+      warning({ kind: "service-kept", monitor: this.spec.name, because, failedOn, failure: this.#said(verdict) }),
+    );
+  }
+
+  /** Returns the steps that can still help. */
+  #steps(verdict: EngineVerdict): Steps {
+    const { kept, hasAnswered, forcedBy } = this.state;
+    if (kept && this.#retry(verdict) === "reactivations") return "all";
+    if (!this.spec.adaptive?.oneRestart || forcedBy !== null) return "all";
+    return kept || (hasAnswered === false && this.escalation.mayFailOver) ? "no-reactivation" : "all";
+  }
+
+  /**
+   * A service that is kept up may really be broken. After growing pauses, this allows a failover to a server that has
+   * not tried the check, or a restart if no process runs or no other server has confirmed the failure.
+   */
+  #retry(verdict: EngineVerdict): "reactivations" | "failovers" | undefined {
+    const { name, checks, adaptive, recovery: { target, maxFailovers, maxReactivations } } = this.spec;
+    const { incident, escalation: { reactivations } } = this.state;
+    if (!isRetryDue(incident, this.local.nowMs)) return undefined;
+    const isUnconfirmed = incident.failedOn.length === 1 && reactivations < maxReactivations && !showsProgress(verdict);
+    // An explicit count limits the restarts by a monitor, but not the attempts of a start.
+    const isGone = verdict.activity === "absent" && (adaptive?.oneRestart || checks !== undefined);
+    // The first server had only a short restart. If nothing even listens here, it gets one start with the full timeout.
+    const isDown = verdict.activity === "absent" ||
+      (verdict.symptom === "connection-refused" && !showsProgress(verdict));
+    incident.revisits = isDown && this.state.startTookMs !== null && incident.retries + reactivations === 0;
+    const moves = maxFailovers > 0 && this.hands.canFailOver(target, name);
+    if (!moves && !isUnconfirmed && !isGone) return undefined;
+    const step = moves ? "failovers" : "reactivations";
+    incident.retries += 1;
+    incident.retryMs = null;
+    this.escalation.allowAgain(step);
+    return step;
+  }
+
+  /** Counts a failure. Returns whether the monitor is in error by it. */
+  #countFailure(verdict: EngineVerdict): boolean {
     this.state.failures += 1;
     const { name: monitor, retries } = this.spec;
     const { failures } = this.state;
     const failure = this.#said(verdict);
     if (failures <= retries) {
       this.local.say(info({ kind: "monitor-failed", monitor, failure, failures, of: retries + 1 }));
-      return;
+      return false;
     }
     this.#become("error", verdict);
-    this.escalation.escalate({ kind: "monitor-error", monitor, failure });
+    return true;
   }
 
   #become(status: MonitorStatus, verdict: EngineVerdict): void {
     const { status: before, code, saidCode } = this.state;
+    if (status !== "error") this.state.kept = null;
     // A check that can't tell may do so for another reason than at first.
     if (before === status && (status !== "unknown" || code === saidCode)) return;
     this.state.saidCode = code;

@@ -10,7 +10,14 @@ import type { FinalActions } from "./final_actions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Leave } from "../groups/leave.ts";
 import type { Local } from "../local.ts";
-import { MonitorRun, type MonitorState } from "./monitor_run.ts";
+import type { CopiesState } from "../copies/copies.ts";
+import type { IncidentNews } from "../protocol/message.ts";
+import type { Peers } from "../protocol/peers.ts";
+import { isConclusive } from "./evidence.ts";
+import { groupOf } from "./grace.ts";
+import { addFailed, IncidentReports, noIncident } from "./incident.ts";
+import { beginProbation, watchProbation } from "./probation.ts";
+import { isUnproven, MonitorRun, type MonitorState } from "./monitor_run.ts";
 import type { Why } from "../reasons/why.ts";
 import { silencerOf, suspensionIn } from "../protocol/standing.ts";
 import type { FinalAction, MonitorSpec, RecoveryTarget } from "../spec.ts";
@@ -20,6 +27,8 @@ import type { Starts } from "../groups/starts.ts";
 export class Monitors implements RecoveryHands {
   readonly monitors: readonly MonitorRun[];
   readonly #byName: ReadonlyMap<string, GroupRun>;
+  /** Group -> its monitors whose recovery is adaptive. */
+  readonly #adaptive: ReadonlyMap<string | undefined, readonly MonitorRun[]>;
 
   constructor(
     states: readonly MonitorState[],
@@ -29,10 +38,13 @@ export class Monitors implements RecoveryHands {
     private readonly leave: Leave,
     private readonly finalActions: FinalActions,
     private readonly starts: Pick<Starts, "isLate">,
+    private readonly peers: Peers,
+    private readonly copies: Pick<CopiesState, "seen">,
   ) {
     this.#byName = new Map(groups.map((run) => [run.name, run]));
     // There is one state for each monitor, in the same order (`state.ts`).
     this.monitors = local.spec.monitors.map((spec, index) => new MonitorRun(spec, states[index]!, local, this));
+    this.#adaptive = Map.groupBy(this.monitors.filter(({ spec }) => spec.adaptive), ({ spec }) => groupOf(spec));
   }
 
   /** Stops the monitors that are missing in the new file. */
@@ -41,7 +53,9 @@ export class Monitors implements RecoveryHands {
   }
 
   judge(monitor: string, verdict: EngineVerdict): void {
-    this.#find(monitor)?.judge(verdict);
+    const found = this.#find(monitor);
+    if (found?.spec.adaptive) this.#watchMirror(found);
+    found?.judge(verdict);
     // What waits for the group can go on in this very step.
     if (!this.leaving()) this.#watchStarts();
   }
@@ -53,8 +67,11 @@ export class Monitors implements RecoveryHands {
 
   /** Forgets the recoveries of a group so far, because an operator asked for it. */
   reset(group: string): void {
-    for (const { spec: { recovery: { target } }, escalation } of this.monitors) {
-      if (this.#targets(target).some(({ name }) => name === group)) escalation.reset();
+    for (const { spec: { recovery: { target } }, escalation, state } of this.monitors) {
+      if (!this.#targets(target).some(({ name }) => name === group)) continue;
+      escalation.reset();
+      state.incident = noIncident();
+      state.probation.groups = state.probation.groups.filter((name) => name !== group);
     }
   }
 
@@ -79,6 +96,58 @@ export class Monitors implements RecoveryHands {
       if (!leaving || !monitor.wanted) monitor.follow();
       const { grace } = monitor.state;
       if (grace && !this.#byName.get(grace.group)?.awaited) monitor.endGrace();
+      if (monitor.spec.adaptive) this.#watchMirror(monitor);
+      if (monitor.spec.adaptive?.keepsService) this.#learnIncident(monitor);
+      if (monitor.state.probation.groups.length > 0) this.#watchProbation(monitor);
+    }
+  }
+
+  /** Returns the incidents of a group, for the heartbeat. */
+  incidents(run: GroupRun): IncidentNews[] {
+    return (this.#adaptive.get(run.name) ?? []).flatMap(({ spec, state }) => {
+      const { name: monitor, incident: { failedOn }, hasAnswered, running, startTookMs } = state;
+      const isUndecided = running && hasAnswered === null && isOnline(run);
+      if (!spec.adaptive?.keepsService || (failedOn.length === 0 && !isUndecided)) return [];
+      return [{ monitor, failedOn, ...(startTookMs === null ? {} : { startTookMs }) }];
+    });
+  }
+
+  #learnIncident({ spec, state, escalation }: MonitorRun): void {
+    const run = this.#groupOf(spec);
+    // Its own results count more than what the others remember.
+    if (!run || (run.active && state.hasAnswered !== null) || (state.running && !isUnproven(state))) return;
+    const reports = this.#reports(run).read(spec, state.incident);
+    if (reports === "over") {
+      if (state.incident.failedOn.length === 0) return;
+      state.incident = noIncident();
+      return escalation.clear();
+    }
+    for (const { failedOn, startTookMs = null } of reports) {
+      addFailed(state.incident, failedOn.filter((server) => run.spec.servers.includes(server)));
+      state.startTookMs ??= startTookMs;
+    }
+  }
+
+  #reports({ name, spec }: GroupRun): IncidentReports {
+    return new IncidentReports(this.peers, name, spec.servers);
+  }
+
+  /** Writes stall from the moment the other copy is out of reach, seconds before the mirror reports it. */
+  #watchMirror({ spec, state }: MonitorRun): void {
+    const copy = state.running ? this.copies.seen.get(groupOf(spec) ?? "") : undefined;
+    if (!copy) return;
+    const { nowMs, spec: { timing: { intervalMs, detectionMs } } } = this.local;
+    const isOverdue = (server: string): boolean =>
+      this.peers.quietMs(server) > 2 * intervalMs && this.peers.quietMs(server) < detectionMs;
+    if (copy.held !== undefined || copy.together.some(isOverdue)) state.mirrorWaitedMs = nowMs;
+  }
+
+  #watchProbation({ state }: MonitorRun): void {
+    const { probation } = state;
+    // An operator's request has cleared the errors.
+    probation.groups = probation.groups.filter((group) => this.#byName.get(group)?.errors);
+    for (const group of watchProbation(probation, state.running && !isUnproven(state), this.local.nowMs)) {
+      this.#byName.get(group)?.pardon();
     }
   }
 
@@ -94,7 +163,11 @@ export class Monitors implements RecoveryHands {
     const { awaited } = run;
     if (!awaited) return;
     const monitors = this.monitors.filter(({ spec }) => awaited.monitors.includes(spec.name));
-    if (!awaited.told) { for (const monitor of monitors) monitor.started(run.name); }
+    if (!awaited.told) {
+      // Without a `check`, the service has been starting while the later resources came up.
+      const beganMs = awaited.resource === null ? awaited.beganMs : this.local.nowMs;
+      for (const monitor of monitors) monitor.started({ group: run.name, beganMs, isRestart: run.isRestart });
+    }
     let failure: Failure | undefined;
     for (const monitor of monitors) {
       monitor.follow();
@@ -157,14 +230,52 @@ export class Monitors implements RecoveryHands {
   }
 
   failOver(target: RecoveryTarget, why: Why, monitor: string): Failover[] {
-    const policy = this.#find(monitor)?.spec.recovery.failoverTarget ?? "stable";
+    const { spec, state } = this.#find(monitor)!;
+    const policy = spec.recovery.failoverTarget ?? "stable";
     const by = { kind: "recovery", monitor, server: this.local.me } as const;
-    return this.#targets(target).filter(({ phase }) => phase === "online")
-      .map((run) => this.decisions.failOver(run, { why, by, policy }));
+    return this.#targets(target).filter(isOnline).map((run) => {
+      const failover = this.decisions.failOver(run, { why, by, policy, except: this.#futile(run, monitor) });
+      if (failover.to === undefined) return failover;
+      // Checks that share a password fail together, and one round of failovers is enough for all.
+      for (const one of this.#adaptive.get(run.name) ?? []) {
+        if (one.state.failures > 0 || one.state.grace?.failures) one.giveUp();
+      }
+      if (run.spec.failback === "auto" && spec.timing === "always") {
+        beginProbation(state.probation, run.name, this.local.nowMs);
+      }
+      return failover;
+    });
   }
 
-  canFailOver(target: RecoveryTarget): boolean {
-    return this.#targets(target).some((run) => isOnline(run) && this.decisions.failoverTarget(run, "stable"));
+  canFailOver(target: RecoveryTarget, monitor: string): boolean {
+    return this.#targets(target).some((run) =>
+      (isOnline(run) || run.awaited) && this.decisions.failoverTarget(run, "stable", this.#futile(run, monitor))
+    );
+  }
+
+  #futile(run: GroupRun, monitor: string): readonly string[] {
+    const { spec, state } = this.#find(monitor)!;
+    return state.kept ? this.#reports(run).futile(spec, state.incident) : [];
+  }
+
+  isUnfit(monitor: MonitorSpec): boolean {
+    const run = this.#groupOf(monitor);
+    return this.monitors.some(({ spec, state }) =>
+      state.status === "error" && spec !== monitor &&
+      (run?.spec.healthy?.monitors.includes(spec.name) || (groupOf(spec) === run?.name && isConclusive(state)))
+    );
+  }
+
+  hasFragileDependent({ group, resource }: { group: string; resource: string }): boolean {
+    const run = this.#byName.get(group);
+    const later = run?.spec.resources.slice(run.spec.resources.findIndex(({ name }) => name === resource) + 1) ?? [];
+    return later.some(({ name, address, activateFailovers, activateStallAction }) =>
+      !address && (run?.failureOf(name) || activateFailovers !== undefined || activateStallAction)
+    );
+  }
+
+  #groupOf(monitor: MonitorSpec): GroupRun | undefined {
+    return this.#byName.get(groupOf(monitor) ?? "");
   }
 
   finalAction(action: FinalAction, target: RecoveryTarget, why: Why, monitor: string): void {

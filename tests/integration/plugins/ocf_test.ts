@@ -170,7 +170,7 @@ Deno.test("ocf: a start that says degraded has succeeded", async () => {
 
 Deno.test("ocf: the monitor that comes with a resource asks for the instance of that resource", () => {
   const companion = flagResource.companion!({ file: "/x" }, "flag1");
-  assert.deepEqual(companion, { type: "ocf:own:Flag", options: { file: "/x", instance: "flag1" }, grace: false });
+  assert.deepEqual(companion, { type: "ocf:own:Flag", options: { file: "/x", instance: "flag1" } });
   assert.ok(Object.hasOwn(flagMonitor.options, "instance"));
 });
 

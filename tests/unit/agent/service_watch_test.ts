@@ -144,3 +144,20 @@ Deno.test("troubles: a heartbeat stays small, names each group first, and is not
   const read = serverNewsSchema.parse({ ...news, troubles: [{ ...told[0], kind: "newer" }, 7, ...told] });
   assert.deepEqual(read.troubles, told);
 });
+
+Deno.test("service watch: a monitor that only reports raises the alarm, and the group still serves", () => {
+  const recovery = { target: { kind: "group", group: "g" }, maxReactivations: 0, maxFailovers: 0, finalAction: "none" };
+  const { check, troubles, lines } = watched(undefined, { recovery });
+  check(FAILS, 3);
+  assert.deepEqual([troubles(), lines], [["monitor-error"], []]);
+});
+
+Deno.test("service watch: a service that is kept up serves, unless it says that it is starting", () => {
+  const { check, troubles, monitors: [monitor] } = watched();
+  check(FAILS);
+  assert.deepEqual(troubles(), ["monitor-error unserved"]);
+  check(FAILS, 1, "check", () => void Object.assign(monitor!, { kept: "unrecovered" }));
+  assert.deepEqual(troubles(), ["monitor-error"]);
+  check(FAILS, 1, "check", () => void Object.assign(monitor!, { symptom: "starting" }));
+  assert.deepEqual(troubles(), ["monitor-error unserved"]);
+});

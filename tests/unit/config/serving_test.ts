@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { changeOf } from "../../../core/config/change.ts";
 import { longestOutage } from "../../../core/config/longest_outage.ts";
+import { describeRecovery } from "../../../core/config/recovery_times.ts";
 import { toSpec } from "../../../core/config/spec.ts";
 import { exampleLoader } from "./examples.ts";
 import { yaml } from "./fakes.ts";
@@ -124,4 +125,37 @@ Deno.test("defaults that are traps for a monitor of a service get a warning that
   assert.deepEqual(await keys(`${script}, recovery: { target: app, reactivations: 0, failovers: 0 }`), []);
   assert.deepEqual(await keys(tcp), []);
   assert.deepEqual(await keys("type: ip, addresses: [10.0.0.9], recovery: { target: g }"), []);
+});
+
+const checked = (recovery = "", activation = "") =>
+  read(
+    `type: script, start: [a], stop: [b], activation: { ${activation} }, ` +
+      `check: { type: tcp, port: 80, interval: 1s, timeout: 3s, recovery: { ${recovery} } }`,
+  );
+
+Deno.test("each explicit value turns off the part of the adaptive recovery that would override it", async () => {
+  const off = async (recovery, activation) =>
+    Object.entries(named(await checked(recovery, activation), "app-check").adaptive)
+      .flatMap(([part, isOn]) => isOn ? [] : [part]);
+  assert.deepEqual(await off("finalAction: none"), []);
+  assert.deepEqual(await off("reactivations: 3"), ["oneRestart"]);
+  assert.deepEqual(await off("finalAction: stop-group"), ["keepsService"]);
+  assert.deepEqual(await off("", "timeout: 2m"), ["shortRestart"]);
+  assert.deepEqual(await off("", "onTimeout: reboot"), ["shortRestart", "keepsService"]);
+  assert.deepEqual(await off("", "failovers: 1"), ["shortRestart", "keepsService"]);
+});
+
+Deno.test("no start waits for a monitor that only reports, or for one under healthy", async () => {
+  const monitor = (steps) => `m: { type: tcp, host: a, port: 80, recovery: { target: g, ${steps} } }`;
+  const reports = await read(APP, monitor("reactivations: 0, failovers: 0"));
+  for (const config of [reports, await read(APP, monitor(""), "healthy: { monitors: [m] },")]) {
+    assert.deepEqual([named(config, "m").graceMs, named(config, "m").adaptive], [undefined, undefined]);
+  }
+});
+
+Deno.test("check prints the time within which a broken service fails over", async () => {
+  const lines = (config) => describeRecovery(named(config, "app-check"), config.groups).join("\n");
+  assert.match(lines(await checked()), /within 17 s \(error 8 s \+ restart 9 s\), or 8 s if.*\n.*raises that bound/);
+  assert.match(lines(await checked("", "timeout: 40s")), /within 48 s .*commands$/);
+  assert.equal(lines(await checked("failovers: 0")), "");
 });

@@ -1,0 +1,117 @@
+/**
+ * Finds out what the processes of a service do while its check fails, so that the engine can tell a crash recovery or a
+ * wait for the mirror from a broken service. A check that passes costs nothing here.
+ *
+ * @module
+ */
+import { bounded, isTimeout } from "../../base/deadline.ts";
+import type { EngineVerdict } from "../../cluster/events.ts";
+import type { GroupConfig, MonitorConfig } from "../../config/config.ts";
+import { inCgroup } from "../../os/linux/cgroups.ts";
+import { ioOf, isBlocked, type ProcessIo } from "../../os/linux/process_io.ts";
+import { resourceMark } from "../../os/marked_processes.ts";
+import type { Os } from "../../os/os.ts";
+import { traitsOf } from "../../plugin/stop_plan.ts";
+
+/**
+ * The rates that count as progress, in bytes per second. A log that syncs ten lines a second writes 40 KiB. Reads have
+ * a higher limit, because they include pipes and every program that a script starts.
+ */
+const BUSY: ProcessIo = { diskBytes: 128 * 1024, readBytes: 4 * 1024 * 1024 };
+/** The shortest time over which a rate is measured, in milliseconds. */
+const WINDOW_MS = 1_000;
+/** The time limit of a sample, in milliseconds. */
+const SAMPLE_MS = 2_000;
+
+/** The processes of a service at one moment. */
+export interface Sample {
+  io: ReadonlyMap<number, ProcessIo>;
+  /** True if one of them waits for a disk, in a group with a mirror. */
+  isBlocked: boolean;
+  /** True if the service consists of programs, and none of them runs. */
+  isAbsent: boolean;
+}
+
+/** The activity of one service, from a start of its monitor on. */
+export class ActivityWatch {
+  #io: Sample["io"] = new Map();
+  #sampledMs: number;
+
+  constructor(
+    private readonly sample: (signal: AbortSignal) => Promise<Sample>,
+    private readonly nowMs: () => number = () => performance.now(),
+  ) {
+    this.#sampledMs = nowMs();
+  }
+
+  /** Returns the activity since the previous look; undefined if there is nothing to tell. Never rejects. */
+  async look(signal: AbortSignal): Promise<EngineVerdict["activity"]> {
+    const elapsedMs = this.nowMs() - this.#sampledMs;
+    if (elapsedMs < WINDOW_MS) return undefined;
+    this.#sampledMs += elapsedMs;
+    try {
+      const { io, isBlocked, isAbsent } = await bounded(signal, SAMPLE_MS, this.sample, 0);
+      const before = this.#io;
+      this.#io = io;
+      const exceeds = (key: keyof ProcessIo): boolean =>
+        [...io].reduce((sum, [pid, now]) => sum + Math.max(0, now[key] - (before.get(pid)?.[key] ?? 0)), 0) >=
+          BUSY[key] * elapsedMs / 1_000;
+      if (isAbsent) return "absent";
+      if (isBlocked) return "blocked";
+      return exceeds("diskBytes") || exceeds("readBytes") ? "busy" : undefined;
+    } catch (error) {
+      // On a machine that is this slow, the usual start time means nothing.
+      return isTimeout(error) ? "busy" : undefined;
+    }
+  }
+}
+
+/** The agent's side of a sample. */
+export interface SampleParts {
+  os: Pick<Os, "marked" | "serviceMembers">;
+  server: string;
+  groups: readonly GroupConfig[];
+  markOf(group: string): string;
+}
+
+/** Samples the processes of the resource that a monitor checks, or else of its target. */
+export async function sampleService(
+  { checks, recovery }: Pick<MonitorConfig, "checks" | "recovery">,
+  { os, server, groups, markOf }: SampleParts,
+  signal: AbortSignal,
+): Promise<Sample> {
+  const target = checks ?? recovery.target;
+  const group = groups.find(({ name, servers }) =>
+    "group" in target && name === target.group && servers.includes(server)
+  );
+  const resources = group?.resources.filter(({ name }) => !("resource" in target) || name === target.resource) ?? [];
+  const pids: number[] = [];
+  let [hasPrograms, hasUnit] = [false, false];
+  for (const resource of Deno.build.os === "linux" ? resources : []) {
+    const { programs, occupies } = traitsOf(resource, server);
+    if (occupies?.kind === "service") {
+      hasUnit = true;
+      pids.push(...pidsIn(await os.serviceMembers?.(occupies.name, signal) ?? []));
+    } else if (programs) {
+      hasPrograms = true;
+      const mark = resourceMark(markOf(resource.group), resource.name);
+      const inside = await inCgroup(mark);
+      pids.push(...inside.length > 0 ? inside : pidsIn(await os.marked(mark, signal)));
+    }
+  }
+  const io = new Map<number, ProcessIo>();
+  let blocked = false;
+  // One at a time, so that reads that hang can't use up the threads of the runtime.
+  for (const pid of pids) {
+    signal.throwIfAborted();
+    const counters = await ioOf(pid);
+    if (counters) io.set(pid, counters);
+    if (group?.mirrored) blocked ||= await isBlocked(pid, signal);
+  }
+  return { io, isBlocked: blocked, isAbsent: hasPrograms && !hasUnit && pids.length === 0 };
+}
+
+/** The system lists members as `name (process 123)`. */
+function pidsIn(members: readonly string[]): number[] {
+  return members.flatMap((member) => /(\d+)\)?$/.exec(member)?.[1] ?? []).map(Number);
+}

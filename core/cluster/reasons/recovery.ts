@@ -1,0 +1,23 @@
+import type { Said } from "./kinds.ts";
+
+/**
+ * Why a group counts as serving although its check fails. `refused`: the check's own credentials or trust are wrong.
+ * `unrecovered`: the recovery has not made it pass.
+ */
+export type Kept = "refused" | "unrecovered";
+
+/** The lines of the journal about a recovery that is cut short or held back. Times are in milliseconds. */
+export interface RecoveryHappenings {
+  /** A local restart has used up its budget. `usualMs`: the time that the service normally needs. */
+  "restart-given-up": { monitor: string; afterMs: number; usualMs: number };
+  "service-kept": { monitor: string; because: Kept; failedOn: readonly string[]; failure: Said };
+  /** A failed check starts no recovery yet. */
+  "recovery-deferred": { monitor: string; because: "mirror" | "starting" };
+}
+
+/** Their words for `baton explain`. */
+export const RECOVERY_CODES = {
+  "restart-given-up": "monitor",
+  "service-kept": "monitor",
+  "recovery-deferred": "monitor",
+} as const;

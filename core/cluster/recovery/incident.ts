@@ -1,0 +1,95 @@
+/**
+ * An incident lasts from the moment a server gives up on a check until that check passes on any server. The servers
+ * share where it has failed, so that a group tries each of them and then stays up where it is.
+ *
+ * The server on which the group is online has the authoritative list, and the standbys copy it. While the group is
+ * online nowhere, they merge their lists. So an incident survives the restart of any one agent. No rule about ownership
+ * reads it: a lost list costs another round of failovers, and a stale one brings an address up before its check passes.
+ *
+ * @module
+ */
+import type { GroupNews, IncidentNews } from "../protocol/message.ts";
+import type { Peers } from "../protocol/peers.ts";
+import type { MonitorSpec } from "../spec.ts";
+
+/** The first and the longest pause before another attempt to recover a service that is kept up. It doubles. */
+export const RETRY_PAUSE = { firstMs: 60_000, mostMs: 3_600_000 } as const;
+
+/** The incident of one monitor, as one server knows it. */
+export interface Incident {
+  /** The servers that have given up on the check. Empty if there is no incident. */
+  failedOn: readonly string[];
+  /** The further attempts of this server, and when the next one is due; null if none is scheduled. */
+  retries: number;
+  retryMs: number | null;
+  /** True if the next failover may go to a server on which the check has failed. */
+  revisits: boolean;
+}
+
+/** Returns the state without an incident. */
+export function noIncident(): Incident {
+  return { failedOn: [], retries: 0, retryMs: null, revisits: false };
+}
+
+/** Adds servers on which the check has failed. */
+export function addFailed(incident: Incident, servers: readonly string[]): void {
+  if (servers.every((server) => incident.failedOn.includes(server))) return;
+  incident.failedOn = [...new Set([...incident.failedOn, ...servers])].sort();
+}
+
+/** Returns whether the pause before the next attempt is over. The first call begins it. */
+export function isRetryDue(incident: Incident, nowMs: number): boolean {
+  incident.retryMs ??= nowMs + Math.min(RETRY_PAUSE.mostMs, RETRY_PAUSE.firstMs * 2 ** incident.retries);
+  return nowMs >= incident.retryMs;
+}
+
+/** The reports of the other servers on the incidents of one group. */
+export class IncidentReports {
+  constructor(
+    private readonly peers: Peers,
+    private readonly group: string,
+    private readonly servers: readonly string[],
+  ) {}
+
+  /** Returns what they add to `known`; "over" if the group is online on one that has no incident. */
+  read(monitor: MonitorSpec, known: Incident): IncidentNews[] | "over" {
+    const reports: IncidentNews[] = [];
+    for (const server of this.servers) {
+      const news = this.peers.fresh(server) ? this.peers.news(server, this.group) : undefined;
+      if (!news) continue;
+      const report = reportIn(news, monitor);
+      if (news.status === "online") return report ? [report] : "over";
+      if (report) reports.push(report);
+      else if (!this.#reports(server) && hasGivenUp(server, news, monitor, known)) {
+        reports.push({ monitor: monitor.name, failedOn: [server] });
+      }
+    }
+    return reports;
+  }
+
+  /** Returns the servers to which a failover would be in vain. A monitor that runs on a standby may recover there. */
+  futile(monitor: MonitorSpec, { failedOn, revisits }: Incident): readonly string[] {
+    if (revisits) return [];
+    if (monitor.timing === "active") return failedOn;
+    return failedOn.filter((server) =>
+      !this.#reports(server) || reportIn(this.peers.news(server, this.group), monitor)
+    );
+  }
+
+  /** Incidents came with the same release as waivers. */
+  #reports(server: string): boolean {
+    return this.peers.heartbeat(server)?.waivers === true;
+  }
+}
+
+function reportIn(news: GroupNews | undefined, { name }: MonitorSpec): IncidentNews | undefined {
+  return news?.incidents?.find(({ monitor }) => monitor === name);
+}
+
+/** Infers it for an earlier release: from its request for a failover, or from a failed start during an incident. */
+function hasGivenUp(server: string, news: GroupNews, { name }: MonitorSpec, { failedOn }: Incident): boolean {
+  const { intent: { by, version }, served, status } = news;
+  if (status === "online-failure" && failedOn.length > 0) return true;
+  return version > served && typeof by === "object" && by.kind === "recovery" && by.monitor === name &&
+    by.server === server;
+}

@@ -1,0 +1,45 @@
+/**
+ * Damps `failback: auto`. A server that has lost a group to a monitor gets it back once that monitor has passed there
+ * for a while. The wait grows with each relapse. Only a monitor that also runs on a standby can show a recovery.
+ *
+ * @module
+ */
+
+const FIRST_MS = 5_000;
+const GROWTH = 4;
+/** The longest wait. A failover that comes this long after the end of a probation is no relapse. */
+const HOUR_MS = 3_600_000;
+
+/** The probation of one server with one monitor. */
+export interface Probation {
+  /** The groups that wait for it, once for each error that it has recorded. Empty if it is over. */
+  groups: readonly string[];
+  /** How long the monitor must pass. */
+  forMs: number;
+  /** Since when it passes; null if it does not. */
+  sinceMs: number | null;
+  endedMs: number;
+}
+
+/** Returns the state before the first failover. */
+export function newProbation(): Probation {
+  return { groups: [], forMs: FIRST_MS, sinceMs: null, endedMs: -Infinity };
+}
+
+/** Notes that the monitor has sent a group away. */
+export function beginProbation(probation: Probation, group: string, nowMs: number): void {
+  if (probation.groups.length === 0) {
+    probation.forMs = nowMs - probation.endedMs < HOUR_MS ? Math.min(HOUR_MS, GROWTH * probation.forMs) : FIRST_MS;
+  }
+  probation.groups = [...probation.groups, group];
+  probation.sinceMs = null;
+}
+
+/** Follows the monitor. Returns the groups that may come back now. */
+export function watchProbation(probation: Probation, passes: boolean, nowMs: number): readonly string[] {
+  const { groups } = probation;
+  probation.sinceMs = passes ? probation.sinceMs ?? nowMs : null;
+  if (probation.sinceMs === null || nowMs - probation.sinceMs < probation.forMs) return [];
+  Object.assign(probation, { groups: [], sinceMs: null, endedMs: nowMs });
+  return groups;
+}

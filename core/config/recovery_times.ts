@@ -1,0 +1,58 @@
+/**
+ * The time within which a service that is broken on one server fails over to a ready standby. `baton check` prints it,
+ * and the simulator holds the engine to it.
+ *
+ * @module
+ */
+import { duration, noLess } from "../base/durations.ts";
+import { GRACE_PAUSE, RESTART_BUDGET, restartBudgetMs } from "../cluster/recovery/grace.ts";
+import type { MonitorSpec } from "../cluster/spec.ts";
+import type { GroupConfig, MonitorConfig } from "./config.ts";
+
+type Timed = MonitorSpec & Pick<MonitorConfig, "intervalMs" | "timeoutMs" | "scripts">;
+
+/** The time until the failover begins, and its parts, in milliseconds. Stop and start commands come on top. */
+export interface RecoveryBound {
+  errorMs: number;
+  scriptsMs: number;
+  restarts: number;
+  restartMs: number;
+  totalMs: number;
+}
+
+/** `usualMs`: the time that the service normally needs to start; Infinity if it is unknown, or it shows progress. */
+export function recoveryBound(monitor: Timed, usualMs: number): RecoveryBound {
+  const { intervalMs, timeoutMs, retries, graceMs, startDelayMs = 0, checks, adaptive, scripts } = monitor;
+  const { maxScripts = 0, maxReactivations } = monitor.recovery;
+  const errorMs = (intervalMs + timeoutMs) * (retries + 1);
+  const restarts = checks || adaptive?.oneRestart ? Math.min(1, maxReactivations) : maxReactivations;
+  // The budget ends with the first failure after it.
+  const budgetMs = restartBudgetMs(Math.max(usualMs, startDelayMs)) + GRACE_PAUSE.mostMs + timeoutMs;
+  const waitMs = graceMs === undefined ? startDelayMs : Math.min(graceMs, adaptive?.shortRestart ? budgetMs : Infinity);
+  // Outside of a `check`, the failures that `retries` tolerates may come after the wait.
+  const restartMs = waitMs + (checks ? 0 : errorMs);
+  const scriptsMs = maxScripts * ((scripts?.script?.timeoutMs ?? 0) + intervalMs + timeoutMs) +
+    restarts * (scripts?.reactivation?.timeoutMs ?? 0) + (scripts?.failover?.timeoutMs ?? 0);
+  return { errorMs, scriptsMs, restarts, restartMs, totalMs: errorMs + scriptsMs + restarts * restartMs };
+}
+
+/** Returns the lines for `check`; none if the monitor moves no service. */
+export function describeRecovery(monitor: MonitorConfig, groups: readonly GroupConfig[]): string[] {
+  const { name, adaptive, recovery: { target, maxFailovers } } = monitor;
+  const group = groups.find((one) => "group" in target && one.name === target.group);
+  if (!adaptive || maxFailovers === 0 || group?.failover !== "auto" || group.servers.length < 2) return [];
+  const { errorMs, scriptsMs, restarts, restartMs, totalMs } = recoveryBound(monitor, 0);
+  const parts = [
+    `error ${noLess(errorMs)}`,
+    ...scriptsMs > 0 ? [`scripts ${noLess(scriptsMs)}`] : [],
+    ...restarts > 0 ? [`${restarts > 1 ? `${restarts} * ` : ""}restart ${noLess(restartMs)}`] : [],
+  ];
+  const promptMs = recoveryBound({ ...monitor, timeoutMs: 0 }, 0).totalMs;
+  const fullMs = recoveryBound(monitor, Infinity).totalMs;
+  const bound = `monitor ${name}: a broken service fails over within ${noLess(totalMs)} (${parts.join(" + ")}), or ` +
+    `${noLess(promptMs)} if its checks fail at once, plus its stop and start commands`;
+  const longer = `monitor ${name}: a restart gets ${RESTART_BUDGET.factor} * the usual start time, at least ` +
+    `${duration(RESTART_BUDGET.leastMs)}; a slow, unmeasured or progressing start raises that bound up to ` +
+    noLess(fullMs);
+  return fullMs > totalMs ? [bound, longer] : [bound];
+}

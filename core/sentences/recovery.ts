@@ -1,0 +1,21 @@
+import { measured } from "../base/durations.ts";
+import type { RecoveryHappenings } from "../cluster/reasons/recovery.ts";
+import { list, quoted, type Wording } from "./words.ts";
+
+/** The sentences about a recovery that is cut short or held back. */
+export const RECOVERY_SENTENCES: Wording<RecoveryHappenings> = {
+  "restart-given-up": ({ monitor, afterMs, usualMs }) =>
+    `Monitor ${monitor} still fails ${measured(afterMs)} after the restart, and a standby is ready. The service ` +
+    `normally needs ${measured(usualMs)}, and shows no progress. To wait longer, set activation.timeout.`,
+  "service-kept": ({ monitor, because, failedOn, failure }) =>
+    because === "refused"
+      ? `Monitor ${monitor} fails for its own credentials or trust, so nothing is restarted or moved. ${
+        quoted(failure)
+      }`
+      : `Monitor ${monitor} has failed on ${list(failedOn)}. The check itself may be broken, so the service stays ` +
+        `up. ${quoted(failure)}`,
+  "recovery-deferred": ({ monitor, because }) =>
+    `Monitor ${monitor} fails while the service ${
+      because === "mirror" ? "waits for its mirror" : "says that it is starting"
+    }, so the recovery waits.`,
+};
