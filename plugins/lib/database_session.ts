@@ -5,11 +5,13 @@
  */
 import { Socket } from "node:net";
 import { atMost, until } from "../../core/base/deadline.ts";
+import { sharedLookup } from "../../core/base/resolver.ts";
 
 /** How long the server gets to close the connection after a logout. */
 const LOGOUT_MS = 200;
 
 export class Session implements Disposable {
+  /** Not yet connected. Its `connect` takes a path, or a port and a host. */
   readonly socket: Socket = new Socket();
   readonly #sockets = new Set<Socket>();
   readonly #failed = new AbortController();
@@ -19,6 +21,12 @@ export class Session implements Disposable {
   constructor(signal: AbortSignal) {
     this.#signal = AbortSignal.any([signal, this.#failed.signal]);
     this.adopt(this.socket);
+    // The drivers have no option for the resolver.
+    const connect = this.socket.connect.bind(this.socket);
+    Object.assign(this.socket, {
+      connect: (port: number | string, host: string): Socket =>
+        connect(typeof port === "string" ? { path: port } : { host, port, lookup: sharedLookup }),
+    });
   }
 
   /** Ends the current wait, and all later ones, with `error`. */
