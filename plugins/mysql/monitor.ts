@@ -18,7 +18,8 @@ import type { Session } from "../lib/database_session.ts";
 const HANDSHAKE_USER = "mariadb.sys";
 
 async function ask({ host, port, tls, login, timeoutMs }: Request, session: Session): Promise<Role | undefined> {
-  const stream = session.socket.connect(host.startsWith("/") ? { path: host } : { host, port }).setNoDelay();
+  const stream = (host.startsWith("/") ? session.socket.connect(host) : session.socket.connect(port, host))
+    .setNoDelay();
   // The driver passes no IP address to TLS, which then verifies this name, or else "localhost".
   Object.assign(stream, { _host: host });
   const connection = mysql.createConnection({
