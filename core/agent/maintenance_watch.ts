@@ -27,8 +27,10 @@ import type { ServiceControl } from "../os/service_control.ts";
 import { traitsOf } from "../plugin/stop_plan.ts";
 import type { Background } from "./background.ts";
 
-/** The time for an answer of the service manager, and for which the answer is reused. */
-const [ANSWER_MS, REUSE_MS] = [5_000, 1_000];
+/** The time for an answer of the service manager. It is generous, because a recovery would wait for the manager too. */
+const ANSWER_MS = 15_000;
+/** An answer is reused for this long. */
+const REUSE_MS = 1_000;
 /** A service whose monitors are slow or suspended is looked at this often. That also keeps its fence up to date. */
 const POLL_MS = 5_000;
 /** A service may be stopped for this long between two jobs: on Windows, a restart is a stop and a start. */

@@ -118,6 +118,6 @@ timerTest("maintenance: verdicts arrive in their order although the service mana
   const got: string[] = [];
   it.db.hangs = true;
   for (const verdict of [FAIL, FAIL, PASS]) it.watch.verdict("db-check", verdict, ({ status }) => got.push(status));
-  await sleep(6_000);
+  await sleep(16_000);
   assert.deepEqual(got, ["error", "error", "normal"]);
 });

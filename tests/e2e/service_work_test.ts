@@ -1,0 +1,49 @@
+/** Two real agents, and an administrator who works on a service that is a file. */
+import assert from "node:assert/strict";
+import { Pair } from "./pair.ts";
+import { until } from "./waiting.ts";
+
+const SERVERS = ["server1", "server2"] as const;
+
+Deno.test("service work: both servers tell of the wait, and a resource is suspended from the standby", async () => {
+  const pair = await Pair.open("", "{ detection: 6s }", (folder) =>
+    `groups:
+  orders:
+    resources:
+      db:
+        type: service
+        service: db
+        check: { type: script, command: [sh, -c, "grep -q running ${folder}/*/machine/services/db"], interval: 200ms }`);
+  const set = async (server: string, state: string): Promise<void> => {
+    const folder = `${pair.folder}/${server}/machine/services`;
+    await Deno.mkdir(folder, { recursive: true });
+    await Deno.writeTextFile(`${folder}/next`, state);
+    await Deno.rename(`${folder}/next`, `${folder}/db`);
+  };
+  const says = (server: typeof SERVERS[number], command: string, words: RegExp) =>
+    until(`${server} says ${words}`, async () => words.test((await pair.ask(server, ...command.split(" "))).text));
+  try {
+    for (const server of SERVERS) {
+      await set(server, "stopped");
+      pair.start(server);
+    }
+    await says("server1", "status", /orders +online/);
+    const { carrier: active } = await (await fetch(`http://${pair.at("server1")}/groups/orders/active`)).json();
+    const standby = SERVERS.find((server) => server !== active)!;
+
+    await set(active, "starting");
+    for (const server of SERVERS) await says(server, "status", /waits for a restart or upgrade of db.*starting\s+db/s);
+    await set(active, "running");
+    await says(active, "status --json", /db is back after/);
+
+    assert.match((await pair.ask(standby, "suspend", "db-check")).text, /includes\s+dbw/);
+    assert.match((await pair.ask(standby, "suspend", "db", "--on", active)).text, /includes\s+db.*\s+and\s+db/);
+    assert.match((await pair.ask(standby, "resume", "dbw")).text, /dbw stays suspended with db-check/);
+    await set(active, "stopped");
+    assert.doesNotMatch((await pair.ask(active, "status", "--json")).text, /detected an error/);
+    assert.match((await pair.ask(standby, "resume", "orders")).text, /orders is monitored again/);
+    await says(active, "status --json", /detected an error/);
+  } finally {
+    await pair.close();
+  }
+});
