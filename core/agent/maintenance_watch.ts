@@ -19,6 +19,7 @@ import type { GroupState } from "../cluster/groups/group_state.ts";
 import type { Trouble } from "../cluster/protocol/trouble.ts";
 import { info, type Reason, warning } from "../cluster/reasons.ts";
 import type { MaintenanceOutcome } from "../cluster/reasons/service.ts";
+import { isRefusal } from "../cluster/recovery/evidence.ts";
 import type { MonitorState } from "../cluster/recovery/monitor_run.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import { asksService, coveredBy } from "../config/coverage.ts";
@@ -39,7 +40,7 @@ const GAP_MS = 2_000;
 const NEVER_WITHHELD: readonly (string | undefined)[] = ["role-wrong", "service-restarts"];
 
 type Config = Pick<ClusterConfig, "groups" | "monitors">;
-type Monitor = Pick<MonitorState, "name" | "running" | "status" | "forcedBy" | "grace">;
+type Monitor = Pick<MonitorState, "name" | "running" | "status" | "symptom" | "kept" | "forcedBy" | "grace">;
 
 /** The agent's side. */
 export interface MaintenanceParts {
@@ -114,7 +115,7 @@ export class MaintenanceWatch {
     const decide = async (): Promise<void> => {
       await before;
       // A monitor that keeps failing in the same way must not cost a process each time.
-      const afterMs = monitor.status === verdict.status ? undefined : endedMs;
+      const afterMs = monitor.status === verdict.status && monitor.symptom === verdict.symptom ? undefined : endedMs;
       if (!passes(verdict)) await Promise.all(services.map((service) => service.look(afterMs)));
       if (this.#queued.get(name) === queued) this.#queued.delete(name);
       const now = this.#monitor(name);
@@ -240,12 +241,12 @@ class RunningService {
     return { kind: "maintenance", group: this.service.group, name: this.service.resource, message: this.#work() };
   }
 
-  #explains({ name, status }: Monitor): boolean {
+  #explains({ name, status, kept }: Monitor): boolean {
     if (this.#health?.work !== undefined) return true;
     const agoMs = performance.now() - this.#workedMs;
     if (this.#health?.state !== "running") return this.#health?.detail === "stopped" && agoMs < GAP_MS;
     // A recovery that is under way keeps its pace, also if its own script has restarted the service.
-    if (status === "error") return false;
+    if (status === "error" && kept === null) return false;
     return agoMs < this.service.limitMs && (this.#passedMs.get(name) ?? -Infinity) < this.#workedMs;
   }
 
@@ -287,7 +288,8 @@ function servicesOf(config: Config, server: string): Service[] {
   );
 }
 
-/** The monitor `service` only warns while a unit starts or stops, however long that takes. */
-function passes({ status, symptom }: EngineVerdict): boolean {
-  return status === "normal" || (status === "warning" && symptom !== "service-down");
+/** A refused login shows that the service is back. The monitor `service` only warns while a unit starts or stops. */
+function passes(verdict: EngineVerdict): boolean {
+  const { status, symptom } = verdict;
+  return status === "normal" || isRefusal(verdict) || (status === "warning" && symptom !== "service-down");
 }

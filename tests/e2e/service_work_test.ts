@@ -31,17 +31,20 @@ Deno.test("service work: both servers tell of the wait, and a resource is suspen
     const { carrier: active } = await (await fetch(`http://${pair.at("server1")}/groups/orders/active`)).json();
     const standby = SERVERS.find((server) => server !== active)!;
 
+    const operate = async (...words: string[]): Promise<string> =>
+      (await pair.ask(standby, ...words, "-c", `${pair.folder}/${standby}/cluster.yaml`)).text;
+
     await set(active, "starting");
     for (const server of SERVERS) await says(server, "status", /waits for a restart or upgrade of db.*starting\s+db/s);
     await set(active, "running");
     await says(active, "status --json", /db is back after/);
 
-    assert.match((await pair.ask(standby, "suspend", "db-check")).text, /includes\s+dbw/);
-    assert.match((await pair.ask(standby, "suspend", "db", "--on", active)).text, /includes\s+db.*\s+and\s+db/);
-    assert.match((await pair.ask(standby, "resume", "dbw")).text, /dbw stays suspended with db-check/);
+    assert.match(await operate("suspend", "db-check"), /includes\s+dbw/);
+    assert.match(await operate("suspend", "db", "--on", active), /includes\s+db.*\s+and\s+db/);
+    assert.match(await operate("resume", "dbw"), /dbw stays suspended with db-check/);
     await set(active, "stopped");
     assert.doesNotMatch((await pair.ask(active, "status", "--json")).text, /detected an error/);
-    assert.match((await pair.ask(standby, "resume", "orders")).text, /orders is monitored again/);
+    assert.match(await operate("resume", "orders"), /orders is monitored again/);
     await says(active, "status --json", /detected an error/);
   } finally {
     await pair.close();

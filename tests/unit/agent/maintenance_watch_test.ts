@@ -121,3 +121,11 @@ timerTest("maintenance: verdicts arrive in their order although the service mana
   await sleep(16_000);
   assert.deepEqual(got, ["error", "error", "normal"]);
 });
+
+timerTest("maintenance: a check whose login is refused waits like any other, until it is refused again", async () => {
+  await using it = await online();
+  Object.assign(it.monitor, { status: "error", symptom: "login-refused", kept: "refused" });
+  assert.equal(await it.check(RESTARTED), "nothing");
+  assert.equal(await it.check(RESTARTED, { ...FAIL, symptom: "login-refused" }), "error");
+  assert.deepEqual(it.lines, ["maintenance-wait", "back"]);
+});
