@@ -215,7 +215,10 @@ export class Decisions {
     if (run.spec.failback !== "auto") return;
     const candidates = this.candidates.of(run);
     const mine = candidates.findIndex(({ server }) => server === this.local.me);
-    const better = candidates.slice(0, mine).find(({ alive, ready, crowded, unwell, unchecked, slow, errors }) =>
+    const preferred = candidates.slice(0, mine).filter(({ server }) =>
+      this.candidates.obstacle(run, server)?.kind !== "preflight"
+    );
+    const better = preferred.find(({ alive, ready, crowded, unwell, unchecked, slow, errors }) =>
       alive && ready && !crowded && !unwell && !unchecked && !slow && errors <= run.errors
     );
     if (!better || this.dependencies.holdsBack(run) !== undefined) {
