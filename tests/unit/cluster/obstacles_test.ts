@@ -71,6 +71,15 @@ Deno.test("obstacles: a drain waits until they clear, and says why", () => {
   assert.equal(active(), "server2");
 });
 
+Deno.test("obstacles: a failback waits for the preflight", () => {
+  const { report, move, active } = cluster(BROKEN, undefined, "failback=auto");
+  report("server1", BROKEN);
+  move(true);
+  assert.equal(active(), "server2");
+  report("server1");
+  assert.equal(active(), "server1");
+});
+
 Deno.test("obstacles: one with the witness costs the standby only if it needs that vote, and blocks no move", () => {
   const table = [
     ["vote", "server1,server2", ["no-reserve", "vote-unreachable"]],
