@@ -224,7 +224,7 @@ export class ServiceWatch {
  * too must pass without the service, unless the group follows a service that chooses its server by itself: then the
  * monitor is under `healthy`, and asks a port of this machine.
  */
-function serviceOf(monitor: MonitorConfig, groups: ClusterConfig["groups"]): string | undefined {
+export function serviceOf(monitor: MonitorConfig, groups: ClusterConfig["groups"]): string | undefined {
   const { name, type, timing, recovery: { target } } = monitor;
   if (!("group" in target) || SURROUNDINGS.test(type)) return undefined;
   const places = groups.find((one) => one.name === target.group)?.healthy?.monitors.includes(name);

@@ -91,6 +91,7 @@ class RepairingCheck {
     const [epoch, passedMs, { count, sinceMs }] = [this.#epoch, this.#passedMs, this.#errors!];
     if (signal.aborted || epoch === undefined || count <= tolerated || !symptoms.includes(symptom)) return false;
     const facts = { group, resource, monitor: this.monitor.name };
+    const beganMs = performance.now();
     try {
       // A slow repair must not turn a certain error into a timeout of the check.
       const timeoutMs = Math.min(REPAIR_MS, (remainingMs(signal) ?? Infinity) / 2);
@@ -110,6 +111,7 @@ class RepairingCheck {
       failure: { ...defined({ code }), symptom, message },
       passedAgoMs: passedMs === undefined ? null : Math.round(atMs - passedMs),
       failedAgoMs: Math.round(atMs - sinceMs),
+      tookMs: Math.round(atMs - beganMs),
     })]);
     return true;
   }

@@ -14,6 +14,8 @@ export interface RepairHappenings {
     failure: Said;
     passedAgoMs: number | null;
     failedAgoMs: number;
+    /** The duration of the repair itself. */
+    tookMs: number;
   };
   /** `failure` is that of the repair. */
   "repair-failed": { group: string; resource: string; monitor: string; failure: Said };
