@@ -41,3 +41,31 @@ browserTest("console: every server shows the check that a start waits for, with 
     await pair.close();
   }
 });
+
+browserTest("console: every server shows the last output of a start that failed on one of them", async (open) => {
+  const pair = await Pair.open("", "{ detection: 6s }", (folder) =>
+    `groups:
+  orders:
+    resources:
+      app: { type: script, start: [sh, ${folder}/start], stop: ["true"] }`);
+  try {
+    // Only the server that tries first fails.
+    const script = `cd ${pair.folder}; test -e first || echo "$BATON_SERVER" >first
+grep -qx "$BATON_SERVER" first || exit 0
+echo 'reading ${"/a-long-folder".repeat(9)}: unknown directive in line 7' >&2; exit 1`;
+    await Deno.writeTextFile(`${pair.folder}/start`, script);
+    for (const server of SERVERS) pair.start(server);
+    for (const server of SERVERS) {
+      const status = async () => (await pair.ask(server, "status")).text.replaceAll(/\s+/g, " ");
+      await until("the status quotes it", async () => /orders online.*in line 7/.test(await status()), {
+        everyMs: 500,
+        told: status,
+      });
+      const page = await open(`http://${pair.at(server)}/`, { viewport: { width: 400, height: 800 } });
+      await page.getByText(/unknown directive in line 7/).first().waitFor();
+      assert.ok(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"), "the long line wraps");
+    }
+  } finally {
+    await pair.close();
+  }
+});

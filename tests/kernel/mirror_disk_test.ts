@@ -149,22 +149,6 @@ Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (te
     await together(one);
   });
 
-  await test.step("the shutdown unit disconnects only a standby, and writes still wait for the votes", async () => {
-    const shutDown = async (guest: Guest) => {
-      await bringUp(contextOf(guest));
-      await guest.up("systemctl is-active baton-mirror-md");
-      await guest.run("systemctl stop baton-mirror-md");
-      return (await readState(contextOf(guest)))?.peer.connection;
-    };
-    assert.equal(await shutDown(one), "Connected");
-    assert.equal(await shutDown(two), "StandAlone");
-    await frozen(one);
-    assert.equal((await look(contextOf(two))).state, "up-to-date");
-    await resumeWrites(contextOf(one));
-    await bringUp(contextOf(two));
-    await together(one);
-  });
-
   await test.step("without an agent, writes wait after the loss of the other copy, until they are let go on", async () => {
     await network.cut("mirror", 1, 2);
     await write(one, "waited");
@@ -252,4 +236,31 @@ Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (te
     await two.off(WAIT_MS);
     assert.match(await two.console(200), /delayed completion of aborted local request/);
   });
+});
+
+Deno.test("mirror disk: the shutdown unit disconnects only a standby, and writes still wait for the votes", async () => {
+  await using guests = await Guests.start({ guests: 2, disksMb: [64], init: "systemd" });
+  const [one, two] = [guests.guest(1), guests.guest(2)];
+  for (const memory of MEMORIES) (memory as Map<unknown, unknown>).clear();
+  for (const guest of [one, two]) {
+    await guest.run(`mkdir -p ${FOLDER} /data /dev/mapper; ln -s /dev/ubdb ${DISK}`);
+    await constructCopy(contextOf(guest));
+  }
+  await one.up("drbdadm dstate md | grep -qx Inconsistent/Inconsistent");
+  await joinCopies(contextOf(one));
+  await together(one);
+  await activate(one);
+  const shutDown = async (guest: Guest) => {
+    await bringUp(contextOf(guest));
+    await guest.up("systemctl is-active baton-mirror-md");
+    await guest.run("systemctl stop baton-mirror-md");
+    return (await readState(contextOf(guest)))?.peer.connection;
+  };
+  assert.equal(await shutDown(one), "Connected");
+  assert.equal(await shutDown(two), "StandAlone");
+  await frozen(one);
+  assert.equal((await look(contextOf(two))).state, "up-to-date");
+  await resumeWrites(contextOf(one));
+  await bringUp(contextOf(two));
+  await together(one);
 });

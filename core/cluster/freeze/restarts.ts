@@ -155,7 +155,10 @@ export class Restarts {
       if (isRestart(pin) && votes.length >= majority && !alone) {
         const fencedMs = sinceMs + lifetimeMs(pin) * (1 - CLOCK_DRIFT) / (1 + CLOCK_DRIFT);
         Object.assign(run.lease!, { extension: { sinceMs, fencedMs }, needsSoundVotes: true });
-        this.local.say(info({ kind: "restart-keeps", group: run.name, epoch: run.epoch, withinMs: lifetimeMs(pin) }));
+        const switchMs = Math.round(sinceMs - nowMs + firesAfterMs(lifetimeMs(pin), run.timing));
+        this.local.say(
+          info({ kind: "restart-keeps", group: run.name, epoch: run.epoch, withinMs: lifetimeMs(pin), switchMs }),
+        );
       } else if (nowMs - sinceMs >= Math.min(timing.leaseMs, RESTART_MS / 2)) return this.#giveUp("unconfirmed");
     }
   }
@@ -177,7 +180,7 @@ export class Restarts {
     if (isRestart(pins.of(name, me))) pins.end(name, me);
   }
 
-  #expire({ name: group, phase }: GroupRun, server: string): void {
+  #expire({ name: group, phase, timing }: GroupRun, server: string): void {
     const { pins, me, nowMs } = this.local;
     const pin = pins.of(group, server);
     if (!isRestart(pin)) return;
@@ -187,8 +190,15 @@ export class Restarts {
     this.state.expiries.set(key, { number: pin.number, untilMs });
     if (nowMs < untilMs && !(server === me && phase === "offline")) return;
     pins.end(group, server);
-    if (server !== me) this.local.say(warning({ kind: "restart-expired", group, peer: server }));
+    const switchAgoMs = Math.round(nowMs - untilMs + lifetimeMs(pin) - firesAfterMs(lifetimeMs(pin), timing));
+    if (server !== me) this.local.say(warning({ kind: "restart-expired", group, peer: server, switchAgoMs }));
   }
+}
+
+/** Returns how long after the beginning of a pin the switch fires. Only the history uses this. */
+function firesAfterMs(pinMs: number, timing: GroupRun["timing"]): number {
+  const extension = { sinceMs: 0, fencedMs: pinMs * (1 - CLOCK_DRIFT) / (1 + CLOCK_DRIFT) };
+  return switchWaitsMs(extendedUntilMs(extension, timing), timing);
 }
 
 /** Returns whether the group serves with all of its resources, under a lease whose times are not changing. */

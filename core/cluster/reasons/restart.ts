@@ -9,10 +9,11 @@ export type RestartObstacle = "earlier-release" | "unconfirmed" | "watchdog" | "
 
 /** The lines of the journal. */
 export interface RestartHappenings {
-  /** The group fails over unless the next agent has it within this time. */
-  "restart-keeps": { group: string; epoch: number; withinMs: number };
+  /** The group fails over unless the next agent has it within this time. The switch stops it after `switchMs`. */
+  "restart-keeps": { group: string; epoch: number; withinMs: number; switchMs: number };
   "restart-stops": { cause: RestartObstacle };
-  "restart-expired": { group: string; peer: string };
+  /** `switchAgoMs`: about when the switch of `peer` began to stop the group. */
+  "restart-expired": { group: string; peer: string; switchAgoMs: number };
   "inherited": { group: string; epoch: number };
 }
 

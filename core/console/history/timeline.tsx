@@ -1,18 +1,27 @@
 import { useState } from "hono/jsx/dom";
 import { exactly } from "../../base/durations.ts";
+import type { Phase, PhaseCause } from "../../features/history/story/phases.ts";
 import type { ToldStory } from "../../features/history/story/text.ts";
 import { timeText } from "../words.tsx";
 
 /** The name of each kind of phase in the picture. */
-const NAMES: Readonly<Record<ToldStory["phases"][number]["kind"], string>> = {
+const NAMES: Readonly<Record<Phase["kind"] | PhaseCause, string>> = {
   "stop": "stop",
   "emergency-stop": "emergency stop",
-  "detection": "waits for silence",
+  "detection": "detection",
   "fence": "fence",
   "agent-start": "agent starts",
   "votes": "votes",
   "start": "start",
   "waiting": "no carrier is heard",
+  "restart": "local restart",
+  "check": "waits for a check",
+  "administrator": "administrator",
+  "pause": "paused",
+  "repair": "repair",
+  "script": "recovery script",
+  "unrecovered": "still failing",
+  "no-server": "no server ready",
 };
 
 /** The part of the picture before and after the outage, in percent. */
@@ -38,7 +47,7 @@ export function Timeline(
             <strong>{lane}</strong>
             <div>
               {from?.server === lane && <span class="serves before">serves</span>}
-              {phases.map(({ kind, server, resource, failure, fromMs, toMs, text }, index) => {
+              {phases.map(({ kind, cause, server, resource, failure, fromMs, toMs, text }, index) => {
                 const width = percent(toMs) - percent(fromMs);
                 return server === lane && (
                   <span
@@ -53,7 +62,11 @@ export function Timeline(
                     onBlur={() => choose(-1)}
                     {...marks(index)}
                   >
-                    {width >= NAMED ? `${index + 1} · ${NAMES[kind]} ${resource ?? ""}` : width >= 2 ? index + 1 : ""}
+                    {width >= NAMED
+                      ? `${index + 1} · ${NAMES[cause ?? kind]} ${resource ?? ""}`
+                      : width >= 2
+                      ? index + 1
+                      : ""}
                   </span>
                 );
               })}

@@ -36,7 +36,7 @@ export function Verdict(
       )}
       {latestChange && (
         <p class="latest">
-          <span class="quiet">Latest change, {timeText(latestChange.at, at)}:</span>
+          <span class="quiet">{`Latest change, ${timeText(latestChange.at, at)}: `}</span>
           <a href={whyLink(latestChange.group)}>{latestChange.what}</a>
         </p>
       )}

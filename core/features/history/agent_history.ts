@@ -14,6 +14,7 @@ import type { Engine } from "../../cluster/engine.ts";
 import { error, info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { HistoryTrouble } from "../../cluster/reasons/happening.ts";
 import { findStory, type FoundStory, type WantedStory } from "./find_story.ts";
+import { subjectOf } from "./check_evidence.ts";
 import { HistoryFile } from "./history_file.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import { LatestChanges, type LatestChangesParts } from "./latest_changes.ts";
@@ -66,6 +67,7 @@ export function historyOf(
     sendsClients: (group, resource) =>
       agent.config.groups.find(({ name }) => name === group)?.resources.find(({ name }) => name === resource)?.plugin
         .address ?? false,
+    subjectOf: (monitor) => subjectOf(monitor, agent.config, engine.state().groups),
     heartbeat: (server) => engine.state().peers.get(server)?.heartbeat ?? null,
     record: (reasons) => journal.record(reasons),
     view: () => engine.view(),

@@ -43,6 +43,16 @@ const eventSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("last-write"), peer: name, incarnation: name, agoMs: clockMs }),
   z.object({ type: z.literal("connection-closed"), peer: name }),
   z.object({ type: z.literal("clock"), peer: name, incarnation: name, aheadMs: signedMs, errorMs: clockMs }),
+  z.object({
+    type: z.literal("check-failed"),
+    group: name,
+    epoch: count,
+    monitor: name,
+    of: z.enum(["service", "path"]),
+    passedAgoMs: z.nullable(clockMs),
+    failedAgoMs: clockMs,
+  }),
+  z.object({ type: z.literal("check-passed"), group: name, monitor: name }),
   z.object({ type: z.literal("alive") }),
   z.object({ type: z.literal("lost"), count }),
 ]);

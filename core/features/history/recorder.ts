@@ -9,6 +9,7 @@ import { plainValue } from "../../base/plain_text.ts";
 import type { Command, Event, Failure, WitnessOutcome } from "../../cluster/events.ts";
 import { decided, type Heartbeat } from "../../cluster/protocol/message.ts";
 import type { Reason } from "../../cluster/reasons.ts";
+import { CheckEvidence, type CheckSubject } from "./check_evidence.ts";
 import { Causes } from "./story/causes.ts";
 import type { HistoryEvent, HistoryRecord } from "./story/record.ts";
 
@@ -24,6 +25,8 @@ export interface RecorderParts {
   intervalMs: number;
   /** Returns whether a resource sends clients to the server on which it is active. */
   sendsClients(group: string, resource: string): boolean;
+  /** Returns the subject of a monitor; undefined if its failure would say nothing about clients now. */
+  subjectOf?(monitor: string): CheckSubject | undefined;
   /** Returns the latest heartbeat of another server that the engine has admitted; null if there is none. */
   heartbeat(server: string): Heartbeat | null;
   add(record: HistoryRecord): void;
@@ -55,6 +58,7 @@ interface Page {
 /** Makes the records of one agent. */
 export class Recorder {
   readonly #causes = new Causes();
+  readonly #evidence = new CheckEvidence((event) => void this.#add(event));
   readonly #clocks: PeerClocks;
   /** The latest order of each group that has not ended. */
   readonly #orders = new Map<string, OpenOrder>();
@@ -64,7 +68,9 @@ export class Recorder {
   readonly #pages = new Map<string, Page>();
   #number = 0;
   /** The cause of the present step, and the latest record about each group in it. */
-  #step: { event: Event; cause?: number; latest: Map<string | undefined, number> } | undefined;
+  #step:
+    | { event: Event; subject?: CheckSubject | undefined; cause?: number; latest: Map<string | undefined, number> }
+    | undefined;
 
   constructor(private readonly parts: RecorderParts) {
     this.#clocks = new PeerClocks((peer, clock) => void this.#add({ type: "clock", peer, ...clock }));
@@ -73,6 +79,11 @@ export class Recorder {
   /** Notes the event that the engine is about to handle. */
   stepping(event: Event): void {
     this.#step = { event, latest: new Map() };
+    if (event.type === "verdict") {
+      // After the step, a recovery may have taken the group down.
+      if (event.verdict.status !== "normal") this.#step.subject = this.parts.subjectOf?.(event.monitor);
+      this.#evidence.checked(event.monitor, event.verdict, this.parts.nowMs());
+    }
     const answers = event.type === "activated" || event.type === "deactivated" || event.type === "emergency-stopped";
     if (event.type === "witness") this.#witnessed(event.group, event.outcome);
     const cause = answers ? this.#ended(event) : undefined;
@@ -90,6 +101,11 @@ export class Recorder {
   /** Records a line of the journal. */
   readonly reason = (reason: Reason): void => {
     const { group } = reason;
+    const { event, subject } = this.#step ?? {};
+    const counts = reason.kind === "monitor-failed" || reason.kind === "monitor-error";
+    if (counts && subject && event?.type === "verdict" && event.monitor === reason.monitor) {
+      this.#evidence.failed(event.monitor, subject, event.verdict, this.parts.nowMs());
+    }
     const cause = this.#step?.latest.get(group) ?? this.#step?.cause ?? this.#causes.of(reason) ??
       this.#step?.latest.get(undefined);
     const number = this.#add({ type: "reason", reason }, cause);
@@ -101,6 +117,7 @@ export class Recorder {
 
   /** Records an order of the engine. */
   ordered(command: Command): void {
+    if (command.do === "monitor") this.#evidence.restarted(command.monitor);
     if (command.do !== "activate" && command.do !== "deactivate" && command.do !== "emergency-stop") return;
     const { group, epoch } = command;
     const order = command.do === "emergency-stop"

@@ -8,6 +8,10 @@ const carriage = (description: string) =>
 
 const PHASE = z.object({
   kind: z.enum(["stop", "emergency-stop", "detection", "fence", "agent-start", "votes", "start", "waiting"]),
+  cause: z.optional(text(
+    "more exact than `kind`: restart, check, administrator, pause, repair, script, unrecovered or no-server; " +
+      "later versions may add some",
+  )),
   fromMs: at("its begin"),
   toMs: at("its end"),
   server: text("the server that did it"),

@@ -44,8 +44,23 @@ interface Heard {
   sentMs: number;
 }
 
+/** A check of a service, or of the clients' path to it, has begun to fail or passes again (`check_evidence.ts`). */
+export type CheckEvent =
+  | {
+    type: "check-failed";
+    group: string;
+    epoch: number;
+    monitor: string;
+    of: "service" | "path";
+    /** The time since the latest passing check began (null: none has passed), and since this one began. */
+    passedAgoMs: number | null;
+    failedAgoMs: number;
+  }
+  | { type: "check-passed"; group: string; monitor: string };
+
 /** The content of a record. */
 export type HistoryEvent =
+  | CheckEvent
   /** An observation, a verdict, a vote or a decision: the line of the journal. */
   | { type: "reason"; reason: Reason }
   /** An order was given. */
@@ -88,12 +103,21 @@ export function recordKey({ incarnation, number }: Pick<HistoryRecord, "incarnat
 /** Returns the group that a record is about; undefined if it is about no single one. */
 export function groupOf({ event }: Pick<HistoryRecord, "event">): string | undefined {
   if (event.type === "reason") return event.reason.group;
-  if (event.type === "peer-group") return event.group;
+  if ("group" in event) return event.group;
   return event.type === "order" ? event.order.group : undefined;
 }
 
 /** Where a group was online, and when it needed no agent there. */
-const LASTING: readonly string[] = ["online", "online-without", "resumed", "frozen", "adopted", "thawed", "pin-ended"];
+const LASTING: readonly string[] = [
+  "online",
+  "online-without",
+  "resumed",
+  "frozen",
+  "adopted",
+  "inherited",
+  "thawed",
+  "pin-ended",
+];
 
 /**
  * Returns whether later records need this one to be understood, however old it is: where a group was online, and how

@@ -6,6 +6,7 @@
 import type { Reason } from "../../../cluster/reasons.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
 import type { OutageEvidence } from "../../../sentences/outage.ts";
+import { interruptionsOf } from "./interruptions.ts";
 import { type HistoryRecord, recordKey } from "./record.ts";
 import type { Placed, Timeline } from "./timeline.ts";
 
@@ -48,6 +49,8 @@ export interface End {
   cutOffMs: number;
   /** The record that shows it. */
   record: HistoryRecord;
+  /** The line of the journal with the first evidence of a failure, or of a failed restart of the agent. */
+  evidence?: Reason;
   /** The record of the stop that has followed a failure. Absent: there is none. */
   stop?: HistoryRecord;
   /** True if the checks have failed from the start, so that the server has not served at all. */
@@ -78,15 +81,31 @@ export function servedTimes(timeline: Timeline, group: string): Served[] {
   });
   const known = new Set([...own, ...raised].map(keyOf));
   const online = new Set<string>();
+  const heirs = heirsOf(timeline, group);
   const told = toldOf(timeline, group).flatMap(({ server, epoch, status, ms, incarnation }) => {
     if (status !== "online") online.delete(incarnation);
     if (status !== "online" || online.has(incarnation) || known.has(keyOf({ server, epoch }))) return [];
     online.add(incarnation);
+    if (heirs.some((heir) => heir.incarnation === incarnation && heir.ms === ms)) return [];
     return [{ server, epoch, onlineMs: ms, ms, incarnation, without: [] }];
   });
   return [...own, ...told, ...servedAgain(timeline, group), ...resumes(timeline, group)].sort((a, b) =>
     a.onlineMs - b.onlineMs
   );
+}
+
+/** Returns when an agent was first known to continue a group that the agent before it had left running. */
+function heirsOf(timeline: Timeline, group: string): (Carriage & Life & { ms: number })[] {
+  const own = timeline.placed.flatMap(({ record, ms }) => {
+    const reason = reasonIn(record);
+    if (reason?.kind !== "inherited" || reason.group !== group) return [];
+    return [{ server: record.server, incarnation: record.incarnation, epoch: reason.epoch, ms }];
+  });
+  // A new start would have a new epoch.
+  const told = toldOf(timeline, group).filter(({ status }) => status === "online").filter((one, index, all) =>
+    index > 0 && keyOf(all[index - 1]!) === keyOf(one) && all[index - 1]!.incarnation !== one.incarnation
+  );
+  return [...own, ...told].sort((a, b) => a.ms - b.ms);
 }
 
 /** Returns when the group resumed after a pause. */
@@ -100,22 +119,11 @@ function resumes({ placed }: Timeline, group: string): Served[] {
 }
 
 /** Returns when a service that had failed came back without a start by Baton. */
-function servedAgain({ placed }: Timeline, group: string): Served[] {
-  const failing = new Set<string>();
-  return placed.flatMap(({ record, ms }) => {
-    const reason = reasonIn(record);
-    if (reason?.group !== group) return [];
-    const { server, incarnation } = record;
-    if (reason.kind === "service-fails") failing.add(server);
-    if (reason.kind === "online" || reason.kind === "online-without") failing.delete(server);
-    // The next agent has looked at each resource of a frozen group.
-    const agoMs = reason.kind === "service-answers" && reason.again
-      ? reason.agoMs
-      : reason.kind === "adopted"
-      ? 0
-      : null;
-    if (agoMs === null || !failing.delete(server)) return [];
-    return [{ server, epoch: reason.epoch ?? 0, onlineMs: ms, ms: ms - agoMs, incarnation, without: [] }];
+function servedAgain(timeline: Timeline, group: string): Served[] {
+  return interruptionsOf(timeline, group).flatMap(({ epoch, over }) => {
+    if (over === undefined) return [];
+    const { record: { server, incarnation }, ms: onlineMs, servedMs: ms } = over;
+    return [{ server, epoch: reasonIn(over.record)?.epoch ?? epoch, onlineMs, ms, incarnation, without: [] }];
   });
 }
 
@@ -194,16 +202,15 @@ const stoppedThen = { how: "stopped", laterMs: 0, cutOffMs: 0 } as const;
 export function endOf(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
   const carried = carriedUntil(timeline, group, served, next);
   const untilMs = next?.server === served.server ? next.onlineMs : Infinity;
-  for (const { record, ms } of timeline.placed) {
-    const reason = ms > served.onlineMs && ms < untilMs && isOf(record, group, served) ? reasonIn(record) : undefined;
-    if (reason?.kind !== "service-fails") continue;
-    const { passedAgoMs, failedAgoMs } = reason;
-    const fromMs = Math.max(served.ms, ms - (passedAgoMs ?? Infinity));
+  for (const { record, ms, epoch, passedMs, failedMs, reason: evidence } of interruptionsOf(timeline, group)) {
+    // One line can both report an interruption and end it.
+    if (ms <= served.onlineMs || ms > untilMs || record.server !== served.server || epoch !== served.epoch) continue;
+    const fromMs = Math.max(served.ms, passedMs ?? -Infinity);
     if (carried !== undefined && carried.ms < fromMs) break;
-    const laterMs = Math.max(0, ms - failedAgoMs - fromMs);
-    const never = passedAgoMs === null && ms - failedAgoMs < served.onlineMs + AT_ONCE_MS;
+    const laterMs = Math.max(0, failedMs - fromMs);
+    const never = passedMs === null && failedMs < served.onlineMs + AT_ONCE_MS;
     const stop = carried?.how === "stopped" && carried.ms < untilMs ? { stop: carried.record } : {};
-    return { ms: fromMs, how: "failed", laterMs, cutOffMs: 0, record, ...stop, ...(never ? { never } : {}) };
+    return { ms: fromMs, how: "failed", laterMs, cutOffMs: 0, record, evidence, ...stop, ...(never ? { never } : {}) };
   }
   return carried;
 }
@@ -238,6 +245,10 @@ function carriedUntil(timeline: Timeline, group: string, served: Served, next: S
     if (suspended?.kind !== "suspended") return { ms: takenMs, ...stoppedThen, record };
     return { ms: Math.max(served.ms, ms - suspended.forMs), ...stoppedThen, record: suspension!.record };
   }
+  const heir = heirsOf(timeline, group).find(({ server, incarnation, ms }) =>
+    server === served.server && incarnation !== served.incarnation && ms > served.onlineMs &&
+    ms < (next?.onlineMs ?? Infinity)
+  );
   // A resource that had failed may be started while the others are up. Only the server itself can tell that.
   const silent = !placed.some(({ record }) => record.incarnation === served.incarnation);
   const replacedMs = next !== undefined && next.server !== served.server ? next.onlineMs : Infinity;
@@ -249,12 +260,37 @@ function carriedUntil(timeline: Timeline, group: string, served: Served, next: S
   if (told) return { ms: told.ms, ...stoppedThen, record: told.record };
   const life = lifeOf(timeline, group, served);
   if (life === undefined) return undefined;
+  if (heir) return carriedUntil(timeline, group, { ...served, incarnation: heir.incarnation, onlineMs: heir.ms }, next);
+  const abandoned = failedRestart(timeline, group, life, next);
+  if (abandoned) return abandoned;
   const death = deathOf(timeline, life, replacedMs);
   if (death === undefined) return undefined;
   const ended = death.how === "silent" && toldItsEnd(timeline, life, death.ms);
   // A frozen group had run on without this agent.
   const laterMs = lifeOf(timeline, group, served, death.ms) === undefined ? null : death.laterMs;
   return { ...death, ...(ended ? { how: "ended" } : {}), laterMs, cutOffMs: 0 };
+}
+
+/** Returns how the group has ended if its agent left it running for a restart, and no agent continued it. */
+function failedRestart({ placed }: Timeline, group: string, life: Served, next: Served | undefined): End | undefined {
+  const after = placed.filter(({ ms }) => ms > life.onlineMs && ms <= (next?.onlineMs ?? Infinity));
+  // An agent that can't continue the group stops it, without waiting for the switch.
+  const returnedMs = after.find(({ record }) =>
+    record.server === life.server && record.incarnation !== life.incarnation
+  )?.ms;
+  for (const { record, ms } of after) {
+    const reason = reasonIn(record);
+    if (reason?.group !== group) continue;
+    const firedMs = reason.kind === "restart-keeps" && record.incarnation === life.incarnation && next
+      ? ms + reason.switchMs
+      : reason.kind === "restart-expired" && reason.peer === life.server
+      ? ms - reason.switchAgoMs
+      : undefined;
+    if (firedMs === undefined) continue;
+    const endMs = Math.max(life.onlineMs, Math.min(firedMs, returnedMs ?? Infinity));
+    return { ms: endMs, how: "switch", laterMs: null, cutOffMs: 0, record, evidence: reason };
+  }
+  return undefined;
 }
 
 /**

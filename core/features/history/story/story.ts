@@ -6,32 +6,12 @@
  *
  * @module
  */
-import type { Failure } from "../../../cluster/events.ts";
 import type { Reason } from "../../../cluster/reasons.ts";
 import { type Drill, drillOf } from "./drill.ts";
+import { type Phase, stepsOf } from "./phases.ts";
 import type { HistoryRecord } from "./record.ts";
-import { type Carriage, type End, endOf, outcomeOf, reasonIn, type Served, servedTimes } from "./serving.ts";
+import { type Carriage, type End, endOf, reasonIn, type Served, servedTimes } from "./serving.ts";
 import { type ClockDifference, type Placed, type Timeline, timelineOf } from "./timeline.ts";
-
-/** A part of an outage. */
-export interface Phase {
-  /**
-   * `stop`, `emergency-stop`: the former carrier took something down. `detection`: the others waited for a silent
-   * server, or for its dead man's switch, or the checks had to fail. `fence`: they made certain that it was off. `agent-start`: the agent of the
-   * next carrier did not run before. `votes`: they chose the next carrier. `start`: it started a resource, or the service needed time to answer. `waiting`:
-   * nothing of that has happened yet.
-   */
-  kind: "stop" | "emergency-stop" | "detection" | "fence" | "agent-start" | "votes" | "start" | "waiting";
-  fromMs: number;
-  toMs: number;
-  /** The server that did it. */
-  server: string;
-  resource?: string;
-  /** The resource could not be started or stopped. */
-  failure?: Failure;
-  /** The line of the journal that ended the phase. */
-  reason?: Reason;
-}
 
 /** A time in which a group served nobody. */
 export interface Story {
@@ -184,7 +164,7 @@ function storyOf(timeline: Timeline, gap: Gap, nowMs: number): Story {
   const { group, before, end, next } = gap;
   const change = changeIn(timeline, gap);
   const { servedMs } = change;
-  const steps = stepsOf(timeline, group, before, next);
+  const { steps, waiting } = stepsOf(timeline, group, before, next);
   const beganMs = end?.ms ?? steps[0]?.toMs ?? servedMs ?? nowMs;
   const phases: Phase[] = [];
   let fromMs = beganMs;
@@ -194,85 +174,27 @@ function storyOf(timeline: Timeline, gap: Gap, nowMs: number): Story {
     fromMs = step.toMs;
   }
   const server = next?.server ?? timeline.reference;
-  if (servedMs === null) phases.push({ kind: "waiting", fromMs, toMs: Math.max(fromMs, nowMs), server });
+  if (servedMs === null) phases.push({ server, ...waiting, kind: "waiting", fromMs, toMs: Math.max(fromMs, nowMs) });
   else if (servedMs > fromMs) phases.push({ kind: "start", fromMs, toMs: servedMs, server });
   return {
     ...change,
     onlineMs: next?.onlineMs ?? null,
     phases,
-    because: end === undefined ? [] : causesOf(timeline, end, before!.onlineMs),
+    because: end === undefined ? [] : [...causesOf(timeline, end, before!.onlineMs), ...keptIn(timeline, end, next)],
   };
 }
 
-function causesOf({ placed }: Timeline, { how, record, stop }: End, sinceMs: number): Reason[] {
+/** Returns the line that says so if an outage has ended only because Baton stopped believing the check. */
+function keptIn({ placed }: Timeline, end: End, next: Served | undefined): Reason[] {
+  return placed.flatMap(({ record, ms }) => {
+    const reason = record.server === next?.server && ms > end.ms && ms <= next.onlineMs ? reasonIn(record) : undefined;
+    return reason?.kind === "service-kept" && reason.monitor === end.evidence?.monitor ? [reason] : [];
+  }).slice(-1);
+}
+
+function causesOf({ placed }: Timeline, { how, record, evidence, stop }: End, sinceMs: number): Reason[] {
   if (how === "stopped") return chainOf(placed, record, sinceMs);
-  return how === "failed" ? [reasonIn(record)!, ...(stop ? chainOf(placed, stop, sinceMs) : [])] : [];
-}
-
-type Step = Omit<Phase, "fromMs">;
-
-/** Returns what ended the parts of the time between two carriers, in order. */
-function stepsOf(timeline: Timeline, group: string, before: Served | undefined, next: Served | undefined): Step[] {
-  const { placed } = timeline;
-  const steps: Step[] = [];
-  let detected = false;
-  const first = placed.find(({ record }) => record.incarnation === next?.incarnation);
-  for (const { record, ms: toMs } of placed) {
-    if (toMs <= (before?.onlineMs ?? -Infinity)) continue;
-    if (record === first?.record) steps.push({ kind: "agent-start", server: record.server, toMs });
-    const { server, event } = record;
-    if (event.type === "order" && event.order.group === group) {
-      const { do: done, resource } = event.order;
-      const outcome = outcomeOf(timeline, record);
-      if (!outcome) continue;
-      const kind = done === "activate" ? "start" : done === "deactivate" ? "stop" : done;
-      steps.push({
-        kind,
-        server,
-        toMs: kind === "start" ? outcome.effectMs : outcome.ms,
-        ...(resource === undefined ? {} : { resource }),
-        ...(outcome.failure === undefined ? {} : { failure: outcome.failure }),
-      });
-    } else if (event.type === "reason") {
-      const { reason } = event;
-      if (reason.kind === "service-fails" && reason.group === group) {
-        steps.push({ kind: "detection", server, toMs, reason });
-      }
-      if (reason.kind === "service-answers" && reason.group === group) {
-        steps.push({ kind: "start", server, toMs: toMs - reason.agoMs, reason });
-      }
-      if ((reason.kind === "paused" || reason.kind === "pause-ended") && reason.group === group) {
-        steps.push({ kind: "emergency-stop", server, toMs, reason });
-      }
-      const kind = kindOf(event.reason, group, before?.server);
-      // Every other server notices the silence. Only the one that takes over has to wait for it.
-      const watches = next === undefined ? !detected : server === next.server;
-      if (kind === undefined || (kind !== "votes" && !watches)) continue;
-      detected ||= kind === "detection";
-      steps.push({ kind, server, toMs, reason: event.reason });
-    }
-  }
-  return steps.filter(({ toMs }) => next === undefined || toMs <= Math.max(next.onlineMs, next.ms)).sort((a, b) =>
-    a.toMs - b.toMs
-  );
-}
-
-function kindOf(reason: Reason, group: string, former: string | undefined): Phase["kind"] | undefined {
-  switch (reason.kind) {
-    case "won":
-    case "resumed":
-      return reason.group === group ? "votes" : undefined;
-    case "peer-died":
-      return reason.group === group ? "detection" : undefined;
-    case "peer-silent":
-      return reason.peer === former ? "detection" : undefined;
-    case "fence-confirmed":
-    case "fence-confirmed-by":
-    case "terminated":
-      return reason.peer === former ? "fence" : undefined;
-    default:
-      return undefined;
-  }
+  return evidence ? [...new Set([evidence, ...(stop ? chainOf(placed, stop, sinceMs) : [])])] : [];
 }
 
 /** Returns the reasons after `sinceMs` that led to `record`, and its own, the first cause first. */

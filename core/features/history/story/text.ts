@@ -6,12 +6,13 @@
  */
 import { storyTitle } from "../../../sentences/outage.ts";
 import type { Drill } from "./drill.ts";
-import type { Phase, Story } from "./story.ts";
+import type { Phase } from "./phases.ts";
+import type { Story } from "./story.ts";
 import type { Reason } from "../../../cluster/reasons.ts";
 import { numbered } from "../../../cluster/numbers.ts";
 import { sentenceOf } from "../../../sentences/reason.ts";
 import { measured } from "../../../base/durations.ts";
-import { list } from "../../../sentences/words.ts";
+import { list, quoted } from "../../../sentences/words.ts";
 import { voters } from "../../../sentences/why.ts";
 
 /** A story with its sentences. */
@@ -51,6 +52,9 @@ export function beginningText({ group, began, from, because }: Story): string[] 
         `This was the last sign of life of ${server}. Then it was killed, it crashed, or its machine went down.`,
       ];
     case "switch":
+      if (because.length > 0) {
+        return [`The agent on ${server} did not take ${group} back after a restart, so it was stopped.`];
+      }
       return [`The agent on ${server} stood still, so its dead man's switch stopped ${group}.`];
     case "failed":
     case "stopped":
@@ -59,6 +63,8 @@ export function beginningText({ group, began, from, because }: Story): string[] 
       return because.map((reason) =>
         reason.kind === "suspended"
           ? `The machine of ${server} was suspended for ${measured(reason.forMs)}.`
+          : reason.kind === "repaired"
+          ? `Clients could not reach ${group} through ${reason.resource}. ${quoted(reason.failure)}`
           : sentenceOf(reason)
       );
     default:
@@ -67,12 +73,48 @@ export function beginningText({ group, began, from, because }: Story): string[] 
 }
 
 /** Returns what a part of the time was needed for. */
-export function phaseText({ kind, server, resource, failure, reason }: Phase, { group, from }: Story): string {
+export function phaseText(phase: Phase, story: Story): string {
+  return waitText(phase, story) ?? actionText(phase, story);
+}
+
+/** Returns the sentence for a phase in which Baton neither started nor stopped anything. */
+function waitText({ kind, cause, server, reason }: Phase, { group }: Story): string | undefined {
+  const goesOn = kind === "waiting";
+  const waited = `${server} ${goesOn ? "is waiting" : "waited"} for`;
+  switch (cause) {
+    case "check":
+      if (reason?.kind === "service-answers") return `${group} began to answer ${reason.monitor} on ${server}.`;
+      return reason?.kind === "monitor-not-yet"
+        ? `${waited} the check ${reason.monitor}. ${quoted(reason.failure)}`
+        : `${waited} the checks of ${group}.`;
+    case "administrator":
+      if (reason?.kind === "operator-starts") return `${group} stayed down until ${reason.by} started it.`;
+      return `${waited} an administrator's work on ${reason?.resource ?? group}.`;
+    case "repair":
+      return `${server} repaired ${reason?.resource} in place.`;
+    case "script":
+      return `${server} ran a recovery script of ${reason?.monitor}.`;
+    case "unrecovered":
+      if (reason?.kind === "recovery-deferred" || (reason?.kind === "service-answers" && reason.kept)) {
+        return sentenceOf(reason);
+      }
+      if (kind === "start") return `${group} came back on ${server} without a restart by Baton.`;
+      return `${group} ${goesOn ? "keeps" : "kept"} failing on ${server}, with no restart or failover under way.`;
+    case "no-server":
+      return `No server was ready to start ${group}.`;
+    default:
+      return undefined;
+  }
+}
+
+function actionText({ kind, cause, server, resource, failure, reason }: Phase, { group, from }: Story): string {
   const former = from?.server ?? "the former carrier";
   const failed = failure && ` ${numbered(failure.code, failure.message)}`;
   switch (kind) {
     case "stop":
-      return failed ? `${server} failed to stop ${resource}.${failed}` : `${server} stopped ${resource}.`;
+      return failed
+        ? `${server} failed to stop ${resource}.${failed}`
+        : `${server} stopped ${resource}${cause === "restart" ? " to restart it" : ""}.`;
     case "emergency-stop":
       if (reason?.kind === "paused") return `${server} paused ${group}.`;
       if (reason?.kind === "pause-ended") return sentenceOf(reason);
@@ -80,8 +122,9 @@ export function phaseText({ kind, server, resource, failure, reason }: Phase, { 
         ? `${server} could not take all of ${group} down.${failed}`
         : `${server} took ${group} down at once.`;
     case "detection": {
-      if (reason?.kind === "service-fails") return `${reason.monitor} on ${server} found that ${group} did not serve.`;
+      if (reason?.monitor !== undefined) return `${reason.monitor} on ${server} found that ${group} did not serve.`;
       if (reason?.kind === "peer-died") return `The dead man's switch on ${former} stopped ${group}, and said so.`;
+      if (reason?.kind === "restart-expired") return `${server} waited for the agent on ${former} to return.`;
       const silence = reason?.kind === "peer-silent" ? ` for ${measured(reason.forMs)}` : "";
       return `${server} had not heard ${former}${silence}, and took it for down.`;
     }
@@ -96,9 +139,10 @@ export function phaseText({ kind, server, resource, failure, reason }: Phase, { 
       return `${server} got the votes of ${list(voters(votes))}, ${votes.length} of ${total} (epoch ${epoch}).`;
     }
     case "start":
-      if (reason?.kind === "service-answers") return `${group} began to answer ${reason.monitor} on ${server}.`;
       if (resource === undefined) return `${server} completed the start.`;
-      return failed ? `${server} failed to start ${resource}.${failed}` : `${server} started ${resource}.`;
+      return failed
+        ? `${server} failed to start ${resource}.${failed}`
+        : `${server} started ${resource}${cause === "restart" ? " again" : ""}.`;
     case "waiting":
       return `Nothing more has happened up to now.`;
   }

@@ -1,0 +1,148 @@
+/**
+ * Finds the times in which a group was online but did not serve, each from its first evidence.
+ *
+ * One failed check is only a suspicion, and a pass within its retries clears it. An interruption begins when the service
+ * or the clients' path is found broken, when an administrator has taken the service down, or when the group is stopped
+ * under suspicion. It dates back to the oldest open suspicion, and lasts until all of its causes are over.
+ *
+ * @module
+ */
+import type { Reason } from "../../../cluster/reasons.ts";
+import { groupOf, type HistoryRecord } from "./record.ts";
+import type { Placed, Timeline } from "./timeline.ts";
+
+/** A sign that clients were not served. Times are on the timeline. */
+interface Evidence {
+  epoch: number;
+  /** When the latest passing check began; null if none had passed since the start. */
+  passedMs: number | null;
+  /** When the first failing check began. */
+  failedMs: number;
+  /** The line of the journal that describes it. */
+  reason: Reason;
+}
+
+/** A time in which a group was online but did not serve. */
+export interface Interruption extends Evidence {
+  /** The record that confirmed it, and its time. */
+  record: HistoryRecord;
+  ms: number;
+  /** The record that ended it, and when clients were served. Absent: it goes on, or a start has ended it. */
+  over?: Placed & { servedMs: number };
+}
+
+/** `unfinished`: an administrator's work has not brought the service back. Only a start ends `stop`. */
+type Cause = "service" | "stop" | "unfinished" | `path ${string}` | `work ${string}`;
+
+/** A story asks once for each start of the group. */
+const CACHE = new WeakMap<Timeline, Map<string, Interruption[]>>();
+
+/** Returns the interruptions of a group, the earliest first. */
+export function interruptionsOf(timeline: Timeline, group: string): Interruption[] {
+  const cached = CACHE.get(timeline) ?? new Map<string, Interruption[]>();
+  if (cached.has(group)) return cached.get(group)!;
+  const found: Interruption[] = [];
+  const servers = new Map<string, Tracker>();
+  for (const placed of timeline.placed) {
+    const { record } = placed;
+    if ((groupOf(record) ?? group) !== group) continue;
+    if (!servers.has(record.server)) servers.set(record.server, new Tracker(found));
+    servers.get(record.server)!.read(placed);
+  }
+  CACHE.set(timeline, cached.set(group, found));
+  return found;
+}
+
+/** Follows one group on one server. */
+class Tracker {
+  /** Monitor -> its first failure since it last passed. */
+  readonly #suspicions = new Map<string, Evidence>();
+  /** The monitors that check the clients' path. */
+  readonly #paths = new Set<string>();
+  readonly #causes = new Set<Cause>();
+  #open: Interruption | undefined;
+  /** The latest record, if it was that of a failed check. The journal's line about it comes next. */
+  #failed: Extract<HistoryRecord["event"], { type: "check-failed" }> | undefined;
+
+  constructor(private readonly found: Interruption[]) {}
+
+  read(placed: Placed): void {
+    const { event } = placed.record;
+    if (event.type === "check-passed") this.#passed(event.monitor, placed);
+    if (event.type === "reason") this.#readLine(event.reason, placed);
+    this.#failed = event.type === "check-failed" ? event : undefined;
+  }
+
+  #readLine(reason: Reason, placed: Placed): void {
+    const evidence = (of: { epoch: number; passedAgoMs: number | null; failedAgoMs: number }): Evidence => ({
+      epoch: of.epoch,
+      passedMs: of.passedAgoMs === null ? null : placed.ms - of.passedAgoMs,
+      failedMs: placed.ms - of.failedAgoMs,
+      reason,
+    });
+    if (this.#failed && this.#failed.monitor === reason.monitor) {
+      this.#suspicions.set(reason.monitor, evidence(this.#failed));
+      if (this.#failed.of === "path") this.#paths.add(reason.monitor);
+    }
+    switch (reason.kind) {
+      case "monitor-error":
+        if (this.#paths.has(reason.monitor) && this.#suspicions.has(reason.monitor)) {
+          this.#begin(`path ${reason.monitor}`, placed);
+        }
+        // If a service's error matters, `service-fails` follows. Otherwise it must not date a stop days later.
+        return void this.#suspicions.delete(reason.monitor);
+      case "monitor-suspended":
+        return this.#passed(reason.monitor, placed);
+      case "service-fails":
+        this.#causes.delete("unfinished");
+        return this.#begin("service", placed, evidence(reason));
+      case "service-answers":
+        return reason.again ? this.#end(["service"], placed, reason.agoMs) : undefined;
+      case "repaired":
+        this.#begin(`path ${reason.monitor}`, placed, evidence(reason));
+        return this.#passed(reason.monitor, placed);
+      case "maintenance-wait":
+        return this.#begin(`work ${reason.resource}`, placed, evidence(reason));
+      case "maintenance-over":
+        if (this.#open && (reason.outcome === "failed" || reason.outcome === "timeout")) this.#causes.add("unfinished");
+        return this.#end([`work ${reason.resource}`], placed);
+      case "deactivating":
+        return this.#begin("stop", placed);
+      case "lease-lost":
+        return this.#open && void this.#causes.add("stop");
+      // The next agent's checks begin anew.
+      case "inherited":
+      case "adopted":
+        this.#suspicions.clear();
+        return this.#end([...this.#causes], placed);
+      case "online":
+      case "online-without":
+      case "resumed":
+        this.#suspicions.clear();
+        this.#causes.clear();
+        this.#open = undefined;
+    }
+  }
+
+  #passed(monitor: string, placed: Placed): void {
+    this.#suspicions.delete(monitor);
+    this.#end([`path ${monitor}`, "unfinished"], placed);
+  }
+
+  /** Adds a cause, unless there is no evidence at all. */
+  #begin(cause: Cause, placed: Placed, own?: Evidence): void {
+    const [first] = [this.#open, own, ...this.#suspicions.values()].filter((one) => one !== undefined)
+      .sort((a, b) => a.failedMs - b.failedMs);
+    if (first === undefined) return;
+    this.#causes.add(cause);
+    if (this.#open) Object.assign(this.#open, first);
+    else this.found.push(this.#open = { ...first, ...placed });
+  }
+
+  #end(causes: readonly Cause[], placed: Placed, agoMs = 0): void {
+    for (const cause of causes) this.#causes.delete(cause);
+    if (this.#open === undefined || this.#causes.size > 0) return;
+    this.#open.over = { ...placed, servedMs: placed.ms - agoMs };
+    this.#open = undefined;
+  }
+}

@@ -1,0 +1,196 @@
+/**
+ * Divides an outage into phases, and books each to its cause. Every phase ends with a record. A wait has a phase of its
+ * own, so that it is not booked to the stop or the start that happens to follow it.
+ *
+ * @module
+ */
+import type { Failure } from "../../../cluster/events.ts";
+import type { Reason } from "../../../cluster/reasons.ts";
+import { interruptionsOf } from "./interruptions.ts";
+import { outcomeOf, reasonIn, type Served } from "./serving.ts";
+import type { Timeline } from "./timeline.ts";
+
+/** The causes that time is booked to. docs/history.md explains them. */
+export type PhaseCause =
+  | "restart"
+  | "check"
+  | "administrator"
+  | "pause"
+  | "repair"
+  | "script"
+  | "unrecovered"
+  | "no-server";
+
+/** A part of an outage. */
+export interface Phase {
+  /**
+   * `stop`, `emergency-stop`: the former active server took something down. `detection`: the others waited for a silent
+   * server or its dead man's switch, or the checks had to fail. `fence`: they made certain that it was off.
+   * `agent-start`: the agent of the next active server did not run before. `votes`: they chose that server. `start`: it
+   * started a resource, or the service needed time to answer. `waiting`: nothing of that has happened yet.
+   *
+   * The API promises this list, so finer distinctions go into `cause`.
+   */
+  kind: "stop" | "emergency-stop" | "detection" | "fence" | "agent-start" | "votes" | "start" | "waiting";
+  /** Absent: `kind` says it all. */
+  cause?: PhaseCause;
+  fromMs: number;
+  toMs: number;
+  /** The server that did it. */
+  server: string;
+  resource?: string;
+  /** The resource could not be started or stopped. */
+  failure?: Failure;
+  /** The line of the journal that ended the phase, or that says what it waited for. */
+  reason?: Reason;
+}
+
+/** The end of a phase. */
+export type Step = Omit<Phase, "fromMs">;
+type Booking = Pick<Phase, "kind" | "cause" | "reason">;
+
+/** A shorter wait is part of the action that follows it. */
+const MIN_WAIT_MS = 1_000;
+
+/** The steps between two times of service, in order, and the wait that goes on after the last one. */
+export interface Steps {
+  steps: Step[];
+  waiting: Pick<Phase, "cause" | "reason" | "server"> | undefined;
+}
+
+/** Returns the steps between two times of service. */
+export function stepsOf(
+  timeline: Timeline,
+  group: string,
+  before: Served | undefined,
+  next: Served | undefined,
+): Steps {
+  const { placed } = timeline;
+  const interruptions = interruptionsOf(timeline, group);
+  const first = placed.find(({ record }) => record.incarnation === next?.incarnation);
+  const untilMs = next === undefined ? Infinity : Math.max(next.onlineMs, next.ms);
+  const steps: Step[] = [];
+  let detected = false;
+  /** The thing that the group waits for while nothing is done, and when the latest action ended. */
+  let wait: Omit<Step, "toMs"> | undefined;
+  let idleMs = -Infinity;
+  const add = (step: Step, endMs = step.toMs): void => {
+    steps.push(step);
+    idleMs = Math.max(idleMs, endMs);
+  };
+  const endWait = (toMs: number): void => {
+    if (wait && toMs - idleMs >= MIN_WAIT_MS) add({ ...wait, toMs });
+  };
+  for (const { record, ms: toMs } of placed) {
+    const { server, event } = record;
+    if (toMs <= (before?.onlineMs ?? -Infinity)) continue;
+    if (toMs > untilMs) break;
+    if (record === first?.record) add({ kind: "agent-start", server, toMs });
+    const found = interruptions.find((each) => each.record === record);
+    if (found) {
+      // A repair is reported when it is done.
+      const line = reasonIn(record);
+      const foundMs = line?.kind === "repaired" ? toMs - line.tookMs : toMs;
+      if (found.reason.kind !== "maintenance-wait") {
+        add({ kind: "detection", server, toMs: foundMs, reason: found.reason });
+      }
+      wait = { kind: "detection", cause: "unrecovered", server };
+    }
+    if (event.type === "check-passed" && interruptions.some(({ over }) => over?.record === record)) {
+      add({ kind: "start", cause: "unrecovered", server, toMs });
+    }
+    if (event.type === "order" && event.order.group === group) {
+      endWait(toMs);
+      const { do: action, resource, cause } = event.order;
+      const kind = action === "activate" ? "start" : action === "deactivate" ? "stop" : action;
+      const step = {
+        kind,
+        server,
+        ...(cause === "recover" && { cause: "restart" as const }),
+        ...(resource && { resource }),
+      } as const;
+      const outcome = outcomeOf(timeline, record);
+      wait = kind === "start" && outcome && !outcome.failure ? { kind, cause: "check", server } : undefined;
+      if (!outcome) continue;
+      const { effectMs, ms, failure } = outcome;
+      add({ ...step, toMs: kind === "start" ? effectMs : ms, ...(failure && { failure }) }, ms);
+    }
+    const reason = reasonIn(record);
+    if (reason === undefined || (reason.group ?? group) !== group) continue;
+    if (reason.kind === "claim" && wait?.cause === "no-server") endWait(toMs);
+    if (reason.kind === "recovery" && wait?.server === server && wait.cause === "unrecovered") endWait(toMs);
+    // A standby also releases, after a claim that it has lost.
+    if (reason.kind === "released" && steps.at(-1)?.server !== server) continue;
+    const booking = bookingOf(reason, before?.server, wait?.cause);
+    wait = waitAfter(reason, server, wait);
+    if (booking === undefined) continue;
+    if (booking.cause === undefined && booking.kind !== "votes") {
+      // Every other server notices the silence. Only the one that takes over has to wait for it.
+      if (next === undefined ? detected : server !== next.server) continue;
+      detected ||= booking.kind === "detection";
+    }
+    add({ ...booking, server, reason, toMs: toMs - (reason.kind === "service-answers" ? reason.agoMs : 0) });
+  }
+  // The list of problems says why a group is down now. It may have been stopped on purpose.
+  const waiting = wait?.cause === "no-server" ? undefined : wait;
+  return { steps: steps.filter(({ toMs }) => toMs <= untilMs).sort((a, b) => a.toMs - b.toMs), waiting };
+}
+
+/** Returns the thing that the group waits for after a line that `server` wrote. */
+function waitAfter(reason: Reason, server: string, wait: Omit<Step, "toMs"> | undefined): typeof wait {
+  switch (reason.kind) {
+    case "monitor-not-yet":
+      return wait?.cause === "check" && wait.server === server ? { ...wait, reason } : wait;
+    case "recovery-deferred":
+      return wait?.cause === "unrecovered" && wait.server === server ? { ...wait, reason } : wait;
+    case "maintenance-wait":
+      return { kind: "start", cause: "administrator", server, reason };
+    case "maintenance-over":
+      return wait?.reason?.kind === "maintenance-wait" ? { kind: "detection", cause: "unrecovered", server } : wait;
+    case "released":
+      return wait && wait.server !== server ? wait : { kind: "votes", cause: "no-server", server };
+    case "claim":
+      return wait?.cause === "no-server" ? undefined : wait;
+    case "online":
+    case "online-without":
+    case "won":
+      return undefined;
+    default:
+      return wait;
+  }
+}
+
+/** Returns how the time before a line of the journal is booked; undefined if the line ends no phase. */
+function bookingOf(reason: Reason, former: string | undefined, waiting: PhaseCause | undefined): Booking | undefined {
+  switch (reason.kind) {
+    case "service-answers":
+      return { kind: "start", cause: reason.again ? "unrecovered" : "check" };
+    case "repaired":
+      return { kind: "start", cause: "repair" };
+    case "maintenance-over":
+      return waiting === "administrator" ? { kind: "start", cause: "administrator" } : undefined;
+    case "operator-starts":
+      return waiting === "no-server" ? { kind: "votes", cause: "administrator" } : undefined;
+    case "recovery-script-ended":
+    case "recovery-script-failed":
+      return waiting === "unrecovered" ? { kind: "start", cause: "script" } : undefined;
+    case "paused":
+    case "pause-ended":
+      return { kind: "emergency-stop", cause: "pause" };
+    case "resumed":
+      return { kind: "votes", cause: "pause" };
+    case "won":
+      return { kind: "votes" };
+    case "peer-died":
+    case "restart-expired":
+      return { kind: "detection" };
+    case "peer-silent":
+      return reason.peer === former ? { kind: "detection" } : undefined;
+    case "fence-confirmed":
+    case "fence-confirmed-by":
+    case "terminated":
+      return reason.peer === former ? { kind: "fence" } : undefined;
+    default:
+      return undefined;
+  }
+}

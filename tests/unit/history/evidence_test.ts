@@ -1,0 +1,149 @@
+/** An outage counts from its first evidence, and each second of it has its cause. From the recorder to the story. */
+import assert from "node:assert/strict";
+import { subjectOf } from "../../../core/features/history/check_evidence.ts";
+import { recordsIn } from "../../../core/features/history/record_schema.ts";
+import { Recorder } from "../../../core/features/history/recorder.ts";
+import { changesOf, tellStory } from "../../../core/features/history/story/story.ts";
+import { type ToldStory, toldStory } from "../../../core/features/history/story/text.ts";
+
+const OF_GROUP = { group: "g", epoch: 1 };
+const failure = { code: 5, message: "refused" };
+const STOPS = { again: true, why: { kind: "never-active" } };
+const WORK = { resource: "db", work: "a restart", limitMs: 60_000, passedAgoMs: 1_000, failedAgoMs: 0 };
+const recovery = { target: { group: "g" }, maxReactivations: 1, maxFailovers: 1 };
+const CONFIG = {
+  groups: [{ name: "g", resources: [{ type: "aws-vip", plugin: { address: true } }] }],
+  monitors: Object.entries({ up: "tcp", route: "aws-vip", zone: "aws-az" })
+    .map(([name, type]) => ({ name, type, timing: "active", recovery })),
+};
+
+/** One server whose group is online from the first second on, and whose checks pass at second 99. */
+class Server {
+  readonly #records: unknown[] = [];
+  #second = 0;
+  readonly #recorder = new Recorder({
+    server: "a",
+    incarnation: "life",
+    intervalMs: 1_000,
+    nowMs: () => 1_000 * this.#second,
+    wallMs: () => 1_000 * this.#second,
+    sendsClients: () => false,
+    subjectOf: (name) => subjectOf(name, CONFIG as never, [{ name: "g", phase: "online", awaited: null, epoch: 1 }]),
+    heartbeat: () => null,
+    add: (record) => this.#records.push(record),
+  });
+
+  constructor() {
+    this.says(1, "online").checks(99, "up").checks(99, "route");
+  }
+
+  says(second: number, kind: string, facts: object = {}): this {
+    this.#second = second;
+    this.#recorder.reason({ kind, level: "info", ...OF_GROUP, ...facts } as never);
+    return this;
+  }
+
+  /** A check passes, or fails with this line of the journal. */
+  checks(second: number, monitor: string, line?: "monitor-failed" | "monitor-error", more: object = {}): this {
+    this.#second = second;
+    const verdict = { status: line ? "error" : "normal", message: "", ...more } as const;
+    this.#recorder.stepping({ type: "verdict", monitor, verdict });
+    if (line) this.says(second, line, { monitor, failure, failures: 1, of: 2 });
+    this.#recorder.stepped();
+    return this;
+  }
+
+  /** An order that takes one second. */
+  does(second: number, action: "activate" | "deactivate", cause: string): this {
+    this.#second = second;
+    this.#recorder.ordered({ do: action, ...OF_GROUP, resource: "db", cause, attempt: 1 } as never);
+    this.#recorder.changing("g", "db");
+    this.#second += 1;
+    this.#recorder.stepping({ type: `${action}d`, ...OF_GROUP, resource: "db" });
+    this.#recorder.stepped();
+    return this;
+  }
+
+  restarts(second: number): this {
+    return this.says(second, "deactivating", STOPS).does(second, "deactivate", "recover")
+      .does(second + 1, "activate", "recover");
+  }
+
+  get story(): ToldStory {
+    return toldStory(tellStory(recordsIn(this.#records), "a", { nowMs: 200_000 }).story!);
+  }
+
+  /** The cause and the seconds of each phase. */
+  get booked(): string {
+    return this.story.phases.filter(({ fromMs, toMs }) => toMs > fromMs)
+      .map(({ kind, cause, fromMs, toMs }) => `${cause ?? kind} ${(toMs - fromMs) / 1_000}`).join(", ");
+  }
+
+  get outages(): (number | null)[] {
+    return changesOf(recordsIn(this.#records), "a", "g").slice(1).map(({ outageMs }) => outageMs && outageMs / 1_000);
+  }
+}
+
+Deno.test("evidence: a wrong route is an outage, however it is fixed", () => {
+  const wrong = () => new Server().checks(100, "route", "monitor-failed").checks(108, "route", "monitor-error");
+  assert.equal(wrong().restarts(108).says(110, "online").booked, "detection 9, restart 1, restart 1");
+  assert.equal(wrong().checks(120, "route").booked, "detection 9, unrecovered 12");
+  assert.deepEqual(wrong().outages, [null]);
+  const repair = { resource: "vip", monitor: "route", failure, passedAgoMs: 9_000, failedAgoMs: 5_000, tookMs: 1_000 };
+  const repaired = new Server().says(108, "repaired", repair).says(150, "repaired", repair);
+  assert.deepEqual(repaired.outages, [9, 9]);
+  assert.equal(repaired.booked, "detection 8, repair 1");
+});
+
+Deno.test("evidence: the first check that failed dates the outage, also if something else stops the group", () => {
+  const failing = () => new Server().checks(100, "up", "monitor-failed");
+  assert.deepEqual(failing().restarts(105).says(107, "online").outages, [8]);
+  const other = failing().says(105, "service-fails", { monitor: "db", passedAgoMs: 1_000, failedAgoMs: 0 });
+  assert.deepEqual(other.restarts(105).says(107, "online").outages, [8]);
+  assert.match(other.story.beginning[0]!, /up.*refused/);
+});
+
+Deno.test("evidence: failures that say nothing about clients date no outage", () => {
+  for (
+    const server of [
+      new Server().checks(100, "up", "monitor-failed").checks(101, "up"),
+      new Server().checks(100, "up", "monitor-failed").says(101, "monitor-suspended", { monitor: "up" }),
+      new Server().checks(100, "up", "monitor-failed", { symptom: "login-refused" }),
+      new Server().checks(100, "up", "monitor-failed", { status: "normal" }),
+      new Server().checks(100, "up", "monitor-error"),
+      new Server().checks(100, "route", "monitor-error", { status: "unknown", timedOut: true }),
+      new Server().checks(100, "zone", "monitor-failed"),
+    ]
+  ) assert.deepEqual(server.restarts(150).says(152, "online").outages, [2]);
+});
+
+Deno.test("evidence: an administrator's restart is booked to the administrator", () => {
+  const waits = () => new Server().says(100, "maintenance-wait", WORK);
+  const ends = (outcome: string) => waits().says(110, "maintenance-over", { resource: "db", outcome });
+  assert.equal(waits().booked, "administrator 101");
+  assert.equal(ends("back").booked, "administrator 11");
+  assert.equal(ends("timeout").restarts(110).says(112, "online").booked, "administrator 11, restart 1, restart 1");
+  assert.deepEqual(ends("failed").checks(110, "up", "monitor-failed").checks(111, "up").outages, [12]);
+});
+
+Deno.test("evidence: a wait is not booked to the stop or the start that follows it", () => {
+  const server = new Server().says(100, "service-fails", { monitor: "up", passedAgoMs: 1_000, failedAgoMs: 0 })
+    .says(104, "recovery-script-ended", { monitor: "up" }).restarts(104)
+    .says(106, "monitor-not-yet", { monitor: "up", failure });
+  assert.equal(server.story.phases.at(-1)!.text, "a is waiting for the check up. (5 : refused)");
+  server.says(120, "deactivating", STOPS).does(120, "deactivate", "failover").says(121, "released")
+    .says(131, "claim").does(131, "activate", "start").says(132, "online");
+  assert.equal(server.booked, "detection 1, script 4, restart 1, restart 1, check 14, stop 1, no-server 10, start 1");
+});
+
+Deno.test("evidence: a group that was stopped waits for the administrator, not for votes", () => {
+  const server = new Server().says(100, "deactivating", STOPS).does(100, "deactivate", "stop").says(101, "released")
+    .says(160, "operator-starts", { by: "zoe" }).says(160, "claim").does(160, "activate", "start").says(161, "online");
+  assert.equal(server.booked, "stop 1, administrator 59, start 1");
+});
+
+Deno.test("evidence: the story says so if the check still fails at its end", () => {
+  const server = new Server().checks(100, "up", "monitor-failed").restarts(101)
+    .says(110, "service-kept", { monitor: "up", because: "unrecovered", failedOn: ["a"], failure }).says(110, "online");
+  assert.equal(server.story.because.at(-1)!.kind, "service-kept");
+});
