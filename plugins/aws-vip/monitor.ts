@@ -11,7 +11,7 @@ import { together } from "../../core/base/deadline.ts";
 import { VIP_READS, vipPreflight } from "./preflight.ts";
 import { placeVerdict } from "../lib/own_eni.ts";
 import { type AwsVipOptions, VIP_OPTIONS } from "../lib/aws_options.ts";
-import { noTableFault, readVipTables, strayTables, targetOf, type VipTable } from "./tables.ts";
+import { noTableFault, readVipTables, skippedTables, strayTables, targetOf, type VipTable } from "./tables.ts";
 import { lostRoutes, rememberRoutes } from "./lost_routes.ts";
 
 const awsVip: MonitorPlugin<AwsVipOptions> = {
@@ -104,10 +104,11 @@ async function checkRoutes(context: PluginContext<AwsVipOptions>): Promise<Verdi
 /** Only a warning: no restart or failover brings such a route back, and both would disturb the other clients. */
 async function checkLost(context: PluginContext<AwsVipOptions>, tables: readonly VipTable[]): Promise<Verdict> {
   const { ip, eni } = context.options;
-  const lost = await lostRoutes(await context.ec2(), context, tables);
+  const skipped = skippedTables(tables, context.options).map(({ id }) => id);
+  const lost = [...new Set([...skipped, ...await lostRoutes(await context.ec2(), context, tables)])];
   if (lost.length === 0) return normal(`${tables.length} route table(s) lead to ${eni}`);
-  const message = `the route for the VIP ${ip} was deleted from ${lost.join(", ")}, so clients there can't reach it; ` +
-    `add it again with the target ${eni}, or if that was intended, list the remaining route tables in the option tables`;
+  const message = `the route for the VIP ${ip} is missing from ${lost.join(", ")}, so clients there can't reach it; ` +
+    `add it with the target ${eni}, or if that was intended, list the remaining route tables in the option tables`;
   return { ...changed("route-gone", message), status: "warning" };
 }
 

@@ -15,6 +15,7 @@ import {
   reaching,
   readVipTables,
   rememberedTables,
+  skippedTables,
   strayTables,
   targetOf,
   type VipTable,
@@ -59,7 +60,11 @@ export async function pointRoutes(
     if (!signal.aborted) throw error;
   }
   if (stray.length > 0) throw strayFault(route, stray, failures, signal);
-  for (const table of tables) log.info(`${table.id} routes ${hostBlock(route.ip)} to ${route.eni}`);
+  const skipped = skippedTables(tables, route);
+  for (const table of tables) {
+    if (skipped.includes(table)) log.warn(`${table.id} has no route for ${hostBlock(route.ip)}, and is skipped`);
+    else log.info(`${table.id} routes ${hostBlock(route.ip)} to ${route.eni}`);
+  }
 }
 
 /** Returns the tables that still point elsewhere; the previous list when EC2 can't be read. */

@@ -101,9 +101,19 @@ export function targetOf(table: RouteTable, ip: string): string | undefined {
   return routeOf(table, ip)?.eniId;
 }
 
-/** Returns the tables that don't send the VIP to the ENI. */
+/** Returns the tables that don't send the VIP to the ENI, apart from {@linkcode skippedTables}. */
 export function strayTables(tables: readonly VipTable[], route: VipRoute): VipTable[] {
-  return tables.filter((table) => targetOf(table, route.ip) !== route.eni);
+  const skipped = skippedTables(tables, route);
+  return tables.filter((table) => targetOf(table, route.ip) !== route.eni && !skipped.includes(table));
+}
+
+/**
+ * Returns the listed tables that lack the route, which Baton may not create. As long as another table has it, they must
+ * not cost its clients the address.
+ */
+export function skippedTables(tables: readonly VipTable[], route: VipRoute): VipTable[] {
+  const lacking = route.createRoute ? [] : tables.filter((table) => routeOf(table, route.ip) === undefined);
+  return lacking.length < tables.length ? lacking : [];
 }
 
 /** Returns the fault for a VIP that no table has a route for. */

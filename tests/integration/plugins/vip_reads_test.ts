@@ -41,7 +41,7 @@ for (const prepared of [false, true]) {
   });
 }
 
-Deno.test("a listed table without the route is not remembered: nothing is written into it before it was looked at", async () => {
+Deno.test("a listed table without the route is not remembered, and nothing is written into it", async () => {
   await using bench = await createBench();
   const route = { ...OPTIONS, tables: ["rtb-1", "rtb-other", "rtb-none"] };
   const memory = new Map();
@@ -55,6 +55,6 @@ Deno.test("a listed table without the route is not remembered: nothing is writte
     written.push(change.tableId);
     return replaceRoute(change, options);
   };
-  await assert.rejects(activate(bench, route), /2 route table\(s\) could not be pointed/);
-  assert.deepEqual(written.filter((id) => id !== "rtb-1").sort(), ["rtb-none", "rtb-other"]);
+  await activate(bench, route);
+  assert.deepEqual(written, ["rtb-1"]);
 });

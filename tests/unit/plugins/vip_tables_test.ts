@@ -68,14 +68,26 @@ Deno.test("tables limits what is touched; a listed one without the route, or tha
   await activate(bench, { ...OPTIONS, tables: ["rtb-2"] });
   assert.deepEqual(targets(bench.ec2), { "rtb-1": PEER_ENI, "rtb-2": ENI, "rtb-other": undefined });
   for (const id of ["rtb-other", "rtb-none"]) {
-    await assert.rejects(activate(bench, { ...OPTIONS, tables: ["rtb-2", id] }), (error) => {
+    await assert.rejects(activate(bench, { ...OPTIONS, tables: [id] }), (error) => {
       assert.ok(error instanceof Fault && error.code === FAULT_CODES.requestFailed && !error.uncertain);
       assert.match(error.message, new RegExp(`1 route table\\(s\\) could not be pointed to eni-a: ${id} \\(`));
       return true;
     });
-    const verdict = await awsVipMonitor.check(bench.context({ ...OPTIONS, tables: ["rtb-2", id] }));
+    const verdict = await awsVipMonitor.check(bench.context({ ...OPTIONS, tables: [id] }));
     assert.deepEqual([verdict.status, verdict.code], ["error", FAULT_CODES.routeChanged]);
     assert.match(verdict.message, new RegExp(`${id} leads to no network interface`));
+  }
+});
+
+Deno.test("a listed table without the route is a warning, and the clients of the other tables keep the address", async () => {
+  for (const id of ["rtb-other", "rtb-none"]) {
+    await using bench = await createBench();
+    const options = { ...OPTIONS, tables: ["rtb-2", id] };
+    await activate(bench, options);
+    assert.equal(targets(bench.ec2)["rtb-2"], ENI);
+    const { status, symptom, message } = await awsVipMonitor.check(bench.context(options));
+    assert.deepEqual([status, symptom], ["warning", "route-gone"]);
+    assert.match(message, new RegExp(`missing from ${id}, so`));
   }
 });
 
@@ -147,7 +159,7 @@ Deno.test("a repair points a route back, and creates a deleted one only with cre
   await using bench = await createBench();
   const options = { ...OPTIONS, tables: ["rtb-1", "rtb-2"] };
   bench.ec2.tables[1]!.routes = [];
-  await assert.rejects(awsVip.repair!.run(bench.context(options)), /rtb-2/);
+  await awsVip.repair!.run(bench.context(options));
   assert.deepEqual(targets(bench.ec2), { "rtb-1": ENI, "rtb-2": undefined, "rtb-other": undefined });
   await awsVip.repair!.run(bench.context({ ...options, createRoute: true }));
   assert.equal(targets(bench.ec2)["rtb-2"], ENI);
@@ -170,9 +182,9 @@ Deno.test("a table that loses its route is a warning after a restart and a takeo
     const check = () => awsVipMonitor.check({ ...bench.context(options), remembered });
     const { status, symptom, message } = await check();
     assert.deepEqual([status, symptom], ["warning", "route-gone"]);
-    assert.match(message, /deleted from rtb-2, rtb-8,/);
+    assert.match(message, /missing from rtb-2, rtb-8,/);
     account.tables.shift();
-    assert.match((await check()).message, /deleted from rtb-2, so/);
+    assert.match((await check()).message, /missing from rtb-2, so/);
     await awsVip.prepare!({ ...bench.context({ ...options, tables: ["rtb-1"] }), remembered });
     assert.equal((await check()).status, "normal");
     await remembered.saved();
