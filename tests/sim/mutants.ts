@@ -60,8 +60,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: "a lease lasts twice as long as it may",
     within: 200,
     file: "votes/lease.ts",
-    from: "return confirmedMs + lease.timing.leaseMs",
-    to: "return confirmedMs + 2 * lease.timing.leaseMs",
+    from: "const untilMs = confirmedMs + lease.timing.leaseMs",
+    to: "const untilMs = confirmedMs + 2 * lease.timing.leaseMs",
   },
   {
     name: "the end of a lease is not looked at",
@@ -260,7 +260,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "a dead man's switch never fires",
     within: 200,
     file: "../simulation/work.ts",
-    from: "    if (!hosted || hosted.host.isDown || this.#unguarded.has(group)) return;\n",
+    from: "    if (!hosted || hosted.host.isDown || this.#unguarded.has(group) || this.#waiting.has(group)) return;\n",
     to: "    return;\n",
   },
   {

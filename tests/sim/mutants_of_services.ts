@@ -128,8 +128,8 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     within: 500,
     services: true,
     file: "votes/lease.ts",
-    from: "return confirmedMs + lease.timing.leaseMs -",
-    to: "return confirmedMs + this.local.spec.timing.leaseMs -",
+    from: "const untilMs = confirmedMs + lease.timing.leaseMs -",
+    to: "const untilMs = confirmedMs + this.local.spec.timing.leaseMs -",
   },
   {
     name: "members: a lease becomes shorter although it would be over by then",
