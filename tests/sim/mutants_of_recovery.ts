@@ -22,9 +22,9 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     name: "policy: the budget ignores the usual start time",
     within: 2000,
     recovery: true,
-    file: "recovery/grace.ts",
-    from: "RESTART_BUDGET.factor * usualMs",
-    to: "0",
+    file: "recovery/monitor_run.ts",
+    from: "restartBudgetMs(startTookMs)",
+    to: "restartBudgetMs(0)",
   },
   {
     name: "policy: I/O is no progress",
