@@ -15,7 +15,10 @@ function assertOutages(count: number, ...commands: string[]): void {
     for (const [index, { outageMs }] of told.entries()) {
       const realMs = served[index + 1]!.fromMs - served[index]!.toMs;
       // The story counts from when the switch fires. A simulated service goes on until its stop has ended.
-      assert.ok(outageMs! >= realMs && outageMs! <= realMs + cluster.world!.spec.timing.stopMs, `told ${outageMs} ms of ${realMs}`);
+      assert.ok(
+        outageMs! >= realMs && outageMs! <= realMs + cluster.world!.spec.timing.stopMs,
+        `told ${outageMs} ms of ${realMs}`,
+      );
     }
   }
 }
