@@ -14,6 +14,7 @@ import type { Restraints } from "./restraints.ts";
 import type { Condition } from "../reasons/why.ts";
 import { groupOf } from "../recovery/grace.ts";
 import { isUnproven, type MonitorState } from "../recovery/monitor_run.ts";
+import { probationMs } from "../recovery/probation.ts";
 import type { Disk } from "../votes/disk.ts";
 import type { Votes } from "../votes/votes.ts";
 
@@ -65,7 +66,9 @@ export class Fitness {
     const { failback, healthy } = run.spec;
     if (failback !== "auto" || !self.ready || self.unwell) return self;
     const blamed = this.monitors.find(({ probation }) => probation.groups.includes(run.name));
-    if (blamed) return { ...self, unwell: { kind: "unchecked", monitor: blamed.name, forMs: blamed.probation.forMs } };
+    if (blamed) {
+      return { ...self, unwell: { kind: "unchecked", monitor: blamed.name, forMs: probationMs(blamed.probation) } };
+    }
     const { me, spec } = this.local;
     const open = this.monitors.find((monitor, index) =>
       (healthy?.monitors.includes(monitor.name) && isUnproven(monitor)) ||

@@ -14,22 +14,26 @@ const HOUR_MS = 3_600_000;
 export interface Probation {
   /** The groups that wait for it, once for each error that it has recorded. Empty if it is over. */
   groups: readonly string[];
-  /** How long the monitor must pass. */
-  forMs: number;
-  /** Since when it passes; null if it does not. */
+  relapses: number;
+  /** Since when the monitor passes; null if it does not. */
   sinceMs: number | null;
   endedMs: number;
 }
 
 /** Returns the state before the first failover. */
 export function newProbation(): Probation {
-  return { groups: [], forMs: FIRST_MS, sinceMs: null, endedMs: -Infinity };
+  return { groups: [], relapses: 0, sinceMs: null, endedMs: -Infinity };
+}
+
+/** Returns how long the monitor must pass. */
+export function probationMs({ relapses }: Probation): number {
+  return Math.min(HOUR_MS, FIRST_MS * GROWTH ** relapses);
 }
 
 /** Notes that the monitor has sent a group away. */
 export function beginProbation(probation: Probation, group: string, nowMs: number): void {
   if (probation.groups.length === 0) {
-    probation.forMs = nowMs - probation.endedMs < HOUR_MS ? Math.min(HOUR_MS, GROWTH * probation.forMs) : FIRST_MS;
+    probation.relapses = nowMs - probation.endedMs < HOUR_MS ? probation.relapses + 1 : 0;
   }
   probation.groups = [...probation.groups, group];
   probation.sinceMs = null;
@@ -39,7 +43,7 @@ export function beginProbation(probation: Probation, group: string, nowMs: numbe
 export function watchProbation(probation: Probation, passes: boolean, nowMs: number): readonly string[] {
   const { groups } = probation;
   probation.sinceMs = passes ? probation.sinceMs ?? nowMs : null;
-  if (probation.sinceMs === null || nowMs - probation.sinceMs < probation.forMs) return [];
+  if (probation.sinceMs === null || nowMs - probation.sinceMs < probationMs(probation)) return [];
   Object.assign(probation, { groups: [], sinceMs: null, endedMs: nowMs });
   return groups;
 }
