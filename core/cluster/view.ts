@@ -454,6 +454,8 @@ function failbackOf(parts: Parts, run: GroupRun, active: string | undefined): Pi
     const is = news?.why ?? news?.unwell;
     if (is?.kind === "unwell") return { failback: { to, monitor: is.monitor, passesMs: null } };
     if (is?.kind === "unchecked") return { failback: { to, monitor: is.monitor, passesMs: is.forMs ?? null } };
+    const monitor = parts.decisions.failingCheck(run);
+    if (monitor !== undefined) return { failback: { to, monitor, passesMs: null } };
     if (errors > all[index]!.errors) return { failback: { to, monitor: null, passesMs: null } };
   }
   return {};
