@@ -68,7 +68,7 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
   });
 
   await step("restart: the group keeps running, under a new switch", async () => {
-    const switches = "cat /var/lib/baton/switch.*.pid";
+    const switches = "cat /var/lib/baton/switch.web.pid";
     const before = (await guest.run(switches)).trim();
     await guest.run("systemctl restart baton", SLOW_MS);
     await guest.up(`[ ! -e /proc/${before} ] && [ -e /proc/$(${switches})/comm ]`, SLOW_MS);
