@@ -158,6 +158,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     copyFitness,
     editions,
     regrouping,
+    state.monitors,
   );
   const pinVotes = new PinVotes(local, disk, written);
   const restarts = new Restarts(state.restarts, local, peers, voter, leases, pinVotes, groups);

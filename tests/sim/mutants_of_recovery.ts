@@ -87,8 +87,8 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     within: 200,
     recovery: true,
     file: "recovery/monitors.ts",
-    from: "return state.kept ? this",
-    to: "return false ? this",
+    from: "return state.kept || this",
+    to: "return this",
   },
   {
     name: "policy: a pass does not end the incident",
@@ -97,5 +97,13 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     file: "recovery/monitor_run.ts",
     from: "this.state.incident = noIncident();",
     to: "",
+  },
+  {
+    name: "policy: a failback does not wait for the end of an incident",
+    within: 3000,
+    recovery: true,
+    file: "groups/decisions.ts",
+    from: "this.failingCheck(run) !== undefined",
+    to: "false",
   },
 ];

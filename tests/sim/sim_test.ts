@@ -24,7 +24,8 @@ for (const kind of KINDS) {
 }
 
 Deno.test("simulator: a broken service fails over in time, and one with a broken check is served", () => {
-  for (let seed = 1; seed <= 40; seed++) {
+  // The last ones are rare: failbacks during an incident, two incidents in a row, and two broken servers of three.
+  for (const seed of [...Array(40).keys(), 1744, 1866, 2124, 2899, 5067]) {
     assert.equal(history(seed, { recovery: true }).violation, undefined, `deno task sim --recovery --trace ${seed}`);
   }
 });

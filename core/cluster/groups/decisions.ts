@@ -11,6 +11,8 @@ import type { Claims } from "./claims.ts";
 import type { Dependencies } from "./dependencies.ts";
 import type { CopyFitness } from "../copies/copy_fitness.ts";
 import type { Failover } from "../recovery/escalation.ts";
+import { groupOf } from "../recovery/grace.ts";
+import type { MonitorState } from "../recovery/monitor_run.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
 import type { Local } from "../local.ts";
@@ -62,6 +64,7 @@ export class Decisions {
     private readonly copies: CopyFitness,
     private readonly editions: Editions,
     private readonly regrouping: Regrouping,
+    private readonly monitors: readonly MonitorState[],
   ) {}
 
   /** Returns what a group waits for; undefined if it waits for nothing. */
@@ -73,6 +76,7 @@ export class Decisions {
   decide(run: GroupRun, leaving: boolean): void {
     this.#heed(run);
     this.state.waitsFor.delete(run.name);
+    if (run.phase === "offline") this.state.failbackSinceMs.delete(run.name);
     if (leaving) {
       if (run.phase === "claiming") this.claims.lose(run, { kind: "leaves", server: this.local.me });
       return;
@@ -210,6 +214,13 @@ export class Decisions {
     else this.state.waitsFor.set(run.name, wait);
   }
 
+  /** Returns a monitor of the group that has an incident. Until it passes, only its recovery moves the group. */
+  failingCheck({ name, active }: GroupRun): string | undefined {
+    return this.monitors.find(({ incident, running }, index) =>
+      incident.failedOn.length > 0 && (running || !active) && groupOf(this.local.spec.monitors[index]!) === name
+    )?.name;
+  }
+
   /** Sends the group back to a preferred server that has been well for the detection time. */
   #failBack(run: GroupRun): void {
     if (run.spec.failback !== "auto") return;
@@ -221,7 +232,7 @@ export class Decisions {
     const better = preferred.find(({ alive, ready, crowded, unwell, unchecked, slow, errors }) =>
       alive && ready && !crowded && !unwell && !unchecked && !slow && errors <= run.errors
     );
-    if (!better || this.dependencies.holdsBack(run) !== undefined) {
+    if (!better || this.failingCheck(run) !== undefined || this.dependencies.holdsBack(run) !== undefined) {
       this.state.failbackSinceMs.delete(run.name);
       return;
     }

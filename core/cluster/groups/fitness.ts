@@ -12,7 +12,6 @@ import type { Lateness } from "../protocol/lateness.ts";
 import type { Presence } from "../protocol/presence.ts";
 import type { Restraints } from "./restraints.ts";
 import type { Condition } from "../reasons/why.ts";
-import { groupOf } from "../recovery/grace.ts";
 import { isUnproven, type MonitorState } from "../recovery/monitor_run.ts";
 import { probationMs } from "../recovery/probation.ts";
 import type { Disk } from "../votes/disk.ts";
@@ -69,11 +68,7 @@ export class Fitness {
     if (blamed) {
       return { ...self, unwell: { kind: "unchecked", monitor: blamed.name, forMs: probationMs(blamed.probation) } };
     }
-    const { me, spec } = this.local;
-    const open = this.monitors.find((monitor, index) =>
-      (healthy?.monitors.includes(monitor.name) && isUnproven(monitor)) ||
-      (monitor.incident.failedOn.includes(me) && groupOf(spec.monitors[index]!) === run.name)
-    );
+    const open = this.monitors.find((monitor) => healthy?.monitors.includes(monitor.name) && isUnproven(monitor));
     return open ? { ...self, unwell: { kind: "unchecked", monitor: open.name } } : self;
   }
 

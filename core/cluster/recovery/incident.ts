@@ -2,13 +2,13 @@
  * An incident lasts from the moment a server gives up on a check until that check passes on any server. The servers
  * share where it has failed, so that a group tries each of them and then stays up where it is.
  *
- * The server on which the group is online has the authoritative list, and the standbys copy it. While the group is
- * online nowhere, they merge their lists. So an incident survives the restart of any one agent. No rule about ownership
- * reads it: a lost list costs another round of failovers, and a stale one brings an address up before its check passes.
+ * The server that has the group, or had it last, has the authoritative list, and the standbys copy it. They don't copy
+ * from each other, which would revive an incident that is over. Only an agent that has just started takes the list of
+ * a standby. No rule about ownership reads it: a lost list costs another round of failovers.
  *
  * @module
  */
-import type { GroupNews, IncidentNews } from "../protocol/message.ts";
+import { decided, type GroupNews, type IncidentNews } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { MonitorSpec } from "../spec.ts";
 
@@ -31,10 +31,9 @@ export function noIncident(): Incident {
   return { failedOn: [], retries: 0, retryMs: null, revisits: false };
 }
 
-/** Adds servers on which the check has failed. */
-export function addFailed(incident: Incident, servers: readonly string[]): void {
-  if (servers.every((server) => incident.failedOn.includes(server))) return;
-  incident.failedOn = [...new Set([...incident.failedOn, ...servers])].sort();
+/** Adds a server on which the check has failed. */
+export function addFailed(incident: Incident, server: string): void {
+  if (!incident.failedOn.includes(server)) incident.failedOn = [...incident.failedOn, server].sort();
 }
 
 /** Returns whether the pause before the next attempt is over. The first call begins it. */
@@ -51,20 +50,26 @@ export class IncidentReports {
     private readonly servers: readonly string[],
   ) {}
 
-  /** Returns what they add to `known`; "over" if the group is online on one that has no incident. */
-  read(monitor: MonitorSpec, known: Incident): IncidentNews[] | "over" {
-    const reports: IncidentNews[] = [];
+  /**
+   * Returns the report that replaces `known`; "over" if the group is online on a server that has no incident.
+   * `isNewAgent`: the reports of standbys count too.
+   */
+  read(monitor: MonitorSpec, known: Incident, isNewAgent: boolean): IncidentNews | "over" | undefined {
+    let latest: { epoch: number; report: IncidentNews } | undefined;
     for (const server of this.servers) {
       const news = this.peers.fresh(server) ? this.peers.news(server, this.group) : undefined;
       if (!news) continue;
       const report = reportIn(news, monitor);
-      if (news.status === "online") return report ? [report] : "over";
-      if (report) reports.push(report);
-      else if (!this.#reports(server) && hasGivenUp(server, news, monitor, known)) {
-        reports.push({ monitor: monitor.name, failedOn: [server] });
+      if (news.status === "online") return report ?? "over";
+      if (!this.#reports(server) && !known.failedOn.includes(server) && hasGivenUp(server, news, monitor, known)) {
+        return { monitor: monitor.name, failedOn: [...known.failedOn, server] };
+      }
+      const { holder, won, epoch } = decided(news);
+      if (report && (isNewAgent || (holder === server && won)) && epoch > (latest?.epoch ?? -1)) {
+        latest = { epoch, report };
       }
     }
-    return reports;
+    return latest?.report;
   }
 
   /** Returns the servers to which a failover would be in vain. A monitor that runs on a standby may recover there. */

@@ -226,7 +226,7 @@ export class MonitorRun {
 
   /** Notes that the group leaves this server while the check fails. */
   giveUp(): void {
-    if (this.#mayKeep(this.state)) addFailed(this.state.incident, [this.local.me]);
+    if (this.spec.adaptive?.keepsService && this.state.forcedBy === null) addFailed(this.state.incident, this.local.me);
   }
 
   /** Returns whether the failure may be the check's own, and the configuration lets the service stay up then. */
@@ -257,6 +257,7 @@ export class MonitorRun {
   #answered(): void {
     this.endGrace();
     this.state.hasAnswered = true;
+    if (this.state.incident.failedOn.length > 0) this.local.urgent = true;
     this.state.incident = noIncident();
   }
 
@@ -395,7 +396,7 @@ export class MonitorRun {
   #keep(because: Kept | null, verdict: EngineVerdict): void {
     const { kept, incident } = this.state;
     this.state.kept = because;
-    if (because === "unrecovered") addFailed(incident, [this.local.me]);
+    if (because === "unrecovered") addFailed(incident, this.local.me);
     if (because === null || because === kept) return;
     const { failedOn } = incident;
     this.local.say(

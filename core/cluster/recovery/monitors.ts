@@ -15,7 +15,7 @@ import type { IncidentNews } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { isConclusive } from "./evidence.ts";
 import { groupOf } from "./grace.ts";
-import { addFailed, IncidentReports, noIncident } from "./incident.ts";
+import { IncidentReports, noIncident } from "./incident.ts";
 import { beginProbation, watchProbation } from "./probation.ts";
 import { isUnproven, MonitorRun, type MonitorState } from "./monitor_run.ts";
 import type { Why } from "../reasons/why.ts";
@@ -116,16 +116,17 @@ export class Monitors implements RecoveryHands {
     const run = this.#groupOf(spec);
     // Its own results count more than what the others remember.
     if (!run || (run.active && state.hasAnswered !== null) || (state.running && !isUnproven(state))) return;
-    const reports = this.#reports(run).read(spec, state.incident);
-    if (reports === "over") {
+    const isNewAgent = state.hasAnswered === null && state.incident.failedOn.length === 0 &&
+      (run.phase === "sweeping" || run.phase === "adopting" || isOnline(run));
+    const report = this.#reports(run).read(spec, state.incident, isNewAgent);
+    if (report === "over") {
       if (state.incident.failedOn.length === 0) return;
       state.incident = noIncident();
       return escalation.clear();
     }
-    for (const { failedOn, startTookMs = null } of reports) {
-      addFailed(state.incident, failedOn.filter((server) => run.spec.servers.includes(server)));
-      state.startTookMs ??= startTookMs;
-    }
+    if (!report?.failedOn.length) return;
+    state.incident.failedOn = report.failedOn.filter((server) => run.spec.servers.includes(server));
+    state.startTookMs ??= report.startTookMs ?? null;
   }
 
   #reports({ name, spec }: GroupRun): IncidentReports {
@@ -255,7 +256,9 @@ export class Monitors implements RecoveryHands {
 
   #futile(run: GroupRun, monitor: string): readonly string[] {
     const { spec, state } = this.#find(monitor)!;
-    return state.kept ? this.#reports(run).futile(spec, state.incident) : [];
+    const futile = this.#reports(run).futile(spec, state.incident);
+    // A service that is certainly down loses nothing by another try, if no better server is left.
+    return state.kept || this.decisions.failoverTarget(run, "stable", futile) ? futile : [];
   }
 
   isUnfit(monitor: MonitorSpec): boolean {
