@@ -218,6 +218,9 @@ export class Systemd implements ServiceControl {
       .map(({ Id }) => Id);
     // The stop would thaw a paused unit, and wait for stop commands that have nothing left to stop.
     using _killing = keepKilling(killFenced(family));
+    // A process that got SIGSTOP can't react to the stop command, and systemd continues it only after that has timed
+    // out. This does not thaw a frozen cgroup.
+    send(await membersOf(family).catch(() => []), "SIGCONT");
     // A full /run must not keep the service up.
     if (manager) await setPackageBars(family, manager.pid).catch(() => {});
     for (const step of isShutdown || names.length === 0 ? names.map((name) => [name]) : [names]) {
@@ -324,18 +327,19 @@ async function haveBegun(units: readonly Unit[], signal: AbortSignal): Promise<b
   }
 }
 
+function send(pids: readonly number[], name: Deno.Signal): void {
+  for (const pid of pids) {
+    try {
+      Deno.kill(pid, name);
+    } catch {
+      // It has exited, or the next poll finds it again.
+    }
+  }
+}
+
 /** Waits for the processes that a stop has left, and ends them if they take too long. */
 async function endLeftovers(family: readonly Unit[], signal: AbortSignal): Promise<void> {
   const list = () => membersOf(family);
-  const send = (pids: readonly number[], name: Deno.Signal) => {
-    for (const pid of pids) {
-      try {
-        Deno.kill(pid, name);
-      } catch {
-        // It has exited, or the next poll finds it again.
-      }
-    }
-  };
   const kill = async () => {
     for (let pids; (pids = await list()).length > 0; await pause(LOOK_MS, signal)) send(pids, "SIGKILL");
   };
