@@ -14,6 +14,6 @@ monitors:
     url: http://127.0.0.1:8008/primary
     contains: '"location"' # only reported while PostgreSQL itself answers
     interval: 1s
-    requestTimeout: 4s # a hang fails two checks in a row within 9 s
+    requestTimeout: 3500ms # a hang fails two checks in a row within 8 s
     retries: 1
     recovery: { target: main, reactivations: 0 }

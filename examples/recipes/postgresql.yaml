@@ -25,6 +25,6 @@ groups:
         check:
           type: postgresql # checks the handshake; add user and password to run a query
           interval: 1s
-          timeout: 4s # a hang fails two checks in a row within 9 s
+          timeout: 3500ms # a hang fails two checks in a row within 8 s
           retries: 1
       vip: { type: aws-vip, ip: 10.1.0.20 }

@@ -22,6 +22,6 @@ groups:
             00000000 00000000 00000000 00000000 00000000 02021002 00030203
           expect: SMB
           interval: 1s
-          timeout: 4s # a hang fails two checks in a row within 9 s
+          timeout: 3500ms # a hang fails two checks in a row within 8 s
           retries: 1
       vip: { type: aws-vip, ip: 10.1.0.20 }

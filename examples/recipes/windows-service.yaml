@@ -16,6 +16,6 @@ groups:
           url: http://127.0.0.1/ # choose a page that is cheap to serve
           statusBelow: 500 # a redirect, 403 or 404 also shows that it answers
           interval: 1s
-          timeout: 4s # a hang fails two checks in a row within 9 s
+          timeout: 3500ms # a hang fails two checks in a row within 8 s
           retries: 1
       vip: { type: aws-vip, ip: 10.1.0.20 }

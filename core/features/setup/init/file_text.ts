@@ -20,7 +20,7 @@ export function fileText(plan: InitPlan): string {
       # app1:
       #   type: service
       #   service: nginx
-      #   check: { type: http, url: "http://127.0.0.1/", statusBelow: 500, interval: 1s, timeout: 4s }
+      #   check: { type: http, url: "http://127.0.0.1/", statusBelow: 500, interval: 1s, timeout: 3500ms }
 ${mirrorText(plan)}${plan.topology === "vip" ? vip(plan) : eip(plan)}`,
     monitors(plan),
   ].filter((part) => part !== "").join("\n");
