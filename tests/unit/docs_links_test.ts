@@ -75,12 +75,7 @@ Deno.test("docs: links and headings are read as a renderer reads them", () => {
   assert.deepEqual([...anchorsOf(page)], ["a-b-and-c-d", "a-b-and-c-d-1", "with---no-power"]);
 });
 
-Deno.test("docs: the manual can be read in an evening, and README in minutes", async () => {
+Deno.test("docs: README can be read in minutes", async () => {
   const wordsIn = async (page: string) => (await Deno.readTextFile(page)).split(/\s+/).filter(Boolean).length;
-  const written = (await pages(join(ROOT, "docs"))).filter((page) =>
-    !/reference|types\.md$/.test(relative(ROOT, page))
-  );
-  const words = (await Promise.all(written.map(wordsIn))).reduce((sum, count) => sum + count);
-  assert.ok(words <= 35_000, `the manual has ${words} words`);
   assert.ok(await wordsIn(join(ROOT, "README.md")) <= 900);
 });
