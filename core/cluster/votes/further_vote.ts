@@ -31,6 +31,8 @@ export class FurtherVote {
   get supports(): boolean {
     const { groups, witness } = this.local.spec;
     if (!witness) return groups.every(({ name }) => this.tieBreaker.isSettled(this.waits.waitMs(name)));
+    // A witness that only answers reads confirms no lease.
+    if (this.local.obstacles?.some(({ kind }) => kind === "write")) return false;
     return groups.every(({ name }) => this.witness.refusal(name) === undefined);
   }
 

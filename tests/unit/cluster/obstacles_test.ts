@@ -108,3 +108,10 @@ Deno.test("obstacles: a heartbeat stays small, and is not refused for a new kind
   });
   assert.deepEqual(read.obstacles, [BROKEN]);
 });
+
+Deno.test("obstacles: a standby that leaves gives its vote to an active server that can't write to the witness", () => {
+  const { report, seen, active } = cluster({ kind: "write", name: "w" });
+  report("server1", { kind: "write", name: "w" });
+  assert.equal(active("leave server2", "run 1s", "witness server1 off"), "server1");
+  assert.ok(seen().view.votes.quorum);
+});
