@@ -14,6 +14,7 @@
  */
 import { bounded, elapsed } from "../base/deadline.ts";
 import { duration } from "../base/durations.ts";
+import { FAULT_CODES } from "../base/fault.ts";
 import type { EngineVerdict } from "../cluster/events.ts";
 import type { GroupState } from "../cluster/groups/group_state.ts";
 import type { Trouble } from "../cluster/protocol/trouble.ts";
@@ -126,7 +127,13 @@ export class MaintenanceWatch {
       if (answers.includes("withheld")) return;
       const overdue = services[answers.indexOf("overdue")]?.service;
       if (!overdue || verdict.status !== "warning") return judge(verdict);
-      judge({ ...verdict, status: "error", message: `${verdict.message} after ${duration(overdue.limitMs)}` });
+      judge({
+        ...verdict,
+        status: "error",
+        code: FAULT_CODES.service,
+        symptom: "service-down",
+        message: `${verdict.message} after ${duration(overdue.limitMs)}`,
+      });
     };
     const queued: Promise<unknown> = this.parts.background.spawn(decide());
     this.#queued.set(name, queued);

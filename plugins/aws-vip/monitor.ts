@@ -109,7 +109,7 @@ async function checkLost(context: PluginContext<AwsVipOptions>, tables: readonly
   if (lost.length === 0) return normal(`${tables.length} route table(s) lead to ${eni}`);
   const message = `the route for the VIP ${ip} is missing from ${lost.join(", ")}, so clients there can't reach it; ` +
     `add it with the target ${eni}, or if that was intended, list the remaining route tables in the option tables`;
-  return { ...changed("route-gone", message), status: "warning" };
+  return { status: "warning", code: FAULT_CODES.routeChanged, symptom: "route-gone", message };
 }
 
 function changed(symptom: Symptom, message: string): Verdict {

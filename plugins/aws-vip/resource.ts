@@ -43,7 +43,7 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
     const { options } = context;
     forgetListed(context);
     const ec2 = await context.ec2();
-    const [eni, cidrs, tables] = await Promise.all([
+    const [eni, cidrs, tables] = await together([
       ownInterface(ec2, context, context.os.nics(context.signal)),
       vpcCidrs(ec2, options.vpc, context),
       readVipTables(ec2, options, context),
@@ -121,7 +121,7 @@ async function begin(
 async function findNic(context: ActivateContext<AwsVipOptions>, ec2: Ec2): Promise<string> {
   const { options, os, signal } = context;
   const listed = os.nics(signal);
-  const [eni, cidrs, nics] = await Promise.all([
+  const [eni, cidrs, nics] = await together([
     ownInterface(ec2, context, listed),
     vpcCidrs(ec2, options.vpc, context),
     listed,

@@ -317,6 +317,23 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  block_on_a_server_that_is_cut_off: "no resource is new there",
+  block_that_nobody_hears_of: "no resource is new there",
+  discarded_copy_is_promoted: "its fix is in the simulated mirror",
+  emergency_stop_that_never_answers: "it was found by the simulator, and nobody has looked for it there yet",
+  grace_of_a_late_agent: "it was found by the simulator, and nobody has looked for it there yet",
+  pause_after_a_lost_claim: "no group pauses there",
+  pause_beside_a_successor_that_lost_its_disk: "no group pauses there",
+  pause_beside_a_successor_with_an_earlier_epoch: "no group pauses there",
+  pause_whose_clean_up_fails: "no group pauses there",
+  pause_whose_freeze_takes_no_effect: "no group pauses there",
+  pause_whose_waiver_is_confirmed_late: "no group pauses there",
+  restart_and_a_hang: "no agent is restarted under its groups there",
+  restart_into_a_partition: "no agent is restarted under its groups there",
+  restart_that_nobody_hears_of: "no agent is restarted under its groups there",
+  restart_without_return: "no agent is restarted under its groups there",
+  slow_stop_that_loses_its_lease_four_times: "it was found by the simulator, and nobody has looked for it there yet",
+  termination_beside_an_inherited_promise: "it was found by the simulator, and nobody has looked for it there yet",
   frozen_mirror_confirmed_off_elsewhere: "it was found by hand, and nobody has looked for it there yet",
   last_peer_is_removed_while_it_has_a_vote_of_the_other: "no file changes there",
   longer_stop_time_on_a_server_that_is_cut_off: "no file changes there",

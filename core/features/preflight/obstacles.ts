@@ -10,6 +10,7 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import type { GroupConfig } from "../../config/config.ts";
 import { obstacleRemedy } from "../../sentences/obstacle.ts";
+import { broken } from "../../plugin/finding.ts";
 
 /** The errors with which a server can't call AWS. */
 const NO_AWS: readonly unknown[] = [FAULT_CODES.credentials, FAULT_CODES.timeout, FAULT_CODES.wayOut];
@@ -37,9 +38,9 @@ export function obstaclesOf(
 /** Adds a failed test write to a report, which may be a few seconds old, or of a witness without a preflight. */
 export function withWriteFailure(report: PreflightReport, [probed]: readonly Obstacle[]): PreflightReport {
   if (probed?.kind !== "write") return report;
-  const { name: subject, code = null, message = "" } = probed;
+  const { name: subject, code = FAULT_CODES.requestFailed, message = "" } = probed;
   const remedy = obstacleRemedy(probed, report.server);
-  const finding: ReportedFinding = { status: "error", code, subject, message, remedy, group: null };
+  const finding: ReportedFinding = { ...broken(subject, code, message, remedy), code, group: null };
   return { ...report, findings: [finding, ...report.findings] };
 }
 

@@ -10,7 +10,7 @@ import { removeIfThere } from "../../../core/os/machine_files.ts";
 import { lacks } from "../../needs.ts";
 import { until } from "./until.ts";
 
-const DROP_INS = "DropInPaths=/x/zz-baton-start.conf /x/zz-baton-restart.conf";
+const DROP_INS = "DropInPaths=/x/zz-baton-start.conf /x/zz-baton-package.conf /x/zz-baton-restart.conf";
 const eventually = (holds: () => boolean) => until(() => Promise.resolve(holds() || undefined));
 
 /** A cgroup of its own with a program that echoes its input. `properties` override those of a plain running unit. */

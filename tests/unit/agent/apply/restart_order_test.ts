@@ -82,7 +82,7 @@ function taker(ready: readonly string[], running: Readonly<Record<string, string
     board.receive(server, { generation: 1, digest: "new", running: digest });
   }
   const servers = ["server1", "server2", "server3"].map((name) => ({ name, ready: ready.includes(name) }));
-  const view = { groups: [{ name: "g", servers }] } as unknown as View;
+  const view = { servers, groups: [{ name: "g", servers }] } as unknown as View;
   const applied = { generation: 1, digest: "new", order: [], mayMove: true, by: "test" };
   return takerOf("g", { me: "server1", applied, view, board, waitedMs: 0 });
 }
