@@ -23,6 +23,7 @@ export function failedStopSentences(
     "blocked": ({ group, me, why }) =>
       `${group} is blocked on ${me}: ${clause(why)}. The machine stays on, because the resource has never been online.`,
     "unblocked": ({ group }) => `${group} is no longer blocked.`,
+    "stop-killed": ({ resource, afterMs }) => `${resource} did not stop within ${measured(afterMs)}, and was killed.`,
     "evacuating": ({ groups, action, withinMs }) =>
       `The ${action} waits up to ${measured(withinMs)} for a graceful stop of ${list(groups)}.`,
     "power-action": ({ me, action, at, why }) => `The agent ordered a ${action} of ${me} at ${at}: ${clause(why)}.`,

@@ -32,6 +32,7 @@ import type { InheritedSwitch, WaitingSwitch } from "./inherited_switch.ts";
 
 /** An order that concerns one group. */
 export type GroupOrder = Extract<Command, { do: "activate" | "deactivate" | "emergency-stop" | "resume" }>;
+type Deactivation = Extract<GroupOrder, { do: "deactivate" }>;
 
 /** The time for a look at the members of a resource that has started, in milliseconds. */
 const LOOK_MS = 15_000;
@@ -386,7 +387,7 @@ export class GroupOrders {
     await elapsed(tryPauseMs(order.attempt), signal);
     const failure = order.do === "activate"
       ? await this.#activate(config, order, signal)
-      : await this.#takeDown(config, order.cause, signal);
+      : await this.#takeDown(config, order, signal);
     return {
       type: order.do === "activate" ? "activated" : "deactivated",
       group,
@@ -483,16 +484,19 @@ export class GroupOrders {
     }
   }
 
-  async #takeDown(resource: ResourceConfig, cause: Cause, signal: AbortSignal): Promise<Failure | undefined> {
+  async #takeDown(resource: ResourceConfig, order: Deactivation, signal: AbortSignal): Promise<Failure | undefined> {
+    const { cause } = order;
     try {
       const planned = this.#stops.planned(resource);
       // The lease is back, so storage has no reason to use force.
       const reason = cause === "start" ? "stop" : cause === "emergency-stop" && planned.storage ? "failover" : cause;
       const took = this.contexts.times.measure(resource.name, "stopMs");
       const disconnects = this.#disconnects(cause);
-      const [failure] = await this.#stops.run({ mode: "planned", reason, disconnects, resources: [planned] }, signal);
+      const stop = () => this.#stops.run({ mode: "planned", reason, disconnects, resources: [planned] }, signal);
+      let [failure] = await stop();
+      if (!failure) took();
+      else if (isTimeout(failure.cause) && !signal.aborted && this.#killHung(resource, order)) [failure] = await stop();
       if (failure) return failureOf(failure.cause);
-      took();
       await this.#note(resource.name, true);
       if (resource !== this.group.resources[0]) return undefined;
       this.#running.clear(new DOMException("the group is down", "AbortError"));
@@ -510,6 +514,19 @@ export class GroupOrders {
     const firstService = this.group.resources.map((one) => this.#stops.planned(one))
       .findIndex(({ address, storage, fencedBy }) => !address && !storage && fencedBy !== "cloud");
     return firstService >= (this.extras.staysUp?.() ?? 0);
+  }
+
+  /**
+   * Kills a failed service whose last stop has timed out, in place of the default power action. Returns whether it has.
+   * An operator's stop or move of a healthy service is not cut off.
+   */
+  #killHung(resource: ResourceConfig, { cause, attempt }: Deactivation): boolean {
+    const { name, group, explicitFinalAction, deactivateStallAction, deactivateRetries } = resource;
+    if (cause !== "recover" && cause !== "failover") return false;
+    if (explicitFinalAction || deactivateStallAction || attempt <= deactivateRetries) return false;
+    if (!this.#fences.of(resource) || this.#fences.fence(resource, "kill") !== undefined) return false;
+    this.extras.report?.({ kind: "stop-killed", group, resource: name, afterMs: resource.deactivateTimeoutMs });
+    return true;
   }
 
   /**

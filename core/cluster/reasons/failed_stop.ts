@@ -18,6 +18,8 @@ export interface FailedStopHappenings<Why> {
   "blocked": { group: string; me: string; why: Why };
   "unblocked": { group: string };
   "operator-unblocks": { group: string; by: string };
+  /** A failed service has not stopped within its timeout, and was killed. */
+  "stop-killed": { group: string; resource: string; afterMs: number };
   /** A power action waits until `groups` are down. */
   "evacuating": { groups: readonly string[]; action: string; withinMs: number };
   /** An earlier agent ordered a power action at `at` (ISO 8601). */
@@ -38,6 +40,7 @@ export interface FailedStopWhys {
 /** The words of the journal's lines for `baton explain`. */
 export const FAILED_STOP_CODES = {
   "unblocked": "blocked",
+  "stop-killed": "recovery",
   "evacuating": "final-action",
   "power-action": "final-action",
   "switch-power-action": "final-action",
