@@ -168,6 +168,7 @@ export class Agent {
       handle,
       timing: (group) => engine.timing(group),
       nowMs: () => clock.nowMs(),
+      hasStandby: (group) => engine.queries.hasStandby(group, server),
       holds: (group) => engine.queries.holds(group),
       sweeps: (group) => engine.queries.sweeps(group),
       adopts: (group) => engine.queries.adopts(group),

@@ -82,6 +82,13 @@ export class Queries {
     return run && this.candidates.online(run);
   }
 
+  /** Returns whether a server other than `me` could take the group over now. */
+  hasStandby(group: string, me: string): boolean {
+    const run = this.groups.find(({ name }) => name === group);
+    return run !== undefined &&
+      this.candidates.of(run).some(({ server, alive, ready }) => server !== me && alive && ready);
+  }
+
   /** Returns whether the server is drained, as far as is known here. */
   drained(server: string): boolean {
     return this.standing.drain(server) !== undefined;

@@ -403,7 +403,8 @@ whether the server is off; one of a group that is frozen there; and, with a
 tie-breaker, one that still receives packets in the name of a server that it
 does not understand, and one on a server that has lost its memory and has not
 heard all others since. So do a new machine with the name of the server, and a
-group whose record the witness has lost. \`baton status\` shows which.`,
+group whose record the witness has lost; for that, this server must have the
+latest cluster.yaml. \`baton status\` shows which.`,
       consent: {
         help: "the server is off, I have made sure",
         refusal: ({ server }) =>

@@ -12,23 +12,11 @@ const FILES = {
     "ExecStart=sh -c 'echo my last words; exec sleep infinity'",
   "/etc/systemd/system/java.service": `[Service]\nExecStart=sh -c 'trap "exit 143" TERM; sleep infinity & wait'`,
   "/etc/systemd/system/typo.service": "[Service]\nType=forking\nExecStart=sh -c 'echo bad line 7 >&2; exit 1'",
-  // It ignores SIGTERM, and systemd would wait for ever.
-  "/etc/systemd/system/deaf.service": "[Service]\nTimeoutStopSec=infinity\nExecStartPre=rm -f /run/hung\n" +
-    `ExecStart=sh -c 'trap "" TERM; exec sleep infinity'`,
   // A package whose installation lasts until it is told to start the service.
   "/opt/slow/DEBIAN/control": "Package: slow\nVersion: 1\nArchitecture: all\nMaintainer: lab\nDescription: waits",
   "/opt/slow/DEBIAN/postinst": "#!/bin/sh\n: >/run/installing; read _ </run/go; exec systemctl start app",
 };
-const GROUPS = `groups:
-  web: { resources: { app: { type: service, service: app, maintenanceWait: 10s } } }
-  db:
-    resources:
-      deaf:
-        type: service
-        service: deaf
-        check: { type: script, command: [test, "!", -e, /run/hung], interval: 2s }
-        deactivation: { timeout: 15s }
-`;
+const GROUPS = "groups: { web: { resources: { app: { type: service, service: app, maintenanceWait: 10s } } } }\n";
 
 const does = (...calls: string[]): Call[] => calls.map((call) => [call, /^(?:done|true|0)$/]);
 const awaits = (condition: string): string => `sh until ${condition}; do sleep 0.3; done`;
@@ -91,15 +79,5 @@ Deno.test("systemd: an administrator's work is told from a crash", async (test) 
       assert.match((await guest.try(": >/run/stuck; systemctl restart app", SLOW_MS)).err, /canceled/);
       await guest.up("systemctl -q is-active app", SLOW_MS);
       assert.match(await guest.run("journalctl -u baton"), /waits up to 10.*app is not back after/s);
-    }));
-
-  await test.step("a hung service that ignores its stop is killed and restarted, without a final action", () =>
-    withJournal(guest, async () => {
-      await guest.up("journalctl -u baton | grep -q 'db is online'", SLOW_MS);
-      await guest.run(": >/run/hung");
-      await guest.up("[ ! -e /run/hung ] && systemctl -q is-active deaf", SLOW_MS);
-      const journal = await guest.run("journalctl -u baton");
-      assert.match(journal, /deaf did not stop within 15 s, and was killed/);
-      assert.doesNotMatch(journal, /final action/i);
     }));
 });

@@ -27,11 +27,11 @@ export const MUTANTS_OF_RESTARTS: readonly Mutant[] = [
     to: "    if (!lease?.extension) return;\n    pins.end(name, me);",
   },
   {
-    name: "restart: a tie-breaker renews an inherited lease",
+    name: "restart: a server whose pin has expired still counts as having left",
     within: 1,
     history: "restart_into_a_partition.txt",
-    file: "votes/lease.ts",
-    from: "if (lease.needsSoundVotes) return false;",
-    to: "",
+    file: "protocol/peers.ts",
+    from: "isRestart(this.local.pins.of(group, name))",
+    to: "true",
   },
 ];

@@ -73,6 +73,7 @@ import type { SwitchPidFiles } from "./switch_pid_files.ts";
 import { switchWaitsMs } from "../../cluster/freeze/restarts.ts";
 import { uptimeMs } from "../../os/machine_facts.ts";
 import { InheritedSwitch, type WaitingSwitch } from "./inherited_switch.ts";
+import { TICK_MS } from "../../os/switch_lines.ts";
 
 /** The least time that is worth starting a stop command for. */
 const MIN_COMMAND_MS = 40;
@@ -204,7 +205,8 @@ export class GroupSwitch {
     const [nowMs, leftMs, timing] = [uptimeMs(), this.contexts.leaseLeftMs(this.group.name), this.timing()];
     const firesMs = nowMs + switchWaitsMs(leftMs, timing);
     armed.deadline?.(deadlineMs(leftMs, timing));
-    if (!await armed.detach(firesMs)) return undefined;
+    // The switch rounds down, and must not fire before the time in the note.
+    if (!await armed.detach(firesMs + TICK_MS)) return undefined;
     return { pid: armed.pid, firesMs, fencedMs: nowMs + leftMs + timing.pauseMs + timing.stopMs };
   }
 
@@ -378,6 +380,7 @@ export class GroupSwitch {
   }
 
   async #set(plan: SwitchPlan): Promise<void> {
+    const before = this.#armed;
     const armed = this.#armed = await this.contexts.os.deadMansSwitch(plan);
     this.#sealed = plan.release ? { edition: this.#planned, lookedMs: performance.now() } : null;
     this.#settled = false;
@@ -390,6 +393,7 @@ export class GroupSwitch {
     if (this.#isHurried) armed.hurry();
     if (this.#isFenced) armed.fenced?.();
     this.live();
+    if (before instanceof InheritedSwitch && !before.dismiss()) this.extras.fired?.();
     this.#watch(armed, plan, this.#needed.signal).catch(() => {});
     // This may fail, and the switch stays armed all the same.
     await Promise.all([

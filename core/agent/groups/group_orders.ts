@@ -50,6 +50,8 @@ export interface GroupOrdersExtras extends SwitchExtras {
   watchdog?: Watchdog;
   /** Returns whether a monitor has scripts, which may leave processes that no pause reaches. */
   hasRecoveryScripts?(): boolean;
+  /** Returns whether another server could take the group over now. */
+  hasStandby?(): boolean;
   /** Returns how many resources stay up during the present restart. */
   staysUp?(): number;
 }
@@ -518,11 +520,11 @@ export class GroupOrders {
 
   /**
    * Kills a failed service whose last stop has timed out, in place of the default power action. Returns whether it has.
-   * An operator's stop or move of a healthy service is not cut off.
+   * An operator's stop or move is not cut off, nor any stop on the last server, where no power action would follow.
    */
   #killHung(resource: ResourceConfig, { cause, attempt }: Deactivation): boolean {
     const { name, group, explicitFinalAction, deactivateStallAction, deactivateRetries } = resource;
-    if (cause !== "recover" && cause !== "failover") return false;
+    if ((cause !== "recover" && cause !== "failover") || !this.extras.hasStandby?.()) return false;
     if (explicitFinalAction || deactivateStallAction || attempt <= deactivateRetries) return false;
     if (!this.#fences.of(resource) || this.#fences.fence(resource, "kill") !== undefined) return false;
     this.extras.report?.({ kind: "stop-killed", group, resource: name, afterMs: resource.deactivateTimeoutMs });

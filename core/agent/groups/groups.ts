@@ -41,6 +41,8 @@ export interface GroupsParts extends ReleaseParts {
   timing(group: string): GroupTiming;
   /** Returns whether the vote record of this server names it as the holder that has not released the group. */
   holds(group: string): boolean;
+  /** Returns whether another server could take the group over now. */
+  hasStandby(group: string): boolean;
   /** Returns whether the engine waits for a sweep of the group. */
   sweeps(group: string): boolean;
   /** Returns whether a group may still run here that is frozen. */
@@ -110,6 +112,7 @@ export class Groups {
         emergencyStop: config.emergencyStop,
         hasRecoveryScripts: () => this.parts.config.monitors.some(({ scripts }) => scripts),
         staysUp: () => this.parts.staysUp(group.name),
+        hasStandby: () => this.parts.hasStandby(group.name),
         mayEndMachine: !this.parts.noPower,
         report: (happening) => record([(isRoutine(happening) ? info : warning)(happening)]),
         ...(watchdog === undefined ? {} : { watchdog }),

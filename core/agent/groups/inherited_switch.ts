@@ -93,14 +93,20 @@ export class InheritedSwitch implements DeadMansSwitch {
     return this.#fired.promise;
   }
 
-  async disarm(): Promise<void> {
+  /** Ends a switch that still waits. Returns false if it may have fired. */
+  dismiss(): boolean {
     clearTimeout(this.#timer);
     try {
-      // The search for its children takes a while, in which it must not fire.
+      // Later on it may have ended, and its process id may be another program's.
       if (uptimeMs() < this.note.firesMs) Deno.kill(this.pid, "SIGKILL");
     } catch {
-      // It has ended already.
+      // Somebody has killed it already.
     }
+    return uptimeMs() < this.note.firesMs;
+  }
+
+  async disarm(): Promise<void> {
+    clearTimeout(this.#timer);
     await atMost(WAIT_MS, killSession(this.session));
     this.#fired.resolve(false);
     this.#ended.resolve();

@@ -94,7 +94,7 @@ export class Retiming {
     for (const run of this.groups) {
       const { lease } = run;
       if (!lease || !(lease.isStale || lease.bridge) || run.phase !== "online" || run.frozen) continue;
-      if (lease.extension || lease.needsSoundVotes) continue;
+      if (lease.extension) continue;
       if (lease.isStale) this.#buildBridge(run, lease);
       else if (nowMs - lease.bridge!.askedMs >= timing.detectionMs) {
         lease.bridge!.askedMs = nowMs;

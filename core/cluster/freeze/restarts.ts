@@ -13,8 +13,8 @@
  * 3. The extended lease ends a pause and a stop time before that moment, so the group is fenced in time as under any
  *    lease (`timing.ts`). A switch guards it throughout: the next agent arms its own before it ends the old one.
  *
- * The others have heard A leave, so they would not fence it, and a tie-breaker may serve both sides. Therefore only
- * votes that remember renew such a lease until every server has confirmed it again.
+ * The next agent may renew the lease where the others don't hear it. So once the pin has ended, A counts as silent and
+ * not as having left (`Peers.left`): a tie-breaker waits for it, and a fence stops it, as after a crash.
  *
  * Earlier releases keep the pin, but never let it expire. Beside one of them the groups move as at any other stop.
  *
@@ -154,7 +154,7 @@ export class Restarts {
       const { votes, alone } = this.votes.of(run, pin);
       if (isRestart(pin) && votes.length >= majority && !alone) {
         const fencedMs = sinceMs + lifetimeMs(pin) * (1 - CLOCK_DRIFT) / (1 + CLOCK_DRIFT);
-        Object.assign(run.lease!, { extension: { sinceMs, fencedMs }, needsSoundVotes: true });
+        run.lease!.extension = { sinceMs, fencedMs };
         const switchMs = Math.round(sinceMs - nowMs + firesAfterMs(lifetimeMs(pin), run.timing));
         this.local.say(
           info({ kind: "restart-keeps", group: run.name, epoch: run.epoch, withinMs: lifetimeMs(pin), switchMs }),
@@ -170,8 +170,7 @@ export class Restarts {
 
   /** Turns an inherited lease into an ordinary one. */
   #settle({ name, lease }: GroupRun): void {
-    const { pins, me, others } = this.local;
-    if (lease?.needsSoundVotes && others.every((server) => lease.agreeingMs.has(server))) delete lease.needsSoundVotes;
+    const { pins, me } = this.local;
     if (!lease?.extension) return;
     // The switch already has the deadline of the extension, and a deadline never goes back.
     const confirmedUntilMs = this.leases.majority(lease).confirmedMs + lease.timing.leaseMs;

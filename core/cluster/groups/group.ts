@@ -461,7 +461,7 @@ export class GroupRun extends GroupFacts {
     this.adopt(epoch);
     this.freeze(false);
     this.state.why = { kind: "inherited" };
-    Object.assign(this.state.lease!, { extension, needsSoundVotes: true });
+    this.state.lease!.extension = extension;
   }
 
   /** From now on the group needs no lease, or needs one again. */

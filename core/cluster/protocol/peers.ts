@@ -340,7 +340,12 @@ export class Peers {
 
   /** Returns whether `name` said goodbye and has not come back. */
   left(name: string): boolean {
-    return this.peers.get(name)?.heartbeat?.left ?? false;
+    const heartbeat = this.peers.get(name)?.heartbeat;
+    if (!heartbeat?.left) return false;
+    // A goodbye for a restart ends with its pin. The groups were not down, so the server is then merely silent.
+    return Object.entries(heartbeat.groups).every(([group, { pins }]) =>
+      !isRestart(pins?.[name] ?? NO_PIN) || isRestart(this.local.pins.of(group, name))
+    );
   }
 
   /** Returns whether the agent of `name` has died, by the word of its switch, and no other has been heard since. */

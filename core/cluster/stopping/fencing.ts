@@ -126,7 +126,6 @@ export class Fencing {
   standsInFor(lease: Lease): readonly string[] {
     if (!this.countsVotes) return NOBODY;
     if (!isWon(lease)) return this.removed();
-    if (lease.needsSoundVotes) return this.local.others.filter((server) => this.stopped(server));
     return this.local.others.filter((server) => {
       // A server that counts a further vote could take over without stopping this one.
       if (!this.voterSet.same(server)) return false;

@@ -166,7 +166,6 @@ export class Leases {
 
   #tieBreakerCounts(lease: Lease): boolean {
     if (lease.endedMs !== null) return false;
-    if (lease.needsSoundVotes) return false;
     const { group, timing } = lease;
     if (!this.local.others.every((server) => this.waits.isEchoed(server, group, timing))) return false;
     if (isWon(lease)) return this.tieBreaker.isReachedWithin(timing.leaseMs);

@@ -26,8 +26,6 @@ export interface Lease {
   heldMs?: number;
   /** The further time for a restart of the agent (`freeze/restarts.ts`). */
   extension?: LeaseExtension;
-  /** True from such a restart until all servers have confirmed it again. No tie-breaker renews it meanwhile. */
-  needsSoundVotes?: true;
   /**
    * Grows if the holder goes on under a later epoch. Earlier confirmations stay valid, because the right is the same.
    */

@@ -25,8 +25,8 @@
  * A record that was deleted has forgotten its promises. Only a carrier with a lease, or a server that sees all the others, may
  * create it again. An operator's word that a server is off counts as seeing it: its groups are down, and when it returns
  * it needs a majority, which shares a vote with the new holder's. It may have won epochs that only it and the deleted
- * record knew, so the new holder skips far more epochs than that. Mirrored data still needs votes that remember
- * (`copies/copy_fitness.ts`).
+ * record knew, so the new holder skips far more epochs than that. Its mirrored data is in doubt (`copies/copy_fitness.ts`).
+ * If no record shows a later configuration, only the operator can know of one.
  *
  * @module
  */
@@ -184,8 +184,17 @@ export class Witness {
     for (const [group, page] of this.state.pages) {
       if (!isEmpty(page)) continue;
       const { servers = [], epoch = this.voter.voteRecord(group).epoch + SKIPPED_EPOCHS } = page.vouched ?? {};
+      // The record may have said that only that server has the latest data.
+      this.local.data.doubt(group);
       page.vouched = { servers: [...new Set([...servers, server])], epoch };
     }
+  }
+
+  /** A later configuration may have given the resources of a group without a record to another group. */
+  #mayHaveOldFile(): boolean {
+    return [...this.state.pages.values()].some(({ version, stamp }) =>
+      version === undefined || this.editions.forbids(stamp)
+    );
   }
 
   /** Notes that a server is not off any more. */
@@ -203,9 +212,8 @@ export class Witness {
     if (server !== undefined) return { kind: "frozen", group, server };
     const silentMs = Math.floor(this.local.nowMs - page.sinceMs);
     if (page.record === null) {
-      const unseen = this.local.others.filter((server) =>
-        !this.peers.mutual(server) && !page.vouched?.servers.includes(server)
-      );
+      const off = page.vouched && !this.#mayHaveOldFile() ? page.vouched.servers : [];
+      const unseen = this.local.others.filter((server) => !this.peers.mutual(server) && !off.includes(server));
       if (unseen.length > 0) return { kind: "witness-empty", group, unseen };
       if (silentMs < this.waits.waitMs(group)) return { kind: "witness-forgot", group, agoMs: silentMs };
       return undefined;

@@ -46,7 +46,7 @@ groups: { main: { resources: { app: { type: script, start: ${script("start")}, s
   await Deno.writeTextFile(join(dir, "log"), "");
   return {
     ...{ active, standby, start },
-    switchPid: () => new SwitchPidFiles(join(dir, "a", "state")).working("main"),
+    switchPid: () => Number(Deno.readTextFileSync(new SwitchPidFiles(join(dir, "a", "state")).filesOf("main").pidFile)),
     edit: () => Deno.writeTextFile(pathOf("a"), "# edited\n", { append: true }),
     log: () => Deno.readTextFileSync(join(dir, "log")).split("\n").filter(Boolean),
   };
@@ -78,13 +78,13 @@ Deno.test(
       const cluster = await clusterIn(dir);
       let { active } = cluster;
       for (let round = 0; round < 2; round++) {
-        const before = await cluster.switchPid();
+        const before = cluster.switchPid();
         await restart(active);
         assert.ok(isSwitch(before), "the group is guarded between the agents");
         active = await cluster.start("a");
         await online(active);
         await eventually("the old switch has ended", () => !isSwitch(before), WAIT_MS);
-        assert.ok(isSwitch(await cluster.switchPid()));
+        await eventually("the new one is noted", () => isSwitch(cluster.switchPid()), WAIT_MS);
         await eventually("the standby is heard", () => active.view().view.votes.quorum, WAIT_MS);
       }
       assert.deepEqual(cluster.log(), []);
