@@ -52,6 +52,7 @@ import type { MonitorConfig } from "../config/config.ts";
 import { sampleService } from "./monitors/activity.ts";
 import { Monitors } from "./monitors/monitors.ts";
 import { RecoveryScripts } from "./monitors/recovery_scripts.ts";
+import { recallStartTimes, rememberStartTimes } from "./monitors/start_times.ts";
 import { Operations } from "./operations.ts";
 import { MachineEnd, PowerLog } from "./power/machine_end.ts";
 import { PowerReasons } from "./power/power_reasons.ts";
@@ -142,6 +143,7 @@ export class Agent {
         this.#probe.stepped();
         this.#maintenance.stepped();
         this.#readiness.stepped();
+        rememberStartTimes(engine.state().monitors, this.#contexts.remembered);
         if (core.newResources.observe(engine.state())) soon("the new resources", () => this.#tellNewResources());
         for (const one of this.#extensions) one.stepped?.();
       },
@@ -396,6 +398,7 @@ export class Agent {
     }
     for (const one of extensions) one.start?.();
     this.#tellNewResources();
+    for (const event of recallStartTimes(config.monitors, this.#contexts.remembered)) this.#driver.handle(event);
     this.#background.spawn(this.#arbiters.start().then(this.journal.unprepared));
     const { signal } = this.#stop;
     this.#background.spawn(this.#probe.run(signal));

@@ -203,6 +203,8 @@ export class Engine {
         return this.#parts.copies.observe(event);
       case "verdict":
         return monitors.judge(event.monitor, event.verdict);
+      case "start-time":
+        return monitors.recallStartTime(event.monitor, event.tookMs);
       case "script-done":
         return monitors.ran(event.monitor, event.request, event.failure);
       case "obstacles":

@@ -24,6 +24,8 @@ export interface EngineVerdict {
   /** The symptom. */
   symptom?: string;
   message: string;
+  /** True if the service is certainly not running, whatever the symptom. */
+  stopped?: boolean;
   /** True if the check did not end in time. */
   timedOut?: boolean;
   /** How long the check took, and how long it was allowed to take, in milliseconds. */
@@ -142,6 +144,8 @@ export type Event =
   /** The disk has a write that a step asked for. */
   | { type: "written"; number: number }
   | { type: "verdict"; monitor: string; verdict: EngineVerdict }
+  /** The usual start time that an earlier agent has measured. */
+  | { type: "start-time"; monitor: string; tookMs: number }
   /** The answer to `script`. */
   | { type: "script-done"; monitor: string; request: number; failure?: Failure }
   /** The number of shutdowns and reboots by final actions within the last hour has gone down. */

@@ -116,10 +116,16 @@ export function socketFault(place: string, error: unknown): Fault {
     const [symptom, said] = silent;
     return new Fault(FAULT_CODES.requestFailed, `${place} ${said}`, { symptom, ...cause });
   }
-  if (/^(CERT|UNABLE_TO|DEPTH_ZERO|SELF_SIGNED|ERR_TLS|ERR_SSL|HOSTNAME)/.test(code)) {
+  if (/^(CERT|UNABLE_TO|DEPTH_ZERO|SELF_SIGNED|HOSTNAME|ERR_(TLS|SSL)_.*(CERT|UNKNOWN_CA))/.test(code)) {
     return new Fault(FAULT_CODES.requestFailed, `${place} can't prove who it is: ${message}`, {
       symptom: "certificate-invalid",
       remedy: "check its certificate, and set caFile if your own CA has signed it",
+      ...cause,
+    });
+  }
+  if (/^ERR_(TLS|SSL)/.test(code)) {
+    return new Fault(FAULT_CODES.requestFailed, `TLS with ${place} failed: ${message}`, {
+      symptom: "answer-wrong",
       ...cause,
     });
   }

@@ -26,6 +26,8 @@ export interface Verdict {
    * (small letters, digits and hyphens). Absent when the status is normal, or when only the message says it.
    */
   symptom?: string;
+  /** With an error: the service is certainly not running, so the check itself is not at fault. */
+  stopped?: boolean;
   /** One sentence that says what was seen. */
   message: string;
   /**
@@ -104,7 +106,7 @@ const MAX_TOLD = 3;
  * no word.
  */
 export function soundVerdict(type: string, value: unknown): Verdict {
-  const { status, code, symptom, message, measurements } = fields(value);
+  const { status, code, symptom, stopped, message, measurements } = fields(value);
   if (typeof message !== "string" || !["normal", "warning", "error", "unknown"].includes(status as string)) {
     throw new TypeError(`${type} gave no verdict with a status and a message`);
   }
@@ -114,6 +116,7 @@ export function soundVerdict(type: string, value: unknown): Verdict {
     status: status as Verdict["status"],
     ...(Number.isSafeInteger(code) ? { code: code as number } : {}),
     ...defined({ symptom: soundSymptom(symptom) }),
+    ...(stopped === true && status === "error" ? { stopped } : {}),
     message: plainText(message, MAX_MESSAGE - why.length) + why,
     ...(sound.length > 0 ? { measurements: Object.fromEntries(sound) } : {}),
   };

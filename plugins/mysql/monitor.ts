@@ -89,8 +89,6 @@ const BY_NUMBER: readonly (readonly [Symptom, readonly number[]])[] = [
 const BY_DRIVER_CODE: Readonly<Record<string, Symptom>> = {
   AUTH_SWITCH_PLUGIN_ERROR: "login-refused",
   MYSQL_CLEAR_PASSWORD_NOT_ENABLED: "login-refused",
-  HANDSHAKE_NO_SSL_SUPPORT: "certificate-invalid",
-  HANDSHAKE_SSL_ERROR: "certificate-invalid",
   PROTOCOL_CONNECTION_LOST: "connection-refused",
 };
 
@@ -99,6 +97,7 @@ function symptomOf(error: Error & { code?: string; errno?: number }): Symptom | 
   if ("sqlState" in error) return BY_NUMBER.find(([, numbers]) => numbers.includes(errno))?.[0] ?? "answer-wrong";
   // The driver gives this code also to a server that dies during the TLS handshake.
   if (code === "HANDSHAKE_SSL_ERROR" && /ECONNRESET|EPIPE|disconnected/.test(message)) return "connection-refused";
+  if (code === "HANDSHAKE_SSL_ERROR" && /certificate|UnknownCA/i.test(message)) return "certificate-invalid";
   return BY_DRIVER_CODE[code] ?? (/^(?:PROTOCOL|HANDSHAKE|ERR)_/.test(code) ? "answer-wrong" : undefined);
 }
 

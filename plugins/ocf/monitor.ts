@@ -49,5 +49,6 @@ export function ocfVerdict(name: string, result: ExecResult): Verdict {
   if (status === OCF.unimplemented || (status > 128 && couldNotLook(status))) {
     return { status: "unknown", code: FAULT_CODES.internal, symptom, message };
   }
-  return { status: "error", code: FAULT_CODES.program, symptom, message };
+  const stopped = status === OCF.notRunning;
+  return { status: "error", code: FAULT_CODES.program, symptom, message, ...(stopped ? { stopped } : {}) };
 }

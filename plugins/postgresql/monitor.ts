@@ -78,7 +78,6 @@ function symptomOf(error: Error & { code?: string }): Symptom | undefined {
   }
   // The driver's own errors have no codes. The first is for a method that it lacks, such as GSSAPI.
   if (/^(?:Unknown authenticationOk|SASL: )/.test(message)) return "login-refused";
-  if (message.includes("does not support SSL")) return "certificate-invalid";
   return message.startsWith("Connection terminated") ? "connection-refused" : undefined;
 }
 

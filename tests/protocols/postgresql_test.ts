@@ -75,6 +75,6 @@ Deno.test("postgresql", async (t) => {
     await db.expect("error role-wrong", { ...login, role: "primary" });
     await sql("SELECT pg_promote()");
     await db.expect("normal", { ...login, role: "primary" });
-    await db.expect("error certificate-invalid", { ...login, caFile });
+    await db.expect("error answer-wrong", { ...login, caFile });
   });
 });

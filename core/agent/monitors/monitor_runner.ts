@@ -179,7 +179,8 @@ export class MonitorRunner {
   #report(verdict: Verdict, timedOut: boolean, tookMs: number, activity?: CheckTiming["activity"]): void {
     const ms = Math.round(tookMs);
     const recentMs = [...this.latest?.recentMs ?? [], Math.round(ms)].slice(-RECENT_CHECKS);
-    this.latest = { time: new Date().toISOString(), elapsedMs: ms, recentMs, verdict };
+    const { stopped: _, ...shown } = verdict;
+    this.latest = { time: new Date().toISOString(), elapsedMs: ms, recentMs, verdict: shown };
     this.report(this.config.name, verdict, {
       timedOut,
       took: { ms, ofMs: this.config.timeoutMs },

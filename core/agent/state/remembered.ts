@@ -1,6 +1,6 @@
 /**
- * Keeps lists that built-in types must remember across restarts of the agent. Nobody waits for the disk, and a lost file
- * costs only a warning that would have been given.
+ * Keeps lists that the agent and built-in types need after a restart. Nobody waits for the disk, and a lost file
+ * costs only a warning that would have been given, or one slower recovery.
  *
  * @module
  */

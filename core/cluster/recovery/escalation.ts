@@ -142,6 +142,13 @@ export class Escalation {
     if (this.state.waiting) this.state.waiting.cancelled = true;
   }
 
+  /** Notes that the service answers but refuses the check. That runs the script, which must not repeat without end. */
+  clearExceptScripts(): void {
+    const { scripts, toldSkipped } = this.state;
+    this.clear();
+    Object.assign(this.state, { scripts, toldSkipped });
+  }
+
   /** Forgets all steps and recoveries so far. A step that is in flight goes on. */
   reset(): void {
     this.#startOver();

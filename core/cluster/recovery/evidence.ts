@@ -5,7 +5,8 @@
  */
 import type { EngineVerdict } from "../events.ts";
 
-type Symptomatic = { symptom?: string | undefined };
+/** A verdict, or the state that it has left. */
+export type Symptomatic = { symptom?: string | undefined; stopped?: boolean };
 
 const CONCLUSIVE: ReadonlySet<string | undefined> = new Set([
   "role-wrong",
@@ -22,8 +23,13 @@ const CONCLUSIVE: ReadonlySet<string | undefined> = new Set([
 ]);
 
 /** Returns whether the service is stopped, or its role or storage is wrong. A broken check can't explain that. */
-export function isConclusive({ symptom }: Symptomatic): boolean {
-  return CONCLUSIVE.has(symptom);
+export function isConclusive({ symptom, stopped }: Symptomatic): boolean {
+  return stopped === true || CONCLUSIVE.has(symptom);
+}
+
+/** Returns whether the service works. A unit that is starting or stopping is a warning too, but proves nothing. */
+export function isPass({ status, symptom }: EngineVerdict): boolean {
+  return status === "normal" || (status === "warning" && symptom !== "service-down");
 }
 
 /** Returns whether the check failed only for its own credentials or trust. */

@@ -1,7 +1,7 @@
 /**
  * Monitors and the consequences of their verdicts. The first failures are forgiven (`retries`). Then each further
  * failure takes one step of the recovery (`escalation.ts`). The counts belong to this server and go back to zero when
- * the monitor is normal again, after `successes` passes in a row. During a grace (`grace.ts`) no failure counts.
+ * the service has answered `successes` checks in a row. During a grace (`grace.ts`) no failure counts.
  *
  * No step is taken that can't help: while the service waits for its mirror or says that it is starting, when only the
  * check was refused, or when the same step has been in vain in this incident (`incident.ts`).
@@ -11,7 +11,7 @@
 import type { EngineVerdict, Failure } from "../events.ts";
 import type { Local } from "../local.ts";
 import { Escalation, type EscalationState, newEscalation, type RecoveryHands, type Steps } from "./escalation.ts";
-import { isConclusive, isRefusal, mayBeStall, showsProgress } from "./evidence.ts";
+import { isConclusive, isPass, isRefusal, mayBeStall, showsProgress, type Symptomatic } from "./evidence.ts";
 import {
   failedStart,
   type Grace,
@@ -48,10 +48,14 @@ export interface MonitorState {
   /** The code in the latest line of the journal. */
   saidCode?: number | undefined;
   symptom: string | undefined;
-  /** Failures since the monitor was last normal. */
+  /** True if the latest check has found the service stopped. */
+  stopped: boolean;
+  /** Failures since the service last worked. */
   failures: number;
   /** Passes in a row, up to `successes`. */
   passes: number;
+  /** Passes, warnings and refusals since the latest real failure, up to `successes`. */
+  answers: number;
   /** Null if no start waits for the monitor. */
   grace: Grace | null;
   /** The operator who makes the monitor fail, whatever it finds. */
@@ -84,8 +88,10 @@ export function newMonitor(name: string): MonitorState {
     message: "",
     code: undefined,
     symptom: undefined,
+    stopped: false,
     failures: 0,
     passes: 0,
+    answers: 0,
     grace: null,
     forcedBy: null,
     toldSlow: false,
@@ -143,6 +149,7 @@ export class MonitorRun {
       this.state.status = "offline";
       this.state.failures = 0;
       this.state.passes = 0;
+      this.state.answers = 0;
       this.state.grace = null;
       this.state.kept = null;
       this.state.deferredMs = null;
@@ -159,6 +166,7 @@ export class MonitorRun {
     this.state.running = true;
     this.state.failures = 0;
     this.state.passes = 0;
+    this.state.answers = 0;
     this.state.hasAnswered = false;
     this.state.kept = null;
     this.state.incident.retryMs = null;
@@ -230,7 +238,7 @@ export class MonitorRun {
   }
 
   /** Returns whether the failure may be the check's own, and the configuration lets the service stay up then. */
-  #mayKeep(found: { symptom?: string | undefined }): boolean {
+  #mayKeep(found: Symptomatic): boolean {
     return this.spec.adaptive?.keepsService === true && this.state.forcedBy === null && !isConclusive(found) &&
       !this.hands.isUnfit(this.spec);
   }
@@ -256,7 +264,9 @@ export class MonitorRun {
   /** Notes that the service has answered, which ends the grace and the incident. */
   #answered(): void {
     this.endGrace();
+    this.#endPatience();
     this.state.hasAnswered = true;
+    if (!this.#hasRecovered) this.state.answers += 1;
     if (this.state.incident.failedOn.length > 0) this.local.urgent = true;
     this.state.incident = noIncident();
   }
@@ -269,7 +279,11 @@ export class MonitorRun {
       this.state.startTookMs = usualStartMs(startTookMs, grace, this.local.nowMs);
     }
     this.#answered();
-    this.#endPatience();
+  }
+
+  /** True if the service has answered often enough for earlier failures to be forgotten. */
+  get #hasRecovered(): boolean {
+    return this.state.answers >= (this.spec.successes ?? 1);
   }
 
   #endPatience(): void {
@@ -295,7 +309,7 @@ export class MonitorRun {
       status: "error",
       message: `${this.state.forcedBy} makes it fail; the check itself found: ${found.status}`,
     };
-    if (verdict.status === "normal" || verdict.status === "warning") this.#passed();
+    if (isPass(verdict)) this.#passed();
     const { successes = 1, recovery: { onUnknown, onTimeout = onUnknown } } = this.spec;
     this.state.passes = verdict.status === "normal" ? Math.min(this.state.passes + 1, successes) : 0;
     // Until then the status keeps the words of what was wrong.
@@ -304,6 +318,7 @@ export class MonitorRun {
     const status = verdict.status === "unknown" && policy === "recover" ? "error" : verdict.status;
     this.state.message = verdict.message;
     this.state.symptom = status === "normal" ? undefined : verdict.symptom;
+    this.state.stopped = verdict.stopped === true;
     // Outside of a `check`, a time-out that only `onTimeout` makes a failure keeps the number of an unknown result.
     this.state.code = shownCode(this.spec.checks || onUnknown === "recover" ? status : verdict.status, verdict.code);
     switch (status) {
@@ -312,8 +327,14 @@ export class MonitorRun {
         this.escalation.clear();
         return this.#become("normal", verdict);
       case "warning":
+        this.endGrace();
+        if (isPass(verdict) && this.#hasRecovered) {
+          this.state.failures = 0;
+          this.escalation.clear();
+        }
         return this.#become("warning", verdict);
       case "unknown":
+        if (!this.#hasRecovered) this.state.answers = 0;
         if (this.spec.trustsStart) this.endGrace();
         if (this.state.grace) this.state.grace = { ...this.state.grace, failures: 0, latest: verdict };
         return policy === "warn" ? this.#become("unknown", verdict) : undefined;
@@ -329,6 +350,7 @@ export class MonitorRun {
     // No start waits for the retries, and the group must not look healthy meanwhile.
     if (this.state.grace) this.state.failures = retries;
     this.#answered();
+    if (this.#hasRecovered) this.escalation.clearExceptScripts();
     if (!this.#countFailure(verdict)) return;
     this.#keep("refused", verdict);
     this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#said(verdict) }, "script-only");
@@ -385,6 +407,8 @@ export class MonitorRun {
     const { name: monitor, adaptive, retries } = this.spec;
     // Refusals have not used up the retries of a real failure.
     if (this.state.kept === "refused" && this.state.failures > retries) this.state.failures = 0;
+    if (this.#hasRecovered) this.state.failures = 0;
+    this.state.answers = 0;
     if (!this.#countFailure(verdict)) return;
     const isStarting = adaptive && verdict.symptom === "starting" && this.state.hasAnswered !== false;
     this.#keep(this.#keeps(verdict) ? "unrecovered" : null, verdict);

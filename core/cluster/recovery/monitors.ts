@@ -60,6 +60,12 @@ export class Monitors implements RecoveryHands {
     if (!this.leaving()) this.#watchStarts();
   }
 
+  /** Takes the usual start time that an earlier agent has measured. */
+  recallStartTime(monitor: string, tookMs: number): void {
+    const run = this.#find(monitor);
+    if (run) run.state.startTookMs ??= tookMs;
+  }
+
   /** Notes that a script of a monitor's recovery has ended. */
   ran(monitor: string, request: number, failure?: Failure): void {
     this.#find(monitor)?.escalation.ran(request, failure);

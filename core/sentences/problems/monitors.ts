@@ -75,7 +75,8 @@ export const MONITOR_WORDS: Words<Kinds> = {
   "failback-waits": ({ to, monitor, passesMs }, { name }) => ({
     what: `the failback of ${name} to ${to} waits`,
     why: monitor === null
-      ? `${name} has failed on ${to}, and no monitor that runs on a standby shows that the cause is gone.`
+      ? `${name} has failed on ${to}. Nothing can show on a standby that it has recovered, and a blind return ` +
+        "would interrupt a working service. The failback waits for baton reset."
       : `The monitor ${monitor} must first pass${passesMs === null ? "" : ` for ${duration(passesMs)}`}.`,
     todo: [
       monitor === null

@@ -8,6 +8,9 @@ import type { EngineVerdict } from "../../../core/cluster/events.ts";
 import { MonitorRun, newMonitor } from "../../../core/cluster/recovery/monitor_run.ts";
 import type { MonitorSpec, RecoverySpec } from "../../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
+import type { ExecResult } from "../../../core/os/exec_result.ts";
+import { soundVerdict } from "../../../core/plugin/verdict.ts";
+import { ocfVerdict } from "../../../plugins/ocf/monitor.ts";
 
 function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpec> = {}) {
   const done: string[] = [];
@@ -286,4 +289,70 @@ Deno.test("an operator makes a monitor fail: its recovery goes its way until tha
   assert.equal(run.force(true, "bob"), undefined);
   judge("normal");
   assert.deepEqual([run.state.status, run.state.forcedBy, run.escalation.state.reactivations], ["normal", null, 0]);
+});
+
+const ADAPTIVE: Partial<MonitorSpec> = { adaptive: { shortRestart: true, oneRestart: true, keepsService: true } };
+const OVERLOADED: EngineVerdict = { status: "warning", symptom: "overloaded", message: "full" };
+const REFUSAL: EngineVerdict = { status: "error", symptom: "login-refused", message: "wrong password" };
+
+for (const answer of [OVERLOADED, REFUSAL]) {
+  Deno.test(`isolated failures don't add up during ${answer.symptom}`, () => {
+    const { done, judge, run } = bench({}, { retries: 2 });
+    for (let round = 0; round < 5; round++) {
+      run.judge(answer);
+      judge("error");
+      judge("error");
+    }
+    assert.deepEqual(done, []);
+    judge("error");
+    assert.deepEqual(done, ["reactivate"]);
+  });
+
+  Deno.test(`${answer.symptom} resets the steps after \`successes\` checks`, () => {
+    for (const [successes, next] of [[2, "reactivate"], [3, "fail over"]] as const) {
+      const { done, judge, run } = bench({ maxReactivations: 1 }, { successes });
+      judge("error");
+      run.judge(answer);
+      run.judge(answer);
+      judge("error");
+      assert.deepEqual(done, ["reactivate", next]);
+    }
+  });
+}
+
+Deno.test("a unit that is starting or stopping resets nothing", () => {
+  const { done, judge, run } = bench({ maxReactivations: 1 }, { retries: 1 });
+  for (let round = 0; round < 3; round++) {
+    judge("error");
+    run.judge({ status: "warning", symptom: "service-down", message: "activating" });
+  }
+  assert.deepEqual([done, run.state.hasAnswered], [["reactivate", "fail over"], null]);
+});
+
+Deno.test("a refusal ends a deferral, so the next crash recovery gets its full time", () => {
+  const { done, run, desk } = bench({}, ADAPTIVE);
+  for (let round = 0; round < 2; round++) {
+    run.judge({ status: "error", symptom: "starting", message: "recovering" });
+    run.judge(REFUSAL);
+    desk.nowMs += 600_000;
+  }
+  assert.deepEqual(done, []);
+});
+
+Deno.test("a lasting refusal runs the script once, and no explicit step", () => {
+  const { done, run, scripts } = bench({ maxScripts: 1 });
+  for (let round = 1; round < 6; round++) {
+    run.judge(REFUSAL);
+    run.escalation.ran(round);
+  }
+  assert.deepEqual([done, scripts().length], [[], 1]);
+});
+
+Deno.test("a service that its OCF agent reports as not running is not kept, and its symptom stays", () => {
+  for (const [status, kept] of [[1, "unrecovered"], [7, null]] as const) {
+    const { run } = bench({ finalAction: "none" }, ADAPTIVE);
+    run.state.incident.failedOn = ["server2"];
+    run.judge(soundVerdict("ocf", ocfVerdict("db", { status, stdout: "", stderr: "" } as ExecResult)));
+    assert.deepEqual([run.state.kept, run.state.symptom], [kept, "program-failed"]);
+  }
 });
