@@ -10,6 +10,7 @@ export type Symptomatic = { symptom?: string | undefined; stopped?: boolean };
 
 const CONCLUSIVE: ReadonlySet<string | undefined> = new Set([
   "role-wrong",
+  "role-unknown",
   "service-down",
   "service-restarts",
   "not-on-server",
@@ -22,7 +23,7 @@ const CONCLUSIVE: ReadonlySet<string | undefined> = new Set([
   "write-stuck",
 ]);
 
-/** Returns whether the service is stopped, or its role or storage is wrong. A broken check can't explain that. */
+/** Returns whether the service is stopped, or its role or storage is wrong or unconfirmed. It is never kept then. */
 export function isConclusive({ symptom, stopped }: Symptomatic): boolean {
   return stopped === true || CONCLUSIVE.has(symptom);
 }
@@ -34,7 +35,7 @@ export function isPass({ status, symptom }: EngineVerdict): boolean {
 
 /** Returns whether the check failed only for its own credentials or trust. */
 export function isRefusal({ symptom }: Symptomatic): boolean {
-  return symptom === "login-refused" || symptom === "certificate-invalid";
+  return symptom === "login-refused" || symptom === "certificate-invalid" || symptom === "role-unknown";
 }
 
 /** Returns whether suspended I/O could explain the failure. A script with its own timeout reports any symptom. */

@@ -309,6 +309,12 @@ export class MonitorRun {
       status: "error",
       message: `${this.state.forcedBy} makes it fail; the check itself found: ${found.status}`,
     };
+    // An unconfirmed role takes no address away, but none may come up on it.
+    if (verdict.symptom === "role-unknown" && this.spec.checks && this.state.grace) {
+      const { message, symptom, code } = verdict;
+      Object.assign(this.state, { message, symptom, code: shownCode("error", code) });
+      return this.#notYet({ ...verdict, status: "error" }, this.state.grace);
+    }
     if (isPass(verdict)) this.#passed();
     const { successes = 1, recovery: { onUnknown, onTimeout = onUnknown } } = this.spec;
     this.state.passes = verdict.status === "normal" ? Math.min(this.state.passes + 1, successes) : 0;

@@ -356,3 +356,15 @@ Deno.test("a service that its OCF agent reports as not running is not kept, and 
     assert.deepEqual([run.state.kept, run.state.symptom], [kept, "program-failed"]);
   }
 });
+
+for (const status of ["error", "warning", "unknown"] as const) {
+  Deno.test(`an unknown role (${status}) holds a start back, but recovers no serving group`, () => {
+    const { run, done } = bench({}, { checks: { group: "failover1", resource: "db" }, graceMs: 0 });
+    const verdict = { status, symptom: "role-unknown", message: "" };
+    run.judge(verdict);
+    assert.deepEqual(done, []);
+    run.started({ group: "failover1", beganMs: 0, isRestart: false });
+    run.judge(verdict);
+    assert.equal(run.watchGrace(false)?.symptom, "role-unknown");
+  });
+}
