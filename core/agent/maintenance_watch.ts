@@ -71,6 +71,8 @@ export class MaintenanceWatch {
   #services: readonly Service[] = [];
   /** By the name of the resource. */
   readonly #running = new Map<string, RunningService>();
+  /** The groups that this agent has started, rather than inherited or adopted. */
+  readonly #startedHere = new Set<string>();
   /** For each monitor, the latest verdict that waits for the service manager. Later ones must not overtake it. */
   readonly #queued = new Map<string, Promise<unknown>>();
 
@@ -83,6 +85,7 @@ export class MaintenanceWatch {
     for (const service of this.#services) {
       const { phase, raised = 0, epoch = 0 } = this.parts.state().groups.find(({ name }) => name === service.group) ??
         {};
+      if (phase === "activating") this.#startedHere.add(service.group);
       const started = phase === "online" ? raised : phase === "activating" || phase === "deactivating" ? raised - 1 : 0;
       const running = this.#running.get(service.resource);
       if (service.index >= started) {
@@ -91,7 +94,7 @@ export class MaintenanceWatch {
       } else if (running) {
         running.follow(service, (name) => this.#monitor(name)?.running === true);
       } else {
-        const fresh = new RunningService(service, epoch, this.parts);
+        const fresh = new RunningService(service, epoch, !this.#startedHere.has(service.group), this.parts);
         this.#running.set(service.resource, fresh);
         void this.parts.background.spawn(fresh.poll());
       }
@@ -165,7 +168,12 @@ class RunningService {
   /** `monitors`: those whose latest failure the work explains. */
   #wait: { sinceMs: number; monitors: Set<string>; isOverdue: boolean } | undefined;
 
-  constructor(public service: Service, private readonly epoch: number, private readonly parts: MaintenanceParts) {
+  constructor(
+    public service: Service,
+    private readonly epoch: number,
+    private readonly isInherited: boolean,
+    private readonly parts: MaintenanceParts,
+  ) {
     this.signal = AbortSignal.any([parts.signal, this.#ended.signal]);
   }
 
@@ -205,6 +213,10 @@ class RunningService {
   }
 
   #note(health: ServiceHealth): void {
+    // A tool such as needrestart restarts the agent together with the service, so no agent may have seen the job.
+    if (!this.#health && this.isInherited && health.state === "running" && health.restarts === 0) {
+      this.#workedMs = health.startedMs ?? -Infinity;
+    }
     const before = this.#health ?? health;
     this.#health = health;
     const hasCrashed = health.restarts > before.restarts || health.state === "changing";

@@ -134,7 +134,9 @@ export class Operations {
     }
     if (on !== undefined && on !== me) {
       const requests = this.#split(request);
-      for (const one of requests) {
+      // Only the whole request tells the other server which suspension is meant.
+      const isDone = requests[0] !== request && (await this.#pass(on, request)).refused === undefined;
+      for (const one of isDone ? [] : requests) {
         const operated = await this.#pass(on, one);
         if (operated.refused !== undefined) return operated;
       }

@@ -121,6 +121,7 @@ const standingRequest = z.object({
   reason: z.exactOptional(words),
   force: z.exactOptional(z.literal(true)),
   leftMs: z.exactOptional(clockMs),
+  via: z.exactOptional(z.array(name)),
 });
 const standingRequests = z.exactOptional(z.record(name, standingRequest));
 const standing = z.object({ drain: standingRequests, suspend: standingRequests, reset: standingRequests });

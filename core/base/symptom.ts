@@ -79,6 +79,7 @@ export const SYMPTOMS = [
   "overloaded",
   "login-refused",
   "role-wrong",
+  "role-unknown",
   "url-invalid",
   "not-delivered",
 

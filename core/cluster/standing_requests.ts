@@ -6,6 +6,8 @@
  * and of two answers the shorter one counts. The disk has the time that was left up to a minute ago. So the time for
  * which no agent runs does not count, and a suspension never ends too soon by a restart.
  *
+ * Resources share monitors. A shared monitor stays suspended until the last suspension that includes it has ended.
+ *
  * @module
  */
 import type { OperatorRequest } from "./events.ts";
@@ -28,6 +30,9 @@ import type { DurableState } from "./votes/durable.ts";
 
 /** An operator's request that this part answers. */
 type AskedStanding = Extract<OperatorRequest, { op: typeof STANDING_OPS[number] }>;
+
+/** A request about one server, monitor or group. */
+type Change = AskedStanding & Pick<StandingRequest, "via">;
 
 const STANDING_OPS = ["drain", "undrain", "suspend", "resume", "reset"] as const;
 
@@ -137,10 +142,44 @@ export class StandingRequests {
     // One request for each monitor, because earlier releases ignore other names.
     const meant = monitorsMeant(monitors, request.monitor);
     if (meant.length === 0) return this.#ask(request);
-    return meant.map(({ name }) => this.#ask({ ...request, monitor: name })).find((why) => why !== undefined);
+    const changes = meant.map((monitor) => this.#changeOf(monitor, request));
+    return changes.map((change) => this.#ask(change)).find((why) => why !== undefined);
   }
 
-  #ask(request: AskedStanding): Why | undefined {
+  /** Returns the effect of a request on one monitor, given the other suspensions that include it. */
+  #changeOf(
+    { name, group, covers }: { name: string; group: string | null; covers?: readonly string[] },
+    request: Extract<AskedStanding, { monitor: string }>,
+  ): Change {
+    const asked = request.monitor;
+    const current = this.suspension(name);
+    const isOwnResource = current?.via === undefined && asked === covers?.at(-1);
+    const endsAll = request.op === "resume" && (asked === name || asked === group || isOwnResource);
+    const others = (current && !endsAll ? current.via ?? [name] : [])
+      .filter((other) => other !== asked && this.#leftViaMs(other) > 0);
+    const via = request.op === "suspend" ? [...others, asked] : others;
+    const forMs = Math.ceil(Math.max(0, ...others.map((other) => this.#leftViaMs(other))));
+    const askedMs = request.op === "suspend" ? request.forMs ?? Infinity : 0;
+    if (!current || askedMs >= forMs) return { ...request, monitor: name, via };
+    const { by, reason } = current;
+    return {
+      op: "suspend",
+      monitor: name,
+      by,
+      via,
+      ...reason !== undefined && { reason },
+      ...forMs < Infinity && { forMs },
+    };
+  }
+
+  /** Returns an upper bound of the time left of the suspension under a name: none of its monitors resumes sooner. */
+  #leftViaMs(name: string): number {
+    const requests = Object.entries(this.local.durable.standing?.suspend ?? {})
+      .filter(([monitor, { on, via = [monitor] }]) => on && via.includes(name));
+    return Math.min(...requests.map(([monitor, request]) => this.#leftMs(monitor, request)));
+  }
+
+  #ask(request: Change): Why | undefined {
     const { kind, name, on } = subjectOf(request);
     const names = namesOf(this.local.spec, kind);
     if (!names.includes(name)) return unknown(kind, name, names);
@@ -155,6 +194,7 @@ export class StandingRequests {
     if ("reason" in request && request.reason !== undefined) next.reason = request.reason;
     if ("force" in request && request.force) next.force = true;
     if ("forMs" in request && request.forMs !== undefined) next.leftMs = request.forMs;
+    if (request.via?.some((other) => other !== name)) next.via = request.via;
     this.#take(kind, name, next);
     return undefined;
   }

@@ -40,6 +40,8 @@ export interface ServiceHealth {
   work?: string;
   /** Changes with each start. Absent: the manager does not tell. */
   run?: string;
+  /** When its latest start ended, on the clock of `performance.now()`. Absent: the manager does not tell. */
+  startedMs?: number;
 }
 
 /** Returns the health of a service whose manager tells only its state. */

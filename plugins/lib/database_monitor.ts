@@ -67,6 +67,10 @@ export interface Database {
 
 /** The pause before a rejected password is tried again. The server logs every attempt. */
 const RETRY_LOGIN_MS = 10_000;
+/** A server that was not seen for this long may have been rebuilt with another role. */
+const ROLE_KEPT_MS = 300_000;
+/** The errors of a server that is up. */
+const ANSWERS: readonly (string | undefined)[] = ["login-refused", "certificate-invalid", "answer-wrong"];
 
 /** The state of one monitor between its checks. */
 interface State {
@@ -74,6 +78,8 @@ interface State {
   rejected?: { password: string; verdict: Verdict; untilMs: number };
   /** The role at the latest login. */
   role?: Role;
+  /** When the server last answered a check. */
+  answeredMs?: number;
 }
 
 const STATES = new ClientCache<State>();
@@ -110,7 +116,7 @@ export function databaseMonitor(database: Database): MonitorPlugin<DatabaseOptio
     validate,
     permissions: ({ password }) => passwordPermissions(password),
     preflight,
-    check: (context) => check(database, context),
+    check: async (context) => withRole(await check(database, context), context),
   };
 }
 
@@ -173,12 +179,28 @@ async function check(database: Database, context: PluginContext<DatabaseOptions>
     state.rejected = { password, verdict, untilMs: performance.now() + RETRY_LOGIN_MS };
     state.password?.forget();
   }
-  // An overloaded server keeps its last known role: a warning would let the address move to a busy replica.
-  const isUp = verdict.status === "normal" || verdict.status === "warning";
-  if (isUp && role !== undefined && (state.role ?? role) !== role) {
-    return serviceVerdict("role-wrong", `${verdict.message}; expected a ${role}, found a ${state.role}`);
+  // A query that writes fails on a replica, which must not look like a broken check.
+  if (verdict.symptom === "answer-wrong" && role !== undefined && options.query !== undefined) {
+    const { query: _, ...login } = { ...options, user, password };
+    await attempt(database, context, login);
   }
   return verdict;
+}
+
+/** Applies the required role. A server that is up but does not tell its role keeps the last known one. */
+function withRole(verdict: Verdict, context: PluginContext<DatabaseOptions>): Verdict {
+  const { role } = context.options;
+  const { status, symptom, message } = verdict;
+  if (role === undefined || (status === "error" && !ANSWERS.includes(symptom))) return verdict;
+  const state = stateOf(context);
+  const nowMs = performance.now();
+  if (nowMs - (state.answeredMs ?? nowMs) > ROLE_KEPT_MS) delete state.role;
+  state.answeredMs = nowMs;
+  if (state.role === role) return verdict;
+  if (state.role) return serviceVerdict("role-wrong", `${message}; expected a ${role}, found a ${state.role}`);
+  // A wrong answer needs a recovery, and `role-unknown` starts none.
+  if (symptom === "answer-wrong") return verdict;
+  return { ...verdict, symptom: "role-unknown", message: `${message}; can't confirm that it is a ${role}` };
 }
 
 /** Makes one connection, and records the role if it learns it. */
@@ -195,7 +217,7 @@ async function attempt(database: Database, context: PluginContext<DatabaseOption
       const timeoutMs = Math.max(1, Math.ceil(remainingMs(within) ?? requestTimeout));
       return await database.ask({ host, port, tls, login, timeoutMs }, session);
     });
-    if (role !== undefined) stateOf(context).role = role;
+    if (role !== undefined) Object.assign(stateOf(context), { role, answeredMs: performance.now() });
   } catch (thrown) {
     signal.throwIfAborted();
     if (isTimeout(thrown)) {

@@ -5,6 +5,7 @@
  */
 import { duration } from "../../core/base/durations.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
+import { withLogQuote } from "../../core/base/log_quote.ts";
 import type { Symptom } from "../../core/base/symptom.ts";
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
 import type { PluginState } from "../../core/plugin/helpers.ts";
@@ -42,7 +43,7 @@ const service: MonitorPlugin<ServiceMonitorOptions> = {
     const restarts = await recentRestarts(context.state, health.restarts);
     if (health.state === "down") {
       const log = health.work === undefined && await os.serviceLog?.(health.unit ?? options.service, signal);
-      return unwell("error", "service-down", log ? `${text}; its log: ${log}` : text);
+      return unwell("error", "service-down", withLogQuote(text, log || ""));
     }
     if (restarts > options.restarts) {
       const often = `${restarts} times within ${duration(REMEMBERED_MS)}`;

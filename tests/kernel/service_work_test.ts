@@ -47,7 +47,7 @@ Deno.test("systemd: an administrator's work is told from a crash", async (test) 
     ...does("start app", "sh sleep 1; systemctl kill -s KILL app", "untilDown app"),
     ["work app", /^none$/],
     ["log app.service", /^my last words$/],
-    ["start typo", /^threw .*did not start.*its log: bad line 7$/],
+    ["start typo", /^threw .*did not start.*its log: “bad line 7”$/],
     ...END_INSTALL,
   );
 

@@ -197,9 +197,11 @@ async function tellVersion(client: AgentClient, options: Options): Promise<void>
 
 async function tellResumption(client: AgentClient, name: string, options: Options): Promise<void> {
   const meant = monitorsMeant((await client.status()).view.monitors, name);
-  const other = meant.find(({ suspended }) => suspended?.with);
-  const text = other
-    ? `${other.name} stays suspended with ${other.suspended?.with}`
+  const other = meant.find(({ suspended }) => suspended);
+  const text = other?.suspended?.with
+    ? `${other.name} stays suspended with ${other.suspended.with}`
+    : other?.suspended && other.name !== name
+    ? `${other.name} stays suspended ${suspensionText(other.suspended, Date.now())}`
     : meant.some((one) => one.name !== name)
     ? `${name} is monitored again`
     : `${name} runs again`;
@@ -209,7 +211,9 @@ async function tellResumption(client: AgentClient, name: string, options: Option
 async function tellSuspension(client: AgentClient, name: string, options: Options): Promise<void> {
   const monitors = await client.waiting.for("all servers to hear of it", () => heard(client, name));
   const meant = monitorsMeant(monitors, name);
-  const suspended = meant[0]?.suspended;
+  // A monitor that is shared with another suspension may stay suspended for longer.
+  const leftMs = ({ suspended }: MonitorView): number => suspended?.leftMs ?? Number.MAX_VALUE;
+  const suspended = meant.toSorted((a, b) => leftMs(a) - leftMs(b))[0]?.suspended;
   const names = (some: readonly MonitorView[]) => list(some.map((one) => one.name));
   const also = monitors.filter((one) =>
     one.name !== name && meant.some((other) => other === one || other.name === one.suspended?.with)

@@ -100,10 +100,11 @@ export class Fitness {
     return this.votes.minority(run.name);
   }
 
-  /** Returns the monitor that the group needs to be well here and that is in error. */
+  /** Returns the monitor that the group needs to be well here and that is in error, or can't tell a standby's role. */
   #unwell(run: GroupRun): Condition | undefined {
-    const ill = this.monitors.find(({ name, status }) =>
-      run.spec.healthy?.monitors.includes(name) && status === "error"
+    const ill = this.monitors.find(({ name, status, running, symptom }) =>
+      run.spec.healthy?.monitors.includes(name) &&
+      (status === "error" || (running && symptom === "role-unknown" && !run.active))
     );
     return ill && { kind: "unwell", monitor: ill.name };
   }

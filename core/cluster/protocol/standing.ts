@@ -25,6 +25,8 @@ export interface StandingRequest {
   force?: true;
   /** `suspend`: the time that is left, in milliseconds. Left out: it lasts until somebody takes it back. */
   leftMs?: number;
+  /** `suspend`: the names under which the monitor was suspended. Left out: only its own. */
+  via?: string[];
 }
 
 /** All standing requests: kind -> the name that it is about -> the latest request. */
@@ -70,6 +72,7 @@ export function replaces(a: StandingRequest, b: StandingRequest | undefined): bo
 }
 
 /** Returns the same text for the same request, however much of its time is left. */
-function keyOf({ by, reason, force }: StandingRequest): string {
-  return JSON.stringify([by, reason ?? "", force ?? false]);
+function keyOf({ by, reason, force, via = [] }: StandingRequest): string {
+  // Earlier releases pass a request on without `via`. The complete one wins.
+  return JSON.stringify([by, reason ?? "", force ?? false, via.join()]);
 }

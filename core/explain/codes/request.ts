@@ -70,6 +70,12 @@ const NETWORK: readonly Cause[] = [
     remedy: "promote or demote the database, or correct role",
   },
   {
+    what: "The check can't log in to confirm the role of the database.",
+    symptoms: ["role-unknown"],
+    check: "the message says why the login fails",
+    remedy: "correct the secret or the certificate, or free a connection",
+  },
+  {
     what: "The URL is invalid.",
     symptoms: ["url-invalid"],
     check: "it must begin with http:// or https://",

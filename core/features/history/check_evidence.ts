@@ -36,7 +36,7 @@ export function subjectOf(
 }
 
 /** With these symptoms the service has answered, and only the check's own credentials or trust are wrong. */
-const OWN_FAULTS: readonly string[] = ["login-refused", "certificate-invalid"];
+const OWN_FAULTS: readonly string[] = ["login-refused", "certificate-invalid", "role-unknown"];
 
 /** The evidence of one agent's checks. */
 export class CheckEvidence {

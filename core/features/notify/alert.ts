@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { withoutLogQuotes } from "../../base/log_quote.ts";
 import type { ReceiverConfig } from "../../config/receiver.ts";
 import type { Problem, Severity, Subject } from "../../problems/problem.ts";
 import { keyOf } from "../../problems/problems.ts";
@@ -60,6 +61,12 @@ export function alertOf(problem: Problem, sinceMs: number): Alert {
     todo,
     since,
   };
+}
+
+/** Returns the alert without the lines of a service's log, which must not leave the cluster. */
+export function withoutLog(alert: Alert): Alert {
+  const { what, why, todo } = alert;
+  return { ...alert, what: withoutLogQuotes(what), why: withoutLogQuotes(why), todo: todo.map(withoutLogQuotes) };
 }
 
 /** Returns whether a receiver gets alerts of this kind and severity. */

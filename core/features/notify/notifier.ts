@@ -12,7 +12,7 @@ import type { ClusterConfig } from "../../config/config.ts";
 import type { ReceiverConfig } from "../../config/receiver.ts";
 import { problemsOf } from "../../problems/problems.ts";
 import type { Seen } from "../../problems/seen.ts";
-import { type Alert, alertOf } from "./alert.ts";
+import { type Alert, alertOf, withoutLog } from "./alert.ts";
 import { Events, type EventsParts } from "./events.ts";
 import type { Memory } from "./memory.ts";
 import { type ReceiverAsked, receiverQuestion, type ReceiverState } from "./question.ts";
@@ -81,7 +81,7 @@ export class Notifier {
   /** Reads a line of the journal. */
   readLine(line: JournalLine): void {
     const event = this.#events.read(line);
-    if (event !== undefined) this.#receivers.forEach(({ receiver }) => receiver.add(event));
+    if (event !== undefined) this.#receivers.forEach(({ receiver }) => receiver.add(withoutLog(event)));
     if (event !== undefined || line.kind === "won") this.spawn(this.keep());
     if (event?.kind !== "final-action") return;
     this.#ends = true;
@@ -124,7 +124,7 @@ export class Notifier {
     const nowMs = Date.now();
     const seen = this.#withLead(this.parts.view());
     this.#events.look(seen.view);
-    const alerts = problemsOf(seen).map((one) => plainValue(alertOf(one, nowMs - (one.forMs ?? 0))));
+    const alerts = problemsOf(seen).map((one) => plainValue(alertOf(one, nowMs - (one.forMs ?? 0)))).map(withoutLog);
     this.#receivers.forEach(({ receiver }) => receiver.look(alerts, (alert) => this.#isUnsure(alert, seen)));
   }
 

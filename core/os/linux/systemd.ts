@@ -7,6 +7,7 @@
 import { every } from "../../base/callbacks.ts";
 import { pause, remainingMs } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { withLogQuote } from "../../base/log_quote.ts";
 import { endProcesses } from "../end_processes.ts";
 import type { ServiceFence } from "../fencing.ts";
 import { checked, commandFault, type CommandLine, exec } from "../exec.ts";
@@ -41,7 +42,7 @@ import { keepKilling, killFenced, release, UnitFence } from "./unit_fence.ts";
 import { targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { killCommand, stopCommand } from "./unit_scripts.ts";
-import { jobOf, packageWorkOf, runOf } from "./unit_work.ts";
+import { jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
 /** Its messages are parsed, so they must not be translated. */
 const ENGLISH = { LC_ALL: "C" };
@@ -114,6 +115,8 @@ export class Systemd implements ServiceControl {
     const family = await familyOf(service, signal);
     await this.#updateFences(service, family, signal);
     const health: ServiceHealth = { ...healthOf(family), run: runOf(family) };
+    const uptimeMs = startedAtUptimeMs(family);
+    if (uptimeMs > 0) health.startedMs = performance.now() - Math.max(0, Deno.osUptime() * 1_000 - uptimeMs);
     const work = jobOf(family) ?? (health.state === "down" ? await this.#packageWork(family, signal) : undefined);
     if (work !== undefined) health.work = work;
     // The process of a package manager can outlive its work, and its number can be reused.
@@ -304,7 +307,7 @@ export class Systemd implements ServiceControl {
 }
 
 function startFault(service: string, unit: string, reason: string, log: string): Fault {
-  const message = `the service ${service} did not start: ${reason}${log && `; its log: ${log}`}`;
+  const message = withLogQuote(`the service ${service} did not start: ${reason}`, log);
   return new Fault(FAULT_CODES.internal, message, { symptom: "command-failed", remedy: `systemctl status ${unit}` });
 }
 

@@ -17,7 +17,15 @@ const LISTS = [
 const WORDS = [
   ...["Id", "LoadState", "ActiveState", "SubState", "UnitFileState", "Job", "Type", "Restart", "NRestarts", "Result"],
   ...["MainPID", "InvocationID", "ControlGroup", "ConditionResult", "ConditionTimestampMonotonic", "RemainAfterExit"],
-  ...["Slice", "DropInPaths", "FreezerState", "RestartForceExitStatus", "Accept", "PAMName"],
+  ...[
+    "Slice",
+    "DropInPaths",
+    "FreezerState",
+    "RestartForceExitStatus",
+    "Accept",
+    "PAMName",
+    "ActiveEnterTimestampMonotonic",
+  ],
   ...["RootDirectory", "RootImage", "ExecStart", "ExecStop", "ExecStopPost", "ExecMainCode", "ExecMainStatus"],
 ] as const;
 

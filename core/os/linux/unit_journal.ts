@@ -4,6 +4,7 @@
  * @module
  */
 import { bounded } from "../../base/deadline.ts";
+import { maskSecrets } from "../../base/log_quote.ts";
 import { plainText } from "../../base/plain_text.ts";
 import { exec } from "../exec.ts";
 import type { Unit } from "./unit_family.ts";
@@ -11,6 +12,8 @@ import type { Unit } from "./unit_family.ts";
 const READ_MS = 750;
 /** A quote has to fit into a heartbeat, together with the failure. */
 const [MAX_LINES, MAX_LINE, MAX_QUOTE] = [6, 200, 400];
+/** Secrets are masked before a line is cut. This bounds the time for that. */
+const MAX_SCANNED = 4_000;
 
 /** Returns the last lines that a unit's own processes have logged within `withinMs`, as one line. */
 export async function lastLog(unit: string, withinMs: number, signal: AbortSignal): Promise<string> {
@@ -20,7 +23,8 @@ export async function lastLog(unit: string, withinMs: number, signal: AbortSigna
 
 /** Joins as many of the newest lines as fit, without repetitions and the oldest first. */
 export function quoteLog(newest: readonly string[]): string {
-  const lines = [...new Set(newest.map((line) => plainText(line.trim(), MAX_LINE)))].reverse();
+  const lines = [...new Set(newest.map((line) => plainText(maskSecrets(line.trim().slice(0, MAX_SCANNED)), MAX_LINE)))]
+    .reverse();
   while (lines.join(" | ").length > MAX_QUOTE) lines.shift();
   return lines.join(" | ");
 }

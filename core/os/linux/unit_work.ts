@@ -42,6 +42,11 @@ export function runOf(family: readonly Unit[]): string {
   return lastingUnits(family).map(({ InvocationID }) => InvocationID).sort().join(" ");
 }
 
+/** Returns how long after the boot the latest start of a part has ended; 0 if there was none. */
+export function startedAtUptimeMs(family: readonly Unit[]): number {
+  return Math.max(0, ...lastingUnits(family).map((unit) => Number(unit.ActiveEnterTimestampMonotonic) / 1_000));
+}
+
 /** Leaves out the units that start and end all the time by design. */
 function lastingUnits(family: readonly Unit[]): Unit[] {
   return vitalUnits(family).filter(({ Type, RemainAfterExit }) => Type !== "oneshot" || RemainAfterExit === "yes");

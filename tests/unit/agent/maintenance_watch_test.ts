@@ -19,9 +19,9 @@ const PASS: EngineVerdict = { status: "normal", message: "" };
 const FAIL: EngineVerdict = { status: "error", message: "refused" };
 const CHANGING: EngineVerdict = { status: "warning", symptom: "service-down", message: "db is starting" };
 
-async function online(config = DEFAULT) {
+async function online(config = DEFAULT, fresh?: "inherited" | "started") {
   const db = { health: RUNS, hangs: false };
-  const group = { name: "g", phase: "online" as "online" | "emergency-stop", epoch: 1, raised: 4 };
+  const group = { name: "g", phase: "online" as "online" | "activating" | "emergency-stop", epoch: 1, raised: 4 };
   const monitors = config.monitors.map(({ name }) => ({ ...newMonitor(name), running: true }));
   const [lines, stop] = [[] as string[], new AbortController()];
   const background = new Background((error) => assert.fail(error as Error));
@@ -44,8 +44,13 @@ async function online(config = DEFAULT) {
     await sleep(1_000);
     return got;
   };
+  if (fresh === "started") {
+    group.phase = "activating";
+    watch.stepped();
+    group.phase = "online";
+  }
   watch.stepped();
-  await check(RUNS, PASS);
+  if (!fresh) await check(RUNS, PASS);
   const monitor = monitors.find(({ name }) => name === "db-check")!;
   return { db, group, monitor, lines, watch, check, [Symbol.asyncDispose]: () => (stop.abort(), background.settled()) };
 }
@@ -128,4 +133,19 @@ timerTest("maintenance: a check whose login is refused waits like any other, unt
   assert.equal(await it.check(RESTARTED), "nothing");
   assert.equal(await it.check(RESTARTED, { ...FAIL, symptom: "login-refused" }), "error");
   assert.deepEqual(it.lines, ["maintenance-wait", "back"]);
+});
+
+timerTest("maintenance: a young run that this agent did not start is somebody's restart", async () => {
+  for (
+    const [fresh, ageMs, restarts, expected] of [
+      ["inherited", 58_500, 0, "nothing nothing error"],
+      ["inherited", 61_000, 0, "error error error"],
+      ["inherited", 2_000, 1, "error error error"],
+      ["started", 2_000, 0, "error error error"],
+    ] as const
+  ) {
+    await using it = await online(DEFAULT, fresh);
+    const health = { ...RUNS, restarts, startedMs: performance.now() - ageMs };
+    assert.equal([await it.check(health), await it.check(health), await it.check(health)].join(" "), expected);
+  }
 });

@@ -10,11 +10,13 @@ const spec = toSpec(await stack());
 function server() {
   const durable = emptyDurableState();
   const engine = new Engine({ spec, me: "a", incarnation: "1", durable, remembers: true, nowMs: 0, seed: 1 });
-  const ask = (op: "suspend" | "resume", monitor: string): string => {
-    assert.equal(engine.step({ type: "operator", request: { op, monitor, by: "alice" } }, 0).refused, undefined);
+  const clock = { nowMs: 0 };
+  const ask = (op: "suspend" | "resume", monitor: string, forMs?: number): string => {
+    const request = { op, monitor, by: "alice", ...forMs !== undefined && { forMs } };
+    assert.equal(engine.step({ type: "operator", request }, clock.nowMs).refused, undefined);
     return engine.view().monitors.filter(({ suspended }) => suspended).map(({ name }) => name).sort().join(" ");
   };
-  return { engine, ask };
+  return { engine, ask, clock };
 }
 
 for (
@@ -44,4 +46,28 @@ Deno.test("the suspension of a resource is stored by monitor, which is all that 
   const { engine, ask } = server();
   ask("suspend", "web");
   assert.deepEqual(Object.keys(engine.state().durable.standing!.suspend!).sort(), ["page", "web-check", "webw"]);
+});
+
+for (const [first, other] of [["db", "web"], ["web", "db"], ["db", "web-check"], ["db", "g"]] as const) {
+  Deno.test(`the suspension of ${other} outlasts that of ${first}`, () => {
+    const { ask, clock } = server();
+    const silenced = ask("suspend", other);
+    ask("suspend", first);
+    assert.equal(ask("resume", first), silenced);
+    ask("suspend", first, 1_000);
+    clock.nowMs = 2_000;
+    assert.equal(ask("resume", "machine"), silenced);
+    assert.equal(ask("resume", other), "");
+  });
+}
+
+Deno.test("a suspension can be shortened by its own name, and ended by that of the monitor or the group", () => {
+  const { ask, clock } = server();
+  for (const forMs of [9_000, 1_000]) ask("suspend", "db", forMs);
+  clock.nowMs = 2_000;
+  ask("suspend", "db-check");
+  assert.equal(ask("resume", "db"), "");
+  for (const name of ["db", "web"]) ask("suspend", name);
+  assert.doesNotMatch(ask("resume", "web-check"), /web-check/);
+  assert.equal(ask("resume", "g"), "");
 });

@@ -1,5 +1,6 @@
 /** A notifier that ends with its agent, and the next one with its memory. */
 import assert from "node:assert/strict";
+import { withLogQuote } from "../../../core/base/log_quote.ts";
 import { farewellMs } from "../../../core/agent/ending.ts";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import type { Notification } from "../../../core/features/notify/alert.ts";
@@ -14,6 +15,7 @@ import { receiverConfig } from "./alerts.ts";
 class Server implements AsyncDisposable {
   readonly seen = healthy();
   readonly told: string[] = [];
+  readonly texts: string[] = [];
   works = true;
   disk: string | null = null;
   notifier!: Notifier;
@@ -29,6 +31,7 @@ class Server implements AsyncDisposable {
     });
     const send = ({ alerts }: Notification) => {
       if (!this.works) return Promise.reject(new Error("refused"));
+      this.texts.push(JSON.stringify(alerts));
       return Promise.resolve(void this.told.push(...alerts.map(({ status, kind }) => `${status} ${kind}`)));
     };
     this.notifier = new Notifier(
@@ -162,4 +165,15 @@ Deno.test("farewell: it never delays an end on which another server may count", 
   for (const group of [{ phase: "stuck", lost: true }, { phase: "emergency-stop" }, { phase: "sweeping" }]) {
     assert.equal(waitMs(4_000, {}, group), 0);
   }
+});
+
+timerTest("notifier: neither an event nor a problem quotes a service's log", async () => {
+  await using server = new Server();
+  await server.start();
+  server.line({ ...WON, text: `(${withLogQuote("db has failed", "“a” private line")})` });
+  server.line({ kind: "online" });
+  server.monitor({ status: "error", message: withLogQuote("web has failed", "private line").slice(0, -3) });
+  await sleep(30_000);
+  assert.match(server.texts.join(), /\(db has failed\).*web has failed/);
+  assert.doesNotMatch(server.texts.join(), /private/);
 });

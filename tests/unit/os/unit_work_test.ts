@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { parseUnits, type Unit } from "../../../core/os/linux/unit_family.ts";
 import { quoteLog } from "../../../core/os/linux/unit_journal.ts";
-import { jobOf, packageWorkOf, runOf } from "../../../core/os/linux/unit_work.ts";
+import { jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "../../../core/os/linux/unit_work.ts";
 
 /** A unit that only groups its part `a`, which has these properties. */
 function family(part: string): Unit[] {
@@ -21,6 +21,7 @@ Deno.test("unit work: a requested job on a part is work, an automatic restart is
       ["ActiveState=activating Job=7 Type=oneshot", undefined],
     ] as const
   ) assert.equal(jobOf(family(part)), expected, part);
+  assert.equal(startedAtUptimeMs(family("ActiveEnterTimestampMonotonic=7000000")), 7_000);
   assert.notEqual(runOf(family("InvocationID=1")), runOf(family("InvocationID=2")));
 });
 
@@ -41,4 +42,19 @@ Deno.test("unit work: a package run explains a stop, but no crash", async () => 
 Deno.test("unit log: a quote is short and printable, and keeps the newest lines", () => {
   assert.equal(quoteLog(["gave\x1bup", "bind failed", "bind failed"]), "bind failed | gave up");
   assert.equal(quoteLog(["last", "b".repeat(9_000), "a".repeat(9_000)]), `${"b".repeat(200)} | last`);
+});
+
+Deno.test("unit log: credentials are masked, also where the line is cut", () => {
+  for (
+    const [line, expected] of [
+      ["no route to postgres://app:p@ss/1@db/shop", "no route to postgres://(secret)@db/shop"],
+      [`https://${"t".repeat(300)}@git/x`, "https://(secret)@git/x"],
+      [
+        "PGPASSWORD='a b' api_token=c SECRET_KEY = d port=1",
+        "PGPASSWORD=(secret) api_token=(secret) SECRET_KEY = (secret) port=1",
+      ],
+      ['{"password": "a b", "port": 1}', '{"password": (secret), "port": 1}'],
+      ["password authentication failed at http://db:80/x", "password authentication failed at http://db:80/x"],
+    ] as const
+  ) assert.equal(quoteLog([line]), expected);
 });

@@ -112,5 +112,5 @@ Deno.test("the watch of a service quotes the log of the unit that is down", asyn
     serviceLog: (unit: string) => Promise.resolve(`${unit} has no space`),
   };
   const { message } = await watch.check({ options: { service: "db" }, os, state: memoryState() } as never);
-  assert.match(message, /is failed; its log: db@1.service has no space$/);
+  assert.match(message, /is failed; its log: “db@1.service has no space”$/);
 });
