@@ -67,8 +67,8 @@ class RepairingCheck {
     // To give up would leave the clients without the address, and a failover would not end the conflict.
     const latest = this.#repairs.at(-1)!.found;
     return {
-      status: "warning",
       ...defined({ code: latest.code, symptom: latest.symptom }),
+      status: "warning",
       message: `${this.target.resource} was repaired ${this.#repairs.length} times within an hour: find what keeps ` +
         `changing it in CloudTrail (Terraform needs ignore_changes). The last time, ${latest.message}`,
     };
