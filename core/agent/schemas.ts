@@ -121,10 +121,12 @@ const standingRequest = z.object({
   reason: z.exactOptional(words),
   force: z.exactOptional(z.literal(true)),
   leftMs: z.exactOptional(clockMs),
-  via: z.exactOptional(z.array(name)),
 });
 const standingRequests = z.exactOptional(z.record(name, standingRequest));
 const standing = z.object({ drain: standingRequests, suspend: standingRequests, reset: standingRequests });
+const sharedStanding = z.extend(standing, {
+  suspend: z.exactOptional(z.record(name, z.extend(standingRequest, { via: z.exactOptional(z.array(name)) }))),
+});
 const version = z.int().check(z.minimum(FIRST_VERSION), z.maximum(MAX_COUNT));
 const votes = byServer(count);
 const servers = z.array(name).check(z.maxLength(64));
@@ -266,7 +268,7 @@ export const serverNewsSchema: z.ZodMiniType<Omit<Heartbeat, keyof Pulse | "grou
   }),
   waivers: z.exactOptional(z.literal(true)),
   noPower: z.exactOptional(z.literal(true)),
-  standing: z.exactOptional(standing),
+  standing: z.exactOptional(sharedStanding),
   version: z.exactOptional(z.object({ speaks: version, uses: z.exactOptional(version) })),
   editions: z.exactOptional(z.object({ ...editionRecord, runs: count, applies: z.exactOptional(z.literal(true)) })),
   machine: z.exactOptional(machine),

@@ -61,10 +61,11 @@ export interface Unusable {
 
 /** Returns the text of a file with `state`. */
 export function textOf(
-  state: DurableState,
+  memory: DurableState,
   number: number,
   { owner, machine, version }: { owner: Owner; machine: MachineFacts; version: string | undefined },
 ): string {
+  const state = storedOf(memory);
   return JSON.stringify(
     {
       format: versionOf(state),
@@ -125,6 +126,15 @@ export function stateIn(text: string, path: string, owner: Owner): Found | Unusa
   if (unknown !== undefined) throw otherVersion(path, envelope, `this version does not know \`${unknown}\` in it`);
   const machine = factsOf((preview ?? envelope).machine);
   return { number, preview: preview !== undefined, state: state.data, forgotten, machine, text };
+}
+
+/** Leaves out what would keep an earlier release from reading the state. Heartbeats bring it back after a restart. */
+function storedOf(state: DurableState): DurableState {
+  if (!state.standing?.suspend) return state;
+  const requests = Object.entries(state.standing.suspend).map((
+    [monitor, { via: _, ...request }],
+  ) => [monitor, request]);
+  return { ...state, standing: { ...state.standing, suspend: Object.fromEntries(requests) } };
 }
 
 function otherVersion(path: string, envelope: Partial<Envelope> | null, why: string): StateError {

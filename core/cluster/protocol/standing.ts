@@ -25,7 +25,7 @@ export interface StandingRequest {
   force?: true;
   /** `suspend`: the time that is left, in milliseconds. Left out: it lasts until somebody takes it back. */
   leftMs?: number;
-  /** `suspend`: the names under which the monitor was suspended. Left out: only its own. */
+  /** `suspend`: the names under which the monitor was suspended. It is not stored. Left out: only its own. */
   via?: string[];
 }
 
