@@ -53,6 +53,8 @@ export class Invariants {
   readonly #spoken = new Map<string, number>();
   /** The servers that have a history in a cluster of the first version, until that has risen. */
   readonly #old = new Set<string>();
+  /** The writes that give a server such a history, unless a power loss keeps them from its disk. */
+  readonly #oldWrites = new WeakSet<object>();
   #risen = false;
   #asked = false;
 
@@ -155,10 +157,13 @@ export class Invariants {
     const { name, speaks, spec: { servers } } = machine;
     if (this.#risen) return;
     if (speaks > (this.#spoken.get(name) ?? 0)) this.#spoken.set(name, speaks);
+    if (machine.disk && this.#oldWrites.has(machine.disk)) this.#old.add(name);
     if (persist === undefined) return;
     const version = versionOf(persist.state);
     if (version === FIRST_VERSION) {
-      if (speaks === FIRST_VERSION && persist.state.voteTransfer.closed[name] !== undefined) this.#old.add(name);
+      if (speaks === FIRST_VERSION && persist.state.voteTransfer.closed[name] !== undefined) {
+        this.#oldWrites.add(persist.state);
+      }
       return;
     }
     this.#risen = true;

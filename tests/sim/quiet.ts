@@ -15,6 +15,7 @@ import { PROMPT } from "../../core/simulation/witness_store.ts";
 import { CALM } from "../../core/simulation/conditions.ts";
 import type { World } from "../../core/simulation/world.ts";
 import type { Applies } from "./applies.ts";
+import { isRestart, NO_PIN } from "../../core/cluster/freeze/pin.ts";
 
 /** Between two looks, and between two servers that take a new file, in milliseconds. */
 const STEP_MS = 500;
@@ -137,6 +138,10 @@ function unwell(world: World): string | undefined {
     // An order given where nobody heard it may still be on its way.
     const frozen = world.machines.find(({ engine }) => engine?.queries.frozen(name));
     if (frozen) return `${name} is still frozen on ${frozen.name}`;
+    const waits = world.machines.find(({ engine }) =>
+      world.spec.servers.some((server) => isRestart(engine?.state().durable.pins[name]?.[server] ?? NO_PIN))
+    );
+    if (waits) return `${waits.name} still waits for the restart of an agent under ${name}`;
     const freezes = world.machines.find(({ engine }) => engine?.queries.intent(name)?.frozen !== undefined);
     if (freezes) return `${name} is to be frozen by an order that ${freezes.name} knows of`;
     const asked = world.machines.find(({ engine }) => engine?.queries.intent(name)?.run === false);
