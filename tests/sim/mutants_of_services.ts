@@ -41,7 +41,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     name: "grace: any verdict ends it",
     within: 200,
     file: "recovery/monitor_run.ts",
-    from: 'if (verdict.status === "normal" || verdict.status === "warning") this.#passed();',
+    from: "if (isPass(verdict)) this.#passed();",
     to: "this.endGrace();",
   },
   {
