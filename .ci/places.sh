@@ -11,7 +11,7 @@ place_of() {
     releases/*) echo gate-releases ;;
 
     # These assert a real duration, or depend on one.
-    integration/agent/@(check_leftovers|emergency_stop|interconnect|power_log|switch_pid_files|understanding) | \
+    integration/agent/@(check_leftovers|emergency_stop|inherited_switch|interconnect|power_log|switch_pid_files|understanding) | \
       integration/aws/@(assume_role|deadline|last_look|route53_client|store_client|writing) | integration/http/events | \
       integration/os/@(dead_mans_switch|marked_processes|power|slow_start|switch_plan) | \
       integration/plugins/@(aws_secondary_ip|aws_stop|aws_times|http|persist|script) | \

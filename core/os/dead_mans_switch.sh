@@ -83,10 +83,7 @@ echo "armed $$" >&3
 
 agent_programs=' ' excused=' ' silence='' deadline='' hurried='' agent_fenced='' settled='' parts='' ip_waits=''
 fires_at=''
-while [ -z "$fires_at" ]; do
-  if [ -n "$silence" ]; then read_within "$silence"; else IFS= read -r line; fi
-  read_status=$?
-  [ "$read_status" -eq 0 ] || break
+follow_line() {
   word=${line%% *} value=${line#* }
   value=${value%% *}
   case $word in
@@ -108,6 +105,12 @@ while [ -z "$fires_at" ]; do
     begun) agent_programs="$agent_programs$value " ;;
     ended) without "$agent_programs" "$value" && agent_programs=$rest ;;
   esac
+}
+while [ -z "$fires_at" ]; do
+  if [ -n "$silence" ]; then read_within "$silence"; else IFS= read -r line; fi
+  read_status=$?
+  [ "$read_status" -eq 0 ] || break
+  follow_line
   # A slow machine can't start `ip` within the stop time, so one waits. By the first line, the agent has moved this
   # process out of its own cgroup.
   if [ -n "$ip_batch" ] && [ -z "$ip_waits" ]; then
@@ -118,11 +121,17 @@ done
 
 clock() { read -r now line </proc/uptime && now=$((${now%.*} * 100 + 1${now#*.} - 100)); }
 
-# The agent restarts, and its successor kills this switch once it has armed its own.
+# The agent restarts. Its successor sends its lines to the pipe of events, and kills this switch once it has armed its
+# own. The clock is read before the lines, so a line that was written before the time was up always counts.
 if [ -n "$fires_at" ]; then
   exec 3>/dev/null
   agent_programs=''
-  while clock && [ "$now" -lt "$fires_at" ]; do doze 0.1; done
+  while clock; do
+    echo . >&5
+    while IFS= read -r line <&4 && [ "$line" != . ]; do follow_line; done
+    [ "$now" -lt "$fires_at" ] || break
+    doze 0.1
+  done
 fi
 
 # An agent that still runs gives the group up.

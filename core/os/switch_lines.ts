@@ -26,7 +26,7 @@ const MAX_WAIT_MS = 99_999_999;
  *     fenced           the agent has fenced the group: no last resort is needed
  *     calm             takes both back
  *     by 123456        the deadline, in ticks since the boot: the group is fenced by then, or the last resort follows
- *     at 123456        the agent restarts: read no more, close the output, and fire at this tick (shell only)
+ *     at 123456        the agent restarts: read only its successor's lines, and fire at this tick (shell only)
  *     down 2           the resource with this index is known to be down
  *     up 2             not any more
  *     other            the last resort takes its other ways
@@ -57,6 +57,11 @@ export const LINES = {
   reseal: (input: string) =>
     ["unseal", ...(input.match(/.{1,10}/g) ?? []).map((part) => `seal ${part}`), "sealed"].map(line),
 } as const;
+
+/** Returns the pipe from which a switch that waits for the next agent reads that agent's lines. */
+export function successorPipe(pid: number): string {
+  return `/proc/${pid}/fd/5`;
+}
 
 /** Returns a time since the boot in ticks. */
 export function ticks(uptimeMs: number): number {

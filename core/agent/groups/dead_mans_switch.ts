@@ -214,6 +214,7 @@ export class GroupSwitch {
   inherit(armed: InheritedSwitch): void {
     this.#armed = armed;
     this.#noticeFiring(armed).catch(() => {});
+    this.live();
   }
 
   async #replace(signal: AbortSignal): Promise<void> {

@@ -42,6 +42,9 @@ const REFRESH_MS = 30_000;
 /** The time for arming the dead man's switch of a group that is up, and for taking it back, in milliseconds. */
 const GUARD_TIMEOUT_MS = 10_000;
 
+/** The pause before another try to replace the switch of the previous agent, in milliseconds. */
+const REPLACE_AGAIN_MS = 1_000;
+
 /** The optional parts of a group's orders. */
 export interface GroupOrdersExtras extends SwitchExtras {
   /** Remembers what runs while the group is frozen, for the agent's successor. */
@@ -329,13 +332,12 @@ export class GroupOrders {
   async inherit(previous: InheritedSwitch, signal: AbortSignal): Promise<void> {
     const current = this.#current.signal;
     this.#guard.inherit(previous);
-    try {
-      await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.renew(within));
-    } catch (error) {
-      if (signal.aborted) return;
-      this.extras.report?.({ kind: "switch-lost", group: this.group.name, message: messageOf(error) });
-    }
+    let failure = await this.renew(signal);
+    if (signal.aborted) return;
+    if (failure) this.extras.report?.({ kind: "switch-lost", group: this.group.name, message: failure.message });
     await this.#watchRunning(current);
+    // The old switch guards the group meanwhile.
+    while (failure && await elapsed(REPLACE_AGAIN_MS, current)) failure = await this.renew(signal);
     // Any order since the start of the agent has changed the group.
     if (this.#ticket > 0) return;
     this.#up = true;
@@ -343,9 +345,9 @@ export class GroupOrders {
   }
 
   /** Replaces the dead man's switch by one with the present times and servers. Returns why that has failed. */
-  async renew(): Promise<Failure | undefined> {
+  async renew(signal = this.#current.signal): Promise<Failure | undefined> {
     try {
-      await bounded(this.#current.signal, GUARD_TIMEOUT_MS, (within) => this.#guard.renew(within));
+      await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.renew(within));
       return undefined;
     } catch (error) {
       return failureOf(error);

@@ -1,6 +1,10 @@
 /**
- * The dead man's switch between two agents (`core/cluster/freeze/restarts.ts`). It reads no pipe any more, and fires at
- * a fixed time unless the next agent has replaced it. A note in the state folder tells that agent about it.
+ * The dead man's switch between two agents (`core/cluster/freeze/restarts.ts`). It fires at a fixed time, unless the
+ * next agent has taken it over. A note in the state folder tells that agent about it.
+ *
+ * Arming a new switch can take seconds on a busy machine. So the next agent first tells the old one its lease, which
+ * needs no new process. The old one then guards the group like any other, but notices the agent's death only when the
+ * lease ends.
  *
  * @module
  */
@@ -10,6 +14,7 @@ import { atMost } from "../../base/deadline.ts";
 import { uptimeMs } from "../../os/machine_facts.ts";
 import { killSession } from "../../os/marked_processes.ts";
 import type { DeadMansSwitch } from "../../os/os.ts";
+import { LINES, successorPipe, TICK_MS } from "../../os/switch_lines.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
 
 /** The longest wait for a disk that hangs, or for the end of a killed switch. In milliseconds. */
@@ -54,7 +59,16 @@ export class InheritedSwitch implements DeadMansSwitch {
   readonly ended: Promise<void> = this.#ended.promise;
   #timer: ReturnType<typeof later> | undefined;
 
-  private constructor(private readonly note: WaitingSwitch, private readonly session: number) {}
+  /** It has not fired before this time, in milliseconds since the boot. */
+  #firesMs: number;
+  /** The lines that wait, and the latest time to fire at. */
+  #unsent: { lines: string; firesMs?: number } = { lines: "" };
+  #sending: Promise<void> | undefined;
+  #isOver = false;
+
+  private constructor(private readonly note: WaitingSwitch, private readonly session: number) {
+    this.#firesMs = note.firesMs;
+  }
 
   /** Returns the waiting switch of a group; undefined if there is none. Its note serves one agent only. Never rejects. */
   static async find(
@@ -88,35 +102,95 @@ export class InheritedSwitch implements DeadMansSwitch {
   }
 
   get fired(): Promise<boolean> {
-    const inMs = Math.max(0, this.note.firesMs - uptimeMs());
-    this.#timer ??= later("the previous agent's switch", inMs, () => this.#fired.resolve(true));
+    if (this.#timer === undefined) this.#firesAt(this.#firesMs);
     return this.#fired.promise;
+  }
+
+  #firesAt(firesMs: number): void {
+    this.#firesMs = firesMs;
+    clearTimeout(this.#timer);
+    if (this.#isOver) return;
+    this.#timer = later(
+      "the previous agent's switch",
+      Math.max(0, firesMs - uptimeMs()),
+      () => this.#fired.resolve(true),
+    );
+  }
+
+  alive(ms: number): void {
+    const firesMs = this.#unsent.firesMs = uptimeMs() + ms;
+    if (firesMs < this.#firesMs) this.#firesAt(firesMs);
+    this.#say("");
+  }
+
+  deadline(ms: number): void {
+    if (Number.isFinite(ms)) this.#say(LINES.by(uptimeMs() + ms));
+  }
+
+  hurry(): void {
+    this.#say(LINES.hurry());
+  }
+
+  fenced(): void {
+    this.#say(LINES.fenced());
+  }
+
+  calm(): void {
+    this.#say(LINES.calm());
+  }
+
+  #say(line: string): void {
+    if (!this.#mayListen) return;
+    this.#unsent.lines += line;
+    this.#sending ??= this.#send();
+  }
+
+  /** Later on it may have ended, and its process id may be another program's. */
+  get #mayListen(): boolean {
+    return !this.#isOver && uptimeMs() < this.#firesMs;
+  }
+
+  async #send(): Promise<void> {
+    try {
+      using pipe = await Deno.open(successorPipe(this.pid), { write: true });
+      while (this.#mayListen && (this.#unsent.lines !== "" || this.#unsent.firesMs !== undefined)) {
+        const { lines, firesMs } = this.#unsent;
+        this.#unsent = { lines: "" };
+        // The switch rounds down, and must not fire before the time that this agent counts on.
+        await pipe.write(new TextEncoder().encode(lines + (firesMs === undefined ? "" : LINES.at(firesMs + TICK_MS))));
+        if (firesMs !== undefined && this.#mayListen) {
+          this.#firesAt(Math.min(firesMs, this.#unsent.firesMs ?? Infinity));
+        }
+      }
+    } catch {
+      // It keeps the time that it has.
+    }
+    this.#sending = undefined;
   }
 
   /** Ends a switch that still waits. Returns false if it may have fired. */
   dismiss(): boolean {
     clearTimeout(this.#timer);
     try {
-      // Later on it may have ended, and its process id may be another program's.
-      if (uptimeMs() < this.note.firesMs) Deno.kill(this.pid, "SIGKILL");
+      if (this.#mayListen) Deno.kill(this.pid, "SIGKILL");
     } catch {
       // Somebody has killed it already.
     }
-    return uptimeMs() < this.note.firesMs;
+    this.#isOver = true;
+    return uptimeMs() < this.#firesMs;
   }
 
   async disarm(): Promise<void> {
     clearTimeout(this.#timer);
-    await atMost(WAIT_MS, killSession(this.session));
+    this.#isOver = true;
+    await atMost(WAIT_MS, Promise.all([killSession(this.session), this.#sending]));
     this.#fired.resolve(false);
     this.#ended.resolve();
   }
 
-  // Nothing reaches it any more.
+  // It has no release.
   settle(): Promise<void> {
     return Promise.resolve();
   }
   reseal(): void {}
-  alive(): void {}
-  hurry(): void {}
 }
