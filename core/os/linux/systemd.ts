@@ -5,7 +5,7 @@
  * @module
  */
 import { every } from "../../base/callbacks.ts";
-import { pause, remainingMs } from "../../base/deadline.ts";
+import { pause, remainingMs, until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { withLogQuote } from "../../base/log_quote.ts";
 import { endProcesses } from "../end_processes.ts";
@@ -56,6 +56,11 @@ const START_RESTARTS = 2;
 const KNOWN_MS = 30_000;
 /** The steps around a start share an answer of systemd for this long, in milliseconds. */
 const RECENT_MS = 1_000;
+/**
+ * While a job runs, an answer is reused for this many times as long as it took, up to a limit. On a slow machine the
+ * questions would otherwise take the processor from the restart that they watch.
+ */
+const DURING_JOB = { times: 10, mostMs: 5_000 };
 /** Older log lines say nothing about a failure, in milliseconds. */
 const LOG_MS = 60_000;
 /** A stop that other jobs keep canceling fails after this many attempts. */
@@ -70,7 +75,9 @@ export class Systemd implements ServiceControl {
   /** The family of a service just before or after its start. A failover need not wait for the same answer twice. */
   readonly #recent = new Map<string, { family: Unit[]; untilMs: number }>();
   /** The latest answer if it showed work or a failure. A fresh look reuses it: no recovery waits for it twice. */
-  readonly #unwell = new Map<string, { health: ServiceHealth; untilMs: number }>();
+  readonly #unwell = new Map<string, { health: ServiceHealth; family: Unit[]; untilMs: number }>();
+  /** The question about a service that is in flight. Its monitors all fail at once, and share the answer. */
+  readonly #asking = new Map<string, Promise<unknown>>();
   /** For each unit, the latest run that a stop job is known to have ended. The journal may be too slow next time. */
   readonly #stoppedRuns = new Map<string, string>();
   /** The fences by service and mark. */
@@ -103,8 +110,16 @@ export class Systemd implements ServiceControl {
   }
 
   async serviceHealth(service: string, signal: AbortSignal, { fresh } = { fresh: false }): Promise<ServiceHealth> {
+    for (let asking; (asking = this.#asking.get(service));) await until(asking, signal);
+    const asked = this.#health(service, signal, fresh).finally(() => this.#asking.delete(service));
+    this.#asking.set(service, asked.catch(() => {}));
+    return await asked;
+  }
+
+  async #health(service: string, signal: AbortSignal, fresh: boolean): Promise<ServiceHealth> {
+    const askedMs = performance.now();
     const unwell = this.#unwell.get(service);
-    if (fresh && unwell && performance.now() < unwell.untilMs) return unwell.health;
+    if (unwell && (fresh || unwell.health.work !== undefined) && askedMs < unwell.untilMs) return unwell.health;
     const known = fresh ? undefined : this.#well.get(service);
     if (
       known && performance.now() < known.untilMs && !(await Promise.all(known.vital.map(isUnchanged))).includes(false)
@@ -127,7 +142,10 @@ export class Systemd implements ServiceControl {
     health.restarts -= this.#restartsBefore.get(service) ?? 0;
     this.#unwell.delete(service);
     if (work !== undefined || health.state === "down") {
-      this.#unwell.set(service, { health, untilMs: performance.now() + RECENT_MS });
+      const restMs = work === undefined
+        ? 0
+        : Math.min(DURING_JOB.mostMs, DURING_JOB.times * (performance.now() - askedMs));
+      this.#unwell.set(service, { health, family, untilMs: performance.now() + Math.max(RECENT_MS, restMs) });
     } else if (health.state !== "changing") {
       this.#well.set(service, { health, vital: vitalUnits(family), untilMs: performance.now() + KNOWN_MS });
     }
@@ -139,7 +157,7 @@ export class Systemd implements ServiceControl {
   }
 
   async serviceMembers(service: string, signal: AbortSignal): Promise<string[]> {
-    const family = await this.#recentFamily(service, signal);
+    const family = await this.#familyDuringJob(service, signal) ?? await this.#recentFamily(service, signal);
     const own = await Promise.all(workingUnits(family).map((unit) => membersOf([unit])));
     return own.some((pids) => pids.length === 0) ? [] : await named(await membersOf(family));
   }
@@ -211,6 +229,7 @@ export class Systemd implements ServiceControl {
 
   async stopService(service: string, signal: AbortSignal, { keepsLeftovers }: StopOptions = {}): Promise<void> {
     this.#well.delete(service);
+    this.#unwell.delete(service);
     this.#recent.delete(service);
     const show = shower(signal);
     const others = [holdOf(service), SHUTDOWN];
@@ -281,6 +300,13 @@ export class Systemd implements ServiceControl {
     for (const fence of this.#fencesOf(service)) {
       await fence.update(await this.#withDropIns(service, family, signal), stage);
     }
+  }
+
+  /** Returns the family as it was last shown, while somebody else's job runs for it. */
+  async #familyDuringJob(service: string, signal: AbortSignal): Promise<Unit[] | undefined> {
+    await until(this.#asking.get(service) ?? Promise.resolve(), signal);
+    const unwell = this.#unwell.get(service);
+    return unwell?.health.work !== undefined && performance.now() < unwell.untilMs ? unwell.family : undefined;
   }
 
   #remember(service: string, family: Unit[]): void {
