@@ -16,6 +16,6 @@ export const RECOVERY_SENTENCES: Wording<RecoveryHappenings> = {
         `up. ${quoted(failure)}`,
   "recovery-deferred": ({ monitor, because }) =>
     `Monitor ${monitor} fails while the service ${
-      because === "mirror" ? "waits for its mirror" : "says that it is starting"
+      { mirror: "waits for its mirror", starting: "says that it is starting", overload: "is overloaded" }[because]
     }, so the recovery waits.`,
 };

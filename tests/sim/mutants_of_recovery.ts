@@ -35,6 +35,14 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     to: "",
   },
   {
+    name: "policy: an overloaded service is restarted",
+    within: 200,
+    recovery: true,
+    file: "recovery/monitor_run.ts",
+    from: "isOverloaded(verdict) &&",
+    to: "false &&",
+  },
+  {
     name: "policy: a service that says it is starting shows no progress",
     within: 200,
     recovery: true,

@@ -161,7 +161,9 @@ export class RecoveryStories {
     }
     if (random.chance(0.3)) return fails("a service that refuses its check", { symptom: "login-refused" }, errorMs);
     if (random.chance(0.3) || maxReactivations === 0) {
-      return fails("a service that is starting", { symptom: "starting" }, errorMs);
+      fails("a service that is starting", { symptom: "starting" }, errorMs);
+      this.#settle();
+      return fails("a service that is overloaded", { ...HANGS, activity: "busy" }, errorMs);
     }
     const isMeasured = active.engine!.state().monitors[0]!.startTookMs !== null;
     const shows = random.pick<CheckFault>([REFUSED, { symptom: "starting" }, { ...REFUSED, activity: "busy" }]);

@@ -1,6 +1,6 @@
 /**
- * Finds out what the processes of a service do while its check fails, so that the engine can tell a crash recovery or a
- * wait for the mirror from a broken service. A check that passes costs nothing here.
+ * Finds out what the processes of a service do while its check fails, so that the engine can tell a crash recovery, an
+ * overload or a wait for the mirror from a broken service. A check that passes costs nothing here.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { bounded, isTimeout } from "../../base/deadline.ts";
 import type { EngineVerdict } from "../../cluster/events.ts";
 import type { GroupConfig, MonitorConfig } from "../../config/config.ts";
 import { inCgroup } from "../../os/linux/cgroups.ts";
-import { ioOf, isBlocked, type ProcessIo } from "../../os/linux/process_io.ts";
+import { ioOf, isSaturated, type ProcessIo, threadStates } from "../../os/linux/process_io.ts";
 import { resourceMark } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
@@ -28,6 +28,8 @@ export interface Sample {
   io: ReadonlyMap<number, ProcessIo>;
   /** True if one of them waits for a disk, in a group with a mirror. */
   isBlocked: boolean;
+  /** True if one of them competes for the processors of a saturated machine. One that spins alone does not. */
+  isStarved?: boolean;
   /** True if the service consists of programs, and none of them runs. */
   isAbsent: boolean;
 }
@@ -50,7 +52,7 @@ export class ActivityWatch {
     if (elapsedMs < WINDOW_MS) return undefined;
     this.#sampledMs += elapsedMs;
     try {
-      const { io, isBlocked, isAbsent } = await bounded(signal, SAMPLE_MS, this.sample, 0);
+      const { io, isBlocked, isStarved, isAbsent } = await bounded(signal, SAMPLE_MS, this.sample, 0);
       const before = this.#io;
       this.#io = io;
       const exceeds = (key: keyof ProcessIo): boolean =>
@@ -58,7 +60,7 @@ export class ActivityWatch {
           BUSY[key] * elapsedMs / 1_000;
       if (isAbsent) return "absent";
       if (isBlocked) return "blocked";
-      return exceeds("diskBytes") || exceeds("readBytes") ? "busy" : undefined;
+      return isStarved || exceeds("diskBytes") || exceeds("readBytes") ? "busy" : undefined;
     } catch (error) {
       // On a machine that is this slow, the usual start time means nothing.
       return isTimeout(error) ? "busy" : undefined;
@@ -100,15 +102,19 @@ export async function sampleService(
     }
   }
   const io = new Map<number, ProcessIo>();
-  let blocked = false;
+  const saturated = pids.length > 0 && await isSaturated();
+  let [isBlocked, isStarved] = [false, false];
   // One at a time, so that reads that hang can't use up the threads of the runtime.
   for (const pid of pids) {
     signal.throwIfAborted();
     const counters = await ioOf(pid);
     if (counters) io.set(pid, counters);
-    if (group?.mirrored) blocked ||= await isBlocked(pid, signal);
+    if (isBlocked || !(group?.mirrored || (saturated && !isStarved))) continue;
+    const states = await threadStates(pid, signal);
+    isBlocked = group?.mirrored === true && states.includes("D");
+    isStarved ||= saturated && states.includes("R");
   }
-  return { io, isBlocked: blocked, isAbsent: hasPrograms && !hasUnit && pids.length === 0 };
+  return { io, isBlocked, isStarved, isAbsent: hasPrograms && !hasUnit && pids.length === 0 };
 }
 
 /** The system lists members as `name (process 123)`. */

@@ -47,3 +47,8 @@ export function mayBeStall(verdict: Symptomatic): boolean {
 export function showsProgress({ symptom, activity }: EngineVerdict): boolean {
   return symptom === "starting" || activity === "busy";
 }
+
+/** Returns whether a service is at work, and only too slow for its check. A restart would add to its load. */
+export function isOverloaded({ symptom, timedOut, activity }: EngineVerdict): boolean {
+  return activity === "busy" && (timedOut === true || symptom === "silent" || symptom === "too-slow");
+}

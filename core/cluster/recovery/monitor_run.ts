@@ -3,15 +3,23 @@
  * failure takes one step of the recovery (`escalation.ts`). The counts belong to this server and go back to zero when
  * the service has answered `successes` checks in a row. During a grace (`grace.ts`) no failure counts.
  *
- * No step is taken that can't help: while the service waits for its mirror or says that it is starting, when only the
- * check was refused, or when the same step has been in vain in this incident (`incident.ts`).
+ * No step is taken that can't help: while the service waits for its mirror, is overloaded or says that it is starting,
+ * when only the check was refused, or when the same step has been in vain in this incident (`incident.ts`).
  *
  * @module
  */
 import type { EngineVerdict, Failure } from "../events.ts";
 import type { Local } from "../local.ts";
 import { Escalation, type EscalationState, newEscalation, type RecoveryHands, type Steps } from "./escalation.ts";
-import { isConclusive, isPass, isRefusal, mayBeStall, showsProgress, type Symptomatic } from "./evidence.ts";
+import {
+  isConclusive,
+  isOverloaded,
+  isPass,
+  isRefusal,
+  mayBeStall,
+  showsProgress,
+  type Symptomatic,
+} from "./evidence.ts";
 import {
   failedStart,
   type Grace,
@@ -378,7 +386,7 @@ export class MonitorRun {
   }
 
   /** Defers the recovery of a running service. Returns false once it has had as long as a start gets. */
-  #defer(because: "mirror" | "starting"): boolean {
+  #defer(because: "mirror" | "starting" | "overload"): boolean {
     const { name: monitor, graceMs = DEFERRAL_MS } = this.spec;
     if (this.state.deferredMs === null) this.local.say(info({ kind: "recovery-deferred", monitor, because }));
     this.state.deferredMs ??= this.local.nowMs;
@@ -419,6 +427,7 @@ export class MonitorRun {
     const isStarting = adaptive && verdict.symptom === "starting" && this.state.hasAnswered !== false;
     this.#keep(this.#keeps(verdict) ? "unrecovered" : null, verdict);
     if (isStarting && this.#defer("starting")) return;
+    if (adaptive && this.state.hasAnswered !== false && isOverloaded(verdict) && this.#defer("overload")) return;
     if (this.state.kept && this.local.nowMs < this.state.patientUntilMs) return;
     this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#said(verdict) }, this.#steps(verdict));
   }

@@ -20,12 +20,20 @@ export async function ioOf(pid: number): Promise<ProcessIo | undefined> {
   return { diskBytes: field("read_bytes") + field("write_bytes"), readBytes: field("rchar") };
 }
 
-/** Returns whether a thread of the process is in uninterruptible sleep, as it is while it waits for a disk. */
-export async function isBlocked(pid: number, signal: AbortSignal): Promise<boolean> {
+/** Returns the states of the threads of a process. `D` waits for a disk, and `R` runs or waits for a processor. */
+export async function threadStates(pid: number, signal: AbortSignal): Promise<string[]> {
+  const states: string[] = [];
   for (const { name } of await Array.fromAsync(Deno.readDir(`/proc/${pid}/task`)).catch(() => [])) {
     signal.throwIfAborted();
     const stat = await Deno.readTextFile(`/proc/${pid}/task/${name}/stat`).catch(() => "");
-    if (stat[stat.lastIndexOf(")") + 2] === "D") return true;
+    states.push(stat.charAt(stat.lastIndexOf(")") + 2));
   }
-  return false;
+  return states;
+}
+
+/** Returns whether more than twice as many threads want to run as there are processors (proc_loadavg(5)). */
+export async function isSaturated(): Promise<boolean> {
+  const [, runnable] = / (\d+)\//.exec(await Deno.readTextFile("/proc/loadavg").catch(() => "")) ?? [];
+  // The thread that reads the number is among them.
+  return Number(runnable) - 1 > 2 * navigator.hardwareConcurrency;
 }

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { sampleService } from "../../../core/agent/monitors/activity.ts";
 import { MARK_VARIABLE, marked, RESOURCE_VARIABLE } from "../../../core/os/marked_processes.ts";
 import script from "../../../plugins/script/resource.ts";
+import { eventually } from "../../unit/agent/helpers.ts";
 
 Deno.test("activity: a sample has the I/O of a resource, also of children that have ended", async () => {
   const mark = crypto.randomUUID();
@@ -29,4 +30,23 @@ Deno.test("activity: a sample has the I/O of a resource, also of children that h
     await child.status;
   }
   assert.equal((await sample()).isAbsent, true);
+});
+
+Deno.test("activity: processes that saturate the machine are starved, and stopped ones are not", async () => {
+  const mark = crypto.randomUUID();
+  const resources = [{ name: "db", group: "g", plugin: script, options: new Map([["a", {}]]) }];
+  const parts = { os: { marked }, server: "a", groups: [{ name: "g", servers: ["a"], resources }], markOf: () => mark };
+  const monitor = { checks: { group: "g", resource: "db" } };
+  const isStarved = async () => (await sampleService(monitor, parts, new AbortController().signal)).isStarved;
+  const env = { [MARK_VARIABLE]: mark, [RESOURCE_VARIABLE]: "db" };
+  const spin = () => new Deno.Command("nice", { args: ["-n", "19", "sh", "-c", "while :; do :; done"], env }).spawn();
+  const children = Array.from({ length: 2 * navigator.hardwareConcurrency + 2 }, spin);
+  try {
+    await eventually("starved processes", isStarved);
+    for (const child of children) child.kill("SIGSTOP");
+    await eventually("stopped processes", async () => !await isStarved());
+  } finally {
+    for (const child of children) child.kill("SIGKILL");
+    await Promise.all(children.map(({ status }) => status));
+  }
 });

@@ -21,6 +21,8 @@ Deno.test("activity: a crash recovery is progress, and logging or an earlier bur
   assert.equal(await after(100, 40), undefined, "one log line in a short time is no high rate");
   assert.equal(await after(20_000, 800), undefined);
   assert.equal(await after(1_000, 0, 50_000), "busy", "a dump is loaded from the page cache");
+  more = { isStarved: true };
+  assert.equal(await after(1_000, 0), "busy");
   more = { isBlocked: true };
   assert.equal(await after(1_000, 0), "blocked");
   more = { io: new Map(), isAbsent: true };
