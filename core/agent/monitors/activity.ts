@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { later } from "../../base/callbacks.ts";
 import { bounded, isTimeout } from "../../base/deadline.ts";
 import type { EngineVerdict } from "../../cluster/events.ts";
 import type { GroupConfig, MonitorConfig } from "../../config/config.ts";
@@ -44,6 +45,14 @@ export class ActivityWatch {
     private readonly nowMs: () => number = () => performance.now(),
   ) {
     this.#sampledMs = nowMs();
+  }
+
+  /** Accompanies a check. If it is about to time out, the look begins early, so that it does not delay the verdict. */
+  beside(timeoutMs: number, signal: AbortSignal): { checkEnded(): void; activity(): Promise<EngineVerdict["activity"]> } {
+    let looking: Promise<EngineVerdict["activity"]> | undefined;
+    const activity = (): Promise<EngineVerdict["activity"]> => looking ??= this.look(signal);
+    const timer = later("the look at a service", Math.max(timeoutMs / 2, timeoutMs - SAMPLE_MS), activity);
+    return { checkEnded: () => clearTimeout(timer), activity };
   }
 
   /** Returns the activity since the previous look; undefined if there is nothing to tell. Never rejects. */

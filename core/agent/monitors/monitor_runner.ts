@@ -141,6 +141,7 @@ export class MonitorRunner {
   async #check(signal: AbortSignal, watch?: CrashWatch, isEarly = false): Promise<boolean> {
     if (watch) await watch.begins();
     const startedMs = performance.now();
+    const look = this.#activity?.beside(this.config.timeoutMs, signal);
     let verdict: Verdict;
     let timedOut = false;
     try {
@@ -161,11 +162,13 @@ export class MonitorRunner {
           message: `Timeout occurred: ${error.message}`,
         }
         : (this.config.checks ? thrownCheckVerdict : unknownVerdict)(error);
+    } finally {
+      look?.checkEnded();
     }
     if (signal.aborted || watch?.counts(verdict, performance.now() - startedMs, isEarly) === false) return false;
     const tookMs = performance.now() - startedMs;
     const fails = verdict.status === "error" || verdict.status === "unknown";
-    const activity = fails && this.#activity ? await this.#activity.look(signal) : undefined;
+    const activity = fails && look ? await look.activity() : undefined;
     if (signal.aborted) return false;
     this.#report(verdict, timedOut, tookMs, activity);
     return true;

@@ -20,13 +20,22 @@ export async function ioOf(pid: number): Promise<ProcessIo | undefined> {
   return { diskBytes: field("read_bytes") + field("write_bytes"), readBytes: field("rchar") };
 }
 
+/** The place of `num_threads` among the fields that follow the name (proc_pid_stat(5)). */
+const THREADS_FIELD = 17;
+
 /** Returns the states of the threads of a process. `D` waits for a disk, and `R` runs or waits for a processor. */
 export async function threadStates(pid: number, signal: AbortSignal): Promise<string[]> {
+  const fieldsIn = async (folder: string): Promise<string[]> => {
+    const stat = await Deno.readTextFile(`${folder}/stat`).catch(() => "");
+    return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  };
+  // A database has hundreds of processes with one thread each, for which one read is enough.
+  const own = await fieldsIn(`/proc/${pid}`);
+  if (own[THREADS_FIELD] === "1") return own.slice(0, 1);
   const states: string[] = [];
   for (const { name } of await Array.fromAsync(Deno.readDir(`/proc/${pid}/task`)).catch(() => [])) {
     signal.throwIfAborted();
-    const stat = await Deno.readTextFile(`/proc/${pid}/task/${name}/stat`).catch(() => "");
-    states.push(stat.charAt(stat.lastIndexOf(")") + 2));
+    states.push((await fieldsIn(`/proc/${pid}/task/${name}`))[0]!);
   }
   return states;
 }

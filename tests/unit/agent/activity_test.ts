@@ -28,3 +28,18 @@ Deno.test("activity: a crash recovery is progress, and logging or an earlier bur
   more = { io: new Map(), isAbsent: true };
   assert.equal(await after(1_000, 0), "absent");
 });
+
+Deno.test("activity: the look runs beside a check that is about to time out, and a quick check costs none", async () => {
+  let [nowMs, samples] = [0, 0];
+  const begun = Promise.withResolvers<void>();
+  const watch = new ActivityWatch(() => {
+    samples++;
+    begun.resolve();
+    return Promise.resolve({ io: new Map(), isBlocked: true, isAbsent: false });
+  }, () => nowMs += 1_000);
+  watch.beside(2, signal).checkEnded();
+  const slow = watch.beside(20, signal);
+  await begun.promise;
+  slow.checkEnded();
+  assert.deepEqual([await slow.activity(), samples], ["blocked", 1]);
+});
