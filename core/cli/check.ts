@@ -11,7 +11,7 @@ import { openConfig, warningLines } from "./config_file.ts";
 import { runFlag } from "./flags.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
-import { folded, styleFor } from "./style.ts";
+import { folded, styleFor } from "../base/style.ts";
 import { stopTimeWarnings } from "../config/group_times.ts";
 
 /** The command. */

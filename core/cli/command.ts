@@ -6,7 +6,7 @@
  */
 
 import { FAULT_CODES, type FaultCode } from "../base/fault.ts";
-import { folded } from "./style.ts";
+import { folded } from "../base/style.ts";
 
 /** The options and arguments of a command, besides {@linkcode COMMON_OPTIONS}. */
 export interface OptionNames {

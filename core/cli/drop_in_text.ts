@@ -6,7 +6,7 @@
 import { measured } from "../base/durations.ts";
 import { localTime } from "../base/local_time.ts";
 import type { DropInState } from "../drop_ins/drop_in.ts";
-import type { Style } from "./style.ts";
+import type { Style } from "../base/style.ts";
 
 /**
  * Returns a line for each drop-in, and more lines for its latest misbehaviour and for a new version that can't be used.

@@ -20,7 +20,7 @@ import { openConfig } from "./config_file.ts";
 import { journalTail, tellLastWords } from "./last_words.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
-import { folded, type Style, styleFor, wrapped } from "./style.ts";
+import { folded, type Style, styleFor, wrapped } from "../base/style.ts";
 
 /** The command. */
 export const explain: Command = {

@@ -12,7 +12,7 @@ import { dropInDirs, dropInFiles } from "../plugin/loader.ts";
 import type { OptionSpec } from "../plugin/options.ts";
 import { TYPE_NAME, yieldsToDropIn } from "../plugin/registry.ts";
 import { SILENT } from "./config_file.ts";
-import { wrapped } from "./style.ts";
+import { wrapped } from "../base/style.ts";
 
 const KINDS = Object.keys(builtIns) as PluginKind[];
 

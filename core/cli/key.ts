@@ -7,7 +7,7 @@ import { type Command, UsageError, WorkError } from "./command.ts";
 import { openConfig } from "./config_file.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
-import { folded } from "./style.ts";
+import { folded } from "../base/style.ts";
 import { rename } from "../base/held_files.ts";
 import { writePrivate } from "../base/private_files.ts";
 

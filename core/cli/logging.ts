@@ -12,7 +12,7 @@ import { bareClock } from "../base/local_time.ts";
 import { exportLine } from "../base/telemetry.ts";
 import { failuresIn } from "../explain/facts.ts";
 import { print } from "./command.ts";
-import { styleFor } from "./style.ts";
+import { styleFor } from "../base/style.ts";
 import { printLog } from "./output_queue.ts";
 
 /** Configures the log. Without `verbose` it contains only warnings and errors of plugins. */

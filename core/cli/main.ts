@@ -10,7 +10,7 @@ import { COMMANDS, TASKS } from "./commands.ts";
 import { COMPLETE } from "./completion/protocol.ts";
 import { asksJson } from "./options.ts";
 import { outputWritten } from "./output_queue.ts";
-import { styleFor } from "./style.ts";
+import { styleFor } from "../base/style.ts";
 
 /** Runs `baton` with `argv`. Returns the exit status. */
 export async function main(argv: string[]): Promise<number> {

@@ -6,7 +6,7 @@
  */
 import { print, printFolded } from "./command.ts";
 import type { Options } from "./options.ts";
-import { folded } from "./style.ts";
+import { folded } from "../base/style.ts";
 
 /** The document of a command that fails. Some commands add what they did until then. */
 export interface Failure {

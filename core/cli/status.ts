@@ -10,9 +10,9 @@ import { orLastWords } from "./last_words.ts";
 import { CONFIG_HELP, readOptions } from "./options.ts";
 import { renderDetails } from "./status/details.ts";
 import { reportOf } from "../status/report.ts";
-import { renderReport } from "./status/text.ts";
+import { renderReport } from "../status/text.ts";
 import { watchStatus } from "./status/watch.ts";
-import { type Style, styleFor } from "./style.ts";
+import { type Style, styleFor } from "../base/style.ts";
 
 /** The command. */
 export const status: Command = {

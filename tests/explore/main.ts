@@ -1,5 +1,5 @@
 /** `deno task explore`: every history of a small cluster that costs no more than the budget, by the real engines. */
-import { folded } from "../../core/cli/style.ts";
+import { folded } from "../../core/base/style.ts";
 import { availableParallelism } from "node:os";
 import { SMALL, type Small } from "./clusters.ts";
 import { formatWay, parseWay, play, shorten } from "./history.ts";

@@ -5,7 +5,7 @@
  */
 import { findStory } from "../../core/features/history/find_story.ts";
 import { renderTold } from "../../core/features/history/why_text.ts";
-import { styleFor } from "../../core/cli/style.ts";
+import { styleFor } from "../../core/base/style.ts";
 import { SWITCH_NEWS } from "../../core/cluster/stopping/stop_budget.ts";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { tellStory } from "../../core/features/history/story/story.ts";

@@ -5,7 +5,7 @@
  */
 import { strict as assert } from "node:assert";
 import { simulated, simulateOptions } from "../../core/features/whatif/command.ts";
-import { styleFor } from "../../core/cli/style.ts";
+import { styleFor } from "../../core/base/style.ts";
 
 const root = new URL("../../", import.meta.url);
 const update = Deno.env.get("UPDATE") === "1";

@@ -2,7 +2,7 @@
  * `deno task sim`: many seeded histories of the real engine in virtual time. The seed that is printed replays a history
  * exactly.
  */
-import { folded } from "../../core/cli/style.ts";
+import { folded } from "../../core/base/style.ts";
 import { formatPlan, parsePlan, type Plan } from "../../core/simulation/plan.ts";
 import type { Figures } from "./batch.ts";
 import { planOf } from "./faults.ts";

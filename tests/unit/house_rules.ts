@@ -107,7 +107,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/status": {
     ...all(["core/base", "core/problems", "core/sentences", "core/config"]),
     "core/agent": "types",
-    "core/cluster": "types",
+    "core/cluster": ["core/cluster/numbers.ts", "core/cluster/view.ts"],
   },
   "core/explain": {
     "core/base": "all",

@@ -48,7 +48,10 @@ export class ActivityWatch {
   }
 
   /** Accompanies a check. If it is about to time out, the look begins early, so that it does not delay the verdict. */
-  beside(timeoutMs: number, signal: AbortSignal): { checkEnded(): void; activity(): Promise<EngineVerdict["activity"]> } {
+  beside(
+    timeoutMs: number,
+    signal: AbortSignal,
+  ): { checkEnded(): void; activity(): Promise<EngineVerdict["activity"]> } {
     let looking: Promise<EngineVerdict["activity"]> | undefined;
     const activity = (): Promise<EngineVerdict["activity"]> => looking ??= this.look(signal);
     const timer = later("the look at a service", Math.max(timeoutMs / 2, timeoutMs - SAMPLE_MS), activity);

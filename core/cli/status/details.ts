@@ -15,7 +15,7 @@ import { whereIs } from "../../explain/where.ts";
 import type { ToldGroup, ToldView } from "../../sentences/view.ts";
 import type { Status } from "../agent_client.ts";
 import { renderDropIns } from "../drop_in_text.ts";
-import { folded, type Style } from "../style.ts";
+import { folded, type Style } from "../../base/style.ts";
 
 /** Most journal lines in the status. */
 const REASONS = 8;

@@ -15,7 +15,7 @@ import { type Command, printMessage, printToStderr, UsageError, WorkError } from
 import { openConfig, warningLines } from "../../cli/config_file.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
 import { printResult, printStep, printWhole, type Result } from "../../cli/result.ts";
-import { folded } from "../../cli/style.ts";
+import { folded } from "../../base/style.ts";
 
 /** The time between two checks of the outcome, in milliseconds. */
 const POLL_MS = 200;

@@ -15,7 +15,7 @@ import { Probe } from "./probe.ts";
 import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import { onSignals } from "../../cli/signals.ts";
-import { folded, styleFor } from "../../cli/style.ts";
+import { folded, styleFor } from "../../base/style.ts";
 
 /** The effect of each kind of drill, for the dry run. */
 const DEEDS: Readonly<Record<DrillHow, (carrier: string) => string>> = {

@@ -5,7 +5,7 @@
  */
 import { duration, exactly, noLess } from "../../base/durations.ts";
 import { renderTold } from "../history/why_text.ts";
-import { type Style, wrapped } from "../../cli/style.ts";
+import { type Style, wrapped } from "../../base/style.ts";
 import type { DrillWish, Rehearsed } from "./rehearsal.ts";
 
 /** The verdict of a drill. */

@@ -11,7 +11,7 @@ import { AgentClient } from "../../cli/agent_client.ts";
 import { print, printMessage, UsageError, WorkError } from "../../cli/command.ts";
 import type { Options } from "../../cli/options.ts";
 import { onReaderGone, printNews } from "../../cli/reader.ts";
-import { folded, type Style, styleFor } from "../../cli/style.ts";
+import { folded, type Style, styleFor } from "../../base/style.ts";
 import { sentenceOf } from "../../sentences/reason.ts";
 import { ALL_RECORDS, askedHistory, historyOf } from "./client.ts";
 import type { JoinedHistory } from "./joined_history.ts";

@@ -18,8 +18,8 @@ import { AgentClient } from "../../cli/agent_client.ts";
 import { WorkError } from "../../cli/command.ts";
 import type { Options } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
-import { type Style, styleFor, wrapped } from "../../cli/style.ts";
-import { problemLines } from "../../cli/status/text.ts";
+import { type Style, styleFor, wrapped } from "../../base/style.ts";
+import { problemLines } from "../../status/text.ts";
 import { askWhy, ownRecords } from "./client.ts";
 import { wholeTimeOption } from "./journal_lines.ts";
 

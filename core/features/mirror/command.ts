@@ -14,7 +14,7 @@ import { type Command, printToStderr, UsageError, WorkError } from "../../cli/co
 import { openConfig, SILENT } from "../../cli/config_file.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
 import { printDone, printResult } from "../../cli/result.ts";
-import { folded } from "../../cli/style.ts";
+import { folded } from "../../base/style.ts";
 import { Waiting } from "../../cli/waiting.ts";
 import { createOs } from "../../os/mod.ts";
 import type { PluginContext } from "../../plugin/contract.ts";

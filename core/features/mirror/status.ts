@@ -14,7 +14,7 @@ import type { AgentClient } from "../../cli/agent_client.ts";
 import { WorkError } from "../../cli/command.ts";
 import type { Options } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
-import { folded } from "../../cli/style.ts";
+import { folded } from "../../base/style.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { askedHistory } from "../history/client.ts";
 import { MOST_RECORDS } from "../history/questions.ts";

@@ -16,7 +16,7 @@ import { configPath, openConfig } from "../../cli/config_file.ts";
 import { CONFIG_HELP, JSON_HELP, readOptions } from "../../cli/options.ts";
 import { printResult, type Result } from "../../cli/result.ts";
 import { trustFile } from "../../cli/trust.ts";
-import { folded } from "../../cli/style.ts";
+import { folded } from "../../base/style.ts";
 
 /** The command. */
 export const notify: Command = {

@@ -12,7 +12,7 @@ import { yieldsToDropIn } from "../../plugin/registry.ts";
 import { dropInsPath, SILENT } from "../../cli/config_file.ts";
 import { readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
-import { folded, styleFor } from "../../cli/style.ts";
+import { folded, styleFor } from "../../base/style.ts";
 import { typeOfFile } from "./drop_in_file.ts";
 
 /** A type in the list. */

@@ -9,7 +9,7 @@ import { TYPE_NAME, yieldsToDropIn } from "../../plugin/registry.ts";
 import { UsageError, WorkError } from "../../cli/command.ts";
 import { readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
-import { folded } from "../../cli/style.ts";
+import { folded } from "../../base/style.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { template, TYPES_FILE } from "./templates.ts";
 import types from "./types.json" with { type: "json" };

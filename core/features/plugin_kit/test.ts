@@ -8,7 +8,7 @@ import { measured } from "../../base/durations.ts";
 import { UsageError } from "../../cli/command.ts";
 import { type Options, readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
-import { folded, type Style, styleFor } from "../../cli/style.ts";
+import { folded, type Style, styleFor } from "../../base/style.ts";
 import { Waiting } from "../../cli/waiting.ts";
 import { createOs } from "../../os/mod.ts";
 import { parseOptions } from "../../plugin/option_values.ts";

@@ -9,7 +9,7 @@ import type { PreflightState, ReportedFinding } from "../../agent/reports.ts";
 import { ClusterMark } from "../../agent/votes/cluster_mark.ts";
 import { printResult } from "../../cli/result.ts";
 import { renderReadiness } from "../../cli/status/details.ts";
-import { folded, styleFor } from "../../cli/style.ts";
+import { folded, styleFor } from "../../base/style.ts";
 import { slowMs } from "../../cluster/votes/disk.ts";
 import { Contexts } from "../../agent/contexts.ts";
 import { bounded } from "../../base/deadline.ts";

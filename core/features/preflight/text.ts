@@ -9,7 +9,7 @@ import { localTime } from "../../base/local_time.ts";
 import { numbered, shownCode } from "../../cluster/numbers.ts";
 import type { FindingStatus } from "../../plugin/finding.ts";
 import { worstOf } from "./report.ts";
-import { folded, type Style } from "../../cli/style.ts";
+import { folded, type Style } from "../../base/style.ts";
 
 /** A report that is older than this was not made for the current request. In milliseconds. */
 const CACHED_MS = 2_000;

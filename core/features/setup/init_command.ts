@@ -23,7 +23,7 @@ import { type Options, readOptions } from "../../cli/options.ts";
 import { printResult, printStep } from "../../cli/result.ts";
 import { Waiting } from "../../cli/waiting.ts";
 import { scriptData, stackCommands } from "./witness_stack.ts";
-import { folded } from "../../cli/style.ts";
+import { folded } from "../../base/style.ts";
 
 /** Options that answer a question. */
 const ANSWERS = [

@@ -15,7 +15,7 @@ import { refuseExisting } from "./init/write.ts";
 import { CONFIG_HELP, JSON_HELP, readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import { scriptData, stackCommands, type StackPlace } from "./witness_stack.ts";
-import { folded } from "../../cli/style.ts";
+import { folded } from "../../base/style.ts";
 import { withVote, witnessLines } from "../../config/quorum.ts";
 
 /** The command. */

@@ -20,7 +20,7 @@ import { openConfig } from "../../cli/config_file.ts";
 import { CONFIG_HELP, type Options, readOptions } from "../../cli/options.ts";
 import { FAULT_FLAGS, FAULT_OPTIONS, optionalDuration, readFaults, readTimes } from "./options.ts";
 import { renderList, renderReport, reportData, type SimulatedFile } from "./text.ts";
-import { folded, type Style, styleFor } from "../../cli/style.ts";
+import { folded, type Style, styleFor } from "../../base/style.ts";
 import { Waiting } from "../../cli/waiting.ts";
 
 /** Options with times that have no meaning without a fault. */

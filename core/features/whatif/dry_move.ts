@@ -16,7 +16,7 @@ import { openConfig } from "../../cli/config_file.ts";
 import type { Options } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import { traceData, traceText } from "./text.ts";
-import { folded } from "../../cli/style.ts";
+import { folded } from "../../base/style.ts";
 
 /** Prints what would happen. Returns the exit status. Throws a `WorkError` if the move would be refused. */
 export async function dryMove(options: Options): Promise<number> {

@@ -13,7 +13,7 @@ import { textOf } from "../../simulation/trace.ts";
 import type { Outcome } from "./model/outcome.ts";
 import { gather, type Report } from "./model/report.ts";
 import { adviceText, afterText, briefly, carriedByTwo, outageText, traceLines, twoText } from "./model/tell.ts";
-import { folded, type Style } from "../../cli/style.ts";
+import { folded, type Style } from "../../base/style.ts";
 
 /** The column after the time and the beginning of a server's name in a trace. */
 const TRACE_HANG = 14;

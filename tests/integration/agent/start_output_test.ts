@@ -3,7 +3,7 @@ import { bareClock } from "../../../core/base/local_time.ts";
 import { StartOutputs } from "../../../core/agent/groups/start_output.ts";
 import { type Status } from "../../../core/cli/agent_client.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
-import { styleFor } from "../../../core/cli/style.ts";
+import { styleFor } from "../../../core/base/style.ts";
 import { createBench } from "../../conformance/bench.ts";
 
 Deno.test("the last lines of a start are kept until the next one, without what would move a cursor", async () => {

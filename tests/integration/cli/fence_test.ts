@@ -5,7 +5,7 @@ import { commandOf } from "../../../core/cli/operations/command.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { UsageError, WorkError } from "../../../core/cli/command.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
-import { styleFor } from "../../../core/cli/style.ts";
+import { styleFor } from "../../../core/base/style.ts";
 import type { View } from "../../../core/cluster/view.ts";
 import { endpointOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { writeToken } from "../../../core/http/tokens.ts";

@@ -4,7 +4,7 @@ import { drill } from "../../../core/features/drill/command.ts";
 import { drillText, verdictOf } from "../../../core/features/drill/text.ts";
 import { type Check, measuredOutage } from "../../../core/features/drill/measured_outage.ts";
 import type { DrillWish, Rehearsed } from "../../../core/features/drill/rehearsal.ts";
-import { styleFor } from "../../../core/cli/style.ts";
+import { styleFor } from "../../../core/base/style.ts";
 
 /** One check every 100 ms, each answered after `tookMs`: `.` served, `x` not. */
 function checks(row: string, tookMs = 5): Check[] {

@@ -3,7 +3,7 @@ import { localTime } from "../../../core/base/local_time.ts";
 import { renderDropIns } from "../../../core/cli/drop_in_text.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
-import { styleFor } from "../../../core/cli/style.ts";
+import { styleFor } from "../../../core/base/style.ts";
 import type { DropInState } from "../../../core/drop_ins/drop_in.ts";
 
 const WELL: DropInState = {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { bareClock } from "../../../core/base/local_time.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
 import { reportOf } from "../../../core/status/report.ts";
-import { renderReport } from "../../../core/cli/status/text.ts";
-import { styleFor } from "../../../core/cli/style.ts";
+import { renderReport } from "../../../core/status/text.ts";
+import { styleFor } from "../../../core/base/style.ts";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import { statusOf } from "./healthy_status.ts";
 

@@ -6,7 +6,7 @@ import { UsageError } from "../../../core/cli/command.ts";
 import { renderReadiness } from "../../../core/cli/status/details.ts";
 import { iamPolicyCommand } from "../../../core/features/cloudformation/policy_command.ts";
 import { exitStatus, renderReport } from "../../../core/features/preflight/text.ts";
-import { styleFor } from "../../../core/cli/style.ts";
+import { styleFor } from "../../../core/base/style.ts";
 import { broken, doubtful, type Finding, fine, unclear } from "../../../core/plugin/finding.ts";
 
 const plain = styleFor(false);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { UsageError } from "../../../core/cli/command.ts";
 import { simulated, simulateOptions } from "../../../core/features/whatif/command.ts";
-import { styleFor } from "../../../core/cli/style.ts";
+import { styleFor } from "../../../core/base/style.ts";
 
 const VIP = fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url));
 

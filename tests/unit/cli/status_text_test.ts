@@ -3,9 +3,9 @@ import { localTime } from "../../../core/base/local_time.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
 import { reportOf } from "../../../core/status/report.ts";
-import { table } from "../../../core/cli/status/table.ts";
-import { renderReport } from "../../../core/cli/status/text.ts";
-import { styleFor } from "../../../core/cli/style.ts";
+import { table } from "../../../core/status/table.ts";
+import { renderReport } from "../../../core/status/text.ts";
+import { styleFor } from "../../../core/base/style.ts";
 import { viewAfter } from "../problems/healthy.ts";
 import { statusOf } from "./healthy_status.ts";
 

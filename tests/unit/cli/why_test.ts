@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { localTime } from "../../../core/base/local_time.ts";
 import { WorkError } from "../../../core/cli/command.ts";
 import { tellStory } from "../../../core/features/history/story/story.ts";
-import { styleFor } from "../../../core/cli/style.ts";
+import { styleFor } from "../../../core/base/style.ts";
 import { findStory } from "../../../core/features/history/find_story.ts";
 import { earlierLines, renderTold } from "../../../core/features/history/why_text.ts";
 import { presentOf } from "../../../core/http/present.ts";

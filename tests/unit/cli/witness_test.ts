@@ -3,7 +3,7 @@ import type { WitnessState } from "../../../core/agent/votes/witness_runner.ts";
 import type { ToldView } from "../../../core/sentences/view.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
-import { styleFor } from "../../../core/cli/style.ts";
+import { styleFor } from "../../../core/base/style.ts";
 
 function linesOf(
   witness: WitnessState | null,

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { simulated, simulateOptions } from "../../../core/features/whatif/command.ts";
-import { styleFor } from "../../../core/cli/style.ts";
+import { styleFor } from "../../../core/base/style.ts";
 import { presentWord, withPreviewWords } from "../../../core/compat/journal.ts";
 import { REASONS } from "../../../core/explain/reasons.ts";
 

@@ -3,15 +3,15 @@
  *
  * @module
  */
-import { ago, exactly, measured } from "../../base/durations.ts";
-import { bareClock, localTime } from "../../base/local_time.ts";
-import { numbered } from "../../cluster/numbers.ts";
-import type { Severity } from "../../problems/problem.ts";
-import type { Verdict } from "../../problems/problems.ts";
-import { voters } from "../../sentences/why.ts";
-import { list } from "../../sentences/words.ts";
-import { type Style, wrapped } from "../style.ts";
-import type { GroupReport, MonitorReport, ProblemReport, StatusReport } from "../../status/report.ts";
+import { ago, exactly, measured } from "../base/durations.ts";
+import { bareClock, localTime } from "../base/local_time.ts";
+import { numbered } from "../cluster/numbers.ts";
+import type { Severity } from "../problems/problem.ts";
+import type { Verdict } from "../problems/problems.ts";
+import { voters } from "../sentences/why.ts";
+import { list } from "../sentences/words.ts";
+import { type Style, wrapped } from "../base/style.ts";
+import type { GroupReport, MonitorReport, ProblemReport, StatusReport } from "./report.ts";
 import { type Cell, table } from "./table.ts";
 
 /** In characters. */
