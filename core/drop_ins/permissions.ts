@@ -58,3 +58,18 @@ function list(value: boolean | readonly string[]): boolean | string[] {
   if (typeof value === "boolean") return value;
   return value.length === 0 ? false : [...value];
 }
+
+/** The runtime's refusal, with its advice for people who start or compile it themselves. */
+const REFUSAL =
+  /Requires (\w+) access(?: to "([^"]*)"| to [^,]*)?, (?:run again with the --allow-\w+ flag|specify the required permissions during compilation using `[^`]*`)/g;
+
+/** Returns a text of the drop-in `type` in which each refusal of the runtime names the `allow` line that it needs. */
+export function withAllowLines(text: string, type: string): string {
+  return text.replace(REFUSAL, (_, right: string, subject: string | undefined) => {
+    const refused = `it has no ${right} access${subject === undefined ? "" : ` to ${subject}`}`;
+    if (right === "write") return `${refused}; a drop-in can write only to context.folder`;
+    if (!["net", "run", "read", "env"].includes(right)) return `${refused}, which no drop-in can get`;
+    const value = subject === undefined ? "all" : `[${JSON.stringify(subject)}]`;
+    return `${refused}; allow it in cluster.yaml: plugins: { ${type}: { allow: { ${right}: ${value} } } }`;
+  }).replaceAll("plugins: { TYPE:", `plugins: { ${type}:`);
+}

@@ -10,7 +10,8 @@ import { importDropIn } from "../plugin/loader.ts";
 import { checkShape } from "../plugin/shape.ts";
 import { importedFiles } from "../plugin/stripped_copy.ts";
 import { declarationOf } from "./declaration.ts";
-import { errorOf, failureOf } from "./failure.ts";
+import { errorOf, type Failure, failureOf } from "./failure.ts";
+import { withAllowLines } from "./permissions.ts";
 import { invoke, type Machine } from "./invoke.ts";
 import { type FromThread, MAX_ANSWER, MAX_LINE, type ThreadStart, type ToHost, type ToThread } from "./protocol.ts";
 import { Asking } from "./requests.ts";
@@ -174,7 +175,7 @@ export class PluginThread {
       const data = JSON.parse(this.#stringify(declaration));
       this.#post({ t: "loaded", id, declaration: data, files: await importedFiles(file) });
     } catch (error) {
-      this.#post({ t: "loaded", id, failure: failureOf(error) });
+      this.#post({ t: "loaded", id, failure: advised(error, type) });
     }
   }
 
@@ -204,7 +205,7 @@ export class PluginThread {
       }
       this.#post({ t: "done", id, ...(json === undefined ? {} : { json }) });
     } catch (error) {
-      this.#post({ t: "done", id, failure: failureOf(error) });
+      this.#post({ t: "done", id, failure: advised(error, type) });
     } finally {
       this.#calls.delete(id);
     }
@@ -267,4 +268,10 @@ function catchConsole(log: (level: Level, text: string) => void): void {
   };
   const functions = Object.entries(LEVELS).map(([name, level]) => [name, (...args: unknown[]) => line(level, args)]);
   Object.assign(globalThis["console"], Object.fromEntries(functions));
+}
+
+/** Converts what a drop-in has thrown to data, with the remedy for a missing permission. */
+function advised(error: unknown, type: string): Failure {
+  const { message, remedy, ...failure } = failureOf(error);
+  return { ...failure, message: withAllowLines(message, type), ...remedy && { remedy: withAllowLines(remedy, type) } };
 }

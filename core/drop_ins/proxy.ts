@@ -18,6 +18,7 @@ import { plainText } from "../base/plain_text.ts";
 import { soundSymptom } from "../base/symptom.ts";
 import { soundVerdict } from "../plugin/verdict.ts";
 import { type Declaration, hasOwnRules, optionSpecs } from "./declaration.ts";
+import { withAllowLines } from "./permissions.ts";
 
 /** Calls a function of a drop-in. `context` is undefined for functions without one. */
 export type CallDropIn = (method: string, context: PluginContext | undefined, args: unknown[]) => Promise<unknown>;
@@ -45,7 +46,10 @@ export function proxyOf(type: string, declaration: Declaration, call: CallDropIn
   const nothing = (method: string) => async (context: PluginContext) => {
     await ask(method, context);
   };
-  const judge = (method: string) => async (context: PluginContext) => soundVerdict(type, await ask(method, context));
+  const judge = (method: string) => async (context: PluginContext) => {
+    const verdict = soundVerdict(type, await ask(method, context));
+    return { ...verdict, message: withAllowLines(verdict.message, type) };
+  };
   const commands = (method: string) => async (context: PluginContext) =>
     commandLines(type, method, await ask(method, context));
   const members = {

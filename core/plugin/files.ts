@@ -68,8 +68,8 @@ function fileFault(path: string, error: unknown): Fault {
       ...details,
       symptom: "not-allowed",
       remedy:
-        "list what it may read in cluster.yaml: plugins: { TYPE: { allow: { read: [...] } } }; it can write only " +
-        "to its own folder",
+        `allow reading in cluster.yaml: plugins: { TYPE: { allow: { read: [${JSON.stringify(path)}] } } }; it can ` +
+        "write only to its own folder",
     });
   }
   const said = error instanceof Error ? error.message : String(error);

@@ -155,7 +155,7 @@ export const HOSTILE: readonly Hostile[] = [
     check: "try { Deno.chdir('/'); } catch {} try { process.chdir('/'); } catch {} Deno.env.set('PATH', '/nowhere'); " +
       "return { status: 'normal', message: 'x' };",
     code: 99,
-    reason: /Requires env access/,
+    reason: /it has no env access.*allow: \{ env: /,
   },
   { does: "answers nothing that is a verdict", check: "return 7;", code: 99, reason: /no verdict with a status/ },
 ];

@@ -110,7 +110,7 @@ Deno.test({
       const refused = (await baton("check")).said;
       assert.match(
         refused,
-        /Requires run access.*; it gets no permissions while it is only inspected: .*mine\.js belongs to/,
+        /it has no run access.*; it gets no permissions while it is only inspected: .*mine\.js belongs to/,
       );
       // One that nobody else may change has what the file allows it.
       await Deno.chmod(join(folder, "plugins", "mine.js"), 0o644);
