@@ -7,7 +7,7 @@ export interface Style {
   bad(text: string): string;
 }
 
-const PLAIN: Style = { bold: same, dim: same, good: same, warn: same, bad: same };
+export const PLAIN: Style = { bold: same, dim: same, good: same, warn: same, bad: same };
 const COLOURED: Style = { bold: code(1), dim: code(2), good: code(32), warn: code(33), bad: code(31) };
 
 /** Returns the style for an output. */

@@ -6,8 +6,8 @@
  */
 import { isLoopback } from "../base/ip_address.ts";
 
-/** The paths that the preview let everybody read, and the one that `baton status --url` asks for today. */
-const READABLE = /^\/(?:|status|metrics|healthz|groups\/[^/]+\/active|api\/v1\/status)$/;
+/** The paths that the preview let everybody read, and those that tell no more than they do. */
+const READABLE = /^\/(?:|status|metrics|healthz?|groups\/[^/]+\/active|api(?:\/v1\/(?:status|summary))?)$/;
 
 /** Returns true when other machines may read this path without encryption. */
 export function isReadable(path: string): boolean {

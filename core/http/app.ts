@@ -28,6 +28,9 @@ type Own = { routes: readonly Route[]; agent: StatusSource; version: string; eve
 /** How often all servers read their histories for callers that only may read: in a second, and at once. */
 const LOOKS = { perSecond: 0.2, atOnce: 5 } as const;
 
+const MAIN_ROUTES = "try / (the status as text), /api/v1/summary, /api/v1/status, /health, /groups/GROUP/active, " +
+  "/metrics, /console, or /api for all routes";
+
 /** Creates the endpoint. Each request comes with its caller. */
 export async function createApp(
   agent: StatusSource,
@@ -65,7 +68,7 @@ export async function createApp(
       });
     });
   }
-  app.notFound(({ req }) => refusal(new Refused(404, `there is no ${req.path}`)));
+  app.notFound(({ req }) => refusal(new Refused(404, `there is no ${req.path}; ${MAIN_ROUTES}`)));
   app.onError((thrown) => refusal(thrown));
   return app;
 }
@@ -166,9 +169,21 @@ function read<Some extends Fields>(fields: Some, given: object): ValuesOf<Some> 
     const value = Object.hasOwn(given, name) ? given[name as keyof typeof given] : undefined;
     const result = z.safeParse(schema, value);
     if (result.success) return [name, result.data];
-    throw new Refused(400, `${name} is ${value === undefined ? "missing" : "wrong"}: ${descriptionOf(schema)}`);
+    const fault = value === undefined ? "missing" : limitBrokenBy(result.error.issues[0]) ?? "wrong";
+    throw new Refused(400, `${name} is ${fault}: ${descriptionOf(schema)}`);
   });
   return Object.fromEntries(values) as ValuesOf<Some>;
+}
+
+/** Returns "too long (at most 200 characters)" and the like; undefined if the issue is about no limit. */
+function limitBrokenBy(issue: z.core.$ZodIssue | undefined): string | undefined {
+  if (issue?.code !== "too_big" && issue?.code !== "too_small") return undefined;
+  const unit = { string: " characters", array: " items" }[issue.origin as string] ?? "";
+  return issue.code === "too_big"
+    ? `too ${unit ? "long" : "large"} (${issue.inclusive === false ? "less than" : "at most"} ${issue.maximum}${unit})`
+    : `too ${unit ? "short" : "small"} (${
+      issue.inclusive === false ? "more than" : "at least"
+    } ${issue.minimum}${unit})`;
 }
 
 /** Returns the description of a value, which may stand at the schema that an optional or converted one wraps. */

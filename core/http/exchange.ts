@@ -22,7 +22,7 @@ export interface Exchanger {
 export const MAX_BODY_BYTES = 520 * 1024;
 
 /** The health checks. Load balancers ask them by any name, and a web page learns no more from them than one word. */
-const HEALTH_CHECK = /^\/(?:healthz|readyz|groups\/\w[\w.-]*\/active)(?:\?|$)/;
+const HEALTH_CHECK = /^\/(?:healthz?|readyz|groups\/\w[\w.-]*\/active)(?:\?|$)/;
 
 /** Methods that a `Request` can't have. */
 const IMPOSSIBLE: readonly string[] = ["CONNECT", "TRACE", "TRACK"];

@@ -8,6 +8,7 @@ import type { Hono } from "hono";
 import { plainValue } from "../base/plain_text.ts";
 import { OPERATIONS } from "../compat/routes.ts";
 import { previewHealth, previewStatus } from "../compat/status.ts";
+import { problemsOf, verdictOf } from "../problems/problems.ts";
 import { type Caller, may } from "./access.ts";
 import { Refused } from "./refusal.ts";
 import type { StatusSource } from "./source.ts";
@@ -16,7 +17,8 @@ import type { StatusSource } from "./source.ts";
 export function addPreviewRoutes(app: Hono<{ Bindings: Caller }>, agent: StatusSource, version: string): void {
   app.get("/status", ({ env: caller }) => {
     if (!may(caller, "view")) throw caller.denial();
-    return json(previewStatus({ version, ...agent.view() }));
+    const status = agent.view();
+    return json({ verdict: verdictOf(problemsOf(status)), ...previewStatus({ version, ...status }) });
   });
   app.get("/healthz", async (context, next) => {
     await next();

@@ -39,14 +39,19 @@ function word(
   });
 }
 
+const HEALTHY = {
+  description: "503 if it is leaving, does not see a majority, or can't write its state.",
+  well: "healthy",
+  counts: ({ kind }: Problem) => UNHEALTHY.includes(kind),
+};
+
 const healthz = word({
   id: "getHealth",
   path: "/healthz",
   summary: "is this server a working part of the cluster?",
-  description: "503 if it is leaving, does not see a majority, or can't write its state.",
-  well: "healthy",
-  counts: ({ kind }) => UNHEALTHY.includes(kind),
+  ...HEALTHY,
 });
+const health = word({ id: "getHealthAlias", path: "/health", summary: "the same as /healthz", ...HEALTHY });
 
 const readyz = word({
   id: "getReadiness",
@@ -88,4 +93,4 @@ const active = route({
   },
 });
 
-export const HEALTH = [healthz, readyz, active];
+export const HEALTH = [healthz, health, readyz, active];

@@ -1,11 +1,55 @@
 import * as z from "zod/mini";
-import { problemsOf, verdictOf } from "../../problems/problems.ts";
+import type { AgentView } from "../../agent/agent.ts";
+import { plainValue } from "../../base/plain_text.ts";
+import { problemsOf, type Verdict, verdictOf } from "../../problems/problems.ts";
 import { tellProblem } from "../../sentences/problems/tell.ts";
+import type { StatusReport } from "../../status/report.ts";
 import { metrics, METRICS_TYPE } from "../metrics.ts";
 import { eventStream, json, reply, route } from "../route.ts";
-import { PROBLEM, text } from "../schemas/reason.ts";
+import { PROBLEM, text, VERDICT } from "../schemas/reason.ts";
+import type { StatusSource } from "../source.ts";
 
 const statusSchema = async () => (await import("../schemas/status.ts")).STATUS;
+
+const plainText = (description: string) => ({ description, type: "text/plain; charset=utf-8", schema: z.string() });
+
+function withVerdict<Status extends AgentView>(status: Status): Status & { verdict: Verdict } {
+  return { verdict: verdictOf(problemsOf(status)), ...status };
+}
+
+/** Returns the report of `baton status`. Its modules load with the first request. */
+async function currentReport(agent: StatusSource, version: string): Promise<StatusReport> {
+  const { reportOf } = await import("../../status/report.ts");
+  return reportOf({ version, ...agent.view() }, Date.now());
+}
+
+const statusText = route({
+  id: "getStatusText",
+  method: "GET",
+  path: "/",
+  right: "view",
+  summary: "the text of baton status",
+  description: "A browser is sent to the console instead. `/api` lists all routes.",
+  answers: { 200: plainText("The status, whatever its verdict.") },
+  async handle({ agent, version }) {
+    const [{ renderReport }, { PLAIN }] = [await import("../../status/text.ts"), await import("../../base/style.ts")];
+    return reply(200, `${renderReport(plainValue(await currentReport(agent, version)), PLAIN).join("\n")}\n`);
+  },
+});
+
+const summary = route({
+  id: "getSummary",
+  method: "GET",
+  path: "/api/v1/summary",
+  right: "view",
+  summary: "the verdict, the groups and the problems, in short",
+  description: "`/api/v1/problems` has the causes of the problems, and what to do.",
+  answers: { 200: json("The summary.", async () => (await import("../schemas/status.ts")).SUMMARY) },
+  async handle({ agent, version }) {
+    const { briefOf } = await import("../../status/brief.ts");
+    return reply(200, briefOf(await currentReport(agent, version)));
+  },
+});
 
 const status = route({
   id: "getStatus",
@@ -15,7 +59,7 @@ const status = route({
   summary: "the cluster as this server sees it",
   description: "Everything that `baton status` shows. Ignore fields that you do not know: later versions add some.",
   answers: { 200: json("The cluster.", statusSchema) },
-  handle: ({ agent, version }) => reply(200, { version, ...agent.view() }),
+  handle: ({ agent, version }) => reply(200, withVerdict({ version, ...agent.view() })),
 });
 
 const statuses = route({
@@ -37,7 +81,14 @@ const statuses = route({
         }),
     ),
   },
-  handle: async ({ agent }) => reply(200, await agent.operations.statuses.read()),
+  async handle({ agent }) {
+    const read = await agent.operations.statuses.read();
+    // The status of an earlier release may lack facts that a verdict needs.
+    const judged = Object.entries(read.statuses).map((
+      [server, one],
+    ) => [server, one.version === read.statuses[read.server]?.version ? withVerdict(one) : one]);
+    return reply(200, { ...read, statuses: Object.fromEntries(judged) });
+  },
 });
 
 const problems = route({
@@ -52,7 +103,7 @@ const problems = route({
       "The list.",
       z.object({
         server: text("the server that answers"),
-        verdict: z.enum(["ok", "warning", "critical"]).check(z.describe("the worst severity; notices do not count")),
+        verdict: VERDICT,
         problems: z.array(PROBLEM),
       }),
     ),
@@ -100,16 +151,15 @@ const events = route({
   handle: ({ events, latestEvent }) => reply(200, events.open(latestEvent)),
 });
 
-export const READING = [status, statuses, problems, events, prometheus, state];
+export const READING = [statusText, summary, status, statuses, problems, events, prometheus, state];
 
-/** `GET /`: the routes, a line each, for people with `curl`. */
 const overview = route({
   id: "listRoutes",
   method: "GET",
-  path: "/",
+  path: "/api",
   right: "view",
   summary: "this list",
-  answers: { 200: { description: "A line for each route.", type: "text/plain; charset=utf-8", schema: z.string() } },
+  answers: { 200: plainText("A line for each route.") },
   handle: ({ routes }) =>
     reply(200, routes.map(({ method, path, summary }) => `${method.padEnd(4)} ${path}: ${summary}\n`).join("")),
 });

@@ -68,3 +68,8 @@ export const PROBLEM = z.object({
   todo: z.array(text("a step to take, the most urgent first")),
   facts: facts("what depends on the kind, and may change with later versions"),
 }).check(z.meta({ id: "Problem", description: "Something that is wrong, why, and what to do." }));
+
+/** The verdict of a status. */
+export const VERDICT = z.enum(["ok", "warning", "critical"]).check(
+  z.describe("the worst severity; notices do not count"),
+);

@@ -6,7 +6,7 @@
  */
 import * as z from "zod/mini";
 import { PREFLIGHT } from "./preflight.ts";
-import { facts, FAILURE, JOURNAL_LINE, ms, REASON, SEEN, text, time } from "./reason.ts";
+import { facts, FAILURE, JOURNAL_LINE, ms, REASON, SEEN, text, time, VERDICT } from "./reason.ts";
 import { VIEW } from "./view.ts";
 
 const ASKED = {
@@ -31,8 +31,10 @@ const CHECK = z.object({
 
 const FILE = z.object({
   generation: z.number().check(z.describe("how many files were applied")),
-  digest: text("the SHA-256 of the file on disk"),
-  running: text("the SHA-256 of the file that the agent runs"),
+  digest: text("the SHA-256 of the committed configuration"),
+  running: text("the SHA-256 of the configuration that the agent runs"),
+  presents: z.optional(text("the digest of the shared settings of an edited file that waits for the other servers")),
+  dropIns: z.optional(z.record(z.string(), text("the digest of the committed drop-in of this name"))),
   by: text("who applied it"),
   waits: z.nullable(REASON),
   others: z.array(facts("what another server last said about its file")),
@@ -100,10 +102,11 @@ const START_OUTPUT = z.object({
 }).check(z.meta({ id: "StartOutput", description: "What a program printed while a resource started." }));
 
 export const STATUS = z.object({
+  verdict: z.optional(VERDICT),
   version: text("the version of Baton"),
   cluster: text("the name of the cluster"),
   server: text("the server that answers"),
-  configDigest: text("the SHA-256 of its cluster.yaml"),
+  configDigest: text("the SHA-256 of the configuration that it runs"),
   startedAt: time("when the agent started"),
   view: VIEW,
   tieBreakers: z.array(z.object(ASKED)),
@@ -189,3 +192,22 @@ export const STATUS = z.object({
   stateFolder: z.optional(z.nullable(text("the problem with the folder for state and journal"))),
   reasons: z.array(JOURNAL_LINE),
 }).check(z.meta({ id: "Status", description: "Everything that `baton status` shows." }));
+
+/** The body of `GET /api/v1/summary`. */
+export const SUMMARY = z.object({
+  verdict: VERDICT,
+  cluster: text("the name of the cluster"),
+  server: text("the server that answers"),
+  groups: z.array(z.object({
+    name: text("the name of the group"),
+    state: text("online, starting, stopping, failed, unknown, stopped or down"),
+    serving: z.boolean().check(z.describe("true if it is online, and no check shows that clients are not served")),
+    active: z.nullable(text("the server on which it runs, starts or stops; null: none is known")),
+    readyStandbys: z.array(text("a server that could take over now")),
+  })),
+  problems: z.array(z.object({
+    kind: text("the stable name of the problem"),
+    severity: z.enum(["critical", "warning", "notice"]),
+    what: text("one sentence"),
+  })),
+}).check(z.meta({ id: "Summary", description: "The status in short." }));

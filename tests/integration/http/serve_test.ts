@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
-import type { AgentView } from "../../../core/agent/agent.ts";
 import { MAX_BODY_BYTES } from "../../../core/http/exchange.ts";
 import { StatusError } from "../../../core/http/refusal.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
+import { viewOf } from "../../unit/http/agent_view.ts";
 import { agentOf } from "../../unit/http/endpoint.ts";
 import { AT, onServer, TOKEN, until } from "./bench.ts";
 import { RawClient } from "./raw_client.ts";
@@ -263,7 +263,7 @@ Deno.test("thousands of requests at once keep nothing else in this process from 
     if (!over) setImmediate(turn);
   };
   turn();
-  const agent = agentOf({ view: () => ({ asked: ++inTurn }) as unknown as AgentView });
+  const agent = agentOf({ view: () => ({ ...viewOf(), asked: ++inTurn }) });
   const server = await serveStatus({ at: AT, agent, token: TOKEN, stateDir: "/nowhere", version: "1", names: [] });
   const clients = await Promise.all(Array.from({ length: 10 }, () => RawClient.open(server.url)));
   try {

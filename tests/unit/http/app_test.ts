@@ -32,7 +32,7 @@ Deno.test("the status is the whole view with the version", async () => {
   const { call } = endpoint();
   const { status, body } = await call("/api/v1/status");
   assert.equal(status, 200);
-  assert.deepEqual(body, { version: "1.2.3", ...JSON.parse(JSON.stringify(viewOf())) });
+  assert.deepEqual(body, { verdict: "ok", version: "1.2.3", ...JSON.parse(JSON.stringify(viewOf())) });
 });
 
 Deno.test("the state is what the engine remembers, for operators only", async () => {
@@ -70,8 +70,9 @@ Deno.test("the history is what was asked for, for operators only", async () => {
   assert.deepEqual(asked, [{ limit: 1_000 }, { fromMs: 5, toMs: 9, servers: ["server1", "server2"], limit: 3 }]);
 });
 
-Deno.test("/ says what there is", async () => {
-  const { status, body } = await endpoint().call("/");
+Deno.test("/ is the text of the status, and /api lists the routes", async () => {
+  assert.match((await endpoint().call("/")).body, /^c: OK\n[^]*^failover1 +online +server1/m);
+  const { status, body } = await endpoint().call("/api");
   assert.equal(status, 200);
   assert.match(body, /^GET {2}\/api\/v1\/status: /m);
   assert.match(body, /^POST \/api\/v1\/operations\/move: /m);
@@ -127,7 +128,10 @@ Deno.test("operations without the token are refused and do not reach the agent",
 
 Deno.test("what there is not is 404; another method of what there is is 405, names the right ones and changes nothing", async () => {
   const { requests, call, operate } = endpoint();
-  assert.deepEqual((await call("/nothing")).body, { error: "there is no /nothing (explain 311)" });
+  assert.match(
+    (await call("/nothing")).body.error,
+    /^there is no \/nothing; try .*\/api for all routes \(explain 311\)$/,
+  );
   assert.equal((await operate("reboot", {})).status, 404);
   assert.equal((await operate("startx", {})).status, 404);
   const wrong: [method: string, path: string, allowed: string][] = [

@@ -77,7 +77,7 @@ Deno.test("operations: who asked, and why, stays readable in any language, witho
 Deno.test("operations: what can't be understood is refused before anybody is asked", async () => {
   const { asked, operate } = endpoint();
   const wrong: [string, unknown, number, RegExp][] = [
-    ["fly", {}, 404, /^there is no .*fly /],
+    ["fly", {}, 404, /^there is no .*fly; /],
     ["constructor", {}, 404, /^there is no /],
     ["stop", null, 400, /not a JSON object/],
     ["stop", {}, 400, /^group is missing: the name of the group/],
