@@ -6,6 +6,7 @@
  */
 import type { Os } from "../core/os/os.ts";
 import type { PluginFamily, PluginTable } from "../core/plugin/registry.ts";
+import type { ScriptLoader } from "../core/plugin/script_types.ts";
 
 /** The built-in types by kind and name. */
 export const builtIns: PluginTable = {
@@ -58,6 +59,10 @@ export const builtIns: PluginTable = {
     "script": () => import("./script/fence.ts"),
   },
 };
+
+/** Creates the monitor type of a drop-in script. */
+export const scripts: ScriptLoader = async (type, file) =>
+  await (await import("./script/drop_in.ts")).scriptType(type, file);
 
 /** Returns the families of types that are found by a prefix. `os` is the machine with the installed agents. */
 export function families(os: Pick<Os, "exec">): Readonly<Record<string, PluginFamily>> {

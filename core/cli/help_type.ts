@@ -3,13 +3,14 @@
  *
  * @module
  */
-import { builtIns, families } from "../../plugins/mod.ts";
+import { builtIns, families, scripts } from "../../plugins/mod.ts";
 import { duration } from "../base/durations.ts";
 import { DropIns } from "../drop_ins/drop_ins.ts";
 import { createOs } from "../os/mod.ts";
 import type { Plugin, PluginKind } from "../plugin/contract.ts";
 import { dropInDirs, dropInFiles } from "../plugin/loader.ts";
 import type { OptionSpec } from "../plugin/options.ts";
+import { mayBeScript, SCRIPT_EXTENSIONS, scriptFor } from "../plugin/script_types.ts";
 import { TYPE_NAME, yieldsToDropIn } from "../plugin/registry.ts";
 import { SILENT } from "./config_file.ts";
 import { wrapped } from "../base/style.ts";
@@ -56,7 +57,10 @@ async function dropInPlugin(type: string, configPath: string): Promise<Plugin | 
   if (!TYPE_NAME.test(type)) return undefined;
   const dirs = dropInDirs(configPath, Deno.build.standalone ? Deno.execPath() : undefined);
   const [file] = await dropInFiles(type, dirs);
-  if (file === undefined) return undefined;
+  if (file === undefined) {
+    const script = mayBeScript(type) ? scriptFor(type, await dropInFiles(type, dirs, SCRIPT_EXTENSIONS)) : undefined;
+    return script === undefined ? undefined : await scripts(type, script);
+  }
   const dropIns = new DropIns({ log: () => SILENT });
   try {
     return await dropIns.describe(type, file);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isScriptType } from "../plugin/script_types.ts";
 import { defined } from "../base/defined.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import type { MonitorDefaults, MonitorPlugin } from "../plugin/contract.ts";
@@ -236,7 +237,8 @@ export function monitorTraps(at: Cursor | undefined, { monitors, groups }: Clust
 
 /** Returns whether the type may ask the service itself, and not the network or the cloud. */
 function asksService({ type, plugin }: MonitorConfig): boolean {
-  return [...PROBES, "script", "exec"].includes(type) || type.startsWith("ocf:") || plugin.remote !== undefined;
+  return [...PROBES, "script", "exec"].includes(type) || type.startsWith("ocf:") || plugin.remote !== undefined ||
+    isScriptType(plugin);
 }
 
 /** Returns whether a check of a service that hangs lasts until the time-out of the monitor. */

@@ -3,8 +3,9 @@
  *
  * @module
  */
-import type { PluginKind } from "../plugin/contract.ts";
+import type { Plugin, PluginKind } from "../plugin/contract.ts";
 import type { PluginOf } from "../plugin/registry.ts";
+import { isScriptType } from "../plugin/script_types.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
@@ -32,6 +33,9 @@ export async function readTyped<const Keys extends ShapeKeys, Kind extends Plugi
   let plugin: PluginOf<Kind> | undefined;
   if (typeof type === "string" && type !== "" && typeAt !== undefined) {
     plugin = await loadReported(type, kind, typeAt, context);
+    if (isScriptType(plugin)) {
+      plugin = plugin.withOptions(keysIn(at), Object.keys(shape.keys)) as Plugin as PluginOf<Kind>;
+    }
     const clash = Object.keys(plugin?.options ?? {}).find((name) =>
       Object.hasOwn(shape.keys, name) && !shape.later?.includes(name)
     );
@@ -44,6 +48,14 @@ export async function readTyped<const Keys extends ShapeKeys, Kind extends Plugi
     }
   }
   return { ...readBeside(at, shape, plugin, context), type: typeof type === "string" ? type : "", plugin };
+}
+
+/** Returns the keys of a section, with those for single servers. */
+function keysIn(at: Cursor): string[] {
+  const entries = (map: Cursor | undefined) => map?.form === "map" ? map.entries() : [];
+  return [...entries(at), ...entries(at.get("individually")).flatMap(({ value }) => entries(value))].map(({ key }) =>
+    key
+  );
 }
 
 /** Reads a section in which the options of `plugin` stand beside the keys. Undefined: it could not be loaded. */

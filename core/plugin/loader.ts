@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { stripVTControlCharacters } from "node:util";
 import { importsTypeScript } from "./strip_types.ts";
-import { importStripped } from "./stripped_copy.ts";
+import { importedFiles, importStripped } from "./stripped_copy.ts";
 
 const EXTENSIONS = [".ts", ".js", ".mjs"] as const;
 
@@ -22,10 +22,14 @@ export function dropInDirs(configPath: string, executable?: string): string[] {
 }
 
 /** Returns the files in `dirs` that define `type`. A file that is reached in several ways counts once. */
-export async function dropInFiles(type: string, dirs: readonly string[]): Promise<string[]> {
+export async function dropInFiles(
+  type: string,
+  dirs: readonly string[],
+  extensions: readonly string[] = EXTENSIONS,
+): Promise<string[]> {
   const found = new Map<string, string>();
   for (const dir of dirs) {
-    for (const extension of EXTENSIONS) {
+    for (const extension of extensions) {
       const path = join(dir, `${type}${extension}`);
       const real = await realFile(type, path);
       if (real !== undefined && !found.has(real)) found.set(real, path);
@@ -64,7 +68,7 @@ export async function importDropIn(
   try {
     module = typescript ? await import(url.href) : await importStripped(url, scratch);
   } catch (error) {
-    throw importError(type, file, url.href, error);
+    throw await packageError(type, file, error) ?? importError(type, file, url.href, error);
   }
   if (module.default === undefined) {
     throw new PluginError(type, `${file} has no default export: it must end with "export default { kind: ... }"`, {
@@ -72,6 +76,30 @@ export async function importDropIn(
     });
   }
   return { value: module.default, href: pathToFileURL(file).href };
+}
+
+/** An import of something that is neither a file nor a module of Node. The second group is the name of the package. */
+const PACKAGE_IMPORT =
+  /\b(?:from|import)\s*\(?\s*["'](?!\.|\/|node:|file:|data:)((?:npm:|jsr:)?(@?[^"'@\s]+)[^"'\s]*)["']/g;
+
+/** Returns the error for a drop-in that failed to load because it imports a package; undefined for other failures. */
+async function packageError(type: string, file: string, error: unknown): Promise<PluginError | undefined> {
+  const said = error instanceof Error ? error.message : "";
+  for (const path of await importedFiles(file)) {
+    const source = await Deno.readTextFile(path).catch(() => "");
+    for (const { 1: specifier, 2: name, index } of source.matchAll(PACKAGE_IMPORT)) {
+      // The runtime names the package, or says that it has no npm packages at all.
+      const isNamed = ["'", '"', ":", ": "].some((before) => said.includes(`${before}${name}`));
+      if (said.startsWith("SyntaxError") || !(isNamed || (specifier!.startsWith("npm:") && /\bnpm\b/.test(said)))) {
+        continue;
+      }
+      const line = source.slice(0, index).split("\n").length;
+      const message = `${path}:${line} imports ${specifier}, but a drop-in can import only files and node: modules; ` +
+        'bundle the package into it, as "Packages" in docs/plugins.md shows';
+      return new PluginError(type, message, { file: path, line }, { cause: error });
+    }
+  }
+  return undefined;
 }
 
 /** Turns the runtime's error for a module into a sentence with the place in the file. */

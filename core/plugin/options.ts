@@ -59,6 +59,8 @@ export interface OptionSpec {
   secret?: boolean;
   /** Only for built-in types. True for a text that locates a secret: `file:PATH` becomes the absolute path. */
   secretSource?: boolean;
+  /** Only for built-in types. True for a text that may be written like a number, or as true or false. */
+  verbatim?: boolean;
 }
 
 /** The options of one plugin, by name. */

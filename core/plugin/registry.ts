@@ -8,6 +8,7 @@ import type { FencePlugin, MonitorPlugin, Plugin, PluginKind, QuorumPlugin, Reso
 import { dropInFiles, importDropIn, PluginError } from "./loader.ts";
 import { nearest } from "../base/nearest.ts";
 import { DEFAULT_SETTINGS, type PluginSettings } from "./settings.ts";
+import { mayBeScript, SCRIPT_EXTENSIONS, scriptFor, type ScriptLoader } from "./script_types.ts";
 import { checkShape } from "./shape.ts";
 
 /** The plugin of a kind. */
@@ -32,10 +33,12 @@ export interface PluginSources {
   builtIns: PluginTable;
   /** Folders with `NAME.ts`, `NAME.js` or `NAME.mjs`. They need not exist. */
   dropInDirs: readonly string[];
-  /** A folder with drop-ins that are about to go into the first of these, and so take the place of those there. */
-  stagedDir?: string;
+  /** A folder whose drop-ins take the place of those in the first of these. `types`: only these; absent: all. */
+  staged?: { dir: string; types?: readonly string[] } | undefined;
   /** Families of types by their prefix, as in `ocf:heartbeat:Dummy`. */
   families?: Readonly<Record<string, PluginFamily>>;
+  /** Creates the monitor types of scripts in those folders. Absent: scripts are no types. */
+  scripts?: ScriptLoader;
   /** Loads a drop-in. Absent: into this process, which an agent must not do. */
   load?: DropInLoader;
 }
@@ -101,11 +104,20 @@ export async function loadPlugin<Kind extends PluginKind>(
         `aws-vip${prefix === "ocf" ? "; OCF agents can't be used here" : ""}`,
     );
   }
-  const staged = sources.stagedDir === undefined ? [] : await dropInFiles(type, [sources.stagedDir]);
-  const replaced = staged.map((path) => join(sources.dropInDirs[0]!, basename(path)));
-  const files = [...staged, ...(await dropInFiles(type, sources.dropInDirs)).filter((one) => !replaced.includes(one))];
-  const [file, second] = files;
+  const [file, second] = await filesOf(type, sources);
   const builtIn = Object.hasOwn(sources.builtIns[kind], type) ? sources.builtIns[kind][type] : undefined;
+  if (file === undefined && sources.scripts && mayBeScript(type) && (kind === "monitor" || builtIn === undefined)) {
+    const script = scriptFor(type, await filesOf(type, sources, SCRIPT_EXTENSIONS));
+    if (script !== undefined && kind === "monitor") {
+      return await sources.scripts(type, script) as Plugin as PluginOf<Kind>;
+    }
+    if (script !== undefined) {
+      const instead = kind === "quorum" ? "a TypeScript drop-in" : kind === "fence" ? "type: script" : "type: exec";
+      throw new PluginError(type, `${script} is a script, which can only be a monitor; for a ${kind} use ${instead}`, {
+        file: script,
+      });
+    }
+  }
   if (builtIn !== undefined && (file === undefined || !yieldsToDropIn(kind, type))) {
     if (file === undefined) return (await builtIn()).default as PluginOf<Kind>;
     throw new PluginError(type, `${type} is a built-in ${kind} type, so ${file} is never used: rename the file`, {
@@ -124,6 +136,15 @@ export async function loadPlugin<Kind extends PluginKind>(
   return value as PluginOf<Kind>;
 }
 
+/** Returns the files that define a type. Staged ones take the place of those in the first folder. */
+async function filesOf(type: string, sources: PluginSources, extensions?: readonly string[]): Promise<string[]> {
+  const { dir, types = [type] } = sources.staged ?? {};
+  const staged = dir !== undefined && types.includes(type) ? await dropInFiles(type, [dir], extensions) : [];
+  const replaced = staged.map((path) => join(sources.dropInDirs[0]!, basename(path)));
+  const present = await dropInFiles(type, sources.dropInDirs, extensions);
+  return [...staged, ...present.filter((one) => !replaced.includes(one))];
+}
+
 function unknownType(type: string, kind: PluginKind, sources: PluginSources): PluginError {
   const known = Object.keys(sources.builtIns[kind]).sort();
   const elsewhere = (Object.keys(sources.builtIns) as PluginKind[])
@@ -135,6 +156,8 @@ function unknownType(type: string, kind: PluginKind, sources: PluginSources): Pl
   const hint = meant ? `did you mean ${meant}?` : `the built-in types are ${known.join(", ")}`;
   const looked = sources.dropInDirs.length === 0
     ? ""
-    : `; no ${type}.ts, .js or .mjs in ${sources.dropInDirs.join(", ")}`;
+    : `; no ${type}.ts, .js${
+      kind === "monitor" && sources.scripts ? ", .mjs, .sh, .py, .ps1 or .bat" : " or .mjs"
+    } in ${sources.dropInDirs.join(", ")}`;
   return new PluginError(type, `there is no ${kind} type ${type}: ${hint}${looked}`);
 }

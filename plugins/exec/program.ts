@@ -8,6 +8,7 @@
  */
 import type { ExecResult } from "../../core/os/exec_result.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
+import { optionVariable, variableProblems } from "../lib/option_variables.ts";
 import { STATUS_OPTIONS, type StatusLists, statusProblems } from "../lib/program_verdict.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 import { isRelativePath } from "../../core/base/relative_path.ts";
@@ -45,14 +46,7 @@ export function execProblems({ command: [program = ""], with: own = {}, ...lists
   if (isRelativePath(program)) {
     problems.push(`command begins with the relative path ${program}: write the absolute path, or a name in PATH`);
   }
-  const names = new Map<string, string>();
-  for (const name of Object.keys(own)) {
-    const variable = optionVariable(name);
-    const other = names.get(variable);
-    if (other !== undefined) problems.push(`with: ${other} and ${name} are the same variable ${variable}; rename one`);
-    names.set(variable, name);
-  }
-  return problems;
+  return [...problems, ...variableProblems(Object.keys(own)).map((problem) => `with: ${problem}`)];
 }
 
 /** Returns the environment of the program. */
@@ -86,8 +80,4 @@ export function runExec(
     env: execEnvironment(context, verb, env),
     stdin: `${JSON.stringify(document)}\n`,
   });
-}
-
-function optionVariable(name: string): string {
-  return `BATON_OPTION_${name.toUpperCase().replaceAll("-", "_")}`;
 }

@@ -57,12 +57,17 @@ const LAST_SIGNAL = 64;
  * are an error, unless `lists` says otherwise. A report can explain the verdict, and make a normal one worse. It can't
  * make a bad one better: a program that failed after printing "normal" is not normal.
  */
-export function programVerdict(program: string, result: ExecResult, lists: StatusLists = {}): Verdict {
+export function programVerdict(
+  program: string,
+  result: ExecResult,
+  lists: StatusLists = {},
+  lineOf: MessageLine = lastLine,
+): Verdict {
   const listed = LISTS.find((list) => lists[list]?.includes(result.status));
   const exit = listed ?? (result.status === 0 ? "normal" : couldNotLook(result.status) ? "unknown" : "error");
   const report = parseReport(result.stdout);
   const status = exit === "normal" ? report?.status ?? exit : exit;
-  const message = report?.message ?? lastLine(result) ?? `${program} ${howItEnded(result.status)}`;
+  const message = report?.message ?? lineOf(result) ?? `${program} ${howItEnded(result.status)}`;
   if (status === "normal") return normal(message, report?.measurements);
   // A listed status is the program's own result, also if a shell means something else by it.
   const symptom = listed === undefined ? symptomOfStatus(result.status) : "program-failed";
@@ -89,6 +94,14 @@ function howItEnded(status: number): string {
   return couldNotLook(status) && status > 128
     ? `was killed by signal ${status - 128} (status ${status})`
     : `ended with status ${status}`;
+}
+
+/** Picks the message out of the output of a program. */
+export type MessageLine = (result: ExecResult) => string | undefined;
+
+/** Returns the first line of the standard output. Without one it is the last of the errors, as for a Python traceback. */
+export function firstLine(result: ExecResult): string | undefined {
+  return result.stdout.trim().split("\n")[0]!.trim().slice(0, 300) || lastLine(result);
 }
 
 /** Returns the last line that a program printed, cut to 300 characters, or undefined when it printed nothing. */

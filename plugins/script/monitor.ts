@@ -3,10 +3,16 @@
  *
  * @module
  */
-import type { MonitorPlugin } from "../../core/plugin/contract.ts";
-import { unknownVerdict } from "../../core/plugin/verdict.ts";
+import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
+import { unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
-import { programVerdict, STATUS_OPTIONS, type StatusLists, statusProblems } from "../lib/program_verdict.ts";
+import {
+  type MessageLine,
+  programVerdict,
+  STATUS_OPTIONS,
+  type StatusLists,
+  statusProblems,
+} from "../lib/program_verdict.ts";
 import { isRelativePath } from "../../core/base/relative_path.ts";
 
 /** Options of `script`. */
@@ -39,16 +45,30 @@ const script: MonitorPlugin<ScriptOptions> = {
     ...statusProblems(lists),
   ],
 
-  async check({ options, signal, exec, ...context }) {
-    const command = options.command as [string, ...string[]];
-    const env = { BATON_MONITOR: context.name, BATON_SERVER: context.server, BATON_GROUP: context.group ?? "" };
-    try {
-      return programVerdict(command[0], await exec(command, { env }), options);
-    } catch (error) {
-      signal.throwIfAborted();
-      return unknownVerdict(error);
-    }
-  },
+  check: (context) => checkWith(context, context.options.command),
 };
+
+/** How the check of a drop-in script differs. */
+export interface CheckManner {
+  variables?: Readonly<Record<string, string>>;
+  /** The name in a message. Default: the first word of the command. */
+  program?: string;
+  lineOf?: MessageLine;
+}
+
+/** Runs a command, and returns its verdict. */
+export async function checkWith(
+  { options, signal, exec, name, server, group = "" }: PluginContext<StatusLists>,
+  command: readonly string[],
+  { variables, program = command[0]!, lineOf }: CheckManner = {},
+): Promise<Verdict> {
+  const env = { ...variables, BATON_MONITOR: name, BATON_SERVER: server, BATON_GROUP: group };
+  try {
+    return programVerdict(program, await exec(command as [string, ...string[]], { env }), options, lineOf);
+  } catch (error) {
+    signal.throwIfAborted();
+    return unknownVerdict(error);
+  }
+}
 
 export default script;

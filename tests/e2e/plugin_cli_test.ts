@@ -242,19 +242,25 @@ Deno.test("docs/plugins.md: the monitor of the page has right types and works, a
       const once = await baton(folder, "plugin", "test", "plugins/queue.ts", "--option", `url=${url}`);
       assert.match(once.out, /^check {2}\d+ ms {2}unknown \(1\) {2}no queue length in the answer$/m, once.text);
 
-      const [, lines] = /```yaml\n([\s\S]*?)```/.exec(page) ?? [];
-      assert.ok(lines !== undefined, "the page shows no monitor of a cluster.yaml");
+      assert.equal((await baton(folder, "plugin", "new", "spool.sh")).status, 0);
+      const script = await baton(folder, "plugin", "test", "plugins/spool.sh", "--option", "path=.");
+      assert.match(script.out, /^check {2}\d+ ms {2}normal {2}\. exists$/m, script.text);
+      assert.match((await baton(folder, "plugin", "list")).out, /^monitor +spool +Runs the script/m);
+
+      const lines = `monitors:\n${
+        page.match(/(?<=^ *)\w+: \{ type: (?:spool|queue),.*\n/gm).map((line) => `  ${line}`).join("")
+      }`;
       await Deno.writeTextFile(
         join(folder, "cluster.yaml"),
         `cluster: c
 key: baton.key
 servers: { server1: { interconnect: 127.0.0.1 } }
 groups: { failover1: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
-${lines.replaceAll(/^ {3}/gm, "")}`,
+${lines}`,
       );
       const right = await baton(folder, "check");
       assert.equal(right.status, 0, right.text);
-      assert.match(right.out, /1\s+resource,\s+1\s+monitor\n/);
+      assert.match(right.out, /1\s+resource,\s+2\s+monitors\n/);
     })
   );
 });

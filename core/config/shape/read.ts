@@ -80,6 +80,7 @@ export function readValue(cursor: Cursor, shape: ValueShape, context: ReadContex
 
 /** Options are scalars, or flat lists and maps of them, so nothing nested has to be copied out of the file. */
 function rawValue(cursor: Cursor, shape: OptionSpec & ValueShape, context: ReadContext): unknown {
+  if (cursor.form === "scalar" && shape.verbatim) return String(cursor.typed);
   if (cursor.form === "scalar") return shape.single ? [cursor.scalar] : cursor.scalar;
   if (cursor.broken) return undefined;
   if (cursor.form === "nothing") {

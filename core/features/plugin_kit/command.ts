@@ -18,6 +18,7 @@ const PARTS: Readonly<Record<string, (argv: string[]) => Promise<number>>> = {
 /** The command. */
 export const plugin: Command = {
   help: `baton plugin new NAME [--kind monitor|resource|quorum|fence] [--dir plugins]
+baton plugin new NAME.sh|NAME.py|NAME.ps1|NAME.bat [--dir plugins]
 baton plugin test FILE [--option NAME=VALUE]... [--allow run=PROGRAM,...]...
                   [--server NAME] [--json]
 baton plugin test FILE --conformance [--active P] [--break P] [--restore P]
@@ -26,7 +27,7 @@ baton plugin list [-c FILE] [--ocf] [--json]
 baton plugin types [--dir plugins]
 
 new    writes a plugin that works, its test, and the types of the contract
-       (baton-plugin.d.ts).
+       (baton-plugin.d.ts). With an extension, it writes a monitor script.
 test   runs the plugin once as an agent would: in its own process, with its
        permissions and its deadline. It shows result, time and log. A resource
        is really activated and deactivated, each twice. A fence is only asked

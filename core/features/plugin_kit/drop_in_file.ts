@@ -4,9 +4,11 @@
  * @module
  */
 import { basename, resolve } from "node:path";
+import { scripts } from "../../../plugins/mod.ts";
 import type { DropIns } from "../../drop_ins/drop_ins.ts";
 import type { Plugin, PluginKind } from "../../plugin/contract.ts";
 import { TYPE_NAME } from "../../plugin/registry.ts";
+import { isScriptFile } from "../../plugin/script_types.ts";
 import type { PluginSettings } from "../../plugin/settings.ts";
 import { UsageError } from "../../cli/command.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
@@ -15,7 +17,7 @@ const KINDS: readonly PluginKind[] = ["monitor", "resource", "quorum", "fence"];
 
 /** Returns the type that a file defines, or undefined when its name is not a type name. */
 export function typeOfFile(file: string): string | undefined {
-  const match = /^(.+)\.(?:ts|js|mjs)$/.exec(basename(file));
+  const match = /^(.+)\.(?:ts|js|mjs|sh|py|ps1|bat)$/.exec(basename(file));
   return match !== null && TYPE_NAME.test(match[1]!) ? match[1] : undefined;
 }
 
@@ -24,12 +26,14 @@ export async function loadFile(dropIns: DropIns, file: string, settings: PluginS
   const type = typeOfFile(file);
   if (type === undefined) {
     throw new UsageError(
-      `${file} can't be a plugin: name the file after its type, as in port443.ts, .js or .mjs`,
+      `${file} can't be a plugin: name the file after its type, as in port443.ts, .js, .mjs, .sh, .py, .ps1 or .bat`,
       FAULT_CODES.fileType,
     );
   }
   const path = resolve(file);
-  const kind = await likelyKind(path, file) ?? (await dropIns.describe(type, path)).kind;
+  const likely = await likelyKind(path, file);
+  if (isScriptFile(path)) return await scripts(type, path);
+  const kind = likely ?? (await dropIns.describe(type, path)).kind;
   return await dropIns.load(type, kind, path, settings);
 }
 

@@ -3,12 +3,13 @@
  *
  * @module
  */
-import { builtIns } from "../../../plugins/mod.ts";
+import { builtIns, scripts } from "../../../plugins/mod.ts";
 import { ocfTypes } from "../../../plugins/ocf/family.ts";
 import { DropIns } from "../../drop_ins/drop_ins.ts";
 import type { PluginKind } from "../../plugin/contract.ts";
-import { dropInDirs } from "../../plugin/loader.ts";
+import { dropInDirs, dropInFiles } from "../../plugin/loader.ts";
 import { yieldsToDropIn } from "../../plugin/registry.ts";
+import { isScriptFile, mayBeScript } from "../../plugin/script_types.ts";
 import { dropInsPath, SILENT } from "../../cli/config_file.ts";
 import { readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
@@ -67,8 +68,11 @@ async function dropInTypes(configPath: string): Promise<Listed[]> {
       for (const file of await filesIn(dir)) {
         const type = typeOfFile(file)!;
         try {
-          const { kind, description, options } = await dropIns.describe(type, file);
-          const problem = nameProblem(type, kind);
+          const isScript = isScriptFile(file);
+          // Such a script is no type, so it may be a helper of something else.
+          if (isScript && (!mayBeScript(type) || (await dropInFiles(type, [dir])).length > 0)) continue;
+          const { kind, description, options } = await (isScript ? scripts(type, file) : dropIns.describe(type, file));
+          const problem = isScript ? null : nameProblem(type, kind);
           listed.push({ type, kind, file, description, options: Object.keys(options), problem });
         } catch (error) {
           const problem = error instanceof Error ? error.message : String(error);
@@ -107,7 +111,8 @@ async function filesIn(dir: string): Promise<string[]> {
   }
   if (!own) return files.sort();
   const texts = await Promise.all(files.map((file) => Deno.readTextFile(file).catch(() => "")));
-  return files.filter((_, index) => /^export (?:default\b|\{.*\bas default\b)/m.test(texts[index]!)).sort();
+  const exportsType = (text: string) => /^export (?:default\b|\{.*\bas default\b)/m.test(text);
+  return files.filter((file, index) => isScriptFile(file) || exportsType(texts[index]!)).sort();
 }
 
 function text(listed: readonly Listed[]): string[] {

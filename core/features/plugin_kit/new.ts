@@ -3,14 +3,16 @@
  *
  * @module
  */
-import { join, relative } from "node:path";
+import { extname, join, relative } from "node:path";
 import type { PluginKind } from "../../plugin/contract.ts";
 import { TYPE_NAME, yieldsToDropIn } from "../../plugin/registry.ts";
+import { isScriptFile, mayBeScript, type ScriptExtension } from "../../plugin/script_types.ts";
 import { UsageError, WorkError } from "../../cli/command.ts";
-import { readOptions } from "../../cli/options.ts";
+import { type Options, readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import { folded } from "../../base/style.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
+import { SCRIPT_TEMPLATES } from "./script_templates.ts";
 import { template, TYPES_FILE } from "./templates.ts";
 import types from "./types.json" with { type: "json" };
 
@@ -19,7 +21,9 @@ const KINDS: readonly PluginKind[] = ["monitor", "resource", "quorum", "fence"];
 /** Writes a plugin, its test and the types of the contract. */
 export async function newPlugin(argv: string[]): Promise<number> {
   const options = readOptions("plugin", argv, { string: ["kind", "dir"], args: ["NAME"] });
-  const [name = ""] = options.args;
+  const [given = ""] = options.args;
+  const extension = isScriptFile(given) ? extname(given) as ScriptExtension : undefined;
+  const name = extension === undefined ? given : given.slice(0, -extension.length);
   const kind = KINDS.find((each) => each === (options.string("kind") ?? "monitor"));
   if (kind === undefined) throw new UsageError(`--kind ${options.string("kind")}: use one of ${KINDS.join(", ")}`);
   if (!TYPE_NAME.test(name)) {
@@ -29,6 +33,12 @@ export async function newPlugin(argv: string[]): Promise<number> {
     throw new UsageError(`${name} is a built-in type; choose another name`);
   }
   const dir = options.string("dir") ?? "plugins";
+  if (extension !== undefined) {
+    if (kind !== "monitor") {
+      throw new UsageError(`a script can only be a monitor; for a ${kind}, leave out ${extension}`);
+    }
+    return await newScript(options, name, extension, dir);
+  }
   const { plugin, test, yaml, example } = template(kind, name);
   await Deno.mkdir(dir, { recursive: true });
   // The names of tests have an underscore, which no type name has, so they are never taken for types.
@@ -46,6 +56,25 @@ export async function newPlugin(argv: string[]): Promise<number> {
       `  baton plugin test ${first} ${example} --conformance`.replace(/ +/g, " ").replace(/^ /, "  "),
       `  deno test -A ${second}`,
       `  node --test ${second}    (from Node 22.18 on)`,
+      "",
+      "In cluster.yaml:",
+      ...yaml.split("\n").map((line) => `  ${line}`),
+    ].join("\n"));
+  return 0;
+}
+
+async function newScript(options: Options, name: string, extension: ScriptExtension, dir: string): Promise<number> {
+  if (!mayBeScript(name)) throw new UsageError(`${name} is a built-in type; choose another name`);
+  const file = join(dir, `${name}${extension}`);
+  const yaml = `monitors:\n  ${name}1: { type: ${name}, path: /srv/data, interval: 5s, timeout: 3s }`;
+  await Deno.mkdir(dir, { recursive: true });
+  await writeNew(file, SCRIPT_TEMPLATES[extension]);
+  printResult(options, { files: [file], type: name, kind: "monitor", yaml }, () =>
+    [
+      `wrote ${file}`,
+      "",
+      "Try it:",
+      `  baton plugin test ${file} --option path=.`,
       "",
       "In cluster.yaml:",
       ...yaml.split("\n").map((line) => `  ${line}`),

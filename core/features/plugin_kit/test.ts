@@ -13,6 +13,7 @@ import { Waiting } from "../../cli/waiting.ts";
 import { createOs } from "../../os/mod.ts";
 import { parseOptions } from "../../plugin/option_values.ts";
 import type { OptionSpec, OptionSpecs } from "../../plugin/options.ts";
+import { isScriptType } from "../../plugin/script_types.ts";
 import type { Allow } from "../../plugin/settings.ts";
 import { PluginBench } from "./bench.ts";
 import { type CaseResult, conformance, type Hands } from "./conformance.ts";
@@ -32,6 +33,9 @@ export async function testPlugin(argv: string[]): Promise<number> {
   const bench = new PluginBench(options.string("server") ?? "server1", await createOs());
   try {
     await bench.load(options.args[0]!, allowOf(options.list("allow")));
+    if (isScriptType(bench.plugin)) {
+      bench.plugin = bench.plugin.withOptions(options.list("option").map((text) => text.split("=")[0]!));
+    }
     const { plugin } = bench;
     const written = writtenOptions(plugin.options, options.list("option"));
     const values = bench.parse(written);

@@ -1,0 +1,67 @@
+/**
+ * The scripts that `baton plugin new NAME.sh` and its like write. Each checks that a path exists.
+ *
+ * @module
+ */
+import type { ScriptExtension } from "../../plugin/script_types.ts";
+
+function header(comment: string): string {
+  return `${comment} A Baton monitor. The option NAME in cluster.yaml arrives as BATON_OPTION_NAME.
+${comment} Exit status 0 is normal, 126 is unknown, and 1 is an error. The first line is the message.`;
+}
+
+export const SCRIPT_TEMPLATES: Readonly<Record<ScriptExtension, string>> = {
+  ".sh": `#!/bin/sh
+${header("#")}
+if [ -z "$BATON_OPTION_PATH" ]; then
+  echo "the option path is missing"
+  exit 126
+fi
+if [ ! -e "$BATON_OPTION_PATH" ]; then
+  echo "$BATON_OPTION_PATH does not exist"
+  exit 1
+fi
+echo "$BATON_OPTION_PATH exists"
+`,
+  ".py": `#!/usr/bin/env python3
+${header("#")}
+import os
+import sys
+
+path = os.environ.get("BATON_OPTION_PATH")
+if not path:
+    print("the option path is missing")
+    sys.exit(126)
+if not os.path.exists(path):
+    print(path, "does not exist")
+    sys.exit(1)
+print(path, "exists")
+`,
+  ".ps1": `${header("#")}
+$ErrorActionPreference = 'Stop'
+$path = $env:BATON_OPTION_PATH
+if (-not $path) {
+    Write-Output 'the option path is missing'
+    exit 126
+}
+if (-not (Test-Path -LiteralPath $path)) {
+    Write-Output "$path does not exist"
+    exit 1
+}
+Write-Output "$path exists"
+`,
+  // With delayed expansion, signs such as & in a value stay text.
+  ".bat": `@echo off
+${header("rem")}
+setlocal EnableDelayedExpansion
+if not defined BATON_OPTION_PATH (
+  echo the option path is missing
+  exit /b 126
+)
+if not exist "!BATON_OPTION_PATH!" (
+  echo !BATON_OPTION_PATH! does not exist
+  exit /b 1
+)
+echo !BATON_OPTION_PATH! exists
+`.replaceAll("\n", "\r\n"),
+};

@@ -1,0 +1,107 @@
+/** Scripts in the folder `plugins` as monitor types. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { Contexts } from "../../../core/agent/contexts.ts";
+import { openConfig, SILENT } from "../../../core/cli/config_file.ts";
+import { changeOf, secretOptions } from "../../../core/config/change.ts";
+import { dropInsOf } from "../../../core/features/apply/drop_in_files.ts";
+import { SCRIPT_TEMPLATES } from "../../../core/features/plugin_kit/script_templates.ts";
+import { createOs } from "../../../core/os/mod.ts";
+import { scriptFor } from "../../../core/plugin/script_types.ts";
+import { inFolder } from "../../unit/agent/helpers.ts";
+
+const unix = (name, work) =>
+  Deno.test({ name: `drop-in script: ${name}`, ignore: Deno.build.os === "windows", fn: () => inFolder(work) });
+
+async function load(folder, files, monitor, resource = '{ type: script, start: ["true"], stop: ["true"] }') {
+  await Deno.mkdir(join(folder, "plugins"), { recursive: true });
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.writeTextFile(join(folder, "plugins", name), text, { mode: 0o644 });
+  }
+  const path = join(folder, "cluster.yaml");
+  await Deno.writeTextFile(
+    path,
+    `cluster: c\nservers: { a: 10.0.0.1, b: 10.0.0.2, c: 10.0.0.3 }\nmonitors: { m: ${monitor} }\ngroups: { g: { resources: { r: ${resource} } } }`,
+  );
+  return await openConfig(path);
+}
+
+async function check({ monitors: [monitor] }, server = "a") {
+  const contexts = new Contexts(server, await createOs(), { callTimeoutMs: 5_000 }, () => SILENT, () => 60_000);
+  const { status, message } = await monitor.plugin.check(contexts.of(monitor, new AbortController().signal));
+  contexts.close();
+  return [status, message];
+}
+
+unix(
+  "options arrive as they are written, the status is the verdict, and the first line the message",
+  async (folder) => {
+    const files = {
+      "mine.sh": 'echo "$BATON_SERVER $BATON_OPTION_MOST_LAG $BATON_OPTION_TEXT"; echo more; exit $BATON_OPTION_END',
+    };
+    const monitor =
+      '{ type: mine, most-lag: 1.10, text: "$(id); a b", end: 0, warning: [4], individually: { b: { end: 1 }, c: { end: 4 } } }';
+    const config = await load(folder, files, monitor);
+    assert.deepEqual(await check(config), ["normal", "a 1.10 $(id); a b"]);
+    assert.deepEqual([(await check(config, "b"))[0], (await check(config, "c"))[0]], ["error", "warning"]);
+  },
+);
+
+unix("the templates work, and a first line names the interpreter", async (folder) => {
+  for (const extension of [".sh", ".py"]) {
+    const type = `of${extension.slice(1)}`, files = { [type + extension]: SCRIPT_TEMPLATES[extension] };
+    const verdict = async (more) => await check(await load(folder, files, `{ type: ${type}${more} }`));
+    assert.deepEqual(await verdict(`, path: ${folder}`), ["normal", `${folder} exists`]);
+    assert.deepEqual(await verdict(`, path: ${folder}/no`), ["error", `${folder}/no does not exist`]);
+    assert.deepEqual(await verdict(""), ["unknown", "the option path is missing"]);
+  }
+  const config = await load(folder, { "bash.sh": "#!/usr/bin/env bash\n[[ 1 ]] && echo bash" }, "{ type: bash }");
+  assert.deepEqual(await check(config), ["normal", "bash"]);
+});
+
+unix("one that can't be run says nothing about the service", async (folder) => {
+  const config = await load(folder, { "mine.sh": "exit 1\r\n", "win.bat": "exit 1" }, "{ type: mine }");
+  const path = join(folder, "plugins", "mine.sh");
+  const unknown = async (config, said) => assert.match((await check(config)).join(" "), said);
+  await unknown(config, /^unknown .*line ends of Windows/);
+  await Deno.writeTextFile(path, `touch ${folder}/ran\n`);
+  await Deno.chmod(path, 0o666);
+  await unknown(config, /^unknown .*chmod/);
+  await assert.rejects(Deno.stat(join(folder, "ran")));
+  await Deno.remove(path);
+  await unknown(config, /^unknown .*can't be read/);
+  await unknown(await load(folder, {}, "{ type: win }"), /^unknown .*runs only on Windows/);
+});
+
+unix("a misspelled key of Baton is no option, unless the script reads it", async (folder) => {
+  const monitor = "{ type: mine, intervals: 5s }";
+  await assert.rejects(load(folder, { "mine.sh": "true" }, monitor), /did you mean interval\?/);
+  assert.deepEqual(await check(await load(folder, { "mine.sh": "echo $BATON_OPTION_INTERVALS" }, monitor)), [
+    "normal",
+    "5s",
+  ]);
+});
+
+unix("modules and built-in types keep their names, and a script is no resource", async (folder) => {
+  const module = 'export default { kind: "monitor", description: "A module.", options: {}, check: async () => ({}) };';
+  const typeOf = async (files, monitor) => (await load(folder, files, monitor)).monitors[0].plugin.description;
+  assert.equal(await typeOf({ "both.js": module, "both.sh": "true" }, "{ type: both }"), "A module.");
+  assert.doesNotMatch(await typeOf({ "postgresql.sh": "true" }, "{ type: postgresql, host: 127.0.0.1 }"), /the script/);
+  await assert.rejects(
+    load(folder, { "mine.sh": "true" }, "{ type: mine }", "{ type: mine }"),
+    /can only be a monitor; .*type: exec/,
+  );
+  await assert.rejects(load(folder, { "mine.py": "" }, "{ type: mine }"), /two files define the type mine/);
+});
+
+unix("the scripts for both systems travel, other options restart nothing, and passwords are hidden", async (folder) => {
+  const files = { "mine.sh": "true", "mine.ps1": "exit 0" };
+  const before = await load(folder, files, "{ type: mine, dbPassword: x }");
+  assert.deepEqual((await dropInsOf(before)).files, files);
+  assert.deepEqual([...secretOptions(before)], ["dbPassword"]);
+  assert.equal(changeOf(before, await load(folder, files, "{ type: mine, port: 1 }")).reach, "live");
+  assert.deepEqual(["linux", "windows"].map((os) => scriptFor("mine", Object.keys(files), os)), [
+    "mine.sh",
+    "mine.ps1",
+  ]);
+});
