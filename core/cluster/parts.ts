@@ -161,7 +161,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     state.monitors,
   );
   const pinVotes = new PinVotes(local, disk, written);
-  const restarts = new Restarts(state.restarts, local, peers, voter, leases, pinVotes, groups);
+  const restarts = new Restarts(state.restarts, local, peers, voter, leases, pinVotes, groups, editions);
   const leave = new Leave(state.leave, local, peers, waits, voteTransfer, dependencies, groups, leases, restarts);
   const blocks = new Blocks(state.blocks, local, disk, voter, leases, pinVotes);
   const alternatives = new Alternatives(local, peers, candidates, groups, leases);
@@ -178,7 +178,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     state.copies,
   );
   const freezeRequests = new FreezeRequests(local, peers, intents, groups);
-  const freeze = new Freeze(state.freeze, local, leases, intents, pinVotes, groups);
+  const freeze = new Freeze(state.freeze, local, leases, intents, pinVotes, groups, voteTransfer, editions);
   const ending = new Ending(state.ending, local, disk, groups);
   return {
     local,

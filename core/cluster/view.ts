@@ -335,8 +335,11 @@ function drainOf(parts: Parts, server: string): { drained?: DrainView } {
   const left = groups.flatMap((run) => {
     const status = candidates.statusOn(run, server);
     if (status === undefined && !draining.isOnItsWay(run, server)) return [];
-    const why = status === "online" && !force ? draining.stays(run, server) ?? null : null;
-    return [{ group: run.name, why }];
+    if (status !== "online") return [{ group: run.name, why: null }];
+    return [{
+      group: run.name,
+      why: draining.frozenOn(run, server) ?? (force ? null : draining.stays(run, server) ?? null),
+    }];
   });
   return { drained: { by, reason, force, known: !unheardBy(parts, "drain", server).includes(server), left } };
 }

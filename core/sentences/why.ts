@@ -65,9 +65,14 @@ const CLAUSES: Wording<Whys> = {
   "freeze-waits": ({ group, votes, needed, alone }) =>
     `the freeze of ${group} needs ${needed} votes that remember it${alone ? ", and not all on one disk" : ""}; ` +
     `so far: ${votes.length === 0 ? "none" : `${votes.length} (${voters(votes).join(", ")})`}`,
-  "thaw-waits": ({ group }) =>
-    `${group} stays frozen until a majority confirms its lease and its dead man's switch is armed`,
+  "thaw-waits": ({ group, missing = [], voteAt }) =>
+    voteAt !== undefined
+      ? `${group} stays frozen until ${voteAt} returns, because it holds the vote of this server`
+      : `${group} stays frozen until a majority confirms its lease and its dead man's switch is armed${
+        missing.length > 0 ? `; there is no confirmation from ${list(missing)}` : ""
+      }`,
   "pin-ended": ({ group }) => `${group} was frozen here, and somebody has confirmed that this server is off`,
+  "file-changes": () => "its server is taking up another configuration",
   "not-whole": ({ resources }) => `${list(resources)} ${resources.length === 1 ? "is" : "are"} not up`,
   "unseen": ({ resource }) =>
     `the next agent could not see whether ${resource} runs; add a monitor with ${resource} as its target`,
@@ -91,7 +96,7 @@ const CLAUSES: Wording<Whys> = {
     "folder of each",
   "to-clear": () => "it only makes sure that the group runs nowhere as an earlier file had it",
   "awaits-givers": ({ groups }) => `it may have a resource of ${list(groups)}, which must be seen down first`,
-  "other-witness": ({ servers }) => `${list(servers)} may still ask the former witness`,
+  "other-witness": ({ servers }) => `${list(servers)} may still count the votes of the previous configuration`,
   "witness-later-file": ({ generation }) => `the witness demands generation ${generation} of the file`,
   "move-held": ({ group, why }) => `${group} stays where it is, because it could not start again: ${clause(why)}.`,
   "claim-pause": () => "it pauses after a claim that did not win",
@@ -159,10 +164,12 @@ const CLAUSES: Wording<Whys> = {
     `${server} is there but is not understood, and is not stopped for that: ${unclearText(unclear)}`,
   "no-witness": () => "there is no witness",
   "witness-lost": ({ message }) => `the witness is not reached: ${message}`,
-  "witness-empty": ({ group, unseen }) =>
-    `the witness has no record of ${group}, and only a server that hears all others may begin one (missing: ${
-      list(unseen)
-    })`,
+  "witness-empty": ({ group, unseen, differs }) =>
+    differs
+      ? `the witness has no record of ${group}, and the configuration of ${list(unseen)} has no such group`
+      : `the witness has no record of ${group}, and only a server that hears all others may begin one (missing: ${
+        list(unseen)
+      })`,
   "witness-forgot": ({ group, agoMs }) => `the witness lost its record of ${group} ${ago(agoMs)}`,
   "witness-waits": ({ holder, epoch, silentMs, ofMs }) =>
     `the witness has promised it to ${holder} under epoch ${epoch}, until that has been silent for ${

@@ -114,17 +114,19 @@ export function drainProgress({ servers, groups }: ToldView, name: string, patie
   const server = servers.find((each) => each.name === name);
   if (!server?.drained) return { is: "over", text: `somebody has ended the drain of ${name} meanwhile`, final: true };
   const { left, known } = server.drained;
-  const stays = left.flatMap(({ group, why }) => why?.kind === "no-other-able" ? [{ group, why }] : []);
-  if (stays.length > 0 && stays.length === left.length) {
-    const text = stays.map(({ group, why }) => {
-      const reset = resetAfter(group, why);
-      return `${group} stays on ${name}: ${why.text}${reset === undefined ? "" : `; ${reset}`}`;
-    }).join("\n");
-    return patient
-      ? { is: "in progress", text }
-      : { is: "over", text: `${text}\nThe drain goes on as soon as another server can take it`, final: false };
+  const isFrozen = (name: string) => groups.some((group) => group.name === name && group.frozen?.ending === false);
+  const lines = left.map(({ group, why }) => {
+    if (isFrozen(group)) return `${group} stays on ${name} while it is frozen: type baton thaw ${group}`;
+    if (why === null) return `${group} is on the way to another server`;
+    const reset = resetAfter(group, why);
+    return `${group} stays on ${name}: ${why.text}${reset === undefined ? "" : `; ${reset}`}`;
+  });
+  if (left.length > 0) {
+    const text = left.every(({ why }) => why === null) ? movingText(left.map(({ group }) => group)) : lines.join("\n");
+    return !patient && left.every(({ why }) => why?.kind === "no-other-able")
+      ? { is: "over", text: `${text}\nThe drain goes on as soon as another server can take it`, final: false }
+      : { is: "in progress", text };
   }
-  if (left.length > 0) return { is: "in progress", text: movingText(left.map(({ group }) => group)) };
   if (!known && server.status === "online") return { is: "in progress", text: `${name} has not heard of it yet` };
   const down = groups.filter(({ carrier, intent }) => carrier === null && intent.run);
   const nowhere = down.map((group) => `${group.name} is down: ${(group.waiting ?? group.why).text}\n`).join("");

@@ -6,7 +6,9 @@
  * more. Only then the dead man's switch and the watchdog are taken off. Until then everything is as before, and a
  * freeze that can't be confirmed changes nothing.
  *
- * **Frozen.** No monitor recovers the group, no policy moves it, and an agent that ends leaves it running.
+ * **Frozen.** No monitor recovers the group, no policy moves it, and an agent that ends leaves it running. The next
+ * agent must find it under the same definition. So no freeze begins while the server takes up another file, and the
+ * server commits no file while it has a pin.
  *
  * **Thaw.** Only the holder ends its pin. If the group is up, it first needs its lease, by the same rules as any
  * carrier, and its dead man's switch. Both come before the end of the pin, so at no moment is the group without one of
@@ -16,6 +18,7 @@
  * @module
  */
 import type { Event } from "../events.ts";
+import type { Editions } from "../files/editions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import type { Local } from "../local.ts";
@@ -24,6 +27,7 @@ import type { Why } from "../reasons/why.ts";
 import type { Leases } from "../votes/lease.ts";
 import { isWon } from "../votes/lease_record.ts";
 import { isPromisedTo } from "../votes/vote_record.ts";
+import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import { FORGOTTEN_BOOT, isOn, isRestart, type Pin } from "./pin.ts";
 import type { PinVotes } from "./pin_votes.ts";
 import type { FrozenSince } from "./reminders.ts";
@@ -43,11 +47,13 @@ export interface FreezeState {
   guards: Map<string, Guard>;
   /** The freezes for which somebody has said how long they should last (`reminders.ts`). */
   since: Map<string, FrozenSince>;
+  /** The span for which the lease has lasted without a break, while a freeze or a thaw waits for it. */
+  leased: Map<string, { sinceMs: number; untilMs: number }>;
 }
 
 /** Returns the state before the first freeze. */
 export function newFreeze(): FreezeState {
-  return { guards: new Map(), since: new Map() };
+  return { guards: new Map(), since: new Map(), leased: new Map() };
 }
 
 /** Returns whether a frozen group may still run here that an earlier agent has left. */
@@ -68,6 +74,8 @@ export class Freeze {
     private readonly intents: Intents,
     private readonly votes: PinVotes,
     private readonly groups: readonly GroupRun[],
+    private readonly voteTransfer: Pick<VoteTransfer, "explain">,
+    private readonly editions: Pick<Editions, "isChanging">,
   ) {}
 
   /** Handles the look at a group that an earlier agent may have left running. */
@@ -100,6 +108,7 @@ export class Freeze {
       const { me } = this.local;
       const pin = this.local.pins.of(run.name, me);
       if (isRestart(pin)) continue;
+      this.#followLease(run, pin);
       if (isOn(pin)) this.#keep(run, pin, leaving);
       // Somebody was certain that this server is off, and another one may have the group.
       else if (run.frozen || run.phase === "adopting") this.#abandon(run);
@@ -128,7 +137,12 @@ export class Freeze {
     if (!isOn(pin)) return undefined;
     const thawed = !this.local.pins.wanted(group);
     if (run.phase === "adopting") return { kind: "adoption-waits", group, thawed };
-    if (run.frozen && thawed) return { kind: "thaw-waits", group };
+    if (run.frozen && thawed) {
+      const [vote, { others, majority }] = [this.voteTransfer.explain(), this.local];
+      const votes = run.lease ? this.leases.confirming(run.lease) : [];
+      const missing = votes.length >= majority ? [] : others.filter((server) => !votes.includes(server));
+      return { kind: "thaw-waits", group, missing, ...vote?.kind === "vote-given" && { voteAt: vote.to } };
+    }
     if (run.frozen || pin.boot !== undefined) return undefined;
     const { votes, alone } = this.votes.of(run, pin);
     const needed = this.local.majority;
@@ -149,6 +163,7 @@ export class Freeze {
     const down = resources.slice(raised).map(({ name }) => name);
     if (down.length > 0) return { kind: "not-whole", resources: down };
     if (unseen !== undefined) return { kind: "unseen", resource: unseen };
+    if (this.editions.isChanging) return { kind: "file-changes" };
     return this.local.boot === undefined ? { kind: "needs-its-agent", server: this.local.me } : undefined;
   }
 
@@ -221,9 +236,24 @@ export class Freeze {
     return guard;
   }
 
-  /** Returns whether this server has won the group, and could serve it for a while by its lease. */
-  #isLeased({ lease }: GroupRun): boolean {
+  #followLease({ name, lease, frozen }: GroupRun, pin: Pin): void {
+    const { nowMs, pins, me } = this.local;
+    const waits = frozen ? !pins.wanted(name) : isOn(pin) || pins.wanted(name) || pins.servers(name, me).length > 0;
+    const untilMs = waits && lease !== null && isWon(lease) ? this.leases.untilMs(lease) : -Infinity;
+    const before = this.state.leased.get(name);
+    if (untilMs <= nowMs) this.state.leased.delete(name);
+    else this.state.leased.set(name, { sinceMs: before && before.untilMs > nowMs ? before.sinceMs : nowMs, untilMs });
+  }
+
+  /**
+   * Returns whether this server has won the group, and can expect to keep its lease. On slow links half of the lease is
+   * never left, so one that has been renewed in time for its whole length counts too.
+   */
+  #isLeased({ name, lease }: GroupRun): boolean {
     if (lease === null || !isWon(lease)) return false;
-    return this.leases.untilMs(lease) - this.local.nowMs > lease.timing.leaseMs / 2;
+    const { nowMs } = this.local;
+    const leftMs = this.leases.untilMs(lease) - nowMs;
+    const lastedMs = nowMs - (this.state.leased.get(name)?.sinceMs ?? nowMs);
+    return leftMs > lease.timing.leaseMs / 2 || (leftMs > 0 && lastedMs > lease.timing.leaseMs);
   }
 }

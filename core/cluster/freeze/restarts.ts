@@ -21,6 +21,7 @@
  * @module
  */
 import type { Event } from "../events.ts";
+import type { Editions } from "../files/editions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Local } from "../local.ts";
 import { hasNext } from "../numbers.ts";
@@ -67,6 +68,7 @@ export class Restarts {
     private readonly leases: Leases,
     private readonly votes: PinVotes,
     private readonly groups: readonly GroupRun[],
+    private readonly editions: Pick<Editions, "isChanging">,
   ) {}
 
   /** True if a group is to outlive this agent. */
@@ -92,6 +94,8 @@ export class Restarts {
       const canPin = (!isOn(pin) || isRestart(pin)) && hasNext(pin.number + 2) && !pins.wanted(run.name);
       return groups.includes(run.name) && isSteady(run) && canPin;
     }).map(({ name }) => name);
+    // The next agent must know the groups as they run, so a leaving agent commits no file either.
+    if (this.editions.isChanging) this.#giveUp("configuration");
     if (others.some((server) => this.peers.everHeard(server) && !this.peers.heartbeat(server)?.waivers)) {
       this.#giveUp("earlier-release");
     }
@@ -163,7 +167,7 @@ export class Restarts {
     }
   }
 
-  #giveUp(cause: "earlier-release" | "unconfirmed"): void {
+  #giveUp(cause: "earlier-release" | "unconfirmed" | "configuration"): void {
     if (this.keepsAny) this.local.say(warning({ kind: "restart-stops", cause }));
     this.cancel();
   }

@@ -49,10 +49,9 @@ export class Draining {
 
   /** Sends a group that is online here to another server if this one is drained. */
   proceed(run: GroupRun): void {
-    const { me, pins } = this.local;
+    const { me } = this.local;
     const drain = this.standing.drain(me);
-    // A frozen group goes after the thaw.
-    if (pins.wanted(run.name) || pins.holder(run.name) !== undefined) return;
+    if (this.frozenOn(run, me)) return;
     if (run.phase !== "online" || !this.intents.of(run.name).run) return;
     const why = drain && !drain.force ? this.stays(run, me) : undefined;
     if (why === undefined) this.state.told.delete(run.name);
@@ -61,6 +60,12 @@ export class Draining {
       this.local.say(warning({ kind: "drain-waits", group: run.name, drained: me, why }));
     }
     if (drain && why === undefined) this.#send(run, drain.by, this.#target(run, me, drain.force ?? false));
+  }
+
+  /** Returns the freeze that keeps a group on `server` until the thaw, even in a forced drain. */
+  frozenOn({ name: group }: GroupRun, server: string): Why | undefined {
+    const { pins } = this.local;
+    return pins.wanted(group) || pins.holder(group) !== undefined ? { kind: "frozen", group, server } : undefined;
   }
 
   /** Returns why a group stays on the drained `server` for now; undefined if it can go. */

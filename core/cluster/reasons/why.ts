@@ -175,9 +175,11 @@ interface FreezeWhys {
   /** Only these votes have written the pin. `alone`: only on the disk of the carrier. */
   "freeze-waits": { group: string; votes: readonly string[]; needed: number; alone: boolean };
   /** The carrier waits for its lease and its dead man's switch. */
-  "thaw-waits": { group: string };
+  /** `missing`: the servers whose confirmation would help. `voteAt`: the server that holds the vote of this one. */
+  "thaw-waits": { group: string; missing?: readonly string[]; voteAt?: string };
   /** Somebody was certain that this server is off. */
   "pin-ended": { group: string };
+  "file-changes": unknown;
   "not-whole": { resources: readonly string[] };
   "unseen": { resource: string };
   "needs-its-agent": { server: string };
@@ -283,7 +285,7 @@ interface VoteWhys {
   "fence-unclear": { server: string; unclear: Unclear };
   "no-witness": unknown;
   "witness-lost": Said;
-  "witness-empty": { group: string; unseen: readonly string[] };
+  "witness-empty": { group: string; unseen: readonly string[]; differs?: true };
   "witness-forgot": { group: string; agoMs: number };
   "witness-waits": { holder: string; epoch: number; silentMs: number; ofMs: number };
   "witness-knows": { holder: string | null; epoch: number };
