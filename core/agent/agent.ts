@@ -7,6 +7,7 @@
 import { soon } from "../base/callbacks.ts";
 import { atMost } from "../base/deadline.ts";
 import { defined } from "../base/defined.ts";
+import { isLoopback } from "../base/ip_address.ts";
 import { resolver } from "../base/resolver.ts";
 import { Engine } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
@@ -16,7 +17,7 @@ import { toldTroubles, type Trouble } from "../cluster/protocol/trouble.ts";
 import { error, type Reason, warning } from "../cluster/reasons.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { stateNow } from "../cluster/state_text.ts";
-import { endpointText } from "../config/servers.ts";
+import { endpointText, withAddressesOf } from "../config/servers.ts";
 import { toSpec } from "../config/spec.ts";
 import { inCgroup } from "../os/linux/cgroups.ts";
 import { resourceMark } from "../os/marked_processes.ts";
@@ -64,6 +65,9 @@ import { ClusterMark } from "./votes/cluster_mark.ts";
 import { digestOf } from "../base/synced_files.ts";
 
 export type { AgentParts, AgentView, Ended };
+
+/** The time limit for listing the addresses of this machine, in milliseconds. */
+const NICS_MS = 10_000;
 
 /** A running agent. */
 export class Agent {
@@ -317,9 +321,10 @@ export class Agent {
   /** Leaves for a restart by the service manager. Groups keep running if the next agent can inherit them. */
   async restart(by: string): Promise<void> {
     const { path, digest } = this.parts.config;
-    let onDisk: string | undefined;
-    await atMost(CLOSE_MS, Deno.readFile(path).then(digestOf).then((found) => onDisk = found));
-    const cause = this.core.watchdog ? "watchdog" : onDisk === digest ? undefined : "configuration";
+    // The next agent runs the committed configuration, if this build keeps one.
+    let next = this.#extensions.find(({ news }) => news)?.news?.().digest;
+    if (next === undefined) await atMost(CLOSE_MS, Deno.readFile(path).then(digestOf).then((found) => next = found));
+    const cause = this.core.watchdog ? "watchdog" : next === digest ? undefined : "configuration";
     const guarded = [...this.#groups.orders].filter(([, { isGuarded }]) => isGuarded).map(([name]) => name);
     if (cause && guarded.length > 0) this.journal.record([warning({ kind: "restart-stops", cause })]);
     this.request({ op: "leave", by, keep: cause ? [] : guarded });
@@ -367,15 +372,16 @@ export class Agent {
   }
 
   async #begin(): Promise<void> {
-    const { config, server, keys } = this.parts;
+    const { config, keys } = this.parts;
     await this.#contexts.discovery.find(config, true);
-    await this.#groups.findInherited();
     await this.#contexts.remembered.open(config.stateDir);
     await this.#extend();
+    await this.parts.beforeJoin?.(this);
+    await this.#groups.findInherited(this.parts.succeeds);
     const extensions = this.#extensions;
     const inbox = this.#inbox = new Inbox((event) => void this.#driver.handle(event), config.timing.intervalMs / 4);
     this.#interconnect = await Interconnect.open({
-      ...interconnectOf(config, server),
+      ...await this.#addresses(),
       keys,
       onHeartbeat: (heartbeat) => {
         if (inbox.put(heartbeat)) this.onChange();
@@ -410,6 +416,18 @@ export class Agent {
     this.#background.spawn(this.core.powerLog.watch(counted, signal));
     this.#background.spawn(this.core.powerReasons.report(this.journal.record, signal));
     for (const group of this.#groups.orders.keys()) this.#groups.startUp(group);
+  }
+
+  async #addresses(): Promise<ReturnType<typeof interconnectOf>> {
+    const { config, server, proposedServers, os } = this.parts;
+    const committed = interconnectOf(config, server);
+    if (proposedServers === undefined) return committed;
+    const nics = await os.nics(AbortSignal.timeout(NICS_MS));
+    const present = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+    const both = interconnectOf({ ...config, servers: withAddressesOf(config.servers, proposedServers) }, server);
+    // The machine may have lost its old address, or not have the new one yet.
+    const own = both.own.filter(({ host }) => isLoopback(host) || present.includes(host));
+    return { ...both, own: own.length > 0 ? own : committed.own };
   }
 
   #tellNewResources(): void {
@@ -653,4 +671,11 @@ async function namesOf({ config: { stateDir, servers }, server, os }: AgentParts
     ...Object.entries(defined({ instance, uuid, installation })).map(([kind, id]) => `${kind}:${id}`),
     ...addresses.map((address) => `address:${address}`),
   ];
+}
+
+declare module "./extension.ts" {
+  interface AgentParts {
+    /** Opens the other ports of this process, before the agent inherits a group or sends a heartbeat. */
+    beforeJoin?(agent: Agent): Promise<void>;
+  }
 }

@@ -7,9 +7,9 @@
 import type { Engine } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
 import type { FileNews, Heartbeat } from "../cluster/protocol/message.ts";
-import type { StartFailure } from "../cluster/reasons/file.ts";
 import type { Why } from "../cluster/reasons/why.ts";
-import type { ClusterConfig } from "../config/config.ts";
+import type { ClusterConfig, ServerConfig } from "../config/config.ts";
+import type { ConfigSource } from "../config/load.ts";
 import type { DropIns } from "../drop_ins/drop_ins.ts";
 import type { Os } from "../os/os.ts";
 import type { PluginLog } from "../plugin/contract.ts";
@@ -59,7 +59,7 @@ export interface ExtensionHost {
   view(): AgentView;
   /** Makes `config` the file that runs. */
   reconfigure(config: ClusterConfig): void;
-  /** Leaves in order. Then the agent starts again with the file on disk, or stays down for good. */
+  /** Leaves in order. Then the agent starts again with the committed configuration, or stays down for good. */
   leave(by: string, then: "again" | "retired"): void;
 }
 
@@ -95,10 +95,10 @@ export interface Extension {
 export type Extend = (host: ExtensionHost) => Extension | Promise<Extension>;
 
 /**
- * Reads and checks a `cluster.yaml`; throws a `ConfigError`. With `to run`, the drop-ins live as long as the agent
- * does; otherwise they can't be called. With `staged`, those that came with the file go first.
+ * Checks a configuration; throws a `ConfigError`. With `to run`, the drop-ins live as long as the agent does; otherwise
+ * they can't be called.
  */
-export type LoadConfig = (path: string, what?: "to run" | "staged") => Promise<ClusterConfig>;
+export type LoadConfig = (source: ConfigSource, what?: "to run") => Promise<ClusterConfig>;
 
 /** The parts of an agent. */
 export interface AgentParts {
@@ -122,13 +122,8 @@ export interface AgentParts {
   extensions?: readonly Extend[];
   /** The status endpoint, once it is open. */
   url?: string;
-  /** Set if no agent could start with the file on disk; `config` is then the one before it. */
-  rejected?: Rejected | undefined;
-}
-
-/** A file with which no agent can start on this server. */
-export interface Rejected {
-  /** The SHA-256 of its bytes in hex. */
-  digest: string;
-  why: StartFailure;
+  /** The servers of a configuration that is not committed yet. Their addresses serve only to reach each other. */
+  proposedServers?: readonly ServerConfig[];
+  /** The digest of an earlier configuration from which `config` differs only in local settings. */
+  succeeds?: string;
 }

@@ -52,15 +52,10 @@ export interface Readiness {
 }
 
 /** The file as the status shows it. */
-export interface FileView {
-  generation: number;
-  /** The digest of the file on disk. */
-  digest: string;
-  /** The digest of the file that the agent runs. */
-  running: string;
+export interface FileView extends FileNews {
   /** The operator who applied the file, or the reason for a rollback. */
   by: string;
-  /** The condition for which the agent waits before it runs the file on disk; null if it runs it. */
+  /** The condition for which the agent waits before it runs the committed or the edited file; null if there is none. */
   waits: Worded<FileWait> | null;
   others: PeerFile[];
 }

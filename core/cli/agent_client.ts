@@ -5,7 +5,6 @@
  */
 import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
-import { dirname, resolve } from "node:path";
 import type { AgentStatus, AllStatuses, Took } from "../agent/operations.ts";
 import { isTimeout } from "../base/deadline.ts";
 import { directRequest } from "../base/direct_request.ts";
@@ -14,7 +13,8 @@ import { FAULT_CODES } from "../base/fault.ts";
 import { isLoopback } from "../base/ip_address.ts";
 import { plainValue } from "../base/plain_text.ts";
 import { isThisMachine, reachableHost } from "../compat/open_status.ts";
-import { defaultStateDir } from "../config/load.ts";
+import type { ClusterConfig } from "../config/config.ts";
+import { stateDirIn, topLevelValue } from "../config/load.ts";
 import { ConfigError } from "../config/problem.ts";
 import { tokenPath } from "../http/tokens.ts";
 import { tcpConnect } from "../plugin/tcp.ts";
@@ -75,20 +75,22 @@ export class AgentClient {
    */
   static async find(options: Options, quiet = options.boolean("json")): Promise<AgentClient> {
     const waiting = new Waiting(quiet);
-    const url = options.string("url");
-    if (url !== undefined) {
-      if (!/^https?:$/.test(URL.parse(url)?.protocol ?? "")) {
-        throw new UsageError(`--url ${url}: write it like http://127.0.0.1:7711`);
-      }
+    const at = urlOption(options);
+    if (at !== undefined) {
       // If a file is given too, its state folder has the operator's token.
       const named = options.string("config");
-      const at = url.replace(/\/+$/, "");
       if (named === undefined) return new AgentClient(at, waiting);
       return new AgentClient(at, waiting, (await AgentClient.#place(named, waiting, at)).stateDir, named);
     }
     const path = await configPath(options.string("config"));
-    const { url: at, stateDir } = await AgentClient.#place(path, waiting);
-    return new AgentClient(at, waiting, stateDir, path);
+    const { url, stateDir } = await AgentClient.#place(path, waiting);
+    return new AgentClient(url, waiting, stateDir, path);
+  }
+
+  /** Returns the agent on this server that runs `config`, or the one at `--url`. */
+  static of(config: ClusterConfig, options: Options): AgentClient {
+    const { url, stateDir } = placeOf(config);
+    return new AgentClient(urlOption(options) ?? url, new Waiting(options.boolean("json")), stateDir, config.path);
   }
 
   /**
@@ -97,10 +99,7 @@ export class AgentClient {
    */
   static async #place(path: string, waiting: Waiting, at?: string): Promise<AgentPlace> {
     try {
-      const { status, stateDir } = await openConfig(path);
-      const reached = reachableHost(status.host);
-      const host = reached.includes(":") ? `[${reached}]` : reached;
-      return { url: `http://${host}:${status.port}`, stateDir };
+      return placeOf(await openConfig(path));
     } catch (broken) {
       if (!(broken instanceof ConfigError)) throw broken;
       const place = placeIn(await Deno.readTextFile(path).catch(() => ""), path);
@@ -110,7 +109,7 @@ export class AgentClient {
       });
       printToStderr(
         `warning: ${broken.toString().split("\n")[0]}; the agent at ${url} still runs with the earlier version ` +
-          "of the file, but could not start again: correct the file",
+          "of the file: correct the file",
       );
       return { url, stateDir: place.stateDir };
     }
@@ -238,6 +237,12 @@ export class AgentClient {
   }
 }
 
+function urlOption(options: Options): string | undefined {
+  const url = options.string("url");
+  if (url === undefined || /^https?:$/.test(URL.parse(url)?.protocol ?? "")) return url?.replace(/\/+$/, "");
+  throw new UsageError(`--url ${url}: write it like http://127.0.0.1:7711`);
+}
+
 /** Returns the name of the person who types the command. */
 function operator(): string {
   return Deno.env.get("SUDO_USER") ?? Deno.env.get("USER") ?? Deno.env.get("USERNAME") ?? "operator";
@@ -328,26 +333,20 @@ function read(response: IncomingMessage, resolve: (answer: AgentAnswer) => void,
   response.on("close", () => reject(new Error(BROKEN_OFF)));
 }
 
-// Finds out where the agent of an invalid `cluster.yaml` listens. An agent reads the file only when it starts, so a
-// later mistake in the file must not prevent anyone from asking and operating the running agent.
-
 /** The address of an agent, and its state folder. */
 interface AgentPlace {
   url: string;
   stateDir: string;
 }
 
-/** Reads the lines `status:` and `state:` of the text, and uses the defaults for missing ones. */
+/** Returns the place of the agent of an invalid file, because a typo must not keep anyone from operating it. */
 export function placeIn(text: string, path: string): AgentPlace {
-  const value = (key: string) => new RegExp(`^${key}:[ \\t]+["']?([^\\s"'#{\\[]+)`, "m").exec(text)?.[1];
-  const status = value("status") ?? "127.0.0.1:7711";
-  const state = value("state");
-  return {
-    url: `http://${status}`,
-    stateDir: state === undefined
-      ? defaultStateDir(Deno.build.os, (name) => Deno.env.get(name))
-      : resolve(dirname(resolve(path)), state),
-  };
+  return { url: `http://${topLevelValue(text, "status") ?? "127.0.0.1:7711"}`, stateDir: stateDirIn(text, path) };
+}
+
+function placeOf({ status, stateDir }: Pick<ClusterConfig, "status" | "stateDir">): AgentPlace {
+  const host = reachableHost(status.host);
+  return { url: `http://${host.includes(":") ? `[${host}]` : host}:${status.port}`, stateDir };
 }
 
 // Explains why an agent does not answer: none runs, or one that is stopped or hangs. The system accepts connections for

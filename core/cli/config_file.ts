@@ -4,11 +4,11 @@
  * @module
  */
 import { dirname, join } from "node:path";
-import { builtIns, families } from "../../plugins/mod.ts";
+import { builtIns, families, scripts } from "../../plugins/mod.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import { pluginLoader } from "../config/context.ts";
-import { loadConfig } from "../config/load.ts";
+import { type ConfigSource, loadConfig } from "../config/load.ts";
 import { placeOf } from "../config/places.ts";
 import { type DropInHosts, DropInsOnDemand } from "../drop_ins/drop_ins_on_demand.ts";
 import { createOs } from "../os/mod.ts";
@@ -16,7 +16,7 @@ import type { PluginLog } from "../plugin/contract.ts";
 import { dropInDirs } from "../plugin/loader.ts";
 import { UsageError } from "./command.ts";
 import { SYSTEM_FILE } from "./options.ts";
-import { lookingWith } from "./trust.ts";
+import { lookingWith, trustDropIn } from "./trust.ts";
 
 /** The default paths of the file. */
 export const DEFAULT_PATHS = ["cluster.yaml", SYSTEM_FILE] as const;
@@ -29,24 +29,32 @@ export const DEFAULT_PATHS = ["cluster.yaml", SYSTEM_FILE] as const;
 export async function openConfig(
   path: string | undefined,
   dropIns?: DropInHosts,
-  stagedDir?: string,
+  { text, staged }: ConfigSource = {},
 ): Promise<ClusterConfig> {
   const found = await configPath(path);
   const executable = Deno.build.standalone ? Deno.execPath() : undefined;
   const hosts = dropIns ?? new DropInsOnDemand({ log: () => SILENT });
   try {
     return await loadConfig(found, {
+      text,
       plugins: pluginLoader({
         builtIns,
         families: families(await createOs()),
         dropInDirs: dropInDirs(found, executable),
-        ...(stagedDir === undefined ? {} : { stagedDir }),
+        staged,
+        scripts,
         load: hosts === dropIns ? hosts.load : lookingWith(hosts.load),
       }),
     });
   } finally {
     if (hosts !== dropIns) await hosts.close();
   }
+}
+
+/** Checks a configuration as an agent would. Its drop-ins can't be called. */
+export async function inspectConfig(path: string, source: ConfigSource): Promise<ClusterConfig> {
+  const hosts = new DropInsOnDemand({ log: () => SILENT, trust: trustDropIn });
+  return await openConfig(path, hosts, source).finally(() => hosts.close());
 }
 
 /** A command that only reads the file hides the output of drop-ins. */

@@ -4,7 +4,6 @@
  * @module
  */
 import { getLogger } from "@logtape/logtape";
-import { resolve } from "node:path";
 import { Agent, type AgentView, type Ended } from "../agent/agent.ts";
 import { inOrder } from "../agent/ending.ts";
 import type { AgentParts } from "../agent/extension.ts";
@@ -15,7 +14,8 @@ import { KeyRing } from "../agent/keys/key_ring.ts";
 import { StatusAges } from "../agent/status_ages.ts";
 import { isLoopback } from "../base/ip_address.ts";
 import { openStatusWarning } from "../compat/open_status.ts";
-import { type DropInHosts, DropInsOnDemand, stagedDropIns } from "../drop_ins/drop_ins_on_demand.ts";
+import { withAddressesOf } from "../config/servers.ts";
+import { type DropInHosts, DropInsOnDemand } from "../drop_ins/drop_ins_on_demand.ts";
 import { keepOwnProgram, letGoOfOwnProgram } from "../drop_ins/own_program.ts";
 import type { Attempt } from "../features/feature.ts";
 import { EXTENSIONS, FEATURES } from "../features/registry.ts";
@@ -29,7 +29,7 @@ import type { PluginLog } from "../plugin/contract.ts";
 import type { Endpoint } from "../plugin/options.ts";
 import { layoutOf } from "../status/layout.ts";
 import { type Command, printMessage, UsageError } from "./command.ts";
-import { configPath, openConfig, SILENT, warningLines } from "./config_file.ts";
+import { configPath, inspectConfig, openConfig, warningLines } from "./config_file.ts";
 import { journalText, startLogging } from "./logging.ts";
 import { CONFIG_HELP, type Options, readOptions } from "./options.ts";
 import { printLog } from "./output_queue.ts";
@@ -89,10 +89,11 @@ again (RestartPreventExitStatus=3 in the systemd unit).`,
     let status = 1;
     try {
       let path = options.string("config");
+      const launch = await FEATURES.find(({ launcher }) => launcher)?.launcher?.();
       while (true) {
         const file = await configPath(path);
         const run = (attempt: Attempt) => runOnce(file, options, stop, attempt);
-        const ended = await (FEATURES.find(({ launch }) => launch)?.launch?.(file, run, stop.signal) ?? run({}));
+        const ended = await (launch?.(file, run, stop.signal) ?? run({}));
         if (!ended.again || stop.asked) return status = ended.status;
         path = ended.path;
       }
@@ -158,31 +159,27 @@ async function runAgent(
   dropIns: DropInHosts,
   options: Options,
   stop: Stop,
-  { instead, fetchesFile, started }: Attempt,
+  { source = {}, adjust, parts: more, fetchesFile, started }: Attempt,
 ): Promise<Ended & { path: string }> {
-  const file = instead?.file ?? path;
-  await trustFile(file);
-  const read = await openConfig(file, dropIns);
-  const config = instead ? { ...read, path: resolve(path) } : read;
+  if (source.text === undefined) await trustFile(path);
+  const read = await openConfig(path, dropIns, source);
+  const config = adjust?.(read) ?? read;
   if (config.warnings.length > 0) {
-    const text = await Deno.readTextFile(read.path);
+    const text = source.text ?? await Deno.readTextFile(read.path);
     for (const line of warningLines(read.path, text, config.warnings)) printMessage(`warning: ${line}`);
   }
   const os = await createOs();
   const nics = await os.nics(AbortSignal.timeout(IDENTIFY_MS));
   const addresses = nics.flatMap((nic) => nic.addresses.map(({ ip }) => ip));
-  const server = identify(config.servers, { hostname: os.hostname(), addresses }, options.string("server"));
+  const servers = withAddressesOf(config.servers, more?.proposedServers ?? []);
+  const server = identify(servers, { hostname: os.hostname(), addresses }, options.string("server"));
   const keys = new KeyRing(await readKeys(config.keyFile), config.keyFile);
   if (await fetchesFile?.({ config, server, keys }, addresses)) {
     await dropIns.close();
     return { status: 0, reason: "it has joined", again: true, path: config.path };
   }
-  const load = async (file: string, what?: "to run" | "staged") => {
-    if (what === "to run") return await openConfig(file, dropIns);
-    const hosts = new DropInsOnDemand({ log: () => SILENT, trust: trustDropIn });
-    const staged = what === "staged" ? stagedDropIns(file) : undefined;
-    return await openConfig(file, hosts, staged).finally(() => hosts.close());
-  };
+  const joined = Promise.withResolvers<void>();
+  let endpoint: { status: StatusServer; ages: StatusAges<AgentView> } | undefined;
   const parts: AgentParts = {
     config,
     server,
@@ -190,18 +187,26 @@ async function runAgent(
     keys,
     os,
     dropIns,
-    load,
-    rejected: instead?.rejected,
+    load: (source, what) => what ? openConfig(config.path, dropIns, source) : inspectConfig(config.path, source),
     extensions: EXTENSIONS,
     noPower: options.boolean("no-power"),
     onJournal: logJournal,
     log: pluginLog,
+    async beforeJoin(agent) {
+      const ages = new StatusAges(agent);
+      const at = statusOption(options) ?? config.status;
+      endpoint = { ages, status: await openStatus(at, parts, agent, ages, joined.promise) };
+    },
+    ...more,
   };
-  const agent = await Agent.start(parts);
+  const agent = await Agent.start(parts).catch(async (thrown) => {
+    await endpoint?.status.close();
+    throw thrown;
+  });
+  const { status, ages } = endpoint!;
   const unkept = await keepOwnProgram(config.stateDir);
   if (unkept !== undefined) printMessage(`warning: ${unkeptText(unkept)}`);
-  const ages = new StatusAges(agent);
-  const status = await openStatus(statusOption(options) ?? config.status, parts, agent, ages, os.hostname());
+  joined.resolve();
   ages.start();
   agent.onChange = () => ages.changed();
   printLog("info", `${server} of ${config.cluster} runs, status at ${status.url}/api/v1/status`);
@@ -235,16 +240,16 @@ function statusOption(options: Options): Endpoint | undefined {
   return at;
 }
 
-/** Opens the status endpoint of a running agent, which does not continue without one. */
+/** Opens the status endpoint, which answers once the agent has `joined`. */
 async function openStatus(
   at: Endpoint,
   parts: AgentParts,
   agent: Agent,
   ages: StatusAges<AgentView>,
-  hostname: string,
+  joined: Promise<void>,
 ): Promise<StatusServer> {
   const { servers, stateDir, statusNames, statusNeedsToken: needsToken, https } = parts.config;
-  const names = [hostname, ...servers.map(({ name }) => name), ...statusNames];
+  const names = [parts.os.hostname(), ...servers.map(({ name }) => name), ...statusNames];
   const source: StatusSource = {
     journal: agent.journal,
     view: () => ages.view(),
@@ -253,25 +258,20 @@ async function openStatus(
     engineState: agent.engineState,
     ...agent.api,
   };
-  try {
-    const token = await writeToken(stateDir);
-    const server = await serveStatus({
-      at,
-      https,
-      agent: source,
-      token,
-      needsToken,
-      stateDir,
-      version: VERSION,
-      names,
-    });
-    parts.url = server.url;
-    return server;
-  } catch (error) {
-    agent.abandon("its status endpoint can't be opened");
-    await agent.ended;
-    throw error;
-  }
+  const token = await writeToken(stateDir);
+  const server = await serveStatus({
+    at,
+    https,
+    agent: source,
+    token,
+    needsToken,
+    stateDir,
+    version: VERSION,
+    names,
+    joined,
+  });
+  parts.url = server.url;
+  return server;
 }
 
 function logJournal(line: JournalLine): void {

@@ -20,15 +20,18 @@ export class Waiting {
    */
   async for<Result>(what: string, work: () => Promise<Result>): Promise<Result> {
     if (this.quiet || this.#told.has(what)) return await work();
-    const timer = setTimeout(() => {
-      if (this.#told.has(what)) return;
-      this.#told.add(what);
-      this.say(`Waiting for ${what} ...`);
-    }, QUIET_MS);
+    const timer = setTimeout(() => this.tell(what), QUIET_MS);
     try {
       return await work();
     } finally {
       clearTimeout(timer);
     }
+  }
+
+  /** Says at once that the command waits for `what`. */
+  tell(what: string): void {
+    if (this.quiet || this.#told.has(what)) return;
+    this.#told.add(what);
+    this.say(`Waiting for ${what} ...`);
   }
 }

@@ -5,7 +5,7 @@
  */
 import type { Copy } from "./copies/copy.ts";
 import type { DataRecord } from "./copies/data_record.ts";
-import type { Edition, Proposal, Stamp } from "./files/edition.ts";
+import type { Edition, PreparedFile, Proposal, Stamp } from "./files/edition.ts";
 import type { GroupPins } from "./freeze/pin.ts";
 import type { Obstacle } from "./protocol/obstacle.ts";
 import type { Write } from "./votes/durable.ts";
@@ -159,9 +159,18 @@ export type Event =
   | { type: "file"; spec: ClusterSpec; tieBreakers?: true; rebuilt?: readonly string[] }
   /**
    * The generations of the file on the disk and of the one that runs, the edition of the first, and the digest of the
-   * second.
+   * second. `prepared`: a later file that this server could commit without its coordinator. `commits`: one is being
+   * put in place now.
    */
-  | { type: "generation"; has: number; runs: number; digest?: string; edition?: Edition }
+  | {
+    type: "generation";
+    has: number;
+    runs: number;
+    digest?: string;
+    edition?: Edition;
+    prepared?: PreparedFile;
+    commits?: true;
+  }
   /** This server is about to commit a file, and stamps the records of the witness. Null: it will not. */
   | { type: "proposal"; proposal: Proposal | null }
   /** These groups stop here, and stay down until the next `file` or `vacate`. */

@@ -145,6 +145,7 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | OperatorKin
   "file-goes-on": "file",
   "file-restarts": "file",
   "file-changed-by-hand": "file",
+  "file-set-aside": "file",
   "file-warning": "file",
   "file-not-taken-up": "file",
   "file-rejected": "file",

@@ -46,6 +46,8 @@ export interface Change {
   tieBreakers: boolean;
   /** True when the same witness has another name here, or another time limit. */
   witness: boolean;
+  /** True when the witness was removed. */
+  dropsWitness: boolean;
   /**
    * Groups that must be down first. `lasts`: they must stay down until all servers run the new file.
    */
@@ -65,11 +67,14 @@ export interface Change {
   warnings: string[];
 }
 
-/** Compares two configurations of the same cluster. */
-export function changeOf(before: ClusterConfig, after: ClusterConfig): Change {
+/**
+ * Compares two configurations of the same cluster. `presented`: every server has started with the new one, so that any
+ * number of votes may change, unless a server is removed.
+ */
+export function changeOf(before: ClusterConfig, after: ClusterConfig, presented = false): Change {
   const common = commonServers(before, after);
   const text = (value: unknown) => meaningOn(common, value);
-  const { removed, replaced, givers, heirs, times, witness } = differenceBetween(before, after);
+  const { removed, replaced, givers, heirs, times, witness, disjoint } = differenceBetween(before, after);
   const [old, next] = [names(before.servers), names(after.servers)];
   const movesOn = Object.fromEntries(old.map((server) => [server, movesOf(before, after, server)]));
   const restarts = common.filter((server) => restartsFor(before, after, server));
@@ -106,8 +111,12 @@ export function changeOf(before: ClusterConfig, after: ClusterConfig): Change {
     gone: old.filter((name) => !next.includes(name)),
     added: next.filter((name) => !old.includes(name)),
     replaced,
-    refusals: refusals(before, after),
-    bearable: !witness,
+    dropsWitness: before.witness !== undefined && after.witness === undefined,
+    refusals: [
+      ...refusals(before, after),
+      ...presented && common.length === old.length ? [] : voteRefusals(before, after),
+    ],
+    bearable: !disjoint,
     warnings: warnings(before, after, common),
   };
 }
@@ -171,8 +180,8 @@ function opened(config: ClusterConfig, server: string): unknown {
 /** Returns true when a drop-in that is in use before and after has lost an option. Its running code still has it. */
 function otherOptions(before: ClusterConfig, after: ClusterConfig): boolean {
   const next = new Map(typed(after).map(({ plugin, type }) => [`${plugin.kind} ${type}`, plugin.options]));
-  return typed(before).some(({ plugin: { kind, options }, type }) =>
-    Object.keys(options).some((name) => !(name in (next.get(`${kind} ${type}`) ?? options)))
+  return typed(before).some(({ plugin: { kind, options, remote }, type }) =>
+    remote !== undefined && Object.keys(options).some((name) => !(name in (next.get(`${kind} ${type}`) ?? options)))
   );
 }
 
@@ -188,6 +197,16 @@ function otherRights(before: ClusterConfig, after: ClusterConfig): boolean {
 /** Returns the types that a configuration names. */
 export function typesOf(config: ClusterConfig): Set<string> {
   return new Set(typed(config).map(({ type }) => type));
+}
+
+/** Returns the file of each drop-in that a configuration names, by its type. */
+export function dropInsIn(config: ClusterConfig): Map<string, string> {
+  return new Map(
+    typed(config).flatMap(({ type, plugin }) => {
+      const { origin } = plugin as { origin?: { file: string } };
+      return origin ? [[type, origin.file] as const] : [];
+    }),
+  );
 }
 
 function typed({ groups, monitors, quorum, witness, fence }: ClusterConfig) {
@@ -235,7 +254,7 @@ function refusals(before: ClusterConfig, after: ClusterConfig): string[] {
   if (before.cluster !== after.cluster) {
     found.push(
       `cluster: ${before.cluster} can't become ${after.cluster} while it runs, because servers of different ` +
-        "clusters ignore each other. Stop all agents, copy the file, and start them",
+        "clusters ignore each other. Stop all agents, give the file another state folder, copy it, and start them",
     );
   }
   if (before.keyFile !== after.keyFile) {
@@ -260,6 +279,11 @@ function refusals(before: ClusterConfig, after: ClusterConfig): string[] {
         "only with all of them. Make a new mirror in a new group, and copy the data into it",
     );
   }
+  return found;
+}
+
+function voteRefusals(before: ClusterConfig, after: ClusterConfig): string[] {
+  const found: string[] = [];
   const [old, next] = [voterSetOf(toSpec(before)), voterSetOf(toSpec(after))];
   const missing = old.filter((vote) => !next.includes(vote));
   const surplus = next.filter((vote) => !old.includes(vote));
@@ -348,7 +372,7 @@ export function secretOptions(...configs: readonly ClusterConfig[]): Set<string>
  * `ConfigError` for text that is not YAML.
  */
 export function keyChanges(before: string, after: string, secrets: ReadonlySet<string> = new Set()): KeyChange[] {
-  const [old, next] = [valuesOf(before, "the old file"), valuesOf(after, "the new file")];
+  const [old, next] = [valuesByKey(before, "the old file"), valuesByKey(after, "the new file")];
   const changes: KeyChange[] = [];
   for (const [key, to] of next) {
     const from = old.get(key);
@@ -373,9 +397,10 @@ export function keyChangeLine({ key, from, to }: KeyChange): string {
   return plainText(`~ ${key}: ${from} -> ${to}`);
 }
 
-function valuesOf(text: string, label: string): Map<string, string> {
+/** Returns the values of a text by their key paths. Throws a `ConfigError` that begins with `label`. */
+export function valuesByKey(text: string, label: string): Map<string, string> {
   const problems = new Problems(label);
-  const top = parseYaml(text, problems);
+  const top = parseYaml(text.replace(/^\uFEFF/, ""), problems);
   const values = new Map<string, string>();
   if (top !== undefined) collect(top, [], values);
   problems.throwIfAny();

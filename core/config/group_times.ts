@@ -42,6 +42,11 @@ export const MAX_PAUSE_SHAPE = {
 const KILL_STOP = { ms: 680, share: 0.068 } as const;
 /** The part of that time that does not depend on the number of resources, in milliseconds. */
 const KILL_BASE_MS = 280;
+/**
+ * The part of each resource, in milliseconds. Linux fences with a write to a cgroup or a netlink message, so the least
+ * time covers 40 resources. Windows needs a kill and a stop.
+ */
+const KILL_RESOURCE_MS = Deno.build.os === "windows" ? 2 * STOP_COMMAND_MS : 10;
 
 /** Returns the resources that have a trait on any of their servers. */
 function having(
@@ -91,8 +96,8 @@ export function killStopMs(
   groups: readonly GroupConfig[],
 ): number | undefined {
   if (timingAt?.form === "map" && (timingAt.get("lease") ?? timingAt.get("stop")) !== undefined) return undefined;
-  // One server may have to end all groups at once, each resource with a kill and a stop.
-  const loadMs = KILL_BASE_MS + 2 * STOP_COMMAND_MS * groups.flatMap(({ resources }) => resources).length;
+  // One server may have to fence all groups at once.
+  const loadMs = KILL_BASE_MS + KILL_RESOURCE_MS * groups.flatMap(({ resources }) => resources).length;
   return Math.max(KILL_STOP.ms, Math.round(KILL_STOP.share * timing.detectionMs), loadMs);
 }
 

@@ -7,22 +7,30 @@ import { defined } from "../base/defined.ts";
 import { Buffer } from "node:buffer";
 import { dirname, join, resolve } from "node:path";
 import { FAULT_CODES } from "../base/fault.ts";
+import type { PluginSources } from "../plugin/registry.ts";
 import { type ClusterFile, readCluster } from "./cluster.ts";
 import type { ClusterConfig } from "./config.ts";
 import type { PluginLoader } from "./context.ts";
-import { MAX_FILE_BYTES } from "./document.ts";
-import { ConfigError } from "./problem.ts";
+import { MAX_FILE_BYTES, parseYaml } from "./document.ts";
+import { ConfigError, Problems } from "./problem.ts";
+
+/** The content of a configuration, where it is not the file and its folder `plugins`. */
+export interface ConfigSource extends Pick<PluginSources, "staged"> {
+  text?: string | undefined;
+}
 
 /** Options of {@linkcode loadConfig}. */
 export interface LoadOptions {
   plugins: PluginLoader;
   /** The name of this server. A name that is not in the file is a problem of the file. */
   server?: string;
+  /** Takes the place of the file's content. */
+  text?: string | undefined;
 }
 
 /** Reads and checks a file. Throws a {@linkcode ConfigError} with all problems, and no other error for any content. */
 export async function loadConfig(path: string, options: LoadOptions): Promise<ClusterConfig> {
-  const bytes = await readBytes(path);
+  const bytes = options.text === undefined ? await readBytes(path) : new TextEncoder().encode(options.text);
   const absolute = resolve(path);
   const file: ClusterFile = {
     label: path,
@@ -34,6 +42,27 @@ export async function loadConfig(path: string, options: LoadOptions): Promise<Cl
     ...defined({ server: options.server }),
   };
   return await readCluster(file, options.plugins);
+}
+
+/** Returns the text of a file, with its byte order mark, so that it has the file's digest. Throws a `ConfigError`. */
+export async function readConfigText(path: string): Promise<string> {
+  const bytes = await readBytes(path);
+  decode(path, bytes);
+  return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+}
+
+/** Returns the value of a top-level key, also if the text is invalid elsewhere. */
+export function topLevelValue(text: string, key: "state" | "status"): string | undefined {
+  const value = parseYaml(text.replace(/^\uFEFF/, ""), new Problems(""))?.get(key);
+  if (value?.form === "scalar") return String(value.scalar);
+  const line = new RegExp(`^\\uFEFF?${key}:[ \\t]+(?:"([^"]+)"|'([^']+)'|([^\\s"'#{\\[]+))`, "m").exec(text);
+  return line?.slice(1).find((one) => one !== undefined);
+}
+
+/** Returns the state folder of the file at `path`, also if its text is invalid elsewhere. */
+export function stateDirIn(text: string, path: string): string {
+  const state = topLevelValue(text, "state");
+  return resolve(dirname(resolve(path)), state ?? defaultStateDir(Deno.build.os, (name) => Deno.env.get(name)));
 }
 
 /** Returns the folder for state when the file names none. */

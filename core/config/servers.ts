@@ -135,3 +135,15 @@ export function zonesOf({ monitors, servers }: ClusterConfig): Map<string, strin
   }
   return zones;
 }
+
+/** Returns the servers with the addresses that they have in `others` after their own. */
+export function withAddressesOf(servers: readonly ServerConfig[], others: readonly ServerConfig[]): ServerConfig[] {
+  return servers.map((server) => {
+    const known = server.interconnect.map(endpointText);
+    const more = others.find(({ name }) => name === server.name)?.interconnect ?? [];
+    return {
+      ...server,
+      interconnect: [...server.interconnect, ...more.filter((at) => !known.includes(endpointText(at)))],
+    };
+  });
+}

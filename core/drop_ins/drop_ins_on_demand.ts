@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { dirname, join } from "node:path";
 import type { Happening } from "../cluster/reasons/happening.ts";
 import type { DropInState } from "./drop_in.ts";
 import type { DropIns, DropInsParts } from "./drop_ins.ts";
@@ -50,9 +49,4 @@ export class DropInsOnDemand implements DropInHosts {
     else if (this.#watches) made.watch();
     return made;
   }
-}
-
-/** Returns the folder in which the drop-ins of an applied file wait. */
-export function stagedDropIns(configPath: string): string {
-  return join(dirname(configPath), "plugins.next");
 }

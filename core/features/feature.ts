@@ -5,9 +5,11 @@
  * @module
  */
 import type { Ended } from "../agent/ending.ts";
-import type { AgentParts, Extend, Rejected } from "../agent/extension.ts";
+import type { AgentParts, Extend } from "../agent/extension.ts";
 import type { ListedCommand, TaskName } from "../cli/command.ts";
 import type { Options } from "../cli/options.ts";
+import type { ClusterConfig } from "../config/config.ts";
+import type { ConfigSource } from "../config/load.ts";
 import type { Call, Route } from "../http/route.ts";
 
 /** A feature: the default export of `NAME/feature.ts`, with one line in `mod.ts`. */
@@ -20,8 +22,8 @@ export interface Feature {
   hidden?: Readonly<Record<string, (args: string[]) => Promise<number>>>;
   /** Its part of a running agent. */
   agent?: Extend;
-  /** Its part in `baton run`. Only one feature can have it. */
-  launch?: Launch;
+  /** Returns its part in `baton run`, for all agents of one process. Only one feature can have it. */
+  launcher?(): Promise<Launch>;
   routes?(): Promise<readonly Route[]>;
   /** The answers to `GET /console/NAME`, for its panels. */
   queries?: Readonly<Record<string, ConsoleQuery>>;
@@ -33,7 +35,7 @@ export type ConsoleQuery = (
   query: Readonly<Record<string, string | undefined>>,
 ) => Promise<unknown>;
 
-/** Lets `run` run an agent for the file at `path`, perhaps at a second attempt. `stop` aborts with a signal. */
+/** Lets `run` run an agent for the file at `path`, perhaps at a later attempt. `stop` aborts with a signal. */
 export type Launch = <Result>(
   path: string,
   run: (attempt: Attempt) => Promise<Result>,
@@ -42,8 +44,12 @@ export type Launch = <Result>(
 
 /** The circumstances of one start. */
 export interface Attempt {
-  /** Set if the agent has to read another file in place of its own. */
-  instead?: { file: string; rejected: Rejected };
+  /** Absent: the agent reads the file itself. */
+  source?: ConfigSource;
+  /** Returns the configuration to run. */
+  adjust?(config: ClusterConfig): ClusterConfig;
+  /** More parts for the agent. */
+  parts?: Partial<AgentParts>;
   /** Runs before the agent, with the addresses of this machine. Returns true if it has brought another file. */
   fetchesFile?(parts: Pick<AgentParts, "config" | "server" | "keys">, addresses: readonly string[]): Promise<boolean>;
   /** The agent runs. */

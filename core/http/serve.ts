@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { bounded, elapsed } from "../base/deadline.ts";
+import { bounded, elapsed, until } from "../base/deadline.ts";
 import { BindError, type Certificate, type HttpLimits, HttpServer } from "../base/http_server.ts";
 import { isLoopback } from "../base/ip_address.ts";
 import { exposed } from "../base/ownership.ts";
@@ -49,6 +49,8 @@ export interface StatusParts {
   /** The accepted host names of this server, besides addresses and `localhost`. */
   names: readonly string[];
   limits?: Partial<HttpLimits>;
+  /** Requests wait for this, because the ports are bound before the agent has started. */
+  joined?: Promise<void>;
 }
 
 const LIMITS: HttpLimits = {
@@ -99,10 +101,15 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
     });
     const sessions = new Sessions();
     const app = await createApp(parts.agent, parts.version, events, sessions);
+    let hasJoined = false;
+    const joined = Promise.resolve(parts.joined).then(() => hasJoined = true);
     const open = async (key: "status" | "https", at: Endpoint, callerOf: CallerOf, own?: Certificate) => {
       const unprotected = !own && !isLoopback(at.host);
       const server = await listen(parts, key, at, own, {
-        answer: (request, caller) => app.fetch(request, caller),
+        answer: async (request, caller) => {
+          if (!hasJoined) await until(joined, stop.signal);
+          return await app.fetch(request, caller);
+        },
         callerOf: (headers, from, path) =>
           (unprotected ? access.unencrypted(from, path) : undefined) ?? sessions.callerOf(headers, from, callerOf),
         names: hostNames([at.host, ...parts.names]),

@@ -6,6 +6,7 @@ import type { Seen } from "./seen.ts";
 export function fileProblems({ view, file, keys }: Seen): Problem[] {
   return [
     ...(file ? differing(view, file) : []),
+    ...(file ? differingDropIns(view, file) : []),
     ...versionProblems(view),
     ...changeProblems(view),
     ...(keys && (keys.accepted > 1 || keys.waiting.length > 0)
@@ -60,4 +61,17 @@ function differing({ me, servers }: Seen["view"], file: NonNullable<Seen["file"]
         }),
     ),
   ];
+}
+
+/** Compares the drop-ins of servers that have the same configuration. Earlier releases name none. */
+function differingDropIns(
+  { servers }: Seen["view"],
+  { digest, dropIns = {}, others }: NonNullable<Seen["file"]>,
+): Problem[] {
+  return others.flatMap(({ server, digest: theirs, dropIns: has }) => {
+    const isOnline = servers.some(({ name, status }) => name === server && status === "online");
+    if (!isOnline || theirs !== digest || has === undefined) return [];
+    const files = Object.keys({ ...dropIns, ...has }).filter((path) => dropIns[path] !== has[path]);
+    return files.length === 0 ? [] : [problem("drop-ins-differ", { kind: "server", name: server }, { files })];
+  });
 }

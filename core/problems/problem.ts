@@ -194,6 +194,8 @@ export interface Problems {
   "clocks-differ": { message: string };
   /** `other`: the server has another file. `before`: it has the file, and still runs the one before. */
   "file-differs": { is: "other" | "before"; generation: number; waits: FileWait | null };
+  /** The server has another version of these files in `plugins`. */
+  "drop-ins-differ": { files: readonly string[] };
   /** The server has gone back to a release that does not speak the cluster version. */
   "server-too-old": { speaks: number; uses: number };
   "server-removed": { generation: number };
@@ -279,6 +281,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "path-down": "warning",
   "clocks-differ": "warning",
   "file-differs": "warning",
+  "drop-ins-differ": "warning",
   "server-too-old": "warning",
   "server-removed": "critical",
   "file-missing": "warning",

@@ -57,4 +57,5 @@ interface FileSeen {
   generation: number;
   digest: string;
   running: string;
+  dropIns?: Readonly<Record<string, string>>;
 }

@@ -23,6 +23,7 @@ const DOWN: Readonly<Record<DownWhy, string>> = {
   timing:
     "with a server of 0.1.0, the timing can only change while no group is active: the leases of one file are not " +
     "safe with the detection time of the other",
+  "no-witness": "a server that still counts the removed witness could reach a quorum by itself",
   regrouped: "another group may get one of their resources",
   witness: "with two witnesses at the same time, each could give its vote to another server",
 };
@@ -54,13 +55,24 @@ const WAITS: Wording<FileWaits> = {
     }; if a group does not move, move it by ` +
     "hand or apply another file",
   "stops": ({ groups }) => `it stops ${list(groups)}, to start again with the new file`,
+  "stop-elsewhere": ({ groups }) => `the votes change, so it waits for the stop of ${list(groups)}`,
   "leaver-carries": ({ server }) => `${server}, which the file does not have, still carries a group`,
   "newcomers": ({ servers }) => `the groups need the vote of ${list(servers)}: start Baton there`,
   "restarts": () => "it restarts",
   "fetches": ({ server, generation }) => `it fetches generation ${generation} from ${server}`,
-  "changed-by-hand": ({ path }) =>
-    `somebody has changed ${path} by hand. The agent still runs the file that it has read. To see whether an agent could ` +
-    "start with the new one, type `baton check`; to give it to all servers, type `baton apply`",
+  "changed-by-hand": ({ path, message }) =>
+    message === undefined
+      ? `${path} was edited, and the cluster runs the committed configuration until you type \`baton reload\``
+      : `the edited file can't be used, so the agent runs the committed configuration: ${message}`,
+  "presented": ({ path, servers, message }) =>
+    `the agent has started with an edited ${path}, and runs the committed configuration ${
+      message !== undefined
+        ? `because the change was refused: ${message}`
+        : servers.length > 0
+        ? `until ${list(servers)} ${servers.length === 1 ? "starts" : "start"} with the same file`
+        : "until all servers have committed the change"
+    }`,
+  "drop-ins-unusable": ({ message }) => `a drop-in can't be used, so the agent keeps its committed version: ${message}`,
   "failed": ({ message }) => message,
   "rejected": ({ failure, rollback }) =>
     `no agent can start here with it (${startFailureText(failure)}); ${rollbackText(rollback)}`,
@@ -128,6 +140,16 @@ const OBSTACLES: Wording<FileObstacles> = {
   "out-of-reach": ({ server }) =>
     `servers that still have the old file could not reach ${server}: keep one of its addresses beside the new one, ` +
     `and remove it with the next file; for a new machine, add --without ${server}`,
+  "needs-version": ({ version, old }) =>
+    `this change is safe only at cluster version ${version}: ${
+      old.length === 0 ? "" : `let a later release than 0.1.0 run on ${list(old)}, then `
+    }type \`baton raise-version\`, which ends the way back`,
+  "no-valid-copy": ({ group }) =>
+    `no server has a valid copy of the data of ${group}, so the groups that get its resources could not start: ` +
+    "first recover its mirror, as `baton status` says",
+  "machine-unknown": ({ server }) =>
+    `the old machine of ${server} may still run, and the cluster has no record by which to tell it from a new one. ` +
+    `Start Baton there and type \`baton raise-version\`, or add --gone ${server} if that machine never returns`,
   "witness-needed": () =>
     "the witness is not reached, and it has to remember the file for the servers that are left out",
   "may-return": ({ server }) =>
@@ -193,6 +215,7 @@ const REFUSALS: Wording<FileRefusals> = {
     }`,
   "not-in-place": ({ message }) => `nothing was changed: the file can't be put in place here: ${message}`,
   "agent-stopping": () => "the agent is stopping",
+  "outdated": ({ generation }) => `it has generation ${generation} already; apply the file again`,
   "no-new-files": () => "this agent takes up no new files",
   "failed": ({ message }) => message,
 };

@@ -7,7 +7,7 @@ const OBSTACLES: Readonly<Record<RestartObstacle, string>> = {
   "earlier-release": "another server runs an earlier release; baton restart keeps them running",
   "unconfirmed": "no other server or witness has confirmed in time that it will wait",
   "watchdog": "the watchdog needs a running agent; baton restart keeps them running",
-  "configuration": "cluster.yaml has changed",
+  "configuration": "the next agent starts with another configuration",
 };
 
 /** The clauses. */

@@ -72,7 +72,7 @@ Deno.test("apply: a server that can't start with the new file goes on with the f
     await until("no file is on trial", async () => {
       const left = await Promise.all(
         cluster.machines.map(({ folder }) =>
-          Deno.stat(join(folder, "cluster.yaml.trial")).then(() => true, () => false)
+          Deno.stat(join(folder, "state", "trial.json")).then(() => true, () => false)
         ),
       );
       return !left.includes(true);
@@ -122,7 +122,7 @@ Deno.test("status and operations work while cluster.yaml can't be read, and stat
     const shown = await server2.baton("status", "--url", server2.statusUrl);
     assert.equal(shown.status, 0, shown.text);
     const said = shown.text.replace(/\s+/g, " ");
-    assert.match(said, /WARNING: server2 still runs the previous .*Somebody has changed .*cluster\.yaml by hand/);
+    assert.match(said, /WARNING: the cluster\.yaml of server2 can't be used .*cluster\.yaml:\d+:\d+: .*baton reload/);
     assert.match(shown.text, /warning: .*cluster\.yaml:\d+:\d+: .* still runs with the earlier version of the file/);
     const moved = await server2.baton("move", "failover1", "server2", "--url", server2.statusUrl);
     assert.equal(moved.status, 0, moved.text);

@@ -30,7 +30,10 @@ Deno.test("apply: other intervals of a monitor are taken up at once, in agents t
     assert.equal(seen.file.generation, 1);
     for (const { folder } of cluster.machines) {
       assert.equal(await Deno.readTextFile(join(folder, "cluster.yaml")), text);
-      assert.equal(await Deno.readTextFile(join(folder, "cluster.yaml.before")), cluster.file());
+      assert.equal(
+        JSON.parse(await Deno.readTextFile(join(folder, "state/committed.json"))).previous.text,
+        cluster.file(),
+      );
     }
     // A file with the same meaning is a new generation, and nothing else.
     const again = await cluster.apply(server2, `# a comment\n${text}`);
@@ -88,7 +91,7 @@ Deno.test("apply: what one server refuses, and what is not sound in a running cl
     const odd = `${cluster.file()}  well1: { type: well, recovery: { target: LocalServer } }\n`;
     const refused = await cluster.apply(server1, odd, "--allow-restart");
     assert.equal(refused.status, 1, refused.text);
-    assert.match(refused.text, /nothing was changed: server3: .*cluster\.yaml\.next:.*well/);
+    assert.match(refused.text, /nothing was changed: server3: .*cluster\.yaml:.*well/);
 
     const two = cluster.file().replace("  server3:", "  server5:").replaceAll(
       /server3: \{ (start|eni)/g,

@@ -27,7 +27,7 @@ const OTHERS: Result[] = [
   { ...QUIET, ...RESTART, column: "single", downMs: 4_000 },
   { ...QUIET, event: "cut", takeoverMs: 12_000 },
 ];
-const NOTHING: Findings = { failed: [], known: [], missed: [] };
+const NOTHING: Findings = { failed: [], missed: [] };
 
 Deno.test("services lab: a result at the limit of every target passes", () => {
   const limits: Partial<Result>[] = [
@@ -46,12 +46,12 @@ Deno.test("services lab: a result at the limit of every target passes", () => {
   for (const limit of limits) assert.deepEqual(judge({ ...QUIET, ...limit }, OTHERS), NOTHING);
 });
 
-Deno.test("services lab: counts fail, times are reported, and a known failure excuses nothing unsafe", () => {
+Deno.test("services lab: counts fail, and times are reported", () => {
   const wrong: [Partial<Result>, keyof Findings, string][] = [
     [{ event: "config-typo", overlapMs: 1 }, "failed", "active on two servers for 1 ms"],
     [{ event: "config-typo", powerActions: 1 }, "failed", "a power action"],
     [{ service: "samba", event: "blip-6s", powerActions: 1 }, "failed", "a power action"],
-    [{ event: "config-typo", recovered: false }, "known", "no recovery"],
+    [{ event: "config-typo", recovered: false }, "failed", "no recovery"],
     [{ event: "hang", recovered: false }, "failed", "no recovery"],
     [{ event: "hang", unnoticedMs: 10_001 }, "missed", "not noticed within 10.0 s"],
     [{ event: "broken", downMs: 15_001 }, "missed", "down for more than 15.0 s"],

@@ -142,10 +142,10 @@ export class Groups {
   }
 
   /** Finds the groups that the previous agent has left to this one. Call it before the first heartbeat. */
-  async findInherited(): Promise<void> {
+  async findInherited(succeeds?: string): Promise<void> {
     const held = [...this.orders.keys()].filter((name) => this.parts.holds(name));
     await Promise.all(held.map(async (name) => {
-      const waiting = await InheritedSwitch.find(this.#switches, name, this.#identity);
+      const waiting = await InheritedSwitch.find(this.#switches, name, this.#identity, succeeds);
       if (waiting) this.#waiting.set(name, waiting);
     }));
   }

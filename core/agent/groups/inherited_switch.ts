@@ -70,11 +70,15 @@ export class InheritedSwitch implements DeadMansSwitch {
     this.#firesMs = note.firesMs;
   }
 
-  /** Returns the waiting switch of a group; undefined if there is none. Its note serves one agent only. Never rejects. */
+  /**
+   * Returns the waiting switch of a group; undefined if there is none. Its note serves one agent only. `succeeds` is the
+   * digest of another configuration with the same groups. Never rejects.
+   */
   static async find(
     switches: SwitchPidFiles,
     group: string,
     own: RestartIdentity,
+    succeeds?: string,
   ): Promise<InheritedSwitch | undefined> {
     let found: InheritedSwitch | undefined;
     const read = async () => {
@@ -82,7 +86,8 @@ export class InheritedSwitch implements DeadMansSwitch {
       const text = await Deno.readTextFile(path);
       await Deno.remove(path);
       const note = noteSchema.parse(JSON.parse(text));
-      if (note.boot !== own.boot || note.digest !== own.digest || await switches.working(group) !== note.pid) return;
+      if (note.boot !== own.boot || ![own.digest, succeeds].includes(note.digest)) return;
+      if (await switches.working(group) !== note.pid) return;
       const stat = await Deno.readTextFile(`/proc/${note.pid}/stat`);
       const session = Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[3]);
       if (session > 1) found = new InheritedSwitch(note, session);

@@ -39,6 +39,8 @@ export interface Difference {
   votes: boolean;
   /** True if one witness takes the place of another. */
   witness: boolean;
+  /** True if majorities of the two files need not share a vote: with another witness, or if several votes change. */
+  disjoint: boolean;
   /** Servers that have none of their former addresses. */
   replaced: string[];
   /** The times of the earlier file; undefined if they stay. */
@@ -62,9 +64,11 @@ export function differenceOf(before: Outline, after: Outline): Difference {
   const passes = (from: readonly Owned[], to: readonly Owned[]) =>
     groupsOf(from.filter((one) => to.some((other) => other.group !== one.group && mayBeSame(one, other))));
   const witness = before.witness !== undefined && after.witness !== undefined && before.witness !== after.witness;
+  const otherVotes = new Set(before.votes).symmetricDifference(new Set(after.votes)).size;
   return {
-    votes: witness || before.votes.toSorted().join() !== after.votes.toSorted().join(),
+    votes: witness || otherVotes > 0,
     witness,
+    disjoint: witness || otherVotes > 1,
     replaced: Object.keys(after.addresses).filter((server) =>
       before.addresses[server]?.every((address) => !after.addresses[server]!.includes(address))
     ),

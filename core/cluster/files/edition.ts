@@ -31,7 +31,7 @@ export interface Edition {
   heirs: readonly string[];
   /** Groups that the file does not have any more, and that have yet to be seen down. */
   removed: readonly string[];
-  /** The generation that has brought another witness. Left out: none has, or all servers run it. */
+  /** The generation that has brought another witness, or changed several votes. Left out: none has, or all servers run it. */
   witness?: number;
   /** The generation that has brought other times, and those before it. Left out: all servers use the file's. */
   times?: { generation: number; before: ClusterTimes };
@@ -70,6 +70,9 @@ export interface Proposal {
   /** The stamps of unknown files that may be replaced (`keyOf`). */
   over: readonly string[];
 }
+
+/** A file that a server has prepared, as the stamps of its proposal would name it. */
+export type PreparedFile = Pick<Stamp, "generation" | "asked"> & Pick<Proposal, "strict">;
 
 /** The last stage of a change of the times. */
 export const RETIMED = 3;
@@ -137,7 +140,7 @@ export function nextEdition(
   const givers = joined(difference.givers, earlier);
   const closing = joined(givers, removed);
   const everything = votes || difference.replaced.length > 0 || difference.times !== undefined;
-  const witness = difference.witness ? generation : record.met < (edition.witness ?? 0) ? edition.witness : undefined;
+  const witness = difference.disjoint ? generation : record.met < (edition.witness ?? 0) ? edition.witness : undefined;
   const unfinished = record.stage < RETIMED ? edition.times : undefined;
   // A file that has not run here has given nobody more than the bridge to its times.
   const before = unfinished?.before ?? difference.times;

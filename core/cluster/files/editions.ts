@@ -24,10 +24,17 @@
  *
  * ## A stamp without a file
  *
- * The server that applies a file may fail between its stamps and the commit. Then nobody can fetch that generation. A
- * stamp is *void* if that server takes it back, or if all servers, and all that took part, say for the detection time
- * that they run the same file, and neither have the edition nor apply one. The same frees a cluster that was rebuilt
- * with empty disks.
+ * The coordinator may fail between its stamps and the commit, and its stamps must not block the failover.
+ *
+ * - **If all servers take part, the first stamp decides.** It is written only after all of them have prepared the file,
+ *   so each one that still has it commits it on reading the stamp. No other file has that generation: one without some
+ *   server is overtaken by the stamp, and one with all servers has replaced what they had prepared. The coordinator
+ *   can't take such a stamp back.
+ * - **Otherwise only the coordinator's commit decides.** So it may take its stamps back, also after a restart.
+ *
+ * A stamp is *void* if it is taken back, or if all servers, and all that took part, say for the detection time that
+ * they run the same file, and neither have the edition nor apply one. A server that could still commit a prepared file
+ * says that it applies one. The same rule frees a cluster that was rebuilt with empty disks.
  *
  * @module
  */
@@ -47,6 +54,7 @@ import {
   later,
   markOf,
   NO_EDITION,
+  type PreparedFile,
   type Proposal,
   type Stamp,
 } from "./edition.ts";
@@ -59,6 +67,9 @@ export interface EditionsState {
   /** The digest of the file that runs, as heartbeats name it; null if nobody has said it. */
   digest: string | null;
   proposal: Proposal | null;
+  prepared: PreparedFile | null;
+  /** True while the agent puts another file in place. */
+  commits?: true;
   /** Stamps of editions that this server does not know, and when it first read them. */
   unknown: Map<string, { stamp: Stamp; sinceMs: number }>;
   /** Groups that stay down here until the next file runs. */
@@ -67,7 +78,7 @@ export interface EditionsState {
 
 /** Returns the state before the agent has named its generation. */
 export function newEditions(): EditionsState {
-  return { has: 0, runs: 0, digest: null, proposal: null, unknown: new Map(), vacated: [] };
+  return { has: 0, runs: 0, digest: null, proposal: null, prepared: null, unknown: new Map(), vacated: [] };
 }
 
 /** The edition, as one server knows it. */
@@ -94,6 +105,11 @@ export class Editions {
     return this.state.runs;
   }
 
+  /** True if an agent that started now might run another file than this one. */
+  get isChanging(): boolean {
+    return this.state.commits === true || this.state.has !== this.state.runs;
+  }
+
   get proposal(): Proposal | null {
     return this.state.proposal;
   }
@@ -101,6 +117,16 @@ export class Editions {
   /** True if this server has heard of another file with the generation of its proposal. */
   get isOutdone(): boolean {
     return this.record.edition.generation >= (this.state.proposal?.edition.generation ?? Infinity);
+  }
+
+  /** Whether the witness shows that the prepared file counts, or that it never will. */
+  get preparedFate(): "counts" | "superseded" | undefined {
+    const { prepared } = this.state;
+    if (prepared === null) return undefined;
+    const stamps = this.unknown.filter(({ generation }) => generation >= prepared.generation);
+    if (this.#isVoid(prepared) || stamps.some((stamp) => !this.#isPrepared(stamp))) return "superseded";
+    const isNext = prepared.generation > this.record.edition.generation;
+    return stamps.length > 0 && isNext && !prepared.strict ? "counts" : undefined;
   }
 
   /** The stamps of files that this server knows nothing of. */
@@ -119,18 +145,20 @@ export class Editions {
   }
 
   /** Notes the generations of the files here, and the edition that came with the one on the disk. */
-  told({ has, runs, digest, edition }: Extract<Event, { type: "generation" }>): void {
-    Object.assign(this.state, { has, runs, digest: digest ?? null });
+  told({ has, runs, digest, edition, prepared, commits }: Extract<Event, { type: "generation" }>): void {
+    Object.assign(this.state, { has, runs, digest: digest ?? null, prepared: prepared ?? null });
+    if (commits) this.state.commits = true;
+    else delete this.state.commits;
     if (edition) this.#learn({ ...NO_EDITION, edition });
     if (has >= (this.state.proposal?.edition.generation ?? Infinity)) this.state.proposal = null;
     this.local.urgent = true;
   }
 
-  /** Begins to stamp the records for a file; null takes back what was stamped. */
+  /** Begins to stamp the records for a file; null gives up, and takes back the stamps if it may. */
   propose(proposal: Proposal | null): void {
     const before = this.state.proposal;
     this.state.proposal = proposal;
-    if (before && this.local.spec.witness) this.#void(keyOf({ ...before.edition, asked: before.asked }));
+    if (before?.strict && this.local.spec.witness) this.#void(keyOf({ ...before.edition, asked: before.asked }));
     this.local.urgent = true;
   }
 
@@ -163,7 +191,7 @@ export class Editions {
   /** Returns what the heartbeat says; undefined if there is nothing to say. Only what is on the disk is echoed. */
   news(): EditionNews | undefined {
     const written = this.disk.written.editions;
-    const applies = this.state.proposal !== null || this.echoOf(this.local.me) < this.record.edition.generation;
+    const applies = this.#applies || this.echoOf(this.local.me) < this.record.edition.generation;
     if (written === undefined && !applies) return undefined;
     return { ...written ?? NO_EDITION, runs: this.runs, ...(applies ? { applies } : {}) };
   }
@@ -225,24 +253,41 @@ export class Editions {
     for (const [key, { stamp, sinceMs }] of this.state.unknown) {
       const denies = (server: string) =>
         server === me
-          ? this.state.proposal === null
+          ? !this.#applies
           : this.peers.mutual(server) && this.peers.confirmedMs(server) > sinceMs + timing.detectionMs &&
             (this.version.speaks(server) ?? 0) >= EDITIONS_VERSION &&
             !this.peers.heartbeat(server)?.editions?.applies &&
             (this.peers.heartbeat(server)?.file?.running ?? null) === this.state.digest;
       if (!this.#isUnknown(stamp)) this.state.unknown.delete(key);
-      else if (nowMs > sinceMs + timing.detectionMs && [...servers, ...stamp.asked].every(denies)) {
+      else if (
+        this.#isAbandoned(stamp) || (nowMs > sinceMs + timing.detectionMs && [...servers, ...stamp.asked].every(denies))
+      ) {
         this.#void(key);
         this.local.say(warning({ kind: "stamp-void", generation: stamp.generation }));
       }
     }
   }
 
+  get #applies(): boolean {
+    return this.state.proposal !== null || this.state.prepared?.strict === false;
+  }
+
+  #isPrepared({ generation, asked }: Stamp): boolean {
+    const { prepared } = this.state;
+    return generation === prepared?.generation && asked.join() === prepared.asked.join();
+  }
+
+  /** Returns whether an earlier agent of this server wrote the stamp, and ended before the commit that alone decides. */
+  #isAbandoned(stamp: Stamp): boolean {
+    const { me, remembers } = this.local;
+    return remembers && stamp.asked[0] === me && this.#isPrepared(stamp) && this.state.prepared!.strict;
+  }
+
   #isUnknown(stamp: Stamp): boolean {
     return stamp.generation > this.record.edition.generation && !this.#isVoid(stamp) && !this.isProposed(stamp);
   }
 
-  #isVoid(stamp: Stamp): boolean {
+  #isVoid(stamp: Pick<Stamp, "generation" | "asked">): boolean {
     return this.record.voided.includes(keyOf(stamp));
   }
 

@@ -27,6 +27,10 @@ export interface WantedFile {
   gone: readonly string[];
   /** The latest generation that a server is known to have. */
   generation: number;
+  /** True if a group has a `stopTime`. */
+  hasStopTime?: boolean;
+  /** True if all servers have started with the file. No operator sees a plan then. */
+  presented?: boolean;
 }
 
 /** The answer. */
@@ -34,8 +38,10 @@ export interface FileDecision {
   generation: number;
   /** Null: the cluster has an earlier version, whose rules hold for this file. */
   proposal: Proposal | null;
-  /** The servers that keep the cluster from the version that this file would need. */
+  /** The servers that keep the cluster from the version that this file would need, or that this agent never heard. */
   old: string[];
+  /** The cluster version to which the file raises the cluster; null if it does not. */
+  raisesTo: number | null;
   obstacles: FileObstacle[];
 }
 
@@ -66,12 +72,25 @@ export class Proposals {
     const old = !isNeeded || this.version.uses >= EDITIONS_VERSION
       ? []
       : staying.filter((server) =>
-        !wanted.gone.includes(server) && (this.version.speaks(server) ?? Infinity) < EDITIONS_VERSION
+        !wanted.gone.includes(server) && (this.version.speaks(server) ?? 0) < EDITIONS_VERSION
       );
     const isUsed = this.version.uses >= EDITIONS_VERSION || (isNeeded && old.length === 0);
     const edition = nextEdition(record, difference, { generation, digest: wanted.digest, servers });
     const proposal = isUsed ? { edition, asked, strict: absent.length > 0, over: unknown.map(keyOf) } : null;
-    return { generation, proposal, old, obstacles: this.#obstacles(wanted, isUsed) };
+    const { uses, couldUse } = this.version.view();
+    const raises = uses < EDITIONS_VERSION && (isUsed || (wanted.hasStopTime === true && couldUse !== null));
+    const obstacles = this.#obstacles(wanted, isUsed);
+    // Without an edition, nothing keeps a server with the old file from starting what has changed.
+    if (old.length > 0 && (absent.length > wanted.gone.length || wanted.presented)) {
+      obstacles.push({ kind: "needs-version", version: EDITIONS_VERSION, old });
+    }
+    if (raises && wanted.presented) obstacles.push({ kind: "needs-version", version: EDITIONS_VERSION, old: [] });
+    return { generation, proposal, old, raisesTo: raises ? EDITIONS_VERSION : null, obstacles };
+  }
+
+  /** Whether the witness shows that the prepared file counts, or that it never will. */
+  get preparedFate(): Editions["preparedFate"] {
+    return this.editions.preparedFate;
   }
 
   get stamping(): Stamping {
@@ -80,9 +99,10 @@ export class Proposals {
   }
 
   /** Returns whether the rules of the first version would be unsafe for the file, or would stop a service for it. */
-  #needsEdition({ difference, absent, gone, servers }: WantedFile): boolean {
-    const { givers, times, votes, replaced, changed, removed } = difference;
+  #needsEdition({ difference, absent, gone, servers, presented }: WantedFile): boolean {
+    const { givers, times, votes, disjoint, replaced, changed, removed } = difference;
     if (givers.length + gone.length > 0 || times !== undefined) return true;
+    if (presented && (disjoint || removed.length > 0)) return true;
     if (absent.length > 0) return votes || replaced.length + changed.length + removed.length > 0;
     return this.local.spec.servers.some((server) => !servers.includes(server));
   }
@@ -107,6 +127,10 @@ export class Proposals {
     const proven = [...gone, ...this.fencing.terminatedServers()];
     for (const server of spec.witness ? [] : absent) {
       if (!servers.includes(server) && !proven.includes(server)) found.push({ kind: "may-return", server });
+    }
+    // The new machine waits only for an old one that this server remembers (`replacements.ts`).
+    for (const server of difference.replaced.filter((one) => absent.includes(one) && !proven.includes(one))) {
+      if (this.local.durable.machines?.[server] === undefined) found.push({ kind: "machine-unknown", server });
     }
     return found;
   }

@@ -21,10 +21,10 @@
  * The carrier clears a group as it goes. If nobody is about to carry it, a server claims it only to clear it, and
  * starts nothing. For this the engine keeps a removed group, without resources, until it is cleared.
  *
- * ## Another witness
+ * ## Another witness, or several votes at once
  *
- * Majorities with two witnesses need not share a vote. So nobody claims anything before it has heard that every server
- * runs the file with the new one.
+ * Then majorities of the two files need not share a vote. So nobody claims anything before it has heard that every
+ * server runs the new one. Such a file removes no server, because nobody would wait for that one.
  *
  * @module
  */
@@ -104,7 +104,7 @@ export class Regrouping {
     if (this.uncleared.length === 0) this.editions.advance({ cleared: marked(cleared, "all", edition.generation) });
   }
 
-  /** Returns the servers that may still ask the witness before the present one. */
+  /** Returns the servers that may still count votes that share no majority with the present ones. */
   #behind(): readonly string[] {
     const { record: { edition: { witness = 0 }, met }, runs } = this.editions;
     if (met >= witness) return [];

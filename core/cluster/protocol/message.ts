@@ -132,10 +132,14 @@ export interface SwitchRelease {
 export interface FileNews {
   /** The number of files that were applied; 0 if none ever was. */
   generation: number;
-  /** SHA-256 in hex of the file on its disk. */
+  /** SHA-256 in hex of its committed configuration. Before 0.3.0: of the file on its disk. */
   digest: string;
   /** SHA-256 in hex of the file that its agent runs with. */
   running: string;
+  /** The digest of the shared settings of an edited file with which its agent has started. Left out: there is none. */
+  presents?: string;
+  /** A short digest of each committed drop-in file, by its path. Left out: it has none, or does not say. */
+  dropIns?: Readonly<Record<string, string>>;
 }
 
 /** "I have received your heartbeat of `sentMs`, made by that incarnation of yours." */

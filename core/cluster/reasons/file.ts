@@ -10,9 +10,10 @@ import type { Union } from "./kinds.ts";
 /**
  * Why groups must be down before a file counts. `removed`: the file does not have them any more. `timing`: at cluster
  * version 1, the leases of one file are not safe with the detection time of the other. `witness`: two witnesses at once
- * could give their vote to two servers. `regrouped`: another group may get one of their resources.
+ * could give their vote to two servers. `regrouped`: another group may get one of their resources. `no-witness`: a
+ * server with the old file could still get the vote of the removed witness.
  */
-export type DownWhy = "removed" | "timing" | "witness" | "regrouped";
+export type DownWhy = "removed" | "timing" | "witness" | "regrouped" | "no-witness";
 
 /** The state of a rollback, which begins when no agent can start with a file. */
 export type Rollback = Union<{
@@ -44,13 +45,20 @@ export interface FileWaits {
   "moves": { groups: readonly { group: string; to: string }[] };
   /** These groups stop here, and start again with the new file. */
   "stops": { groups: readonly string[] };
+  /** These groups have to stop on other servers before this one counts other votes. */
+  "stop-elsewhere": { groups: readonly string[] };
   /** The file does not have `server`, which still has something of a group. */
   "leaver-carries": { server: string };
   /** The groups here would have no majority before these new servers are heard. */
   "newcomers": { servers: readonly string[] };
   "restarts": unknown;
   "fetches": { server: string; generation: number };
-  "changed-by-hand": { path: string };
+  /** `message`: why the edited file can't be used. Left out: it is valid. */
+  "changed-by-hand": { path: string; message?: string };
+  /** The agent has started with an edited file, and these servers have not. `message`: why the commit was refused. */
+  "presented": { path: string; servers: readonly string[]; message?: string };
+  /** The committed configuration can't be loaded with the drop-ins in the folder `plugins`. */
+  "drop-ins-unusable": { message: string };
   /** `message`: the words of the part that failed. */
   "failed": { message: string };
   /** No agent can start here with the file. */
@@ -97,6 +105,12 @@ export interface FileObstacles {
   "not-seen-down": { groups: readonly string[] };
   "still-retimes": { servers: readonly string[] };
   "witness-needed": unknown;
+  /** The change is safe only at this cluster version. `old`: the servers whose release does not have it. */
+  "needs-version": { version: number; old: readonly string[] };
+  /** `server` gets other addresses, and nobody could tell its new machine from the old one. */
+  "machine-unknown": { server: string };
+  /** The group would lose a resource, but has no copy of its mirrored data with which it could be seen down. */
+  "no-valid-copy": { group: string };
   /** `server` takes part, and the file has none of its present addresses. */
   "out-of-reach": { server: string };
   /** Without a witness, nothing would keep `server` from carrying if it returns. */
@@ -133,6 +147,8 @@ export interface FileRefusals {
   "not-in-place": { message: string };
   "agent-stopping": unknown;
   "no-new-files": unknown;
+  /** Another file was committed after the request was made. */
+  "outdated": { generation: number };
   /** `message`: the words of the part that refused it, such as the check of the file. */
   "failed": { message: string };
 }

@@ -316,10 +316,12 @@ interface AgentHappenings {
   "file-fetched": { generation: number; peer: string };
   "file-goes-on": { digest: string; changes: TakenUp };
   "file-restarts": { digest: string };
-  "file-changed-by-hand": { path: string };
+  "file-changed-by-hand": { path: string; message?: string };
+  /** A commit has replaced a file whose edits were not in use. `kept` is the path of its copy. */
+  "file-set-aside": { path: string; kept: string };
   "file-warning": { path: string; message: string };
   "file-not-taken-up": { why: FileWait };
-  /** No agent can start with the new file, so this one runs the file `before`. */
+  /** No agent can start with the new file, so this one runs the previous one, which `before` holds. */
   "file-rejected": { digest: string; why: StartFailure; before: string };
   /** A resource or the witness can't load what it needs to be quick later. */
   "not-prepared": Unprepared & { about: ReasonCode; group?: string };

@@ -215,6 +215,10 @@ export class Witness {
       const off = page.vouched && !this.#mayHaveOldFile() ? page.vouched.servers : [];
       const unseen = this.local.others.filter((server) => !this.peers.mutual(server) && !off.includes(server));
       if (unseen.length > 0) return { kind: "witness-empty", group, unseen };
+      const lacking = this.local.others.filter((server) =>
+        !off.includes(server) && this.#hasOtherGroups(server, group)
+      );
+      if (lacking.length > 0) return { kind: "witness-empty", group, unseen: lacking, differs: true };
       if (silentMs < this.waits.waitMs(group)) return { kind: "witness-forgot", group, agoMs: silentMs };
       return undefined;
     }
@@ -225,6 +229,15 @@ export class Witness {
     const last = this.peers.died(holder) ? this.peers.news(holder, group)?.voteRecord : undefined;
     if (last?.holder === holder && last.epoch === epoch && last.released) return undefined;
     return { kind: "witness-waits", holder, epoch, silentMs, ofMs: limitMs };
+  }
+
+  /**
+   * Returns whether a server lacks the group, although its file is not older. Then one of the files was never
+   * committed, and that server may run the same service under another name.
+   */
+  #hasOtherGroups(server: string, group: string): boolean {
+    const generation = this.peers.heartbeat(server)?.file?.generation ?? 0;
+    return this.peers.news(server, group) === undefined && generation >= this.editions.has;
   }
 
   /**

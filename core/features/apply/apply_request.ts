@@ -15,4 +15,8 @@ export interface ApplyRequest {
   by: string;
   /** Rolls back to the file before, because a server could not start with the one that is in place. */
   back?: boolean;
+  /** The digest of the shared settings with which all servers have started. */
+  presented?: string;
+  /** The generation that this server had when the file was read. With it, a file that all servers have is not applied. */
+  ifChangedSince?: number;
 }

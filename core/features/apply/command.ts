@@ -1,33 +1,54 @@
 /**
- * `baton apply`: puts a new cluster.yaml on every server, or on none.
+ * `baton apply` and `baton reload` put a configuration on every server, or on none. `baton diff` compares two.
  *
  * @module
  */
-import { dropInsOf } from "./drop_in_files.ts";
-import { duration, measured } from "../../base/durations.ts";
-import type { ApplyOutcome } from "./coordinator.ts";
-import { changeOf, keyChangeLine, keyChanges, secretOptions } from "../../config/change.ts";
-import type { ClusterConfig } from "../../config/config.ts";
+import { existsSync } from "node:fs";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { AgentClient, type Status } from "../../cli/agent_client.ts";
-import { describeChange } from "./change_text.ts";
 import { type Command, printMessage, printToStderr, UsageError, WorkError } from "../../cli/command.ts";
-import { openConfig, warningLines } from "../../cli/config_file.ts";
+import { configPath, openConfig, warningLines } from "../../cli/config_file.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
-import { printResult, printStep, printWhole, type Result } from "../../cli/result.ts";
+import { printResult, printStep, printWhole } from "../../cli/result.ts";
 import { folded } from "../../base/style.ts";
+import { Waiting } from "../../cli/waiting.ts";
+import type { FileRefusal } from "../../cluster/reasons/file.ts";
+import { changeOf, keyChangeLine, keyChanges, secretOptions } from "../../config/change.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { describeChange } from "./change_text.ts";
+import type { ApplyOutcome } from "./coordinator.ts";
+import { type DropInFiles, dropInsOf } from "./drop_in_files.ts";
+import { find } from "./startup.ts";
+import { answering, carriersIn, taken } from "./taken.ts";
 
-/** The time between two checks of the outcome, in milliseconds. */
-const POLL_MS = 200;
+/** A reload tries this long while another apply is under way, with random pauses of up to the second time. */
+const CONTENTION_MS = { inAll: 90_000, pause: 1_000 };
 
-/** The command. */
+const OPTIONS = {
+  string: ["config", "without", "gone", "wait", "url"],
+  boolean: ["allow-restart", "dry-run"],
+} as const;
+
+const OPTIONS_HELP = `${CONFIG_HELP}
+  --without SERVER   servers that are down; they fetch the file when they return
+  --gone SERVER      servers that are down, and whose machines never return
+  --allow-restart    allow that groups move, each of them once
+  --dry-run          only show what would be done, or why it would be refused
+  --wait SECONDS     how long to wait until all servers run the file and all
+                     groups are online again; 0: do not wait; default 300
+${URL_HELP}
+${JSON_HELP}
+
+Exit status: 0 success, 1 refused or not done in time, 2 a file is wrong.`;
+
+/** `baton apply`. */
 export const apply: Command = {
   help: `baton apply NEW [-c FILE [--url URL]] [--without SERVER,...] [--allow-restart]
             [--gone SERVER,...] [--dry-run] [--wait SECONDS] [--json]
 
-Checks the file NEW, shows how it differs from the file of the running cluster
-and what has to start again, and sends it to every server, with the drop-ins
-that it names. Either all of them accept the file, or none uses it.
+Checks the file NEW, shows how it differs from the committed configuration and
+what has to start again, and sends it to every server, with the drop-ins that it
+names. Either all of them accept the file, or none uses it.
 
 What happens next depends on what has changed:
 - servers, times, monitors, rules, tie-breakers, new groups, drop-ins: the
@@ -38,89 +59,208 @@ What happens next depends on what has changed:
 The last two need --allow-restart when a group has to move. If a server can't
 start with the new file, all servers go back to the former one.
 
-${CONFIG_HELP}
-  --without SERVER   servers that are down; they fetch the file when they return
-  --gone SERVER      servers that are down, and whose machines never return
-  --allow-restart    allow that groups move, each of them once
-  --dry-run          only show what would be done, or why it would be refused
-  --wait SECONDS     how long to wait until all servers run the file and all
-                     groups are online again; 0: do not wait; default 300
-${URL_HELP}
-${JSON_HELP}
-
-Exit status: 0 success, 1 refused or not done in time, 2 a file is wrong.`,
-  options: {
-    string: ["config", "without", "gone", "wait", "url"],
-    boolean: ["allow-restart", "dry-run"],
-    args: ["NEW"],
-  },
+${OPTIONS_HELP}`,
+  options: { ...OPTIONS, args: ["NEW"] },
 
   async run(argv) {
     const options = readOptions("apply", argv, apply.options);
-    const waitMs = Number(options.string("wait") ?? 300) * 1_000;
-    if (!Number.isFinite(waitMs) || waitMs < 0) throw new UsageError("--wait: give a number of seconds");
-    const path = options.args[0]!;
-    const text = await readText(path);
-    const before = await openConfig(options.string("config"));
-    const after = await openConfig(path);
-    const oldText = await readText(before.path);
-    const told = toldChange(before, after, oldText, text);
-    const warnings = warningLines(after.path, text, after.warnings);
-    printStep(options, told.words);
-    for (const line of warnings) printMessage(`warning: ${line}`);
-    const { refusals, warnings: shown } = told.change;
-    if (refusals.length > 0) throw new WorkError(refusals.join("; "), FAULT_CODES.refused, told.data);
-    const done = (data: object) => {
-      printWhole(options, { ...told.data, fileWarnings: warnings, ...data });
-      return 0;
-    };
-    const dropIns = await dropInsOf(after);
-    const sent = Object.keys(dropIns.files);
-    if (sent.length > 0) printStep(options, `Drop-ins that go to all servers: ${sent.join(", ")}`);
-    for (const path of dropIns.left) printMessage(`warning: ${path} is too large or no text; copy it to each server`);
-    const [without, gone] = ["without", "gone"].map((name) => (options.string(name) ?? "").split(",").filter(Boolean));
-    const ask = (client: AgentClient, { view }: Status, dryRun: boolean) => {
-      if (view.version === undefined && gone!.length > 0) {
-        throw new WorkError("--gone needs a newer agent on this server");
-      }
-      const more = view.version === undefined ? {} : { gone: gone!, dropIns: dropIns.files, dryRun };
-      const asked = { file: text, without, mayMove: options.boolean("allow-restart"), ...more };
-      const answer = client.post("apply", asked, { timeoutMs: 60_000, what: "all servers to check the file" });
-      return answer.then((answer) => (answer as { outcome: ApplyOutcome }).outcome);
-    };
-    if (options.boolean("dry-run")) return done({ applied: null, ...await rehearse(options, ask) });
-    const client = await AgentClient.find(options);
-    const earlier = await client.status();
-    const runs = earlier.file?.running;
-    if (runs !== undefined && runs !== before.digest) {
-      printToStderr(
-        `warning: the agent here runs another file than ${before.path}, so the real changes differ from those shown`,
-      );
+    const waitMs = waitOf(options);
+    const plan = await planOf(options, options.args[0]!);
+    printPlan(options, plan);
+    if (options.boolean("dry-run")) return finish(options, plan, { applied: null, ...await rehearse(options, plan) });
+    const { client, status } = await agentOf(options, plan.before?.config);
+    if (plan.before && status.file && status.file.running !== plan.before.config.digest) {
+      printToStderr("warning: the agent here runs another configuration, so the real changes differ from those shown");
     }
-    const applied = await ask(client, earlier, false);
-    printStep(options, `All servers have generation ${applied.generation}${notYet(applied)}.`);
-    // The agent may run another file than the one that was compared here.
-    for (const warning of applied.warnings) if (!shown.includes(warning)) printMessage(`warning: ${warning}`);
-    if (waitMs === 0) return done({ applied });
-    const results = await taken(client, applied, carriersIn(earlier), waitMs, (text) => printStep(options, text));
-    return done({ applied, results });
+    const applied = await send(options, plan, client, status);
+    return finish(options, plan, await follow(options, plan, { client, status, applied }, waitMs));
   },
 };
+
+/** `baton reload`. */
+export const reload: Command = {
+  help: `baton reload [-c FILE [--url URL]] [--without SERVER,...] [--allow-restart]
+             [--gone SERVER,...] [--dry-run] [--wait SECONDS] [--json]
+
+Applies this server's cluster.yaml and its drop-ins after an edit in place, as
+baton apply does. If the cluster has them already, it changes nothing, and
+--json says "changed": false. It is safe to run on all servers at once.
+systemctl reload baton does the same, but never moves a group.
+
+${OPTIONS_HELP}`,
+  options: OPTIONS,
+
+  async run(argv) {
+    const options = readOptions("reload", argv, reload.options);
+    const waitMs = waitOf(options);
+    const path = await configPath(options.string("config"));
+    const { plan, ...sent } = await reloadWhenFree(options, path);
+    const { changed, stops, raisesVersion } = sent.applied;
+    if (changed) printPlan(options, plan);
+    else printStep(options, "Nothing has changed.");
+    if (!options.boolean("dry-run")) {
+      return finish(options, plan, { changed, ...await follow(options, plan, sent, waitMs) });
+    }
+    if (changed) printRehearsal(options, sent.applied);
+    return finish(options, plan, { changed, applied: null, stops, raisesVersion });
+  },
+};
+
+/** A configuration with its text. */
+interface Version {
+  config: ClusterConfig;
+  text: string;
+}
+
+/** A new configuration, compared with the committed one. */
+interface Plan {
+  /** Undefined if it can't be loaded here. The agent compares in any case. */
+  before: Version | undefined;
+  after: Version;
+  told: ReturnType<typeof toldChange> | undefined;
+  warnings: string[];
+  dropIns: { files: DropInFiles; left: string[] };
+}
+
+/** A file that an agent has accepted, and its status before. */
+interface Sent {
+  client: AgentClient;
+  status: Status;
+  applied: ApplyOutcome;
+}
+
+function waitOf(options: Options): number {
+  const waitMs = Number(options.string("wait") ?? 300) * 1_000;
+  if (!Number.isFinite(waitMs) || waitMs < 0) throw new UsageError("--wait: give a number of seconds");
+  return waitMs;
+}
+
+async function planOf(options: Options, path: string): Promise<Plan> {
+  const text = await readText(path);
+  const config = await openConfig(path);
+  const [before, after] = [await committedVersion(options), { config, text }];
+  const warnings = warningLines(config.path, text, config.warnings);
+  return { before, after, told: before && toldChange(before, after), warnings, dropIns: await dropInsOf(config) };
+}
+
+/** Returns the committed configuration of this server. Earlier releases keep none, so it is their file then. */
+async function committedVersion(options: Options): Promise<Version | undefined> {
+  const path = await configPath(options.string("config"));
+  const { committed, store: { dropInsDir: dir } } = await find(path);
+  if (committed === undefined) return { config: await openConfig(path), text: await readText(path) };
+  const { text } = committed;
+  const source = { text, staged: existsSync(dir) ? { dir } : undefined };
+  return await openConfig(path, undefined, source).then((config) => ({ config, text }), () => undefined);
+}
+
+/** Prints what differs. Throws if that is not possible in a running cluster. */
+function printPlan(options: Options, { told, warnings, dropIns }: Plan): void {
+  if (told) printStep(options, told.words);
+  for (const line of warnings) printMessage(`warning: ${line}`);
+  if (told?.change.refusals.length) {
+    throw new WorkError(told.change.refusals.join("; "), FAULT_CODES.refused, told.data);
+  }
+  const sent = Object.keys(dropIns.files);
+  if (sent.length > 0) printStep(options, `Drop-ins that go to all servers: ${sent.join(", ")}`);
+  for (const path of dropIns.left) printMessage(`warning: ${path} is too large or no text; copy it to each server`);
+}
+
+function finish(options: Options, { told, warnings }: Plan, data: object): number {
+  printWhole(options, { ...told?.data, fileWarnings: warnings, ...data });
+  return 0;
+}
+
+/** Finds the agent. An edit may have given the file another address than the one at which it listens. */
+async function agentOf(options: Options, committed?: ClusterConfig): Promise<Omit<Sent, "applied">> {
+  const found = committed && options.string("url") === undefined &&
+    await answering([AgentClient.of(committed, options)]);
+  if (found) return found;
+  const client = await AgentClient.find(options);
+  return { client, status: await client.status() };
+}
+
+async function send(
+  options: Options,
+  plan: Plan,
+  client: AgentClient,
+  { view }: Status,
+  more = {},
+): Promise<ApplyOutcome> {
+  const [without, gone] = ["without", "gone"].map((name) => (options.string(name) ?? "").split(",").filter(Boolean));
+  if (view.version === undefined && gone!.length > 0) throw new WorkError("--gone needs a newer agent on this server");
+  const later = view.version === undefined
+    ? {}
+    : { gone, dropIns: plan.dropIns.files, dryRun: options.boolean("dry-run") };
+  const asked = { file: plan.after.text, without, mayMove: options.boolean("allow-restart"), ...later, ...more };
+  const answer = await client.post("apply", asked, { timeoutMs: 60_000, what: "all servers to check the file" });
+  return (answer as { outcome: ApplyOutcome }).outcome;
+}
+
+/** Sends the file in place. It is read anew for each try, because the apply of another server may have replaced it. */
+async function reloadWhenFree(options: Options, path: string): Promise<Sent & { plan: Plan }> {
+  const committed = (await committedVersion(options))?.config;
+  const waiting = new Waiting(options.boolean("json"));
+  for (let [untilMs, hasAnswered] = [performance.now() + CONTENTION_MS.inAll, false];;) {
+    try {
+      const { client, status } = await agentOf(options, committed);
+      hasAnswered = true;
+      if (!status.file || /^0\.[12]\./.test(status.version)) {
+        throw new WorkError("baton reload needs a newer agent on this server; use baton apply");
+      }
+      const plan = await planOf(options, path);
+      const applied = await send(options, plan, client, status, { ifChangedSince: status.file.generation });
+      return { client, status, applied, plan };
+    } catch (thrown) {
+      if (!(thrown instanceof WorkError) || !hasAnswered || performance.now() > untilMs) throw thrown;
+      // The agent may be restarting for the apply of another server.
+      if (thrown.code !== FAULT_CODES.noAgent && !isContention((thrown.details as { why?: FileRefusal }).why)) {
+        throw thrown;
+      }
+    }
+    waiting.tell("the apply of another server to end");
+    await new Promise((resolve) => setTimeout(resolve, Math.random() * CONTENTION_MS.pause));
+  }
+}
+
+function isContention(why: FileRefusal | undefined): boolean {
+  if (why?.kind === "not-accepted") return why.servers.every((one) => isContention(one.why));
+  if (why?.kind === "not-stamped") return why.overtaken;
+  return ["applying", "busy", "outdated", "agent-stopping"].includes(why?.kind ?? "");
+}
+
+/** Prints what was applied, and waits until the cluster runs it. */
+async function follow(
+  options: Options,
+  { told, after }: Plan,
+  { client, status, applied }: Sent,
+  waitMs: number,
+): Promise<object> {
+  if (applied.changed !== false) {
+    printStep(options, `All servers have generation ${applied.generation}${notYet(applied)}.`);
+  }
+  if (applied.raisesVersion) printStep(options, raiseText(applied.raisesVersion));
+  // The agent may run another file than the one that was compared here.
+  for (const warning of applied.warnings) {
+    if (!told?.change.warnings.includes(warning)) printMessage(`warning: ${warning}`);
+  }
+  if (waitMs === 0) return { applied };
+  const clients = [client, AgentClient.of(after.config, options)];
+  const say = (text: string) => applied.changed === false ? undefined : printStep(options, text);
+  return { applied, results: await taken(clients, applied, carriersIn(status), waitMs, say) };
+}
 
 /** Asks the agent for its decision, and prints it. Without an agent that can tell, the differences are all. */
 async function rehearse(
   options: Options,
-  ask: (client: AgentClient, status: Status, dryRun: true) => Promise<ApplyOutcome>,
-): Promise<{ stops?: ApplyOutcome["stops"]; refused?: string }> {
-  const client = await AgentClient.find(options).catch(() => undefined);
-  const status = await client?.status().catch(() => undefined);
+  plan: Plan,
+): Promise<Partial<Pick<ApplyOutcome, "stops" | "raisesVersion">> & { refused?: string }> {
+  const agent = await agentOf(options, plan.before?.config).catch(() => undefined);
   // An agent of 0.1.0 knows no dry run, and would apply the file.
-  if (!client || status?.view.version === undefined) return {};
+  if (agent?.status.view.version === undefined) return {};
   try {
-    const { stops } = await ask(client, status, true);
-    const named = stops.map(({ group, server }) => `${group} on ${server}`).join(", ");
-    printStep(options, `It can be applied now. ${named === "" ? "No group stops." : `These stop once: ${named}.`}`);
-    return { stops };
+    const outcome = await send(options, plan, agent.client, agent.status);
+    printRehearsal(options, outcome);
+    return { stops: outcome.stops, raisesVersion: outcome.raisesVersion ?? null };
   } catch (error) {
     if (!(error instanceof WorkError)) throw error;
     printStep(options, `It would be refused now: ${error.message}`);
@@ -128,11 +268,21 @@ async function rehearse(
   }
 }
 
+function printRehearsal(options: Options, { stops, raisesVersion }: ApplyOutcome): void {
+  const named = stops.map(({ group, server }) => `${group} on ${server}`).join(", ");
+  printStep(options, `It can be applied now. ${named === "" ? "No group stops." : `These stop once: ${named}.`}`);
+  if (raisesVersion) printStep(options, raiseText(raisesVersion));
+}
+
+function raiseText(version: number): string {
+  return `This change raises the cluster version to ${version}, so no server can go back to Baton 0.1.0.`;
+}
+
 /** Returns a change as words, and as data for `--json`. */
-function toldChange(before: ClusterConfig, after: ClusterConfig, oldText: string, newText: string) {
-  const keys = keyChanges(oldText, newText, secretOptions(before, after));
-  const change = changeOf(before, after);
-  const words = [...keys.map(keyChangeLine), describeChange(before, after)].join("\n");
+function toldChange(before: Version, after: Version) {
+  const keys = keyChanges(before.text, after.text, secretOptions(before.config, after.config));
+  const change = changeOf(before.config, after.config);
+  const words = [...keys.map(keyChangeLine), describeChange(before.config, after.config)].join("\n");
   return { change, words, data: { keys, change } };
 }
 
@@ -140,91 +290,6 @@ function toldChange(before: ClusterConfig, after: ClusterConfig, oldText: string
 function notYet({ late }: Pick<ApplyOutcome, "late">): string {
   if (late.length === 0) return "";
   return `, except ${late.map(({ server, why }) => `${server} (${why})`).join(", ")}, which will fetch it later`;
-}
-
-/** Returns the server on which each group is online, or undefined when there is none. */
-function carriersIn({ view }: Pick<Status, "view">): Map<string, string | undefined> {
-  const groups = view?.groups ?? [];
-  return new Map(groups.map(({ name, servers }) => [name, servers.find(({ status }) => status === "online")?.name]));
-}
-
-/**
- * Waits until every server of `order` runs the file, and until all new groups and those that were online before are
- * online. `say` is told what has become true.
- */
-async function taken(
-  client: AgentClient,
-  { digest, generation, order }: Pick<ApplyOutcome, "digest" | "generation" | "order">,
-  before: ReadonlyMap<string, string | undefined>,
-  waitMs: number,
-  say: (text: string) => void,
-): Promise<Result[]> {
-  const startedMs = performance.now();
-  const done = new Set<string>();
-  const results: Result[] = [];
-  const note = (about: string, text: string) => {
-    const afterMs = performance.now() - startedMs;
-    results.push({ about, state: "done", text, afterMs: Math.round(afterMs) });
-    say(`${text} after ${measured(afterMs)}`);
-  };
-  let last = "";
-  let down: string[] = [];
-  while (performance.now() - startedMs < waitMs) {
-    // The agent of this server restarts meanwhile, and does not answer then.
-    const seen = await client.status().catch(() => undefined);
-    if (seen?.file) {
-      if (seen.file.digest !== digest && seen.file.generation > generation) {
-        throw new WorkError(
-          `the file was replaced: all servers now have generation ${seen.file.generation}, applied by ${seen.file.by}`,
-          FAULT_CODES.refused,
-          { results },
-        );
-      }
-      const running = new Map(seen.file.others.map((other) => [other.server, other.running]));
-      running.set(seen.server, seen.file.running);
-      for (const server of order) {
-        if (done.has(server) || running.get(server) !== digest) continue;
-        done.add(server);
-        note(server, `${server} runs the new file`);
-      }
-      last = seen.file.waits ? ` ${seen.server} waits: ${seen.file.waits.text}.` : "";
-      const retimes = seen.view.files?.retimes ?? [];
-      if (retimes.length > 0) last = ` The new timing waits for ${retimes.join(", ")}.`;
-      else if (order.every((server) => done.has(server))) {
-        const now = carriersIn(seen);
-        const wanted = seen.view.groups.filter(({ name, intent }) =>
-          intent.run && (!before.has(name) || before.get(name) !== undefined)
-        ).map(({ name }) => name);
-        down = wanted.filter((name) => now.get(name) === undefined);
-        if (down.length === 0) {
-          for (const name of wanted) {
-            const server = now.get(name)!;
-            if (before.get(name) !== server) note(name, `${name} is online on ${server}`);
-          }
-          return results;
-        }
-      }
-    }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-  }
-  const open = order.filter((server) => !done.has(server));
-  const within = `within ${duration(waitMs)}`;
-  if (open.length === 0 && down.length === 0) {
-    throw new WorkError(
-      `all servers run the new file, but it is not in full use ${within}.${last}`,
-      FAULT_CODES.refused,
-      { results },
-    );
-  }
-  if (open.length > 0) {
-    const message = `all servers have the file, but ${open.join(", ")} did not start to use it ${within}.${last}`;
-    throw new WorkError(message, FAULT_CODES.refused, { results });
-  }
-  throw new WorkError(
-    `all servers run the new file, but ${down.join(", ")} did not come online again ${within}: see \`baton status\``,
-    FAULT_CODES.refused,
-    { results },
-  );
 }
 
 /** `baton diff`. */
@@ -243,7 +308,10 @@ Exit status: 0 both files mean the same, 1 they differ, 2 a file is wrong.`,
     const options = readOptions("diff", argv, diff.options);
     const [oldPath, newPath] = options.args as [string, string];
     const [before, after]: ClusterConfig[] = [await openConfig(oldPath), await openConfig(newPath)];
-    const { change, words, data } = toldChange(before!, after!, await readText(oldPath), await readText(newPath));
+    const { change, words, data } = toldChange({ config: before!, text: await readText(oldPath) }, {
+      config: after!,
+      text: await readText(newPath),
+    });
     printResult(options, data, () => folded(words));
     return change.reach === "nothing" ? 0 : 1;
   },

@@ -1,19 +1,31 @@
 /**
- * Stores the `cluster.yaml` of one server while `baton apply` changes it: the next version beside it until that counts,
- * the former version as a copy, and the generation in the state folder. Everything is synced before anybody hears of
- * it.
+ * The configuration that one server has committed. `cluster.yaml` is only a proposal; the record is in the state folder:
+ *
+ * | file                | content                                                                 |
+ * | ------------------- | ----------------------------------------------------------------------- |
+ * | `applied.json`      | the generation, in the layout that earlier releases read                |
+ * | `committed.json`    | the text and its drop-ins, and the previous ones for a rollback         |
+ * | `applied.json.next` | the generation of a prepared version                                    |
+ * | `prepared.json`     | its content, in the layout of `committed.json`                          |
+ * | `drop-ins/`         | the committed drop-ins as files, while those in `plugins` are unusable  |
+ * | `set-aside.yaml`    | the latest edited file that a commit has replaced                       |
+ *
+ * The rename of `applied.json.next` decides a commit. Everything that needs space comes before it, and what follows is
+ * repeated after a crash. A commit also writes `cluster.yaml`, so that editors and earlier releases start from it.
  *
  * @module
  */
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import * as z from "zod/mini";
-import type { Edition } from "../../cluster/files/edition.ts";
 import { count, edition } from "../../agent/schemas.ts";
-import { type DropInFiles, installDropIns, stageDropIns } from "./drop_in_files.ts";
-import { digestOf, sameRights, syncFolder } from "../../base/synced_files.ts";
-import { beforePath, Trial } from "./trial.ts";
 import { rename } from "../../base/held_files.ts";
+import { exposed } from "../../base/ownership.ts";
 import { writePrivate } from "../../base/private_files.ts";
+import { digestOf, replaceSynced, sameRights, syncFolder } from "../../base/synced_files.ts";
+import type { Edition } from "../../cluster/files/edition.ts";
+import { type DropInFiles, dropInFilesSchema, installDropIns, stageDropIns, writeDropIns } from "./drop_in_files.ts";
+import { Trial } from "./trial.ts";
 
 /** The version of the file that a server has, and how the servers take it up. */
 export interface Applied {
@@ -30,6 +42,13 @@ export interface Applied {
   back?: boolean | undefined;
   /** Left out: it was applied by the rules of the first cluster version. */
   edition?: Edition | undefined;
+  /**
+   * The servers that take part, the coordinator first; whether one is left out; and the generation that the plan started
+   * from. Left out by earlier releases.
+   */
+  plan?: { asked: readonly string[]; strict: boolean; after: number } | undefined;
+  /** The digest of the shared settings with which all servers have started. Each of them commits its own text. */
+  presented?: string | undefined;
 }
 
 /** The longest `by` of an {@linkcode Applied}, in characters. */
@@ -44,115 +63,204 @@ export const appliedSchema: z.ZodMiniType<Applied> = z.object({
   by: z.string().check(z.maxLength(MAX_BY)),
   back: z.optional(z.boolean()),
   edition: z.optional(edition),
+  plan: z.optional(z.object({ asked: z.array(z.string()).check(z.maxLength(64)), strict: z.boolean(), after: count })),
+  presented: z.optional(z.string().check(z.maxLength(64))),
 });
 
-/** The file of one server. */
-export class ConfigStore {
-  readonly nextPath: string;
-  readonly beforePath: string;
-  readonly #recordPath: string;
-  /** The next file may come while the one before is still being removed. */
-  #dropping: Promise<void> = Promise.resolve();
+/** A configuration with the drop-ins that it names. */
+export interface Content {
+  text: string;
+  dropIns: DropInFiles;
+}
 
-  constructor(readonly path: string, stateDir: string) {
-    this.nextPath = `${path}.next`;
-    this.beforePath = beforePath(path);
-    this.#recordPath = join(stateDir, "applied.json");
+/** The committed configuration. `previous` is the one that ran at its commit. */
+export interface Committed extends Content {
+  previous?: Content | undefined;
+}
+
+const CONTENT = { text: z.string(), dropIns: dropInFilesSchema };
+const committedSchema = z.object({
+  format: z.literal(1),
+  /** The `cluster.yaml` that it belongs to. */
+  path: z.string(),
+  ...CONTENT,
+  previous: z.optional(z.object(CONTENT)),
+});
+
+/** The configuration of one server. Its changes run one after the other. */
+export class ConfigStore {
+  readonly committedPath: string;
+  readonly dropInsDir: string;
+  readonly setAsidePath: string;
+  readonly #appliedPath: string;
+  readonly #preparedPath: string;
+  #changed: Promise<unknown> = Promise.resolve();
+
+  constructor(readonly path: string, readonly stateDir: string) {
+    this.committedPath = join(stateDir, "committed.json");
+    this.dropInsDir = join(stateDir, "drop-ins");
+    this.setAsidePath = join(stateDir, "set-aside.yaml");
+    this.#appliedPath = join(stateDir, "applied.json");
+    this.#preparedPath = join(stateDir, "prepared.json");
   }
 
   /** Returns what was applied last, with generation 0 if nothing was or if it can't be read. */
   async recall(): Promise<Applied> {
     // The file then counts as one that nobody applied, and a newer one of a peer takes precedence.
-    return await appliedIn(this.#recordPath) ?? { generation: 0, digest: "", order: [], mayMove: false, by: "" };
+    return await read(this.#appliedPath, appliedSchema) ??
+      { generation: 0, digest: "", order: [], mayMove: false, by: "" };
+  }
+
+  /** Returns the committed configuration; undefined if there is none that can be read and trusted. */
+  async committed(): Promise<Committed & { path: string } | undefined> {
+    const committed = await read(this.committedPath, committedSchema);
+    return committed && await exposed(this.committedPath) === undefined ? committed : undefined;
   }
 
   /** Returns the version that was prepared, and neither committed nor dropped. */
-  prepared(): Promise<Applied | undefined> {
-    return appliedIn(this.#nextRecordPath);
+  async prepared(): Promise<Applied | undefined> {
+    const applied = await read(`${this.#appliedPath}.next`, appliedSchema);
+    return applied && await this.#preparedAs(applied) ? applied : undefined;
   }
 
-  /** Returns the text on disk. */
-  read(): Promise<string> {
-    return Deno.readTextFile(this.path);
+  /** Replaces the committed configuration within its generation. */
+  keep(committed: Committed): Promise<void> {
+    return this.#inTurn(async () => {
+      await replaceSynced(this.committedPath, this.#textOf(committed));
+      await syncFolder(this.stateDir);
+      await this.#follow(committed);
+    });
   }
 
-  /** Returns the text of the former file. */
-  readBefore(): Promise<string> {
-    return Deno.readTextFile(this.beforePath);
+  /** Removes a committed configuration that no longer holds. */
+  forget(): Promise<void> {
+    return this.#inTurn(() => remove(this.committedPath));
   }
 
-  /** Ends the trial of the file, because an agent runs with it. */
-  async passed(): Promise<void> {
-    await Trial.pass(this.path);
-  }
-
-  get #nextRecordPath(): string {
-    return `${this.#recordPath}.next`;
-  }
-
-  /** Keeps a version beside the file, with the same mode and owner. Resolves once it would survive a power loss. */
-  async writeNext(text: string, dropIns: DropInFiles = {}): Promise<void> {
-    await this.#dropping;
-    await stageDropIns(this.path, dropIns);
-    // A leftover from before may have other access rights.
-    await Deno.remove(this.nextPath).catch(() => {});
-    await writePrivate(this.nextPath, text);
-    await sameRights(this.nextPath, this.path);
+  /** Puts the drop-ins of a new version where it can be checked with them. */
+  stage(dropIns: DropInFiles = {}): Promise<void> {
+    return this.#inTurn(() => stageDropIns(this.path, dropIns));
   }
 
   /**
-   * Writes what a commit will need into the state folder. Throws if that fails: a full disk has to be known while every
-   * server can still refuse.
+   * Writes all that a commit needs. Throws if that fails, because a full disk must be known while a refusal is free.
+   * `keepsFile`: the commit leaves `cluster.yaml` alone.
    */
-  async reserve(applied: Applied): Promise<void> {
-    try {
-      await writePrivate(this.#nextRecordPath, JSON.stringify(applied));
-    } catch (error) {
-      throw new Error(
-        `the state folder can't take the note of it, ${this.#nextRecordPath}: ${(error as Error).message}`,
-      );
-    }
+  prepare(applied: Applied, next: Committed, keepsFile = false): Promise<void> {
+    return this.#inTurn(async () => {
+      await remove(this.#preparedPath);
+      // A leftover may have other access rights.
+      await remove(`${this.path}.next`);
+      // A file that has the text already may be read-only.
+      if (!keepsFile && await this.#onDisk() !== next.text) {
+        await writePrivate(`${this.path}.next`, next.text);
+        if (existsSync(this.path)) await sameRights(`${this.path}.next`, this.path);
+      }
+      const files = [[`${this.#appliedPath}.next`, JSON.stringify(applied)], [this.#preparedPath, this.#textOf(next)]];
+      for (const [path, text] of files as [string, string][]) {
+        await writePrivate(path, text).catch((error: Error) => {
+          throw new Error(`the state folder can't take the note of it, ${path}: ${error.message}`);
+        });
+      }
+    });
   }
 
-  dropNext(): Promise<void> {
-    const dropped = this.#dropping.then(() => this.#drop());
-    this.#dropping = dropped.catch(() => {});
-    return dropped;
-  }
-
-  async #drop(): Promise<void> {
-    await stageDropIns(this.path, {});
-    await Deno.remove(this.nextPath).catch(() => {});
-    await Deno.remove(this.#nextRecordPath).catch(() => {});
+  dropPrepared(): Promise<void> {
+    return this.#inTurn(async () => {
+      for (const path of [this.#preparedPath, `${this.#appliedPath}.next`, `${this.path}.next`]) await remove(path);
+      await stageDropIns(this.path, {});
+    });
   }
 
   /**
-   * Turns the version that is kept beside the file into the file, and remembers it as applied. With `onTrial`, an agent
-   * that can't start with it starts with the former one. `running` is the text that an agent runs, if the file may have
-   * been changed by hand since.
-   *
-   * Everything that needs space on the disk comes before the rename that counts, so that a full disk leaves everything
-   * as it was.
+   * Commits the prepared version. With `onTrial`, an agent that can't start with it starts with the previous one.
+   * `isSetAside`: `cluster.yaml` had another text than this one and `unedited`, and that was saved.
    */
-  async commit(applied: Applied, onTrial: boolean, running?: string): Promise<void> {
-    if (await digestOf(await Deno.readTextFile(this.nextPath)) !== applied.digest) {
-      throw new Error(`${this.nextPath} is not the file that was prepared`);
+  commit(applied: Applied, onTrial: boolean, unedited: string): Promise<{ committed: Committed; isSetAside: boolean }> {
+    return this.#inTurn(async () => {
+      const committed = await this.#preparedAs(applied);
+      if (committed === undefined) throw new Error(`${this.#preparedPath} is not the version that was prepared`);
+      const old = await this.#onDisk();
+      const isSetAside = old !== undefined && existsSync(`${this.path}.next`) &&
+        ![committed.text, unedited].includes(old);
+      if (isSetAside) await writePrivate(this.setAsidePath, old);
+      if (onTrial) await Trial.announce(this.stateDir, applied.digest);
+      else await Trial.pass(this.stateDir);
+      await writePrivate(`${this.#appliedPath}.next`, JSON.stringify(applied));
+      await installDropIns(this.path);
+      await rename(`${this.#appliedPath}.next`, this.#appliedPath);
+      await syncFolder(this.stateDir);
+      await this.#install(committed);
+      return { committed, isSetAside };
+    });
+  }
+
+  /** Finishes a commit that was decided before a crash. */
+  finishCommit(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (!existsSync(this.#preparedPath) || existsSync(`${this.#appliedPath}.next`)) return;
+      const committed = await this.#preparedAs(await this.recall());
+      if (committed) await this.#install(committed);
+    });
+  }
+
+  /** Writes drop-ins as files. From then on the folder follows the committed ones, until it is removed. */
+  unpack(dropIns: DropInFiles): Promise<void> {
+    return this.#inTurn(async () => {
+      await remove(this.dropInsDir, true);
+      await writeDropIns(this.dropInsDir, dropIns);
+    });
+  }
+
+  removeUnpacked(): Promise<void> {
+    return this.#inTurn(() => remove(this.dropInsDir, true));
+  }
+
+  /** Resolves when no change is under way. */
+  async settled(): Promise<void> {
+    await this.#changed;
+  }
+
+  async #install(committed: Committed): Promise<void> {
+    if (existsSync(`${this.path}.next`)) {
+      await rename(`${this.path}.next`, this.path);
+      await syncFolder(dirname(this.path));
     }
-    await Deno.remove(this.beforePath).catch(() => {});
-    await writePrivate(this.beforePath, running ?? await Deno.readTextFile(this.path));
-    await sameRights(this.beforePath, this.path);
-    if (onTrial) await Trial.announce(this.path, applied.digest);
-    else await Trial.pass(this.path);
-    await this.reserve(applied);
-    await installDropIns(this.path);
-    await rename(this.nextPath, this.path);
-    await syncFolder(dirname(this.path));
-    await rename(this.#nextRecordPath, this.#recordPath);
-    await syncFolder(dirname(this.#recordPath));
+    await rename(this.#preparedPath, this.committedPath);
+    await syncFolder(this.stateDir);
+    await this.#follow(committed);
+  }
+
+  async #follow({ dropIns }: Content): Promise<void> {
+    if (existsSync(this.dropInsDir)) await writeDropIns(this.dropInsDir, dropIns);
+  }
+
+  async #preparedAs({ digest }: Applied): Promise<Committed | undefined> {
+    const prepared = await read(this.#preparedPath, committedSchema);
+    return prepared && await digestOf(prepared.text) === digest ? prepared : undefined;
+  }
+
+  #onDisk(): Promise<string | undefined> {
+    return Deno.readTextFile(this.path).catch(() => undefined);
+  }
+
+  #textOf({ text, dropIns, previous }: Committed): string {
+    const earlier = previous && { text: previous.text, dropIns: previous.dropIns };
+    return JSON.stringify({ format: 1, path: this.path, text, dropIns, previous: earlier });
+  }
+
+  #inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
+    const done = this.#changed.then(change);
+    this.#changed = done.catch(() => {});
+    return done;
   }
 }
 
 /** Reads a record; undefined if it is missing or torn. */
-function appliedIn(path: string): Promise<Applied | undefined> {
-  return Deno.readTextFile(path).then((text) => appliedSchema.safeParse(JSON.parse(text)).data).catch(() => undefined);
+function read<Value>(path: string, schema: z.ZodMiniType<Value>): Promise<Value | undefined> {
+  return Deno.readTextFile(path).then((text) => schema.safeParse(JSON.parse(text)).data).catch(() => undefined);
+}
+
+function remove(path: string, recursive = false): Promise<void> {
+  return Deno.remove(path, { recursive }).catch(() => {});
 }

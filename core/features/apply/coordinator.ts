@@ -11,6 +11,7 @@ import type { Proposal } from "../../cluster/files/edition.ts";
 import type { Proposals, Stamping } from "../../cluster/files/proposals.ts";
 import { hasNext } from "../../cluster/numbers.ts";
 import type { FileObstacle, FileRefusal } from "../../cluster/reasons/file.ts";
+import type { FileNews } from "../../cluster/protocol/message.ts";
 import type { View } from "../../cluster/view.ts";
 import type { Change, Reach } from "../../config/change.ts";
 import { ConfigError } from "../../config/problem.ts";
@@ -18,7 +19,8 @@ import { fileRefusalText } from "../../sentences/file.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import type { Applied } from "./config_store.ts";
 import { demands, interrupted } from "./demands.ts";
-import { Busy } from "./hold.ts";
+import { dropInDigests } from "./drop_in_files.ts";
+import { Busy, Outdated } from "./hold.ts";
 import type { Applying, Prepared } from "./participant.ts";
 import { abortFile, commitFile, type FileVersion, prepareFile } from "./questions.ts";
 
@@ -34,6 +36,10 @@ export interface ApplyOutcome {
   warnings: string[];
   /** The groups that stop for it, and where. No other group does. */
   stops: { group: string; server: string }[];
+  /** The cluster version to which the file raises the cluster; null if it does not. */
+  raisesVersion: number | null;
+  /** False if all servers had the file already, and nothing was applied. */
+  changed: boolean;
 }
 
 /** The refusal of a file, as data and as a sentence. */
@@ -88,8 +94,13 @@ export class Coordinator {
   async #apply(request: ApplyRequest, signal: AbortSignal): Promise<ApplyOutcome> {
     const { applying } = this;
     const { host } = applying;
-    const { text, dropIns, mayMove, by } = request;
-    const latest = Math.max(applying.applied.generation, applying.board.generation);
+    const { text, dropIns, mayMove, by, presented, ifChangedSince } = request;
+    const latest = Math.max(applying.versions.applied.generation, applying.board.generation);
+    if (ifChangedSince !== undefined) {
+      if (ifChangedSince !== latest) throw new ApplyRefused({ kind: "outdated", generation: latest });
+      const unchanged = await this.#unchanged(request);
+      if (unchanged) return unchanged;
+    }
     if (!hasNext(latest)) throw new ApplyRefused({ kind: "generations-ended", generation: latest });
     const without = [...new Set([...request.without, ...request.gone ?? []])];
     checkAbsent(host.view(), without);
@@ -101,6 +112,7 @@ export class Coordinator {
       mayMove,
       by,
       ...(request.back && { back: true }),
+      ...(presented !== undefined && { presented }),
     };
     let own: Prepared;
     try {
@@ -108,7 +120,7 @@ export class Coordinator {
     } catch (error) {
       throw new ApplyRefused(refusalOf(error));
     }
-    const { change } = own;
+    const { change, config } = own;
     let plan = this.#plan(own, request, without);
     for (
       const untilMs = performance.now() + SETTLE_MS;
@@ -117,12 +129,23 @@ export class Coordinator {
     ) {
       if (!plan.obstacles.some(({ kind }) => PASSING.includes(kind)) || !await elapsed(LOOK_MS, signal)) break;
     }
-    const { generation, proposal, obstacles, others, order, stops } = plan;
-    const outcome = { generation, digest, reach: change.reach, order, late: [], warnings: change.warnings, stops };
+    const { generation, after, proposal, obstacles, others, order, stops, raisesTo: raisesVersion } = plan;
+    const { reach, warnings } = change;
+    const outcome = { generation, digest, reach, order, late: [], warnings, stops, raisesVersion, changed: true };
+    if (ifChangedSince !== undefined && after !== ifChangedSince) {
+      await applying.abort(digest);
+      throw new ApplyRefused({ kind: "outdated", generation: after });
+    }
     if (obstacles.length > 0 || request.dryRun) await applying.abort(digest);
     if (obstacles.length > 0) throw new ApplyRefused({ kind: "obstacles", obstacles });
     if (request.dryRun) return outcome;
-    const applied: Applied = { ...draft, generation, order, ...(proposal && { edition: proposal.edition }) };
+    const applied: Applied = {
+      ...draft,
+      generation,
+      order,
+      plan: { asked: proposal?.asked ?? [host.server, ...others], strict: proposal?.strict ?? false, after },
+      ...(proposal && { edition: proposal.edition }),
+    };
     const abort = async () => {
       host.handle({ type: "proposal", proposal: null });
       await applying.abort(digest);
@@ -134,6 +157,11 @@ export class Coordinator {
       const servers = [...prepared.keys()].sort().map((server) => ({ server, why: prepared.get(server)! }));
       throw new ApplyRefused({ kind: "not-accepted", servers });
     }
+    // After a restart, this server has to recognize its own stamps.
+    await applying.versions.prepare({ applied, text, dropIns }, config).catch(async (error) => {
+      await abort();
+      throw new ApplyRefused({ kind: "not-in-place", message: said(error) });
+    });
     const stamping = proposal ? await this.#stamp(proposal, signal) : "done";
     if (stamping === "overtaken" || (stamping === "waits" && proposal?.strict)) {
       await abort();
@@ -156,13 +184,39 @@ export class Coordinator {
     };
   }
 
+  /** Returns the outcome for a file that every server that is heard has committed, or is about to fetch. */
+  async #unchanged({ text, dropIns = {} }: ApplyRequest): Promise<ApplyOutcome | undefined> {
+    const { host, board, news } = this.applying;
+    const [digest, digests] = [await digestOf(text), JSON.stringify(await dropInDigests(dropIns))];
+    const hasIt = (one: FileNews) => one.digest === digest && (!one.dropIns || JSON.stringify(one.dropIns) === digests);
+    const order = host.view().servers.filter(({ status }) => status === "online").map(({ name }) => name);
+    const others = board.all().filter(({ server, generation }) =>
+      order.includes(server) && generation >= news.generation
+    );
+    if (![news, ...others].every(hasIt)) return undefined;
+    const { generation } = news;
+    return {
+      generation,
+      digest,
+      reach: "nothing",
+      order,
+      late: [],
+      warnings: [],
+      stops: [],
+      raisesVersion: null,
+      changed: false,
+    };
+  }
+
   /** Decides about a file as things are now. The dry run and the real one have nothing else. */
   #plan(
-    { change, digest, difference, servers }: Prepared,
-    { gone = [], mayMove }: ApplyRequest,
+    { change, difference, config }: Prepared,
+    request: ApplyRequest,
     without: readonly string[],
   ) {
-    const { host, applied, board } = this.applying;
+    const { host, versions: { applied }, board } = this.applying;
+    const { gone = [], mayMove } = request;
+    const presented = request.presented !== undefined;
     const view = host.view();
     // A server that is removed takes part only if it is heard.
     const absent = view.servers.filter(({ name, status }) =>
@@ -171,22 +225,27 @@ export class Coordinator {
     const asked = view.servers.map(({ name }) => name).filter((name) => !absent.includes(name));
     const others = asked.filter((server) => server !== host.server);
     const known = board.all().filter(({ server }) => !gone.includes(server)).map(({ generation }) => generation);
+    const after = Math.max(applied.generation, ...known);
     const decision = this.proposals().decide({
-      digest,
+      digest: config.digest,
       difference,
-      servers,
+      servers: config.servers.map(({ name }) => name),
       absent,
       gone,
-      generation: Math.max(applied.generation, ...known),
+      generation: after,
+      hasStopTime: config.groups.some(({ stopTimeMs }) => stopTimeMs !== undefined),
+      presented,
     });
     const obstacles = [
       ...unheard(view, others),
-      ...demands(view, change, mayMove, undefined, decision.proposal ? undefined : decision.old),
+      ...demands(view, change, { mayMove, presented }, undefined, decision.proposal ? undefined : decision.old),
       ...waitsForAbsent(view, change, without),
+      // Servers that present a file are reached at its addresses too.
+      ...presented ? [] : outOfReach(change, without),
       ...decision.obstacles,
     ];
     const order = inTurn(view, asked.filter((server) => !change.gone.includes(server)));
-    return { ...decision, obstacles, others, order, stops: interrupted(view, change) };
+    return { ...decision, after, obstacles, others, order, stops: interrupted(view, change) };
   }
 
   /** Has the engine stamp the records of the witness. Resolves with how far it has come in its time. */
@@ -271,7 +330,7 @@ function unheard(view: View, servers: readonly string[]): FileObstacle[] {
 }
 
 function refusalOf(error: unknown): FileRefusal {
-  return error instanceof Busy ? error.why : { kind: "failed", message: said(error) };
+  return error instanceof Busy || error instanceof Outdated ? error.why : { kind: "failed", message: said(error) };
 }
 
 function said(error: unknown): string {
@@ -291,10 +350,14 @@ function waitsForAbsent(view: View, change: Change, without: readonly string[]):
   const lasting = [
     ...change.timing ? ["timing" as const] : [],
     ...change.down.filter(({ lasts }) => lasts).map(({ why }) => why),
+    ...change.dropsWitness ? ["no-witness" as const] : [],
   ];
   for (const why of absent.length === 0 ? [] : lasting) found.push({ kind: "returns-with-old-file", absent, why });
-  for (const server of change.replaced) if (!without.includes(server)) found.push({ kind: "out-of-reach", server });
   return absent.length === 0 ? found : [...found, ...votesThatAreMissing(view, change, absent)];
+}
+
+function outOfReach({ replaced }: Change, without: readonly string[]): FileObstacle[] {
+  return replaced.filter((server) => !without.includes(server)).map((server) => ({ kind: "out-of-reach", server }));
 }
 
 /**

@@ -12,6 +12,12 @@ import type { View } from "../../cluster/view.ts";
 import { EDITIONS_VERSION, FIRST_VERSION } from "../../cluster/votes/durable.ts";
 import type { Change } from "../../config/change.ts";
 
+/** The operator's consent. `presented`: all agents were restarted with the file, so groups stop as it needs. */
+export interface Consent {
+  mayMove: boolean;
+  presented?: boolean;
+}
+
 /**
  * Returns the conditions that must hold before the change can be made. `of` is the server whose agent starts again; if
  * absent, all agents do. `old`: the file gets no edition, because of these servers.
@@ -19,7 +25,7 @@ import type { Change } from "../../config/change.ts";
 export function demands(
   view: View,
   change: Change,
-  mayMove: boolean,
+  { mayMove, presented }: Consent,
   of?: string,
   old?: readonly string[],
 ): FileObstacle[] {
@@ -32,7 +38,8 @@ export function demands(
     { groups: change.timing ? view.groups.map(({ name }) => name) : [], why: "timing" as const, old },
     { groups: change.givers.filter((name) => change.moves.includes(name)), why: "regrouped" as const, old },
   ];
-  for (const { groups, ...more } of [...change.down.map(({ groups, why }) => ({ groups, why })), ...withoutEdition]) {
+  const down = presented && old === undefined ? [] : change.down.map(({ groups, why }) => ({ groups, why }));
+  for (const { groups, ...more } of [...down, ...withoutEdition]) {
     const up = view.groups.filter(({ name, carrier, intent, blocked }) =>
       groups.includes(name) && !(blocked && more.why === "removed") && (carrier !== null || intent.run)
     );
@@ -46,6 +53,11 @@ export function demands(
     if (!copies.stay.some((server) => hasAllData(view, copies.group, server))) {
       found.push({ kind: "takes-data", ...copies });
     }
+  }
+  // The voters give such a group to nobody, so it could not be seen down, and its heirs would stay down.
+  for (const { name: group, carrier, servers } of view.groups.filter(({ name }) => change.givers.includes(name))) {
+    const hasNoCopy = carrier === null && servers.every(({ why }) => why !== null && lacksData(why));
+    if (hasNoCopy) found.push({ kind: "no-valid-copy", group });
   }
   const groups = interrupted(view, change).filter(({ server }) => of === undefined || server === of);
   const restart = groups.some(({ server }) => restartsOn(view, change, server));

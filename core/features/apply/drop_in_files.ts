@@ -4,21 +4,22 @@
  *
  * @module
  */
-import { dirname, isAbsolute, join, relative, sep } from "node:path";
+import { dirname, isAbsolute, join, parse, relative, sep } from "node:path";
 import * as z from "zod/mini";
-import { typesOf } from "../../config/change.ts";
+import { dropInsIn } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import { stagedDropIns } from "../../drop_ins/drop_ins_on_demand.ts";
 import { dropInFiles } from "../../plugin/loader.ts";
-import { TYPE_NAME } from "../../plugin/registry.ts";
+import { isScriptFile, SCRIPT_EXTENSIONS } from "../../plugin/script_types.ts";
 import { importedFiles } from "../../plugin/stripped_copy.ts";
-import { replaceSynced, syncFolder } from "../../base/synced_files.ts";
+import { digestOf, replaceSynced, syncFolder } from "../../base/synced_files.ts";
 
 /** The path below `plugins`, with slashes -> the text. */
 export type DropInFiles = Record<string, string>;
 
 /** The most characters of all files together. */
 const MAX_CHARACTERS = 192 * 1024;
+/** Enough to tell two versions of a file apart, and little in a heartbeat. */
+const DIGEST_LENGTH = 12;
 /** No part of such a path begins with a dot, so it stays in its folder. */
 const PATH = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/;
 
@@ -29,20 +30,45 @@ function folderOf(configPath: string): string {
   return join(dirname(configPath), "plugins");
 }
 
+/** Returns the folder in which the drop-ins of a prepared version wait. */
+export function stagedDropIns(configPath: string): string {
+  return `${folderOf(configPath)}.next`;
+}
+
+/** Returns a short digest of each file, in the order of their paths. */
+export async function dropInDigests(files: DropInFiles): Promise<Record<string, string>> {
+  const digest = async (path: string) => [path, (await digestOf(files[path]!)).slice(0, DIGEST_LENGTH)];
+  return Object.fromEntries(await Promise.all(Object.keys(files).sort().map(digest)));
+}
+
+/** Returns the types in `dir` of which a file differs from that beside the `cluster.yaml` at `configPath`. */
+export async function differingTypes(configPath: string, dir: string, files: DropInFiles): Promise<string[]> {
+  const changed = (await changedDropIns(configPath, files)).map((below) => join(dir, below));
+  const types: string[] = [];
+  for (const name of Object.keys(files).filter((below) => !below.includes("/"))) {
+    if ((await importedFiles(join(dir, name))).some((path) => changed.includes(path))) types.push(parse(name).name);
+  }
+  return types;
+}
+
 /** Returns the files for a configuration, and those that have to be copied by hand. */
 export async function dropInsOf(config: ClusterConfig): Promise<{ files: DropInFiles; left: string[] }> {
   const folder = folderOf(config.path);
   const [files, left]: [DropInFiles, string[]] = [{}, []];
   let size = 0;
-  for (const type of [...typesOf(config)].filter((type) => TYPE_NAME.test(type))) {
-    const [main] = await dropInFiles(type, [folder]);
-    const read = await Promise.all((main ? await importedFiles(main) : []).map(async (path) => {
-      const below = relative(folder, path).replaceAll(sep, "/");
-      if (below.startsWith("../") || isAbsolute(below)) return [];
-      // What looks like an import may be none.
-      const bytes = await Deno.readFile(path).catch(() => undefined);
-      return bytes ? [{ below, text: textOf(bytes) }] : [];
-    })).then((all) => all.flat().filter(({ below }) => !(below in files)));
+  for (const [type, file] of dropInsIn(config)) {
+    // Another server may need the script for another system.
+    const found = await dropInFiles(type, [folder], isScriptFile(file) ? SCRIPT_EXTENSIONS : undefined);
+    const [main] = found;
+    const read = await Promise.all(
+      (main && !isScriptFile(main) ? await importedFiles(main) : found).map(async (path) => {
+        const below = relative(folder, path).replaceAll(sep, "/");
+        if (below.startsWith("../") || isAbsolute(below)) return [];
+        // What looks like an import may be none.
+        const bytes = await Deno.readFile(path).catch(() => undefined);
+        return bytes ? [{ below, text: textOf(bytes) }] : [];
+      }),
+    ).then((all) => all.flat().filter(({ below }) => !(below in files)));
     const more = read.reduce((sum, { text = "" }) => sum + text.length, 0);
     if (size + more > MAX_CHARACTERS || read.some(({ below, text }) => text === undefined || !PATH.test(below))) {
       left.push(main!);
@@ -75,7 +101,12 @@ export async function stageDropIns(configPath: string, files: DropInFiles): Prom
   await Deno.remove(staged, { recursive: true }).catch(() => {});
   if (!dropInFilesSchema.safeParse(files).success) throw new Error("a drop-in has a path that leaves its folder");
   if ((await changedDropIns(configPath, files)).length === 0) return;
-  for (const [below, text] of Object.entries(files)) await write(join(staged, below), text);
+  await writeDropIns(staged, files);
+}
+
+/** Writes those of the files into `dir` that differ. */
+export async function writeDropIns(dir: string, files: DropInFiles): Promise<void> {
+  for (const [below, text] of Object.entries(files)) await write(join(dir, below), text);
 }
 
 /** Puts the files that wait in their place. */

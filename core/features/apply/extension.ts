@@ -1,6 +1,7 @@
 import type { Extension, ExtensionHost, LoadConfig } from "../../agent/extension.ts";
 import { interconnectOf } from "../../agent/interconnect/interconnect.ts";
 import { downGroups } from "../../agent/view.ts";
+import { readConfigText } from "../../config/load.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import { type ApplyOutcome, ApplyRefused } from "./coordinator.ts";
 import { FileChanges } from "./file_changes.ts";
@@ -15,11 +16,13 @@ declare module "../../agent/extension.ts" {
 /** Lets an agent take up new versions of its `cluster.yaml`, if it was told how to read them. */
 export async function extend(host: ExtensionHost): Promise<Extension> {
   const { parts, engine, handle } = host;
-  const { load: read, config, server, rejected } = parts;
+  const { load: read, config, server } = parts;
   if (read === undefined) return { api: { apply: () => Promise.reject(new ApplyRefused({ kind: "no-new-files" })) } };
-  const load: LoadConfig = async (path, what) => {
-    const next = await read(path, what);
-    if (what !== undefined) await host.contexts.discovery.find(next, true);
+  const startup = parts.startup ??
+    { committed: { text: await readConfigText(config.path), dropIns: {} }, origin: "first" };
+  const load: LoadConfig = async (source, what) => {
+    const next = await read(source, what);
+    if (what !== undefined || source.staged) await host.contexts.discovery.find(next, true);
     return next;
   };
   const files = await FileChanges.open({
@@ -37,10 +40,11 @@ export async function extend(host: ExtensionHost): Promise<Extension> {
     view: () => engine.view(),
     record: host.journal.record,
     ask: host.ask,
-    rejected,
-    reconfigure: (before, after) =>
-      reconfigure(before, after, {
-        load: (path) => load(path, "to run"),
+    startup,
+    inherits: (group) => engine.queries.holds(group) || engine.queries.adopts(group),
+    reconfigure: (before, text) =>
+      reconfigure(before, text, {
+        load: (text) => load({ text }, "to run"),
         monitors: host.monitors,
         tieBreakers: host.arbiters.tieBreakers,
         groups: host.groups,

@@ -11,6 +11,13 @@ export default {
       load: async () => (await import("./command.ts")).apply,
     },
     {
+      name: "reload",
+      task: "set up",
+      before: "key",
+      summary: "apply cluster.yaml after an edit in place",
+      load: async () => (await import("./command.ts")).reload,
+    },
+    {
       name: "diff",
       task: "set up",
       before: "key",
@@ -19,6 +26,6 @@ export default {
     },
   ],
   agent: async (host) => (await import("./extension.ts")).extend(host),
-  launch: async (path, run, stop) => (await import("./launch.ts")).launch(path, run, stop),
+  launcher: async () => (await import("./launch.ts")).launcher(),
   routes: async () => (await import("./routes.ts")).ROUTES,
 } satisfies Feature;

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { Rejected } from "../../agent/extension.ts";
 import type { FileView } from "../../agent/reports.ts";
 import type { Engine } from "../../cluster/engine.ts";
 import { EDITIONS_VERSION } from "../../cluster/votes/durable.ts";
@@ -21,7 +20,8 @@ import { digestOf } from "../../base/synced_files.ts";
 import { type Admission, joinQuestion, withAddresses } from "./joining.ts";
 
 /** The agent's side of file changes. */
-export interface FileChangesParts extends Pick<ApplyingHost, "load" | "handle" | "renewDropIns" | "expect" | "retire"> {
+export interface FileChangesParts
+  extends Pick<ApplyingHost, "load" | "handle" | "renewDropIns" | "expect" | "retire" | "startup" | "inherits"> {
   config: ClusterConfig;
   server: string;
   engine: Pick<Engine, "proposals" | "isGone" | "state">;
@@ -29,13 +29,11 @@ export interface FileChangesParts extends Pick<ApplyingHost, "load" | "handle" |
   record(reasons: readonly Reason[]): void;
   ask: Ask;
   /** Goes on with another file in the running agent. Resolves with the configuration that runs then. */
-  reconfigure(before: ClusterConfig, after: ClusterConfig): Promise<ClusterConfig>;
+  reconfigure(before: ClusterConfig, text: string): Promise<ClusterConfig>;
   /** Moves a group in order. Returns why it can't, or undefined if it does. */
   move(group: string, to: string, by: string): Why | undefined;
   /** Leaves in order, then starts again with the file. */
   restart(by: string): void;
-  /** Set if no agent could start here with the file on disk; `config` is then the one before. */
-  rejected?: Rejected | undefined;
 }
 
 /** Handles the file changes of one agent. */
@@ -50,6 +48,11 @@ export class FileChanges {
 
   static async open(parts: FileChangesParts): Promise<FileChanges> {
     let running = parts.config;
+    const down: Record<"vacated" | "held", readonly string[]> = { vacated: [], held: [] };
+    const keepDown = (why: keyof typeof down) => (groups: readonly string[]) => {
+      down[why] = groups;
+      parts.handle({ type: "vacate", groups: [...down.vacated, ...down.held] });
+    };
     const applying = await Applying.open({
       server: parts.server,
       running: () => running,
@@ -58,16 +61,23 @@ export class FileChanges {
       edition: () => parts.engine.state().durable.editions?.edition,
       handle: parts.handle,
       renewDropIns: parts.renewDropIns,
-      vacate: (groups) => parts.handle({ type: "vacate", groups }),
+      preparedFate: () => parts.engine.proposals.preparedFate,
+      vacate: keepDown("vacated"),
+      holdBack: keepDown("held"),
+      inherits: parts.inherits,
       expect: parts.expect,
       retire: parts.retire,
       record: parts.record,
       ask: parts.ask,
-      swap: async (config) => void (running = await parts.reconfigure(running, config)),
+      swap: async (text) => {
+        running = await parts.reconfigure(running, text);
+        // The engine has forgotten them with the new file.
+        [down.vacated, down.held] = [[], []];
+      },
       move: parts.move,
       restart: (_config, by) => parts.restart(by),
-      goBack: async (request) => void await changes.apply(request),
-      rejected: parts.rejected,
+      apply: async (request) => void await changes.apply(request),
+      startup: parts.startup,
     });
     const changes = new FileChanges(applying, new Coordinator(applying, () => parts.engine.proposals), parts.engine);
     return changes;
@@ -75,7 +85,7 @@ export class FileChanges {
 
   /** Tells the engine which files there are. */
   start(): void {
-    this.applying.tell();
+    this.applying.start();
   }
 
   /** Looks for a new file. Each step of the engine may have brought news of one. */
@@ -107,9 +117,9 @@ export class FileChanges {
   /** Gives a new instance the place of `server` if the old one is proven gone. */
   async #admit(server: string, endpoints: readonly Endpoint[]): Promise<Admission> {
     const { applying, applying: { host } } = this;
-    const text = withAddresses(await applying.ownText(), server, endpoints);
+    const text = withAddresses(applying.versions.committed.text, server, endpoints);
     // The answer to its question before may have been lost.
-    if (await digestOf(text) === applying.news.digest) return { file: await applying.version() };
+    if (await digestOf(text) === applying.news.digest) return { file: applying.versions.version };
     const { servers, version } = host.view();
     if (servers.some(({ name, status }) => name === server && status === "online")) {
       return { refused: `${server} runs on another machine`, waits: false };
@@ -122,7 +132,7 @@ export class FileChanges {
     }
     try {
       await this.apply({ text, without: [], gone: [server], mayMove: false, by: `the new machine of ${server}` });
-      return { file: await applying.version() };
+      return { file: applying.versions.version };
     } catch (error) {
       if (error instanceof ApplyRefused) return { refused: error.message, waits: true };
       throw error;

@@ -19,6 +19,18 @@ export class Busy extends Error {
   }
 }
 
+/** A server has committed another file than the one that a plan started from. */
+export class Outdated extends Error {
+  override name = "Outdated";
+  readonly why: FileRefusal;
+
+  constructor(generation: number) {
+    const why = { kind: "outdated" as const, generation };
+    super(fileRefusalText(why));
+    this.why = why;
+  }
+}
+
 /** A server that has prepared a file for one server refuses others for this time. */
 const HELD_MS = 45_000;
 /** The server that applies the file has all answers by then: the commit comes at once or not at all. */
@@ -62,6 +74,11 @@ export class Hold {
   /** Opens the door, whatever it was held for. */
   clear(): void {
     this.#held = null;
+  }
+
+  /** The server for which the door is held. */
+  get from(): string | undefined {
+    return this.#held?.from;
   }
 
   /** Returns true if a commit is most likely on its way. */

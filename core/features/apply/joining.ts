@@ -10,6 +10,7 @@ import * as z from "zod/mini";
 import { elapsed } from "../../base/deadline.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { editedText, valuesIn } from "../../config/edited_text.ts";
+import { readConfigText } from "../../config/load.ts";
 import { endpointText } from "../../config/servers.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { Question } from "../../agent/channel/question.ts";
@@ -113,6 +114,7 @@ export async function join({ config, server, keys, own, refused, signal }: Newco
 
 async function install({ path, stateDir }: ClusterConfig, { applied, text, dropIns }: FileVersion): Promise<void> {
   const store = new ConfigStore(path, stateDir);
-  await store.writeNext(text, dropIns);
-  await store.commit(applied, false);
+  await store.stage(dropIns);
+  await store.prepare(applied, { text, dropIns: dropIns ?? {} });
+  await store.commit(applied, false, await readConfigText(path));
 }

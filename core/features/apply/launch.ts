@@ -1,42 +1,167 @@
 /**
- * The part of applied files in `baton run`: a new file is on trial, and a new machine asks for its place.
+ * Chooses the configuration with which an agent starts. No edit may keep a server down, so each of these is tried in
+ * turn:
+ *
+ * 1. An edited `cluster.yaml`: as it is if it changes only local settings, and otherwise only its local settings.
+ * 2. The committed configuration.
+ * 3. The previous one, while the committed one is on trial.
+ *
+ * A configuration whose drop-ins can't be used is tried again with their committed versions.
  *
  * @module
  */
 import { existsSync } from "node:fs";
 import type { AgentParts } from "../../agent/extension.ts";
+import { digestOf } from "../../base/synced_files.ts";
 import { printToStderr, WorkError } from "../../cli/command.ts";
 import { printLog } from "../../cli/output_queue.ts";
+import { withLocalSettings } from "../../config/local_settings.ts";
 import { ConfigError } from "../../config/problem.ts";
 import { startFailureText } from "../../sentences/file.ts";
 import type { Attempt, Launch } from "../feature.ts";
+import type { Committed, ConfigStore } from "./config_store.ts";
+import { differingTypes } from "./drop_in_files.ts";
+import { firstLineOf } from "./first_line.ts";
 import { join, type Newcomer, ownAddresses } from "./joining.ts";
-import { beforePath, Trial } from "./trial.ts";
+import { find, type Found, proposalOf, type Startup } from "./startup.ts";
+import type { Trial } from "./trial.ts";
 
-/** Runs an agent with the current file. If that was applied and no agent can start with it, uses the previous one. */
-export const launch: Launch = async (path, run, stop) => {
-  const fetchesFile: Attempt["fetchesFile"] = (parts, addresses) => hasJoined(parts, addresses, stop);
-  const trial = await Trial.open(path);
-  if (!trial) return await run({ fetchesFile });
+/** Returns the launch of one process. Its restarts for a commit are not the operator's, so they present no later edit. */
+export function launcher(): Launch {
+  let first: Found | undefined;
+  return async (path, run, stop) => {
+    await (await find(path)).store.finishCommit();
+    const found = await find(path);
+    first ??= found;
+    return await runFirstThatWorks(new Starts(found.store, run, stop), path, found, found.text === first.text);
+  };
+}
+
+async function runFirstThatWorks<Result>(
+  starts: Starts<Result>,
+  path: string,
+  { store, text, error, committed, trial, isStored }: Found,
+  mayPresent: boolean,
+): Promise<Result> {
+  if (committed === undefined) {
+    if (text === undefined) throw error;
+    return await starts.run({ committed: { text, dropIns: {} }, origin: "first" });
+  }
+  const startup: Startup = { committed, origin: isStored ? "stored" : "edited" };
+  if (text === undefined) printUnusable(error);
+  else if (text !== committed.text && mayPresent) {
+    try {
+      return await runEdited(starts, path, text, startup);
+    } catch (thrown) {
+      if (starts.isOver) throw thrown;
+      printUnusable(thrown);
+      startup.unusable = { digest: await digestOf(text), message: firstLineOf(thrown) };
+    }
+  }
+  try {
+    return await runCommitted(starts, startup, trial);
+  } catch (thrown) {
+    if (!starts.isOver && thrown instanceof ConfigError && text !== committed.text) {
+      printToStderr(
+        `error: the committed configuration is invalid too; to do without it, remove ${store.committedPath}`,
+      );
+    }
+    throw thrown;
+  }
+}
+
+function printUnusable(thrown: unknown): void {
+  const said = thrown instanceof Error ? thrown.message : String(thrown);
+  printToStderr(`error: ${said}\nStarting with the committed configuration instead.`);
+}
+
+async function runEdited<Result>(
+  starts: Starts<Result>,
+  path: string,
+  text: string,
+  startup: Startup,
+): Promise<Result> {
+  const { committed } = startup;
+  const { isLocal, ...presented } = await proposalOf(path, text, committed);
+  if (isLocal) {
+    const own: Startup = { committed: { text, dropIns: committed.dropIns }, origin: "edited" };
+    return await starts.run(own, { parts: { succeeds: await digestOf(committed.text) } });
+  }
+  return await starts.run({ ...startup, presented }, {
+    adjust: (config) => withLocalSettings(config, presented.config),
+    parts: { proposedServers: presented.config.servers },
+  });
+}
+
+async function runCommitted<Result>(starts: Starts<Result>, startup: Startup, trial: Trial | null): Promise<Result> {
+  if (trial === null || startup.committed.previous === undefined) return await starts.run(startup);
   let rejected = await trial.begin();
   if (!rejected) {
     try {
-      return await run({ fetchesFile, started: (ended) => trial.settle(ended) });
+      return await starts.run(startup, { started: (ended) => trial.settle(ended) });
     } catch (thrown) {
-      if (trial.started || stop.aborted) throw thrown;
-      rejected = await trial.failed(wordsOf(thrown));
+      if (starts.isOver) throw thrown;
+      rejected = await trial.failed(firstLineOf(thrown));
     }
   }
-  const [file, why] = [beforePath(path), startFailureText(rejected.why)];
-  printToStderr(`error: no agent can start with the applied file ${path}: ${why}; using the previous one, ${file}`);
+  const why = startFailureText(rejected.why);
+  printToStderr(`error: no agent can start with the applied configuration: ${why}; using the previous one`);
   try {
-    return await run({ fetchesFile, instead: { file, rejected } });
+    return await starts.run({ ...startup, rejected });
   } catch (thrown) {
+    if (starts.isOver) throw thrown;
     throw new WorkError(
-      `no agent can start with ${path}: ${why}; nor with the previous file, ${file}: ${wordsOf(thrown)}`,
+      `no agent can start with the applied configuration: ${why}; nor with the previous one: ${firstLineOf(thrown)}`,
     );
   }
-};
+}
+
+/** The attempts of one launch. */
+class Starts<Result> {
+  #hasStarted = false;
+
+  constructor(
+    private readonly store: ConfigStore,
+    private readonly start: (attempt: Attempt) => Promise<Result>,
+    private readonly stop: AbortSignal,
+  ) {}
+
+  /** True if no further attempt may follow, because an agent has run or a signal has come. */
+  get isOver(): boolean {
+    return this.#hasStarted || this.stop.aborted;
+  }
+
+  async run(startup: Startup, more: Attempt = {}): Promise<Result> {
+    const { text, dropIns }: Committed = startup.rejected ? startup.committed.previous! : startup.committed;
+    try {
+      return await this.#attempt(startup, { ...more, source: { text } });
+    } catch (thrown) {
+      if (this.isOver || !(thrown instanceof ConfigError) || Object.keys(dropIns).length === 0) throw thrown;
+      printToStderr(`error: ${thrown.message}\nStarting with the committed drop-ins instead.`);
+    }
+    const { path, dropInsDir: dir } = this.store;
+    await this.store.unpack(dropIns);
+    // The others stay in their folder, where they may have data files.
+    const types = await differingTypes(path, dir, dropIns);
+    const staged = { dir, ...types.length > 0 && { types } };
+    return await this.#attempt({ ...startup, isUnpacked: true }, { ...more, source: { text, staged } });
+  }
+
+  #attempt(startup: Startup, { parts, started, ...rest }: Attempt): Promise<Result> {
+    const { stateDir } = this.store;
+    return this.start({
+      // The folder may have moved since the commit.
+      adjust: (config) => ({ ...config, stateDir }),
+      ...rest,
+      parts: { ...parts, startup },
+      fetchesFile: (own, addresses) => hasJoined(own, addresses, this.stop),
+      started: async (ended) => {
+        this.#hasStarted = true;
+        await started?.(ended);
+      },
+    });
+  }
+}
 
 /** Lets a new instance with another address than the file's ask the others for its place. Returns whether it has one. */
 async function hasJoined(
@@ -51,10 +176,4 @@ async function hasJoined(
     printLog("warning", `${peer} does not let this machine join as ${server}: ${answer.refused}`);
   // If that fails, the start says which address of the file can't be bound.
   return await join({ config, server, keys, own, refused, signal }).catch(() => false);
-}
-
-/** Returns the first line of a thrown value. */
-function wordsOf(thrown: unknown): string {
-  const text = thrown instanceof ConfigError ? thrown.toString() : thrown instanceof Error ? thrown.message : thrown;
-  return String(text).split("\n")[0]!;
 }

@@ -1,15 +1,14 @@
 /**
- * The part of an agent that takes up new versions of `cluster.yaml`. It answers the server that applies a version,
- * fetches versions that it has missed, and lets the agent go on with the new file when that is safe.
+ * The part of an agent that takes up new versions of the configuration. It answers the coordinator of an apply, fetches
+ * versions that it has missed, and lets the agent go on with the committed version when that is safe.
  *
- * Every server first prepares a file: it checks the file with its own plugins and keeps it beside its own. The file
- * counts once the server that applies it has made it its own: that one rename decides. A server that missed this sees
- * in the heartbeats that a peer has a newer file, and fetches it.
+ * Every server first prepares a version: it checks it with its own plugins and stores it. The version counts once the
+ * coordinator has committed it, or has stamped the witness with all servers prepared (`core/cluster/files/editions.ts`).
+ * A server that missed this sees in the heartbeats that a peer has a newer version, and fetches it.
  *
  * @module
  */
 import { type Ask, type Handler, handler } from "../../agent/channel/question.ts";
-import type { Rejected } from "../../agent/extension.ts";
 import type { FileView, PeerFile } from "../../agent/reports.ts";
 import { later } from "../../base/callbacks.ts";
 import { atMost, elapsed } from "../../base/deadline.ts";
@@ -17,39 +16,37 @@ import { digestOf } from "../../base/synced_files.ts";
 import type { Event } from "../../cluster/events.ts";
 import type { Difference } from "../../cluster/files/difference.ts";
 import type { Edition } from "../../cluster/files/edition.ts";
+import type { Proposals } from "../../cluster/files/proposals.ts";
 import type { FileNews } from "../../cluster/protocol/message.ts";
 import { error as failure, info, warning } from "../../cluster/reasons.ts";
 import type { FileRefusal, FileWait, Rollback } from "../../cluster/reasons/file.ts";
 import type { View } from "../../cluster/view.ts";
 import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
+import { sharedDigest } from "../../config/local_settings.ts";
 import { differenceBetween } from "../../config/outline.ts";
-import { ConfigError } from "../../config/problem.ts";
 import { fileWaitText, rollbackAuthor } from "../../sentences/file.ts";
-import type { ApplyRequest } from "./apply_request.ts";
-import { type Applied, ConfigStore, MAX_BY } from "./config_store.ts";
+import { type Applied, MAX_BY } from "./config_store.ts";
 import { demands } from "./demands.ts";
-import { dropInsOf } from "./drop_in_files.ts";
 import { FileNewsBoard } from "./file_news.ts";
-import { Busy, Hold } from "./hold.ts";
+import { firstLineOf } from "./first_line.ts";
+import { Busy, Hold, Outdated } from "./hold.ts";
+import { LocalFiles } from "./local_files.ts";
+import { Presenter, type PresenterHost } from "./presenter.ts";
 import { abortFile, commitFile, fetchFile, type FileVersion, prepareFile } from "./questions.ts";
-import { ReadFile } from "./read_file.ts";
 import { TakeUp, type TakeUpHost } from "./take_up.ts";
+import type { Rejected } from "./trial.ts";
+import { Versions, type VersionsHost } from "./versions.ts";
 
 /** The agent's side of taking up a file. */
-export interface ApplyingHost extends TakeUpHost {
-  /** Checks a file with the plugins of this server; throws a `ConfigError`. */
-  load(path: string, what?: "staged"): Promise<ClusterConfig>;
+export interface ApplyingHost extends TakeUpHost, VersionsHost, PresenterHost {
   /** Returns the edition that the engine knows. */
   edition(): Edition | undefined;
+  preparedFate(): Proposals["preparedFate"];
   handle(event: Event): void;
   /** Loads the drop-ins anew whose files have changed. */
   renewDropIns(): Promise<void>;
   ask: Ask;
-  /** Gives all servers the former file. Throws the refusal as a sentence. */
-  goBack(request: RollbackRequest): Promise<void>;
-  /** Set if no agent could start here with the file on disk, so that this agent runs the one before. */
-  rejected?: Rejected | undefined;
 }
 
 /** The interval between two looks for something to do. */
@@ -69,69 +66,65 @@ export interface Prepared {
   /** The change from the file that runs, and the difference to the latest one. */
   change: Change;
   difference: Difference;
-  servers: string[];
-  digest: string;
+  config: ClusterConfig;
 }
 
 /** Takes up new files for one agent. */
 export class Applying {
   readonly board = new FileNewsBoard();
-  #applied: Applied;
-  #diskDigest: string;
   /** The generation of the file that runs. */
   #runs: number;
-  readonly #read: ReadFile;
-  /** The rejection of the file on disk, if no agent can start with it here. */
-  #rejected: Rejected | null;
+  readonly #files: LocalFiles;
+  readonly #presenter: Presenter;
   readonly #hold = new Hold();
   /** The change that the prepared file means for this server. */
-  #prepared: Change | null = null;
+  #change: Change | null = null;
   #waits: FileWait | null = null;
+  /** The problem with `cluster.yaml` or a drop-in. */
+  #trouble: FileWait | null = null;
   /** The latest complaint. A failure that repeats is reported once. */
   #complaint: string | null = null;
   #notBeforeMs = 0;
   readonly #taking: TakeUp;
   #renewing: Promise<void> = Promise.resolve();
+  #committing: Promise<unknown> = Promise.resolve();
   #looking: Promise<void> = Promise.resolve();
   #isLooking = false;
   #lookedMs = -Infinity;
   #timer: ReturnType<typeof setTimeout> | undefined;
   readonly #closed = new AbortController();
 
-  private constructor(readonly host: ApplyingHost, readonly store: ConfigStore, applied: Applied) {
-    this.#applied = applied;
-    this.#read = new ReadFile(store, host.record);
-    this.#taking = new TakeUp(host, store, this.#read, this.board);
-    this.#rejected = host.rejected ?? null;
-    this.#diskDigest = this.#rejected?.digest ?? host.running().digest;
+  private constructor(readonly host: ApplyingHost, readonly versions: Versions) {
+    this.#files = new LocalFiles(host, host.startup);
+    this.#presenter = new Presenter(host, this.board, host.startup.presented);
+    this.#taking = new TakeUp(host, this.board);
     // The file before a rejected one may be of any earlier generation.
-    this.#runs = this.#rejected ? 0 : applied.generation;
-  }
-
-  /** Tells the engine which files there are. */
-  tell(): void {
-    const { generation: has, edition } = this.#applied;
-    const { digest } = this.host.running();
-    if (digest === this.#diskDigest) this.#runs = has;
-    this.host.handle({ type: "generation", has, runs: this.#runs, digest, ...(edition && { edition }) });
+    this.#runs = versions.rejected ? 0 : versions.applied.generation;
   }
 
   static async open(host: ApplyingHost): Promise<Applying> {
-    const { path, stateDir } = host.running();
-    const store = new ConfigStore(path, stateDir);
-    if (host.rejected) {
-      host.record([
-        failure({
-          kind: "file-rejected",
-          digest: host.rejected.digest,
-          why: host.rejected.why,
-          before: store.beforePath,
-        }),
-      ]);
-    }
-    const applying = new Applying(host, store, await store.recall());
-    await applying.#read.keep(host.running().digest);
-    return applying;
+    const versions = await Versions.open(host);
+    const { rejected, store } = versions;
+    if (rejected) host.record([failure({ kind: "file-rejected", ...rejected, before: store.committedPath })]);
+    return new Applying(host, versions);
+  }
+
+  start(): void {
+    this.#tell();
+    this.#presenter.start();
+  }
+
+  /** Tells the engine which files there are. */
+  #tell(commits = false): void {
+    const { applied: { generation: has, edition }, isRunning, prepared: next } = this.versions;
+    if (isRunning) this.#runs = has;
+    // A coordinator that is still at work has its proposal instead.
+    const isOwn = this.#hold.from === this.host.server;
+    const prepared = next?.edition && next.plan && !isOwn &&
+      { generation: next.generation, asked: next.plan.asked, strict: next.plan.strict };
+    const { digest } = this.host.running();
+    const more = { ...edition && { edition }, ...prepared && { prepared }, ...commits && { commits } };
+    this.host.handle({ type: "generation", has, runs: this.#runs, digest, ...more });
   }
 
   /** Looks at the files if it is time. Only while a change is under way a timer does so too. */
@@ -148,29 +141,33 @@ export class Applying {
   }
 
   get #isAtRest(): boolean {
-    const { generation } = this.#applied;
-    return this.#rejected === null && this.#diskDigest === this.host.running().digest &&
-      Math.max(this.board.generation, this.host.edition()?.generation ?? 0) <= generation;
+    const { applied: { generation }, isRunning } = this.versions;
+    return isRunning && Math.max(this.board.generation, this.host.edition()?.generation ?? 0) <= generation;
   }
 
   async close(): Promise<void> {
     clearTimeout(this.#timer);
     this.#closed.abort(new DOMException("the agent stops", "AbortError"));
     await this.#looking;
+    await this.versions.store.settled();
   }
 
   /** Returns what the heartbeats say about the file. */
   get news(): FileNews {
-    return { generation: this.#applied.generation, digest: this.#diskDigest, running: this.host.running().digest };
+    const { applied: { generation }, digest, dropInDigests: dropIns } = this.versions;
+    const { file } = this.#presenter;
+    return {
+      generation,
+      digest,
+      running: this.host.running().digest,
+      ...file && { presents: file.shared },
+      ...Object.keys(dropIns).length > 0 && { dropIns },
+    };
   }
 
   get view(): FileView {
     const waits = this.#waits && { ...this.#waits, text: fileWaitText(this.#waits) };
-    return { ...this.news, by: this.#applied.by, waits, others: this.board.all() };
-  }
-
-  get applied(): Applied {
-    return this.#applied;
+    return { ...this.news, by: this.versions.applied.by, waits, others: this.board.all() };
   }
 
   /** Returns the handlers for the questions of other servers about the file. */
@@ -180,7 +177,10 @@ export class Applying {
         try {
           return { refused: await this.#agree(server, file) };
         } catch (refusal) {
-          if (refusal instanceof Busy) return { refused: refusal.why };
+          // A coordinator of an earlier release has no words for the second kind.
+          if (refusal instanceof Busy || (refusal instanceof Outdated && file.applied.plan)) {
+            return { refused: refusal.why };
+          }
           throw refusal;
         }
       }),
@@ -192,38 +192,42 @@ export class Applying {
         await this.abort(digest);
         return null;
       }),
-      handler(fetchFile, () => this.version()),
+      handler(fetchFile, () => Promise.resolve(this.versions.version)),
     ];
   }
 
-  /** Returns the file that this server has, for another one. */
-  async version(): Promise<FileVersion> {
-    const [applied, text] = [{ ...this.#applied, digest: this.#diskDigest }, await this.ownText()];
-    return { applied, text, dropIns: await this.#onDisk().then(dropInsOf).then(({ files }) => files, () => undefined) };
-  }
-
   /**
-   * Checks a file and keeps it beside the own one. Throws the refusal as a sentence, or {@linkcode Busy} while another
-   * file is being applied.
+   * Checks a file and stores it. Throws the refusal as a sentence, or {@linkcode Busy} while another file is being
+   * applied.
    */
-  async prepare(from: string, { applied, text, dropIns }: FileVersion): Promise<Prepared> {
-    if (applied.generation <= this.#applied.generation) {
-      throw new Error(`it has generation ${this.#applied.generation} already; apply the file again`);
+  async prepare(from: string, sent: FileVersion): Promise<Prepared> {
+    const { applied } = sent;
+    const { generation } = this.versions.applied;
+    if (applied.generation <= generation || generation > (applied.plan?.after ?? generation)) {
+      throw new Outdated(generation);
     }
     const held = this.#hold.acquire(from, applied.digest);
     try {
-      if (await digestOf(text) !== applied.digest) throw new Error("the file was damaged on its way");
-      await this.store.writeNext(text, dropIns);
-      await this.store.reserve(applied);
-      const config = await this.host.load(this.store.nextPath, "staged");
-      const prepared = await this.#changeTo(config, from !== this.host.server && applied.edition !== undefined);
+      if (await digestOf(sent.text) !== applied.digest) throw new Error("the file was damaged on its way");
+      const version = this.#ownVariant(sent);
+      const config = await this.versions.check(version);
+      const prepared = await this.#changeTo(config, from, applied);
       if (!this.#hold.has(held)) throw new Error(`${from} has given it another file meanwhile`);
-      this.#prepared = prepared.change;
+      await this.versions.prepare(version, config);
+      this.#change = prepared.change;
+      this.#tell();
       return prepared;
     } catch (error) {
-      if (this.#hold.release(held)) await this.store.dropNext();
+      if (this.#hold.release(held)) await this.#dropPrepared();
       throw error;
     }
+  }
+
+  /** Returns a presented version with the text of this server, which may have other local settings. */
+  #ownVariant(version: FileVersion): FileVersion {
+    const { file } = this.#presenter;
+    if (file === undefined || file.shared !== version.applied.presented) return version;
+    return { ...version, text: file.text, applied: { ...version.applied, digest: file.config.digest } };
   }
 
   /**
@@ -233,10 +237,10 @@ export class Applying {
   async #agree(from: string, file: FileVersion): Promise<FileRefusal | null> {
     const { applied } = file;
     const { change } = await this.prepare(from, file);
-    const mayMove = applied.mayMove || applied.back === true;
+    const consent = { mayMove: applied.mayMove || applied.back === true, presented: applied.presented !== undefined };
     const untilMs = performance.now() + SETTLE_MS;
     for (;;) {
-      const found = demands(this.host.view(), change, mayMove, this.host.server, applied.edition ? undefined : []);
+      const found = demands(this.host.view(), change, consent, this.host.server, applied.edition ? undefined : []);
       if (found.length === 0) return null;
       if (performance.now() < untilMs && await elapsed(LOOK_MS, this.#closed.signal)) continue;
       await this.abort(applied.digest);
@@ -244,105 +248,123 @@ export class Applying {
     }
   }
 
-  /** Makes the prepared file the one that counts. */
-  async commit(applied: Applied): Promise<void> {
-    if (applied.generation <= this.#applied.generation) {
-      if (applied.digest === this.#diskDigest) return;
-      throw new Error(`it has generation ${this.#applied.generation} already`);
+  /** Makes the prepared file the one that counts. The coordinator and the witness may both say so at once. */
+  commit(applied: Applied): Promise<void> {
+    const done = this.#committing.then(() => this.#commit(applied));
+    this.#committing = done.catch(() => {});
+    return done;
+  }
+
+  async #commit(applied: Applied): Promise<void> {
+    const { versions } = this;
+    const isSame = (own: Applied | undefined) =>
+      own?.digest === applied.digest || (applied.presented !== undefined && own?.presented === applied.presented);
+    if (applied.generation <= versions.applied.generation) {
+      if (isSame(versions.version.applied)) return;
+      throw new Error(`it has generation ${versions.applied.generation} already`);
     }
+    const own = isSame(versions.prepared) ? { ...applied, digest: versions.prepared!.digest } : applied;
     try {
-      await this.store.commit(applied, isBearable(this.#prepared, applied), this.#read.text);
+      await this.#took(own, this.#change);
     } finally {
       // Whatever comes of it, nobody has to wait for this file any more.
-      this.#prepared = null;
+      this.#change = null;
       this.#hold.clear();
     }
-    await this.#took(applied);
-    const { digest, generation, by } = applied;
+    const { digest, generation, by } = own;
     this.host.record([info({ kind: "file-in-place", digest, generation, by })]);
+    await atMost(RENEW_MS, this.#renewing);
   }
 
   async abort(digest: string): Promise<void> {
-    if (!this.#hold.release(digest)) return;
-    this.#prepared = null;
-    await this.store.dropNext();
+    if (this.#hold.release(digest)) await this.#dropPrepared();
   }
 
-  /**
-   * Returns the change to a file from what this server runs and from what it has on disk. Throws if the change can't be
-   * made. `mayLeave`: the file need not have this server.
-   */
-  async #changeTo(config: ClusterConfig, mayLeave: boolean): Promise<Prepared> {
+  async #dropPrepared(): Promise<void> {
+    this.#change = null;
+    // The engine may deny the file only when no restart can bring it back.
+    await this.versions.dropPrepared();
+    this.#tell();
+  }
+
+  /** Returns the change to a file from what this server runs and from what it has committed. Throws if it can't be made. */
+  async #changeTo(config: ClusterConfig, from: string, { edition, presented }: Applied): Promise<Prepared> {
     const { server } = this.host;
+    const mayLeave = from !== server && edition !== undefined;
     if (!mayLeave && !config.servers.some(({ name }) => name === server)) {
       throw new Error(`${server} is not in it; to remove this server, apply the file on another one`);
     }
     const running = this.host.running();
-    const change = changeOf(running, config);
-    const refusals = new Set(change.refusals);
+    const changeFrom = (before: ClusterConfig) => changeOf(before, config, presented !== undefined);
+    const change = changeFrom(running);
     // If no agent could start here with a file, nothing was done with it on this server.
-    const latest = this.#rejected ? await this.#onDisk().catch(() => running) : await this.#onDisk();
-    if (!this.#rejected) { for (const text of changeOf(latest, config).refusals) refusals.add(text); }
+    const { rejected } = this.versions;
+    const latest = rejected ? await this.versions.config().catch(() => running) : await this.versions.config();
+    const refusals = new Set([
+      ...change.refusals,
+      ...rejected || latest === running ? [] : changeFrom(latest).refusals,
+    ]);
     if (refusals.size > 0) throw new Error([...refusals].join("; "));
-    return {
-      change,
-      digest: config.digest,
-      difference: differenceBetween(latest, config),
-      servers: config.servers.map(({ name }) => name),
-    };
+    return { change, config, difference: differenceBetween(latest, config) };
   }
 
-  /** Returns the configuration of the latest generation here. */
-  async #onDisk(): Promise<ClusterConfig> {
-    const running = this.host.running();
-    return this.#diskDigest === running.digest ? running : await this.host.load(this.store.path);
-  }
-
-  /** Returns the text of that file. Throws if somebody has changed it. */
-  async ownText(): Promise<string> {
-    const text = await this.store.read();
-    if (await digestOf(text) === this.#diskDigest) return text;
-    throw new Error(`${this.store.path} was changed by hand`);
-  }
-
-  async #took(applied: Applied): Promise<void> {
-    this.#applied = applied;
-    this.#diskDigest = applied.digest;
-    this.#complaint = null;
-    this.#rejected = null;
-    this.#read.replaced();
-    this.#prepared = null;
-    this.#notBeforeMs = 0;
+  /** Commits the prepared version. `change` is what it means for this server, if that is known. */
+  async #took(applied: Applied, change: Change | null, keepsFile = false): Promise<void> {
+    this.#assertMayCommit();
+    this.#tell(true);
+    const isSetAside = await this.versions.commit(applied, isBearable(change, applied)).catch((thrown) => {
+      this.#tell();
+      throw thrown;
+    });
+    const { path, setAsidePath: kept } = this.versions.store;
+    if (isSetAside) this.host.record([warning({ kind: "file-set-aside", path, kept })]);
+    [this.#complaint, this.#trouble, this.#waits, this.#notBeforeMs] = [null, null, null, 0];
+    if (!keepsFile) this.#presenter.committed();
+    this.#files.replaced();
     this.#taking.replaced();
-    this.tell();
+    this.#tell();
     // The take-up waits for this too, and reports what fails.
     this.#renewing = this.host.renewDropIns().catch(() => {});
-    await atMost(RENEW_MS, this.#renewing);
   }
 
-  /** Commits a prepared file of whose edition the engine has heard, because the server that applied it may be gone. */
+  /** Throws if a group may outlive this agent. The next one could not find it with another file. */
+  #assertMayCommit(): void {
+    const { groups, leaving } = this.host.view();
+    if (leaving) throw new Error(`the agent of ${this.host.server} is stopping`);
+    const group = groups.find(({ frozen }) => frozen?.server === this.host.server)?.name;
+    if (group !== undefined) throw new Error(`${group} is frozen on ${this.host.server}: type baton thaw ${group}`);
+  }
+
+  /** Commits a prepared file that counts, because its coordinator may be gone. */
   async #rollForward(): Promise<void> {
-    const edition = this.host.edition();
-    if (edition === undefined || edition.generation <= this.#applied.generation || this.#hold.commitComes) return;
-    const prepared = await this.store.prepared();
-    if (prepared?.generation === edition.generation && prepared.digest === edition.digest) await this.commit(prepared);
+    const { prepared, applied } = this.versions;
+    if (prepared?.edition === undefined || prepared.generation <= applied.generation) return;
+    const { from } = this.#hold;
+    const isAtWork = this.#hold.commitComes &&
+      this.host.view().servers.some(({ name, status }) => name === from && status === "online");
+    if (isAtWork || from === this.host.server) return;
+    const [known, fate] = [this.host.edition(), this.host.preparedFate()];
+    const isKnown = known?.generation === prepared.generation && known.digest === prepared.edition.digest;
+    if (isKnown || fate === "counts") await this.commit(prepared);
+    else if (fate === "superseded") await this.#dropPrepared();
   }
 
   async #look(): Promise<void> {
+    const { versions } = this;
+    this.#presenter.watch(versions.isRunning);
     if (this.#taking.restarting || this.#closed.signal.aborted || performance.now() < this.#notBeforeMs) return;
     try {
-      const newer = this.board.newerThan(this.#applied.generation);
+      const newer = this.board.newerThan(versions.applied.generation);
       if (newer && !this.#hold.commitComes) await this.#catchUp(newer);
       else await this.#rollForward();
-      if (this.#rejected) await this.#goBack(this.#rejected);
-      else if (this.#diskDigest !== this.host.running().digest) await this.#takeUp();
-      else this.#waits = await this.#read.trouble(this.#diskDigest);
+      if (versions.rejected) await this.#goBack(versions.rejected);
+      else if (!versions.isRunning) await this.#takeUp();
+      else await this.#watchFiles();
     } catch (error) {
       if (this.#closed.signal.aborted) return;
       this.#notBeforeMs = performance.now() + AGAIN_MS;
-      const message = error instanceof ConfigError ? error.toString().split("\n")[0]! : (error as Error).message;
-      const failed = { kind: "failed" as const, message };
-      const why = this.#rejected ? rejectedWait(this.#rejected, failed) : failed;
+      const failed = { kind: "failed" as const, message: firstLineOf(error) };
+      const why = versions.rejected ? rejectedWait(versions.rejected, failed) : failed;
       const said = fileWaitText(why);
       if (this.#complaint !== said) this.host.record([warning({ kind: "file-not-taken-up", why })]);
       this.#complaint = said;
@@ -350,62 +372,85 @@ export class Applying {
     }
   }
 
-  /** Has all servers go back to the former file as soon as they can, because no agent can run the one on disk. */
+  /** Keeps the committed version up to date, and follows what `cluster.yaml` proposes. */
+  async #watchFiles(): Promise<void> {
+    const { versions, versions: { committed } } = this;
+    const isIdle = () => versions.committed === committed && !this.#hold.commitComes;
+    if (!isIdle()) return;
+    // A first file that never reaches a quorum must stay easy to correct.
+    if (!versions.isStored && (this.host.startup.origin !== "first" || this.host.view().votes.quorum)) {
+      return await versions.keep();
+    }
+    const found = await this.#files.look(committed);
+    if (!isIdle()) return this.#files.replaced();
+    if (found) this.#trouble = found.trouble;
+    if (found && found.digest !== this.#presenter.file?.config.digest) this.#presenter.file = undefined;
+    if (found?.dropIns && versions.isStored) await versions.keep(found.dropIns);
+    const presented = this.board.generation > versions.applied.generation ? null : await this.#presenter.next();
+    this.#waits = this.#trouble ?? presented;
+  }
+
+  /** Has all servers go back to the previous version as soon as they can, because no agent can run the committed one. */
   async #goBack(rejected: Rejected): Promise<void> {
-    const { server, running, view } = this.host;
-    const waiting = rollback(this.#applied, view());
+    const { applied, runs: { text, dropIns } } = this.versions;
+    const waiting = rollback(applied, this.host.view());
     if ("waits" in waiting) {
       this.#waits = rejectedWait(rejected, waiting.waits);
       return;
     }
-    const text = await this.store.readBefore();
-    if (await digestOf(text) !== running().digest) throw new Error(`${this.store.beforePath} was changed by hand`);
     this.#waits = rejectedWait(rejected, { kind: "begun" });
-    const by = rollbackAuthor(server, this.#applied.generation, rejected.why);
-    const { mayMove } = this.#applied;
-    await this.host.goBack({ text, without: waiting.without, mayMove, by: by.slice(0, MAX_BY), back: true });
+    const by = rollbackAuthor(this.host.server, applied.generation, rejected.why).slice(0, MAX_BY);
+    await this.host.apply({ text, dropIns, without: waiting.without, mayMove: applied.mayMove, by, back: true });
     this.#waits = null;
   }
 
   /** Fetches a newer file from a peer. */
   async #catchUp({ server, generation }: PeerFile): Promise<void> {
+    const { versions } = this;
+    this.#assertMayCommit();
     this.#waits = { kind: "fetches", server, generation };
     const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(FETCH_MS)]);
-    const { applied, text, dropIns } = await this.host.ask(server, fetchFile, null, signal).catch((error: Error) => {
+    const sent = await this.host.ask(server, fetchFile, null, signal).catch((error: Error) => {
       throw new Error(`the file of ${server} can't be fetched: ${error.message}`, { cause: error });
     });
-    if (applied.generation <= this.#applied.generation) return;
-    if (await digestOf(text) !== applied.digest) throw new Error(`the file of ${server} was damaged on its way`);
-    const held = this.#hold.acquire(server, applied.digest);
+    if (sent.applied.generation <= versions.applied.generation) return;
+    if (await digestOf(sent.text) !== sent.applied.digest) {
+      throw new Error(`the file of ${server} was damaged on its way`);
+    }
+    const held = this.#hold.acquire(server, sent.applied.digest);
     try {
-      await this.store.writeNext(text, dropIns);
+      const version = this.#ownVariant(sent);
       // A file that the others have taken up counts, unless this server can't read it or is not in it.
-      const config = await this.host.load(this.store.nextPath, "staged");
+      const config = await versions.check(version);
       if (!config.servers.some(({ name }) => name === this.host.server)) {
         throw new Error(`this server is no longer in the file of ${server}; stop this agent for good`);
       }
-      await this.store.commit(applied, isBearable(changeOf(this.host.running(), config), applied), this.#read.text);
+      // The other servers may present the same edit on top of the fetched version.
+      const { file } = this.#presenter;
+      const keepsFile = file !== undefined && file.shared !== await sharedDigest(version.text);
+      await versions.prepare(version, config, keepsFile);
+      await this.#took(version.applied, changeOf(this.host.running(), config), keepsFile);
     } catch (error) {
-      if (this.#hold.has(held)) await this.store.dropNext();
+      if (this.#hold.has(held)) await this.#dropPrepared();
       throw error;
     } finally {
       this.#hold.release(held);
     }
-    await this.#took(applied);
     this.host.record([warning({ kind: "file-fetched", generation, peer: server })]);
   }
 
-  /** Takes up the file on disk, which is not the one that runs. */
+  /** Takes up the committed version, which is not the one that runs. */
   async #takeUp(): Promise<void> {
     await this.#renewing;
-    const config = await this.host.load(this.store.path);
-    if (config.digest !== this.#diskDigest) throw new Error(`${this.store.path} was changed by hand`);
-    const applied = this.#applied;
-    this.#waits = await this.#taking.next(config, applied);
+    const { versions, versions: { committed, version: { applied } } } = this;
+    const config = await this.host.load({ text: committed.text });
+    if (versions.digest !== config.digest) return;
+    this.#waits = await this.#taking.next(config, committed.text, applied);
     if (this.#waits !== null) return;
     this.#runs = applied.generation;
     this.board.keepOnly(config.servers.map(({ name }) => name));
-    this.tell();
+    this.#tell();
+    await versions.tookUp(committed);
   }
 }
 
@@ -421,9 +466,6 @@ function isBearable(change: Change | null, { edition }: Applied): boolean {
 // Decides when a server that can't start with a new file may have all servers go back to the former one. No other
 // server knows that something is wrong, and those before it in the order run the new file already. So the server itself
 // applies the former file, like any other, and all have one file again.
-
-/** The request that the server sends to all others. */
-type RollbackRequest = ApplyRequest & { back: true };
 
 /** Returns the servers to leave out, or what the rollback waits for. */
 export function rollback(applied: Applied, view: View): { without: string[] } | { waits: Rollback } {

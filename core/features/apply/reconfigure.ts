@@ -14,8 +14,8 @@ import type { Monitors } from "../../agent/monitors/monitors.ts";
 
 /** The agent's side of going on. */
 export interface ReconfigureParts {
-  /** Reads the file again, with plugins that can be called for as long as the agent runs. */
-  load(path: string): Promise<ClusterConfig>;
+  /** Reads a configuration, with plugins that can be called for as long as the agent runs. */
+  load(text: string): Promise<ClusterConfig>;
   monitors: Pick<Monitors, "add" | "change" | "remove">;
   tieBreakers: Pick<TieBreakers, "others">;
   groups: Pick<Groups, "add" | "startUp" | "change" | "keep" | "remove">;
@@ -28,15 +28,13 @@ export interface ReconfigureParts {
   signal: AbortSignal;
 }
 
-/** Goes on with `after`. Rejects with a sentence if that can't be done now; then nothing has changed. */
+/** Goes on with the configuration in `text`. Rejects with a sentence if that can't be done now; then nothing has changed. */
 export async function reconfigure(
   before: ClusterConfig,
-  after: ClusterConfig,
+  text: string,
   parts: ReconfigureParts,
 ): Promise<ClusterConfig> {
-  const read = await parts.load(after.path);
-  if (read.digest !== after.digest) throw new Error(`${after.path} was changed while it was read`);
-  const next: ClusterConfig = { ...read, path: before.path };
+  const next = await parts.load(text);
   const change = changeOf(before, next);
   const others = change.tieBreakers ? await parts.tieBreakers.others(next, parts.signal) : undefined;
   const down = parts.down();

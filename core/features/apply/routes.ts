@@ -15,6 +15,8 @@ const OUTCOME = z.object({
   late: z.array(z.object({ server: text("a server that fetches the file later"), why: text("the reason") })),
   warnings: z.array(text("a remark about the change")),
   stops: z.array(z.object({ group: text("a group that stops for it"), server: text("its carrier") })),
+  raisesVersion: z.nullable(z.number().check(z.describe("the cluster version to which it raises the cluster"))),
+  changed: z.boolean().check(z.describe("false if all servers had it already; see ifChangedSince")),
 }).check(z.meta({ id: "ApplyOutcome", description: "The file is on all servers; the agents take it up now." }));
 
 const apply = route({
@@ -37,11 +39,23 @@ const apply = route({
     ),
     dryRun: z.optional(z.boolean().check(z.describe("true: only decide, and change nothing; default false"))),
     mayMove: z.optional(z.boolean().check(z.describe("true: groups may move, each of them once; default false"))),
+    ifChangedSince: z.optional(
+      z.int().check(z.describe(
+        "the generation of this server before the file was read; a file that all servers have is then not applied " +
+          "again, and the request is refused if there is a later generation",
+      )),
+    ),
   },
   answers: { 200: json("All servers have it.", z.object({ outcome: OUTCOME })) },
-  async handle({ agent, by, body: { file, without = [], gone, dropIns, dryRun, mayMove = false } }) {
+  async handle({ agent, by, body: { file, without = [], gone, dropIns, dryRun, ifChangedSince, mayMove = false } }) {
     try {
-      const outcome = await agent.apply({ text: file, without, mayMove, by, ...defined({ gone, dropIns, dryRun }) });
+      const outcome = await agent.apply({
+        text: file,
+        without,
+        mayMove,
+        by,
+        ...defined({ gone, dropIns, dryRun, ifChangedSince }),
+      });
       return reply(200, { outcome });
     } catch (error) {
       if (!isRefused(error)) throw error;

@@ -1,5 +1,5 @@
 /**
- * Takes an agent from the file that it runs to the one on its disk. If possible, the running agent goes on with the new
+ * Takes an agent from the configuration that it runs to the committed one. If possible, the running agent goes on with the new
  * file, after the groups that change have left this server if they must. Otherwise the agent starts again when it is
  * its turn.
  *
@@ -7,6 +7,8 @@
  */
 import { downGroups } from "../../agent/view.ts";
 import { waitsForServers } from "../../cluster/files/take_up.ts";
+import { mayBeActive } from "../../cluster/groups/status.ts";
+import type { FileNews } from "../../cluster/protocol/message.ts";
 import { blockingObstacle } from "../../cluster/protocol/obstacle.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { FileWait, TakenUp } from "../../cluster/reasons/file.ts";
@@ -16,9 +18,8 @@ import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { toSpec } from "../../config/spec.ts";
 import { clause } from "../../sentences/why.ts";
-import type { Applied, ConfigStore } from "./config_store.ts";
+import type { Applied } from "./config_store.ts";
 import type { FileNewsBoard } from "./file_news.ts";
-import type { ReadFile } from "./read_file.ts";
 
 /** The agent's side of taking up a file. */
 export interface TakeUpHost {
@@ -27,8 +28,8 @@ export interface TakeUpHost {
   running(): ClusterConfig;
   view(): View;
   record(reasons: readonly Reason[]): void;
-  /** Goes on with the whole configuration. Rejects with a sentence if that can't be done now. */
-  swap(config: ClusterConfig): Promise<void>;
+  /** Goes on with the configuration in `text`. Rejects with a sentence if that can't be done now. */
+  swap(text: string): Promise<void>;
   /** Moves a group in order. Returns why it can't, or undefined if it does. */
   move(group: string, to: string, by: string): Why | undefined;
   /** Stops these groups here, and keeps them down until the agent goes on with another file. */
@@ -57,8 +58,6 @@ export class TakeUp {
 
   constructor(
     private readonly host: TakeUpHost,
-    private readonly store: Pick<ConfigStore, "passed">,
-    private readonly read: Pick<ReadFile, "keep">,
     private readonly board: FileNewsBoard,
   ) {}
 
@@ -73,27 +72,35 @@ export class TakeUp {
    * Does what can be done now for the file on disk. Resolves with what it waits for, or null if the agent runs the
    * file.
    */
-  async next(config: ClusterConfig, applied: Applied): Promise<FileWait | null> {
+  async next(config: ClusterConfig, text: string, applied: Applied): Promise<FileWait | null> {
     const { server: me } = this.host;
     const change = changeOf(this.host.running(), config);
     const view = this.host.view();
     const down = downGroups(view);
     const restarts = change.restarts.includes(me);
-    const leave = restarts ? view.groups.map(({ name }) => name) : change.movesOn[me]!;
+    // Servers with the old and the new votes can't confirm each other's leases, so all groups stop gracefully first.
+    const stopsAll = !change.bearable && applied.edition !== undefined;
+    const leave = restarts || stopsAll ? view.groups.map(({ name }) => name) : change.movesOn[me]!;
     const up = leave.filter((name) => !down.includes(name));
     if (change.gone.includes(me)) return this.#retire(up, applied);
     // Only the old configuration can stop what is left of a blocked group, and a restart would move the other groups.
     const blocked = view.groups.filter(({ name, blocked }) => up.includes(name) && blocked?.server === me);
     if (blocked.length > 0) return { kind: "stops", groups: blocked.map(({ name }) => name) };
     // No server may start these as they were, and other groups wait for their stop.
-    const { givers = [], heirs = [] } = applied.edition ?? {};
-    const passing = up.filter((name) => change.movesOn[me]!.includes(name) && [...givers, ...heirs].includes(name));
+    const { givers = [], heirs = [], removed = [] } = applied.edition ?? {};
+    const passing = up.filter((name) =>
+      stopsAll || (change.movesOn[me]!.includes(name) && [...givers, ...heirs, ...removed].includes(name))
+    );
     if (passing.length > 0 && canStop(view, passing)) return this.#vacate(passing);
+    const elsewhere = view.groups.filter(({ servers }) =>
+      stopsAll && servers.some(({ name, status }) => name !== me && status !== "unknown" && mayBeActive(status))
+    );
+    if (elsewhere.length > 0) return { kind: "stop-elsewhere", groups: elsewhere.map(({ name }) => name) };
     if (leave.length > 0 && up.length === 0) {
       const pending = [...this.#moved].find(([name]) => !settledElsewhere(view, name, me));
       if (pending && performance.now() - this.#movedMs < READY_MS) return { kind: "settles", group: pending[0] };
     }
-    if (!restarts && up.length === 0) return await this.#reconfigure(config, change, view);
+    if (!restarts && up.length === 0) return await this.#reconfigure(config, text, change, view);
     if (!restarts && up.every((name) => this.#vacated.includes(name)) && canStop(view, up)) return this.#vacate(up);
     const nowMs = performance.now();
     const facts: RestartOrderFacts = {
@@ -103,7 +110,7 @@ export class TakeUp {
       board: this.board,
       waitedMs: this.#waitingSinceMs === null ? 0 : nowMs - this.#waitingSinceMs,
       ...(restarts ? {} : { groups: up }),
-      still: change.down.some(({ lasts }) => lasts) || (change.timing && applied.edition === undefined),
+      still: !change.bearable || (change.timing && applied.edition === undefined),
     };
     const waiting = waitsFor(facts);
     this.#waitingSinceMs = waiting?.patient ? this.#waitingSinceMs ?? nowMs : null;
@@ -135,15 +142,13 @@ export class TakeUp {
   }
 
   /** Takes the file up in the running agent. Resolves with what it waits for, or null if it has. */
-  async #reconfigure(config: ClusterConfig, change: Change, view: View): Promise<FileWait | null> {
+  async #reconfigure(config: ClusterConfig, text: string, change: Change, view: View): Promise<FileWait | null> {
     const before = this.host.running();
     this.host.expect(config);
     const waits = waitsForServers(view, toSpec(config), this.board.all().map(({ server }) => server));
     if (waits) return waits;
-    await this.host.swap(config);
+    await this.host.swap(text);
     this.#vacated = [];
-    await this.store.passed();
-    await this.read.keep(config.digest);
     this.host.record([
       info({ kind: "file-goes-on", digest: config.digest, changes: takenUp(before, change) }),
       // An agent reports these when it starts. This one does not start, and the operator who applied the file may sit
@@ -239,7 +244,7 @@ export function waitsFor(facts: RestartOrderFacts): { why: FileWait; patient?: t
     // A group that is down may need this server with the new file.
     if (seen.status !== "online" && isAwaited(view)) continue;
     if (seen.status !== "online") return waits("unheard");
-    if (board.of(server)?.running !== applied.digest) return waits("behind");
+    if (!runs(board.of(server), applied)) return waits("behind");
     if (!still && !seen.votes.includes(server)) return waits("without-vote");
   }
   if (!still && !view.votes.quorum) return { why: { kind: "no-majority" } };
@@ -253,6 +258,12 @@ export function waitsFor(facts: RestartOrderFacts): { why: FileWait; patient?: t
     return { why: { kind: "no-taker", group: unready.name }, patient: true };
   }
   return null;
+}
+
+/** Returns whether a server runs the version, perhaps with its own local settings. */
+function runs(news: FileNews | undefined, { digest, generation }: Applied): boolean {
+  return news !== undefined &&
+    (news.running === digest || (news.generation === generation && news.running === news.digest));
 }
 
 function isAwaited({ groups, me }: View): boolean {
@@ -269,7 +280,7 @@ export function takerOf(name: string, { me, applied, view, board }: RestartOrder
   const unfit = view.servers.filter(({ obstacles }) => blockingObstacle(obstacles, name)).map((one) => one.name);
   const fit = ready?.filter((one) => !unfit.includes(one.name));
   const best = fit?.length ? fit : ready;
-  return (best?.find((one) => board.of(one.name)?.running === applied.digest) ?? best?.[0])?.name;
+  return (best?.find((one) => runs(board.of(one.name), applied)) ?? best?.[0])?.name;
 }
 
 /** Returns true if a group that has left this server is online on another one, or nobody wants it online. */

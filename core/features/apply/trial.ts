@@ -3,17 +3,21 @@
  * everything that keeps an agent from starting, such as an address that can't be bound or a port in use, and no file
  * may leave a server down. So an agent that can't start with the new file starts with the former one.
  *
- * The record of the trial lies beside the file, so that it is found before the file has been read. A file that was
- * changed by hand is not on trial: the person who starts an agent with it sees the problem at once.
- *
  * @module
  */
-import type { Rejected } from "../../agent/extension.ts";
+import { join } from "node:path";
+import type { StartFailure } from "../../cluster/reasons/file.ts";
 import { atMost } from "../../base/deadline.ts";
 import { EXIT_STATUS } from "../../agent/ending.ts";
 import { count } from "../../agent/schemas.ts";
-import { digestOf, replaceSynced } from "../../base/synced_files.ts";
+import { replaceSynced } from "../../base/synced_files.ts";
 import * as z from "zod/mini";
+
+/** A configuration with which no agent can start on this server. */
+export interface Rejected {
+  digest: string;
+  why: StartFailure;
+}
 
 interface Remembered {
   digest: string;
@@ -39,34 +43,24 @@ const schema: z.ZodMiniType<Remembered> = z.object({
   starts: count,
 });
 
-/** Returns the path of the trial record of a `cluster.yaml`. */
-export function trialPath(path: string): string {
-  return `${path}.trial`;
-}
-
-/** Returns the path of the former version. */
-export function beforePath(path: string): string {
-  return `${path}.before`;
+function trialPath(stateDir: string): string {
+  return join(stateDir, "trial.json");
 }
 
 /** The trial of one file on one server. */
 export class Trial {
-  /** True once an agent runs with the file. If it ends after that, its start has not failed. */
-  started = false;
-
-  private constructor(readonly path: string, private remembered: Remembered) {}
+  private constructor(private readonly stateDir: string, private remembered: Remembered) {}
 
   /** Puts a version on trial before it becomes the file. Resolves once the record would survive a power loss. */
-  static async announce(path: string, digest: string): Promise<void> {
-    await replaceSynced(trialPath(path), JSON.stringify({ digest, why: "", starts: 0 }));
+  static async announce(stateDir: string, digest: string): Promise<void> {
+    await replaceSynced(trialPath(stateDir), JSON.stringify({ format: 1, digest, why: "", starts: 0 }));
   }
 
-  /** Returns the trial of the file on disk, or null if it is not on trial. */
-  static async open(path: string): Promise<Trial | null> {
+  /** Returns the trial of a configuration, or null if it is not on trial. `from`: the record to read. */
+  static async open(stateDir: string, digest: string, from = trialPath(stateDir)): Promise<Trial | null> {
     try {
-      const parsed = schema.safeParse(JSON.parse(await Deno.readTextFile(trialPath(path))));
-      if (!parsed.success || parsed.data.digest !== await digestOf(await Deno.readTextFile(path))) return null;
-      return new Trial(path, parsed.data);
+      const { data } = schema.safeParse(JSON.parse(await Deno.readTextFile(from)));
+      return data?.digest === digest ? new Trial(stateDir, data) : null;
     } catch {
       // The record is missing or torn, so the file counts like any other.
       return null;
@@ -99,20 +93,19 @@ export class Trial {
    * agent ends, with its exit status.
    */
   async settle(ended: Promise<{ status: number }>): Promise<void> {
-    this.started = true;
     let forced = false;
     await atMost(SETTLED_MS, ended.then(({ status }) => void (forced = status === EXIT_STATUS.forced)));
-    if (!forced) await Trial.pass(this.path);
+    if (!forced) await Trial.pass(this.stateDir);
   }
 
   /** Ends the trial of the file. */
-  static async pass(path: string): Promise<void> {
-    await Deno.remove(trialPath(path)).catch(() => {});
+  static async pass(stateDir: string): Promise<void> {
+    await Deno.remove(trialPath(stateDir)).catch(() => {});
   }
 
   /** Writes the record. If the disk takes nothing, the agent starts all the same: only the record is lost. */
   async #remember(remembered: Remembered): Promise<void> {
     this.remembered = remembered;
-    await replaceSynced(trialPath(this.path), JSON.stringify(remembered)).catch(() => {});
+    await replaceSynced(trialPath(this.stateDir), JSON.stringify({ format: 1, ...remembered })).catch(() => {});
   }
 }

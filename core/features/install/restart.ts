@@ -8,7 +8,7 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { createOs } from "../../os/mod.ts";
 import { SERVICE_NAME, SERVICE_STOP_MS } from "../../os/service_manager.ts";
 import { list } from "../../sentences/words.ts";
-import { AgentClient } from "../../cli/agent_client.ts";
+import { AgentClient, type Status } from "../../cli/agent_client.ts";
 import { type Command, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig } from "../../cli/config_file.ts";
 import { awaitGoals, type Goal, groupGoal, waitOf } from "../../cli/operations/goals.ts";
@@ -58,7 +58,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     const options = readOptions("restart", argv, restart.options);
     const waitMs = Math.max(1_000, waitOf(options));
     const client = await AgentClient.find(options);
-    await checkStart(options.string("config"), (await client.status()).server);
+    await checkStart(options.string("config"), await client.status());
     const os = await createOs();
     const signal = AbortSignal.timeout(2 * SERVICE_STOP_MS);
     if (await os.serviceState(SERVICE_NAME, signal) !== "running") {
@@ -76,10 +76,18 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
   },
 };
 
-/** Throws if this executable could not start as the agent of `server`. */
-async function checkStart(path: string | undefined, server: string): Promise<void> {
+/** Throws if this executable could not start in place of the agent that has this status. */
+async function checkStart(path: string | undefined, { server, version, configDigest }: Status): Promise<void> {
   await trustFile(await configPath(path));
   const config = await openConfig(path);
+  // Those releases keep no committed configuration, so the next agent would run the edit without the other servers.
+  if (/^0\.[12]\./.test(version) && config.digest !== configDigest) {
+    throw new WorkError(
+      `${config.path} was edited since the agent of Baton ${version} has read it. Undo the edit, restart, and then ` +
+        "use baton apply or baton reload. Nothing was restarted.",
+      FAULT_CODES.refused,
+    );
+  }
   await readKeys(config.keyFile);
   const wrong = (await stateFindings(config, server, VERSION)).find(({ status }) => status !== "warning");
   if (wrong) throw new WorkError(`${wrong.message}; ${wrong.remedy}. Nothing was restarted.`, FAULT_CODES.stateFolder);

@@ -27,6 +27,7 @@ StartLimitIntervalSec=0
 [Service]
 Type=notify
 ExecStart=${command.map(quoted).join(" ")}
+ExecReload=${reloadCommand(command).map(quoted).join(" ")}
 TimeoutStartSec=5min
 # The dead man's switch of an agent that hangs has fired long before. This brings the server back as a standby.
 WatchdogSec=2min
@@ -49,6 +50,12 @@ TasksMax=infinity
 [Install]
 WantedBy=multi-user.target
 `;
+}
+
+/** Returns `baton reload` for the program and the file of a `baton run`. It waits less long than systemd does. */
+function reloadCommand(command: readonly string[]): string[] {
+  const [run, file] = [command.lastIndexOf("run"), command.lastIndexOf("-c")];
+  return [...command.slice(0, run), "reload", ...file > run ? command.slice(file, file + 2) : [], "--wait", "120"];
 }
 
 /** Quotes a word as in systemd.service(5), "Command lines". Variables are replaced in arguments only. */

@@ -10,6 +10,7 @@ type Kinds =
   | "leaving"
   | "power-withheld"
   | "file-differs"
+  | "drop-ins-differ"
   | "key-change"
   | "drop-in-outdated"
   | "history-waits";
@@ -38,9 +39,15 @@ export const OWN_WORDS: Words<Kinds> = {
     ),
     todo: [
       is === "other"
-        ? "give all servers the same file: baton apply FILE"
+        ? `on the server with the right file: baton reload`
         : `see what it waits for: baton status on ${name}`,
     ],
+    ...waits && editWords(waits, name),
+  }),
+  "drop-ins-differ": ({ files }, { name }) => ({
+    what: `${name} has another version of ${list(files.map((file) => `plugins/${file}`))}`,
+    why: "The same check or resource may behave differently after a failover.",
+    todo: ["on the server with the right version: baton reload"],
   }),
   "key-change": ({ accepted, waiting }) => ({
     what: "the key is being changed",
@@ -66,6 +73,26 @@ export const OWN_WORDS: Words<Kinds> = {
     todo: [`correct its file; the previous version goes on meanwhile`],
   }),
 };
+
+/** Returns the words for a file that an operator has edited; none for other waits. */
+function editWords(wait: FileWait, server: string): { what: string; todo: string[] } | undefined {
+  switch (wait.kind) {
+    case "changed-by-hand":
+      return wait.message === undefined
+        ? { what: `the edited cluster.yaml of ${server} is not applied`, todo: [`on ${server}: baton reload`] }
+        : {
+          what: `the cluster.yaml of ${server} can't be used`,
+          todo: [`correct it, then on ${server}: baton reload`],
+        };
+    case "presented":
+      return {
+        what: `the edited cluster.yaml of ${server} is not committed yet`,
+        todo: [`restart Baton with the same file on all servers, or on ${server}: baton reload`],
+      };
+    case "drop-ins-unusable":
+      return { what: `a drop-in of ${server} can't be used`, todo: ["correct its file"] };
+  }
+}
 
 /** Returns the wait with a capital, unless it begins with a name or with words from outside. */
 function waitSentence(wait: FileWait): string {

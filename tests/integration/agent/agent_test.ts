@@ -38,8 +38,8 @@ async function startAgent(dir: string, server: string, yaml: string, instance?: 
   const path = join(home, "cluster.yaml");
   await Deno.writeTextFile(path, yaml);
   const os = new Instance(home, instance);
-  const load = (file: string) => loadConfig(file, { plugins, server });
-  const config = await load(path);
+  const load = ({ text } = {}) => loadConfig(path, { plugins, server, text });
+  const config = await load();
   const agent = await startOwnAgent({
     config,
     load,

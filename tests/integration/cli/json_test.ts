@@ -63,6 +63,7 @@ function callsOf(file: string, dir: string): Readonly<Record<string, readonly (r
     check: [at, [file], ["--here", ...at], ["--all", ...at]],
     simulate: [["--crash", "server1", ...at]],
     apply: [[file, "--dry-run", ...at], [file, "--wait", "0", ...at], [file, "--wait", "60", ...at]],
+    reload: [["--dry-run", ...at], ["--wait", "0", ...at]],
     diff: [[file, file]],
     key: [[], ["--add", ...at], ["--retire", "--yes", ...at]],
     token: [["view", ...at], ["view", "--remove", ...at]],

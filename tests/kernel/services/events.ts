@@ -32,8 +32,6 @@ export interface LabEvent {
   cutsClient?: true;
   /** The length of a network outage that has to cost no connection and no restart. */
   lengthMs?: number;
-  /** The behaviour for which Baton is known to miss the targets. It excuses no overlap and no power action. */
-  knownFailure?: string;
 }
 
 /** The length of a condition that should have no effect. */
@@ -213,7 +211,6 @@ umount /mnt`,
   "config-typo": {
     kind: "ordinary",
     needsAlarm: true,
-    knownFailure: "an agent does not start with an invalid file",
     async play({ guests, power, manager: { configuration } }) {
       if (configuration) {
         await Promise.all(

@@ -93,8 +93,6 @@ export function seconds(ms: number): string {
 export interface Findings {
   /** These fail the lab. */
   failed: string[];
-  /** These would, but the event is a known failure. */
-  known: string[];
   /** These are only reported. */
   missed: string[];
 }
@@ -103,9 +101,9 @@ const those = (...texts: (string | false | undefined)[]): string[] => texts.filt
 
 /** Judges a result of `main`, against the cells among `others` that its targets refer to. Baselines have no targets. */
 export function judge(result: Result, others: readonly Result[]): Findings {
-  if (result.column !== "main") return { failed: [], known: [], missed: [] };
+  if (result.column !== "main") return { failed: [], missed: [] };
   const { event, downMs, longestMs, dropped = 0, stopped, lostAddress, toldMs, ownMs, health = "right" } = result;
-  const { kind, lengthMs, knownFailure } = EVENTS[event]!;
+  const { kind, lengthMs } = EVENTS[event]!;
   const { scored, ridesOutBlips, mirrorMb } = SERVICES[result.service]!;
   // An event that can't happen to a single server costs it nothing.
   const single = kind === "ordinary" ? find(others, { ...result, column: "single", busy: false }) : undefined;
@@ -144,5 +142,5 @@ export function judge(result: Result, others: readonly Result[]): Findings {
     toldMs !== undefined && Math.abs(toldMs - causedMs) > TOLD_WITHIN_MS && `baton why reports ${seconds(toldMs)} s`,
     ownMs !== undefined && longestMs - ownMs > KILL_ADDS_MS && `the service's own times are only ${seconds(ownMs)} s`,
   );
-  return knownFailure ? { failed: unsafe, known: harm, missed } : { failed: [...unsafe, ...harm], known: [], missed };
+  return { failed: [...unsafe, ...harm], missed };
 }

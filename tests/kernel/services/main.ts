@@ -137,12 +137,11 @@ async function main(): Promise<number> {
   const cells = wanted.filter((cell) => !options.missing || !find(recorded, cell));
   const results = await playAll(cells, jobs, clusters);
   const findings = results.map((result) => judge(result, [...recorded, ...results]));
-  const having = (kind: "known" | "missed") => findings.filter((one) => one[kind].length > 0).length;
-  const passed = findings.filter(({ failed, known }) => failed.length + known.length === 0).length;
-  const failed = cells.length - findings.filter(({ failed }) => failed.length === 0).length;
+  const passed = findings.filter(({ failed }) => failed.length === 0).length;
+  const failed = cells.length - passed;
   console.log(`\n${tables(results, recorded)}\n`);
   for (const cell of cells) if (!find(results, cell)) console.log(`not measured: ${nameOf(cell)}`);
-  console.log(`${having("missed")} miss a reported target, ${having("known")} are known failures`);
+  console.log(`${findings.filter(({ missed }) => missed.length > 0).length} miss a reported target`);
   console.log(`${passed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;
 }

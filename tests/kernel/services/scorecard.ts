@@ -75,11 +75,8 @@ export function tables(results: readonly Result[], baselines: readonly Result[] 
 
 /** Returns the page with its generated part renewed. */
 export function rendered(page: string, results: readonly Result[]): string {
-  const known = Object.entries(EVENTS).flatMap(([name, { knownFailure }]) =>
-    knownFailure ? `- \`${name}\`: ${knownFailure}.\n` : []
-  );
   const scored = tables(results.filter(({ service }) => SERVICES[service]!.scored));
-  return `${page.split(MARK)[0]}${MARK}\n${scored}\n\n## Known failures\n\n${known.join("")}`;
+  return `${page.split(MARK)[0]}${MARK}\n${scored}\n`;
 }
 
 /** Renews the page from the recorded results. */

@@ -36,8 +36,8 @@ for await (const { cell, figures, logs } of play(() => job.cells.find(claim), me
   else {
     const result = { ...cell, ...figures };
     for (const file of job.files) await store(file, result);
-    const { failed, known, missed } = judge(result, [...await load(RECORDED), ...await load(job.files[0]!)]);
-    const notes = Object.entries({ FAILED: failed, known, missed }).flatMap(([kind, texts]) =>
+    const { failed, missed } = judge(result, [...await load(RECORDED), ...await load(job.files[0]!)]);
+    const notes = Object.entries({ FAILED: failed, missed }).flatMap(([kind, texts]) =>
       texts.map((text) => `\n  ${kind}: ${text}`)
     );
     console.log(`${nameOf(cell).padEnd(42)}${summary(result).padEnd(16)}load ${result.load}${notes.join("")}`);

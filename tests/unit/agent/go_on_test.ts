@@ -117,11 +117,6 @@ Deno.test("go on: tie-breakers that were tried for a file that is not taken are 
   assert.deepEqual(did, ["dropped"]);
 });
 
-Deno.test("go on: a file that was changed while it was read is not taken", async () => {
-  const load = () => Promise.resolve({ ...OLD, digest: "third" });
-  assert.match((await goesOn({ ...OLD, digest: "next" }, { load })).did.join(), /was changed while it was read/);
-});
-
 Deno.test("go on: a group of other resources begins anew, and one that runs gets a switch that knows a new server", async () => {
   const groups = `groups: { ${group("g", "a").replace("app-g", "other")} }`;
   const rebuilt = await goesOn(await read(yaml({ monitors: MONITORS, groups })));

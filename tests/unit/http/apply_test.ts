@@ -41,7 +41,7 @@ Deno.test("apply: without the token, or with a wrong body, it is refused before 
     ['{"file": 1}', /^file is wrong: the text/],
     [
       '{"file": "", "force": true}',
-      /^the body has an unknown field "force"; it may have file, without, gone, dropIns, dryRun, mayMove, reason, by/,
+      /^the body has an unknown field "force"; it may have file, without, gone, dropIns, dryRun, mayMove, ifChangedSince, reason, by/,
     ],
     ['{"__proto__": {"file": "x"}}', /^the body has an unknown field "__proto__"/],
   ];

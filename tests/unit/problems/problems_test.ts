@@ -128,6 +128,10 @@ const CASES: Record<ProblemKind, Case> = {
   "file-differs": ["warning", /server2 has another cluster\.yaml/, (seen) => {
     seen.file!.others[0]!.digest = "b";
   }],
+  "drop-ins-differ": ["warning", /server2 has another version of plugins\/lag\.sh\b[^]*baton reload/, (seen) => {
+    seen.file!.dropIns = { "lag.sh": "a", "same.ts": "s" };
+    seen.file!.others[0]!.dropIns = { "lag.sh": "b", "same.ts": "s" };
+  }],
   "maintenance-wait": ["warning", /of app1 on server1.*systemd is starting db.*baton suspend app1/s, (seen) => {
     const message = "systemd is starting db";
     seen.troubles = [{ server: "server1", kind: "maintenance", group: "failover1", name: "app1", message }];

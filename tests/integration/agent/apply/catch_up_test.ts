@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { warning } from "../../../../core/cluster/reasons.ts";
 import { eventually, sleep } from "../../../unit/agent/helpers.ts";
-import { fileWith, withServers } from "./servers.ts";
+import { type FileServer, fileWith, withServers } from "./servers.ts";
 
 Deno.test("a server that hears of a newer file fetches it, and says so in its journal", () =>
   withServers(async ([one, , three]) => {
@@ -22,22 +22,38 @@ Deno.test("a server that hears of a newer file fetches it, and says so in its jo
     assert.deepEqual(three!.journal[0], warning({ kind: "file-fetched", generation: 1, peer: "server1" }));
   }));
 
-Deno.test("a newer file that can't be fetched is in the journal with the reason, and the server keeps its own", () =>
-  withServers(async ([one, , three]) => {
-    three!.away = true;
-    const request = { text: fileWith(2), without: ["server3"], mayMove: false, by: "test" };
-    await one!.coordinator.apply(request, AbortSignal.timeout(20_000));
-    await Deno.writeTextFile(one!.path, fileWith(3));
-    three!.applying.board.receive("server1", one!.applying.news);
-    three!.applying.look();
-    try {
-      await eventually("the complaint", () => three!.journal.length > 0);
-    } finally {
-      await three!.applying.close();
-    }
-    const message = `the file of server1 can't be fetched: ${one!.path} was changed by hand`;
-    assert.deepEqual(three!.journal, [warning({ kind: "file-not-taken-up", why: { kind: "failed", message } })]);
-    assert.equal(await Deno.readTextFile(three!.path), fileWith(1));
+/** Applies a file without server3, which then hears of it. Resolves when its journal says something. */
+async function missed([one, , three]: FileServer[], meanwhile: () => unknown): Promise<void> {
+  three!.away = true;
+  const request = { text: fileWith(2), without: ["server3"], mayMove: false, by: "test" };
+  await one!.coordinator.apply(request, AbortSignal.timeout(20_000));
+  await meanwhile();
+  three!.applying.board.receive("server1", one!.applying.news);
+  three!.applying.look();
+  await eventually("a line in the journal", () => three!.journal.length > 0).finally(() => three!.applying.close());
+}
+
+Deno.test("a server fetches the committed configuration of a peer, and not what somebody has edited there", () =>
+  withServers(async (servers) => {
+    await missed(servers, () => Deno.writeTextFile(servers[0]!.path, fileWith(3)));
+    assert.equal(await Deno.readTextFile(servers[2]!.path), fileWith(2));
+  }));
+
+Deno.test("an edit that a fetched file replaces is set aside", () =>
+  withServers(async (servers) => {
+    const { path, applying: { versions: { store } } } = servers[2]!;
+    await missed(servers, () => Deno.writeTextFile(path, fileWith(3)));
+    assert.equal(await Deno.readTextFile(path), fileWith(2));
+    assert.equal(await Deno.readTextFile(store.setAsidePath), fileWith(3));
+  }));
+
+Deno.test("a server with a frozen group keeps its file until the thaw, and says so", () =>
+  withServers(async (servers) => {
+    const three = servers[2]!;
+    await missed(servers, () => three.groups = [{ name: "web", frozen: { server: "server3" } }]);
+    const message = "web is frozen on server3: type baton thaw web";
+    assert.deepEqual(three.journal, [warning({ kind: "file-not-taken-up", why: { kind: "failed", message } })]);
+    assert.equal(await Deno.readTextFile(three.path), fileWith(1));
   }));
 
 Deno.test("the end of an agent waits for the file that is being fetched, so that nothing is written after it", () =>
@@ -63,7 +79,7 @@ Deno.test("a file that is in place already may be put there again, but no other 
   withServers(async ([one, two]) => {
     const request = { text: fileWith(2), without: [], mayMove: false, by: "test" };
     await one!.coordinator.apply(request, AbortSignal.timeout(20_000));
-    const { applied } = two!.applying;
+    const { applied } = two!.applying.versions;
     const lines = two!.journal.length;
     // It was fetched from another server before its commit came.
     await two!.applying.commit(applied);

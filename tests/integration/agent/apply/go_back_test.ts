@@ -13,12 +13,12 @@ import { fileWith } from "./servers.ts";
 const BEFORE = fileWith(1);
 const NEW = fileWith(2);
 
-type Asked = Parameters<Parameters<typeof Applying.open>[0]["goBack"]>[0];
+type Asked = Parameters<Parameters<typeof Applying.open>[0]["apply"]>[0];
 
 /** A server that runs BEFORE, as no agent could start with NEW; `silent`: a server that is not heard. */
 async function rejecting(
   work: (
-    at: { applying: Applying; asked: Asked[]; notes: Reason[]; heard(): void; beforePath: string },
+    at: { applying: Applying; asked: Asked[]; notes: Reason[]; heard(): void },
   ) => Promise<void>,
   { silent, refusal }: { silent?: string; refusal?: string } = {},
 ): Promise<void> {
@@ -33,8 +33,9 @@ async function rejecting(
       mayMove: true,
       by: "test",
     };
-    await store.writeNext(NEW);
-    await store.commit(applied, true);
+    const committed = { text: NEW, dropIns: {}, previous: { text: BEFORE, dropIns: {} } };
+    await store.prepare(applied, committed);
+    await store.commit(applied, true, BEFORE);
     const running = { ...await read(BEFORE), path, stateDir: folder, digest: await digestOf(BEFORE) };
     const statuses = new Map([["server1", "online"], ["server2", "online"]]);
     if (silent !== undefined) statuses.set(silent, "unknown");
@@ -45,7 +46,11 @@ async function rejecting(
       running: () => running,
       handle: () => {},
       edition: () => undefined,
-      rejected: { digest: applied.digest, why: { kind: "failed", message: "the port is taken" } },
+      startup: {
+        committed,
+        origin: "stored",
+        rejected: { digest: applied.digest, why: { kind: "failed", message: "the port is taken" } },
+      },
       load: () => assert.fail(),
       view: () =>
         ({
@@ -55,7 +60,7 @@ async function rejecting(
         }) as unknown as View,
       record: (reasons) => notes.push(...reasons),
       ask: () => assert.fail(),
-      goBack: (request) => {
+      apply: (request) => {
         asked.push(request);
         return refusal === undefined ? Promise.resolve() : Promise.reject(new Error(refusal));
       },
@@ -66,7 +71,7 @@ async function rejecting(
     applying.look();
     try {
       const heard = () => silent !== undefined && void statuses.set(silent, "online");
-      await work({ applying, asked, notes, heard, beforePath: store.beforePath });
+      await work({ applying, asked, notes, heard });
     } finally {
       await applying.close();
     }
@@ -78,6 +83,7 @@ Deno.test("go back: the file before is given to all, as it was, and with who cou
     await eventually("all are asked", () => asked.length > 0);
     assert.deepEqual(asked[0], {
       text: BEFORE,
+      dropIns: {},
       without: [],
       mayMove: true,
       by: "server1, which can't start with generation 1: the port is taken",
@@ -95,15 +101,6 @@ Deno.test("go back: waits for a server that has the new file and is not heard, a
     assert.deepEqual(asked, []);
     heard();
     await eventually("all are asked", () => asked.length > 0);
-  }, { silent: "server2" }));
-
-Deno.test("go back: a file before that somebody has changed is not given to anybody, and that is said", () =>
-  rejecting(async ({ applying, asked, heard, beforePath }) => {
-    await Deno.writeTextFile(beforePath, `${BEFORE}# by hand\n`);
-    heard();
-    await eventually("that it has failed", () => /that failed/.test(applying.view.waits?.text ?? ""));
-    assert.match(applying.view.waits!.text, /that failed: .*cluster\.yaml\.before was changed by hand$/);
-    assert.deepEqual(asked, []);
   }, { silent: "server2" }));
 
 Deno.test("go back: what is refused is told once, and not tried again at once", () =>

@@ -8,7 +8,7 @@ async function rightsOf(path: string): Promise<{ mode: number; uid: number | nul
 }
 
 Deno.test({
-  name: "apply keeps the mode and the owner of the file on every server, and of the version before",
+  name: "apply keeps the mode and the owner of the file on every server, and keeps the committed copy private",
   ignore: Deno.build.os === "windows",
   fn: () =>
     withServers(async (servers) => {
@@ -25,7 +25,7 @@ Deno.test({
       for (const [at, { path }] of servers.entries()) {
         assert.equal(await Deno.readTextFile(path), fileWith(2));
         assert.deepEqual(await rightsOf(path), before[at], path);
-        assert.deepEqual(await rightsOf(`${path}.before`), before[at], `${path}.before`);
+        assert.equal((await rightsOf(servers[at]!.applying.versions.store.committedPath)).mode, 0o600);
         assert.equal(before[at]!.mode, modes[at]);
         if (root) assert.deepEqual([before[at]!.uid, before[at]!.gid], [12_345, 23_456]);
       }

@@ -1,7 +1,7 @@
 /**
  * Servers that give each other files, without agents around them: their files are real, what is between them is not.
  */
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { Applying } from "../../../../core/features/apply/participant.ts";
 import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
 import { digestOf } from "../../../../core/base/synced_files.ts";
@@ -21,14 +21,14 @@ export interface FileServer {
   path: string;
   coordinator: Coordinator;
   applying: Applying;
-  /** It runs what is on its disk from now on. */
+  /** It runs what it has committed from now on. */
   takeUp(): Promise<void>;
   /** The others don't hear it. */
   away: boolean;
   /** Its journal. */
   journal: Reason[];
   /** The groups as it sees them. */
-  groups: Pick<View["groups"][number], "name" | "carrier" | "intent">[];
+  groups: Pick<View["groups"][number], "name" | "carrier" | "intent" | "frozen">[];
 }
 
 /** A file of the three servers with a monitor of this interval, and more lines. */
@@ -45,10 +45,9 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
   const servers = new Map<string, FileServer>();
   const pause = () => new Promise((resolve) => setTimeout(resolve, Math.random() * slowMs));
-  const load = async (path: string): Promise<ClusterConfig> => {
-    const text = await Deno.readTextFile(path);
+  const load = async (path: string, text: string): Promise<ClusterConfig> => {
     await pause();
-    return { ...await read(text), path, digest: await digestOf(text) };
+    return { ...await read(text), path, stateDir: join(dirname(path), "state"), digest: await digestOf(text) };
   };
   const viewOf = (name: string) => ({
     votes: { visible: NAMES, total: 3, majority: 2, quorum: true },
@@ -62,12 +61,13 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
       await Deno.mkdir(join(dir, "state"), { recursive: true });
       const path = join(dir, "cluster.yaml");
       await Deno.writeTextFile(path, fileWith(1), { mode: 0o644 });
-      let running = { ...await load(path), stateDir: join(dir, "state") };
+      let running = await load(path, fileWith(1));
       const journal: Reason[] = [];
       const applying: Applying = await Applying.open({
         server: name,
         running: () => running,
-        load: async (file) => ({ ...await load(file), stateDir: running.stateDir }),
+        load: ({ text }) => load(path, text!),
+        startup: { committed: { text: fileWith(1), dropIns: {} }, origin: "stored" },
         view: () => viewOf(name),
         record: (reasons) => void journal.push(...reasons),
         ask: async (server, { name: asking, answered }, asked, signal) => {
@@ -76,7 +76,7 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
           const answer = await handler.answer(JSON.parse(JSON.stringify(asked)), { server: name, signal });
           return answered.parse(JSON.parse(JSON.stringify(answer)));
         },
-        goBack: () => Promise.resolve(),
+        apply: () => Promise.resolve(),
         swap: () => Promise.resolve(),
         move: () => undefined,
         restart: () => {},
@@ -85,7 +85,7 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
         expect: () => {},
         renewDropIns: () => Promise.resolve(),
       });
-      const takeUp = async () => void (running = { ...await load(path), stateDir: running.stateDir });
+      const takeUp = async () => void (running = await load(path, applying.versions.committed.text));
       servers.set(name, {
         name,
         path,

@@ -62,10 +62,13 @@ export function coordinating(facts: Coordinating): Coordinator {
     return name === prepareFile.name ? { refused: null } : null;
   };
   const applying = {
-    applied: { generation, digest: "old", order: [], mayMove: false, by: "" },
+    versions: {
+      applied: { generation, digest: "old", order: [], mayMove: false, by: "" },
+      prepare: () => Promise.resolve(),
+    },
     board: { generation: others, all: () => [{ server: "server2", generation: others }] },
     host: { server: "server1", view: () => view, ask, handle: () => {} },
-    prepare: () => Promise.resolve({ change }),
+    prepare: () => Promise.resolve({ change, config: { servers: [], groups: [] } }),
     commit: () => Promise.resolve(facts.commit?.()),
     abort: () => Promise.resolve(),
   };

@@ -16,7 +16,7 @@ const view = { servers: [], groups: [{ name: "g", carrier: "server1", intent: { 
 async function demanded(from: string, to: string, mayMove = false, of?: string): Promise<FileObstacle[]> {
   const before = yaml({ monitors: "monitors: { m: { type: aws-az, zone: a } }" });
   assert.ok(before.includes(from));
-  return demands(view, changeOf(await read(before), await read(before.replace(from, to))), mayMove, of);
+  return demands(view, changeOf(await read(before), await read(before.replace(from, to))), { mayMove }, of);
 }
 
 Deno.test("a file that changes how a group is started has to be allowed to move it, where it is up", async () => {
@@ -53,7 +53,7 @@ async function replaced(
     servers: [{ name: "server1", status }],
     groups: [{ name: "failover1", carrier, intent: { run: true }, servers: [{ name: "server1", ready, why }] }],
   } as unknown as View;
-  return demands(seen, changeOf(await config("[server1, server2]"), await config(servers)), true);
+  return demands(seen, changeOf(await config("[server1, server2]"), await config(servers)), { mayMove: true });
 }
 
 Deno.test("a server leaves its mirror only if one that stays has all data", async () => {
@@ -65,4 +65,15 @@ Deno.test("a server leaves its mirror only if one that stays has all data", asyn
   assert.deepEqual(await replaced("[server1, server3]", { ready: true }), []);
   assert.deepEqual(await replaced("[server1, server3]", { carrier: "server1" }), []);
   assert.deepEqual(await replaced("[server2, server1]", { why: { kind: "copy", state: "outdated" } }), []);
+});
+
+Deno.test("a group without a valid copy of its data gives no resource away", () => {
+  const change = { givers: ["g"], moves: [], movesOn: {}, down: [], gone: [], copies: [], restarts: [] };
+  const seen = (...whys) => ({
+    servers: [],
+    groups: [{ name: "g", carrier: null, intent: { run: false }, servers: whys.map((why) => ({ why })) }],
+  });
+  const lacks = { kind: "copy-lacks" };
+  assert.deepEqual(demands(seen(lacks, lacks), change, { mayMove: true }), [{ kind: "no-valid-copy", group: "g" }]);
+  assert.deepEqual(demands(seen(lacks, null), change, { mayMove: true }), []);
 });

@@ -30,7 +30,7 @@ Deno.test("a file that is dropped takes nothing of the next one with it", () =>
     const store = new ConfigStore(join(folder, "cluster.yaml"), folder);
     await Deno.writeTextFile(store.path, "old");
     const dropIns = Object.fromEntries(Array.from({ length: 20 }, (_, index) => [`p${index}.ts`, "x"]));
-    await store.writeNext("lost", dropIns);
-    await Promise.all([store.dropNext(), store.writeNext("won")]);
-    assert.equal(await Deno.readTextFile(store.nextPath), "won");
+    await store.stage(dropIns);
+    await Promise.all([store.dropPrepared(), store.prepare({}, { text: "won", dropIns: {} })]);
+    assert.equal(await Deno.readTextFile(`${store.path}.next`), "won");
   }));

@@ -24,11 +24,14 @@ Deno.test("apply: a file that was taken over survives a power loss, and so do it
       const path = join(folder, "cluster.yaml");
       await Deno.writeTextFile(path, "cluster: old\n");
       const store = new ConfigStore(path, folder);
-      await store.writeNext("cluster: new\n");
       const text = "cluster: new\n";
-      await store.commit({ generation: 1, digest: await digestOf(text), order: ["a"], mayMove: false, by: "t" }, true);
-      // The new file, its record, the file before, the trial; the folder of the file, and that of the record.
-      assert.deepEqual(ended, { data: 4, folder: Deno.build.os === "windows" ? 0 : 2 });
+      const applied = { generation: 1, digest: await digestOf(text), order: ["a"], mayMove: false, by: "t" };
+      await store.prepare(applied, { text, dropIns: {} });
+      // The new file, its generation, and its copy.
+      assert.deepEqual(ended, { data: 3, folder: 0 });
+      await store.commit(applied, true, "cluster: old\n");
+      // The trial and the final generation; and a folder after each of the three renames.
+      assert.deepEqual(ended, { data: 5, folder: Deno.build.os === "windows" ? 0 : 3 });
       assert.equal(await Deno.readTextFile(path), text);
     })
   ));

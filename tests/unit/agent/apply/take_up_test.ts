@@ -41,16 +41,14 @@ async function taken(config: ClusterConfig, groups: View["groups"] = []): Promis
     retire: () => void did.push("retire"),
     restart: () => void did.push("restart"),
   };
-  const store = { passed: () => Promise.resolve(void did.push("passed")) };
-  const keep = { keep: (digest: string) => Promise.resolve(void did.push(`keep ${digest}`)) };
-  const waits = await new TakeUp(host, store, keep, new FileNewsBoard()).next(config, APPLIED);
+  const waits = await new TakeUp(host, new FileNewsBoard()).next(config, "", APPLIED);
   return { waits, noted, did };
 }
 
 Deno.test("take up: an agent that goes on with a new file says what is to be known of the file, as one that starts", async () => {
   const { waits, noted, did } = await taken(withCheck(["quorum: one tie-breaker only", "status: anybody can read it"]));
   assert.equal(waits, null);
-  assert.deepEqual(did, ["swap", "passed", "keep 0123456789abcdef"]);
+  assert.deepEqual(did, ["swap"]);
   const changes = {
     monitors: [OLD.monitors[0]!.name],
     options: [],
@@ -93,7 +91,7 @@ Deno.test("take up: an agent that has to start again moves its groups first, and
 Deno.test("take up: what a running agent takes moves nothing, whatever it carries", async () => {
   const { waits, did } = await taken(withCheck([]), carried(true));
   assert.equal(waits, null);
-  assert.deepEqual(did, ["swap", "passed", "keep 0123456789abcdef"]);
+  assert.deepEqual(did, ["swap"]);
 });
 
 Deno.test("take up: the agent of a server that the file does not have retires, and does not start again", async () => {

@@ -1,0 +1,114 @@
+/**
+ * Watches `cluster.yaml` and the folder `plugins` of a running agent. An edited file is only reported, with its first
+ * error, so that a mistake is not found months later at a reboot. A new version of a drop-in runs at once, so it becomes
+ * the committed one as soon as the configuration can be loaded with it.
+ *
+ * @module
+ */
+import type { LoadConfig } from "../../agent/extension.ts";
+import { adviceFor, exposed } from "../../base/ownership.ts";
+import { digestOf } from "../../base/synced_files.ts";
+import { type Reason, warning } from "../../cluster/reasons.ts";
+import type { FileWait } from "../../cluster/reasons/file.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { readConfigText } from "../../config/load.ts";
+import type { Content } from "./config_store.ts";
+import { type DropInFiles, dropInsOf } from "./drop_in_files.ts";
+import { firstLineOf } from "./first_line.ts";
+import type { Startup } from "./startup.ts";
+
+/** The interval between two looks. */
+const LOOK_MS = 10_000;
+
+/** The agent's side. */
+export interface LocalFilesHost {
+  running(): ClusterConfig;
+  load: LoadConfig;
+  record(reasons: readonly Reason[]): void;
+}
+
+/** The result of a look. */
+export interface LocalFindings {
+  /** The digest of `cluster.yaml`; empty if it can't be read. */
+  digest: string;
+  trouble: FileWait | null;
+  /** New versions of the drop-ins that work. */
+  dropIns?: DropInFiles;
+}
+
+/** The files of one agent. */
+export class LocalFiles {
+  #lookedMs = -Infinity;
+  /** The latest edit that was checked, and the latest drop-ins that failed. A check starts processes. */
+  #edit: { seen: string; trouble: FileWait } | undefined;
+  #broken: { seen: string; trouble: FileWait } | undefined;
+  /** True until the drop-ins in `plugins` have been loaded once. */
+  #doubtsDropIns: boolean;
+
+  constructor(private readonly host: LocalFilesHost, private readonly startup: Startup) {
+    this.#doubtsDropIns = startup.isUnpacked === true;
+  }
+
+  /** Lets the next look come at once, because a commit has written the files. */
+  replaced(): void {
+    this.#lookedMs = -Infinity;
+  }
+
+  /** Compares the files with the configuration that runs. Returns undefined if the latest look is recent. */
+  async look(committed: Content): Promise<LocalFindings | undefined> {
+    if (performance.now() - this.#lookedMs < LOOK_MS) return undefined;
+    this.#lookedMs = performance.now();
+    const { path } = this.host.running();
+    const file = await readTrusted(path).then((text) => ({ text }), (thrown) => ({ message: firstLineOf(thrown) }));
+    const digest = "text" in file ? await digestOf(file.text) : "";
+    const isPresented = digest === this.startup.presented?.config.digest;
+    const isEdited = !("text" in file) || (file.text !== committed.text && !isPresented);
+    const edit = isEdited ? await this.#checkEdit(path, digest, file) : this.#edit = undefined;
+    const { trouble, dropIns } = await this.#checkDropIns(committed);
+    return { digest, trouble: edit ?? trouble ?? null, ...dropIns && { dropIns } };
+  }
+
+  async #checkEdit(path: string, digest: string, file: { text: string } | { message: string }): Promise<FileWait> {
+    const seen = "text" in file ? digest : file.message;
+    if (this.#edit?.seen === seen) return this.#edit.trouble;
+    const { unusable } = this.startup;
+    const message = !("text" in file)
+      ? file.message
+      : unusable?.digest === digest
+      ? unusable.message
+      : await this.host.load(file).then(() => undefined, firstLineOf);
+    const facts = { path, ...message !== undefined && { message } };
+    this.host.record([warning({ kind: "file-changed-by-hand", ...facts })]);
+    return (this.#edit = { seen, trouble: { kind: "changed-by-hand", ...facts } }).trouble;
+  }
+
+  async #checkDropIns({ text, dropIns }: Content): Promise<{ trouble?: FileWait; dropIns?: DropInFiles }> {
+    const { files } = await dropInsOf(this.host.running());
+    const seen = canonical(files);
+    if (seen === canonical(dropIns) && !this.#doubtsDropIns) return {};
+    // Wrong access rights don't show in the content, so those drop-ins are tried each time.
+    if (seen === this.#broken?.seen && seen !== canonical(dropIns)) return { trouble: this.#broken.trouble };
+    try {
+      await this.host.load({ text });
+      // A file that was being written is looked at again.
+      if (canonical((await dropInsOf(this.host.running())).files) !== seen) return {};
+      this.#doubtsDropIns = false;
+      return { dropIns: files };
+    } catch (thrown) {
+      const trouble: FileWait = { kind: "drop-ins-unusable", message: firstLineOf(thrown) };
+      if (seen !== this.#broken?.seen) this.host.record([warning({ kind: "file-not-taken-up", why: trouble })]);
+      this.#broken = { seen, trouble };
+      return { trouble };
+    }
+  }
+}
+
+async function readTrusted(path: string): Promise<string> {
+  const open = await exposed(path);
+  if (open !== undefined) throw new Error(adviceFor(open));
+  return await readConfigText(path);
+}
+
+function canonical(files: DropInFiles): string {
+  return JSON.stringify(Object.entries(files).sort(([a], [b]) => a < b ? -1 : 1));
+}

@@ -1,0 +1,105 @@
+/**
+ * Has the file that an agent presents (`presented.ts`) committed once all servers agree.
+ *
+ * @module
+ */
+import type { FileWait } from "../../cluster/reasons/file.ts";
+import type { View } from "../../cluster/view.ts";
+import { changeOf } from "../../config/change.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import type { ApplyRequest } from "./apply_request.ts";
+import { dropInsOf } from "./drop_in_files.ts";
+import type { FileNewsBoard } from "./file_news.ts";
+import { firstLineOf } from "./first_line.ts";
+import { agreementOn, type Presented } from "./presented.ts";
+
+/** Groups that the file changes wait this long after the start, so that they don't start only to be stopped. */
+const HOLD_MS = 5_000;
+/** After the commit they wait this long for the agent to take it up. */
+const TAKE_UP_MS = 15_000;
+/** The first and the longest pause after a refusal. */
+const AGAIN_MS = { first: 250, longest: 10_000 };
+
+/** The agent's side. */
+export interface PresenterHost {
+  server: string;
+  running(): ClusterConfig;
+  view(): View;
+  /** Returns whether the previous agent has left the group running. */
+  inherits(group: string): boolean;
+  /** Keeps these groups from starting here. */
+  holdBack(groups: readonly string[]): void;
+  /** Applies a file to all servers. Throws the refusal as a sentence. */
+  apply(request: ApplyRequest): Promise<void>;
+}
+
+/** The presented file of one agent. */
+export class Presenter {
+  #holdsUntilMs: number | undefined;
+  #refusal: { message: string; pauseMs: number; untilMs: number } | undefined;
+
+  constructor(
+    private readonly host: PresenterHost,
+    private readonly board: FileNewsBoard,
+    /** Undefined if there is none, or none any more. */
+    public file: Presented | undefined,
+  ) {}
+
+  /** Call it before the engine can claim a group. */
+  start(): void {
+    if (this.file === undefined) return;
+    const { server, running, inherits, holdBack } = this.host;
+    const { restarts, movesOn } = changeOf(running(), this.file.config);
+    const changing = restarts.includes(server) ? running().groups.map(({ name }) => name) : movesOn[server] ?? [];
+    this.#holdsUntilMs = performance.now() + HOLD_MS;
+    holdBack(changing.filter((group) => !inherits(group)));
+  }
+
+  /** Notes that the file is committed, or that another one has replaced it. */
+  committed(): void {
+    this.file = undefined;
+    if (this.#holdsUntilMs !== undefined) this.#holdsUntilMs = performance.now() + TAKE_UP_MS;
+  }
+
+  /** Lets the groups start when their time is over, or if no take-up is pending. */
+  watch(isRunning: boolean): void {
+    if (performance.now() >= (this.#holdsUntilMs ?? Infinity) || (isRunning && !this.file)) this.#release();
+  }
+
+  /** Applies the file if it is time. Resolves with what it waits for, or null. */
+  async next(): Promise<FileWait | null> {
+    const { file, host } = this;
+    if (file === undefined) return null;
+    const { missing, isDeclined, without, leads } = agreementOn(file, host.view(), this.board);
+    if (isDeclined) this.#release();
+    if (missing.length > 0 || !leads) this.#refusal = undefined;
+    else if (performance.now() >= (this.#refusal?.untilMs ?? 0)) await this.#apply(file, without);
+    const { message } = this.#refusal ?? {};
+    const path = file.config.path;
+    return this.file ? { kind: "presented", path, servers: missing, ...message !== undefined && { message } } : null;
+  }
+
+  async #apply({ text, config, shared }: Presented, without: readonly string[]): Promise<void> {
+    try {
+      const { files: dropIns } = await dropInsOf(config);
+      // The operator has restarted every agent for it, which has always allowed groups to move.
+      await this.host.apply({
+        text,
+        dropIns,
+        without,
+        mayMove: true,
+        presented: shared,
+        by: "a restart of all servers",
+      });
+    } catch (thrown) {
+      const pauseMs = Math.min(AGAIN_MS.longest, this.#refusal ? 2 * this.#refusal.pauseMs : AGAIN_MS.first);
+      this.#refusal = { message: firstLineOf(thrown), pauseMs, untilMs: performance.now() + pauseMs };
+    }
+  }
+
+  #release(): void {
+    if (this.#holdsUntilMs === undefined) return;
+    this.#holdsUntilMs = undefined;
+    this.host.holdBack([]);
+  }
+}

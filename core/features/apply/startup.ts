@@ -1,0 +1,118 @@
+/**
+ * Finds out what a server has when its agent starts: the committed configuration, and what `cluster.yaml` proposes.
+ *
+ * @module
+ */
+import { dirname, join, resolve } from "node:path";
+import { digestOf } from "../../base/synced_files.ts";
+import { inspectConfig } from "../../cli/config_file.ts";
+import { trustFile } from "../../cli/trust.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { readConfigText, stateDirIn } from "../../config/load.ts";
+import { sharedDigest } from "../../config/local_settings.ts";
+import { type Committed, ConfigStore } from "./config_store.ts";
+import type { Presented } from "./presented.ts";
+import { type Rejected, Trial } from "./trial.ts";
+
+/** The configuration with which an agent has started. */
+export interface Startup {
+  committed: Committed;
+  /**
+   * `stored`: it is in the state folder. `edited`: it replaces the stored one, from which it differs only in local
+   * settings. `first`: none is stored, and this one binds the server once it has seen a quorum.
+   */
+  origin: "stored" | "edited" | "first";
+  /** Set if no agent can start with it, so that this one runs `committed.previous`. */
+  rejected?: Rejected;
+  /** The edited file, if it changes shared settings. */
+  presented?: Presented;
+  /** Why no agent could start with the edited file that has this digest. */
+  unusable?: { digest: string; message: string };
+  /** True if drop-ins run from the state folder. */
+  isUnpacked?: true;
+}
+
+declare module "../../agent/extension.ts" {
+  interface AgentParts {
+    /** Absent: the agent has read `cluster.yaml` itself. */
+    startup?: Startup;
+  }
+}
+
+/** The files of a server. */
+export interface Found {
+  store: ConfigStore;
+  /** The text of `cluster.yaml`; undefined if it can't be read or trusted, for the reason in `error`. */
+  text: string | undefined;
+  error?: unknown;
+  /** Undefined if the server is bound to none. */
+  committed: Committed | undefined;
+  trial: Trial | null;
+  /** False if it was taken over from an earlier release. */
+  isStored: boolean;
+}
+
+/** The releases that keep no committed configuration. */
+const EARLIER_RELEASE = /^0\.[12]\./;
+
+/** Reads the files of the server whose `cluster.yaml` is at `path`. Changes nothing. */
+export async function find(path: string): Promise<Found> {
+  let [readable, error]: [string | undefined, unknown] = [undefined, undefined];
+  try {
+    readable = await readConfigText(path);
+    await trustFile(path);
+  } catch (thrown) {
+    error = thrown;
+  }
+  const store = new ConfigStore(resolve(path), stateDirIn(readable ?? "", path));
+  const text = error === undefined ? readable : undefined;
+  const found = { store, text, error };
+  const stored = await store.committed();
+  // A file that says nothing about its state folder may have led to that of another cluster.
+  const isOwn = stored?.path === store.path ||
+    (stored !== undefined && text !== undefined && await isValid(path, text));
+  // Scripts that the configuration names may be in the same folder.
+  const isTrusted = text !== undefined || await trustFile(dirname(store.path)).then(() => true, () => false);
+  if (stored && isOwn && isTrusted && await wasLastRunByThisRelease(store.stateDir)) {
+    const trial = await Trial.open(store.stateDir, await digestOf(stored.text));
+    return { ...found, committed: stored, trial, isStored: true };
+  }
+  return { ...found, committed: undefined, trial: null, isStored: false, ...text && await earlierTrial(store, text) };
+}
+
+/** Checks an edited file. `isLocal`: it changes no shared setting. Throws if it is invalid. */
+export async function proposalOf(
+  path: string,
+  text: string,
+  committed: Committed,
+): Promise<Presented & { isLocal: boolean }> {
+  const config: ClusterConfig = await inspectConfig(path, { text });
+  const shared = await sharedDigest(text);
+  return { text, config, shared, isLocal: shared === await sharedDigest(committed.text) };
+}
+
+function isValid(path: string, text: string): Promise<boolean> {
+  return inspectConfig(path, { text }).then(() => true, () => false);
+}
+
+/** Returns false if the server has no state, or if an earlier release may have run another file since the commit. */
+async function wasLastRunByThisRelease(stateDir: string): Promise<boolean> {
+  const writers = await Promise.all(
+    ["state.json", "state.before.json"].map((name) =>
+      Deno.readTextFile(join(stateDir, name)).then((text) => String(JSON.parse(text).baton ?? "0.1.0")).catch(() => "")
+    ),
+  );
+  return writers.some((version) => version !== "" && !EARLIER_RELEASE.test(version));
+}
+
+/** Takes over a trial of 0.2.0 or 0.1.0, which kept it and the previous text beside the file. */
+async function earlierTrial({ path, stateDir }: ConfigStore, text: string): Promise<Partial<Found>> {
+  const trial = await Trial.open(stateDir, await digestOf(text), `${path}.trial`);
+  if (trial === null) return {};
+  const previous = await trustFile(`${path}.before`).then(() => readConfigText(`${path}.before`)).catch(() =>
+    undefined
+  );
+  return previous === undefined
+    ? {}
+    : { trial, committed: { text, dropIns: {}, previous: { text: previous, dropIns: {} } } };
+}

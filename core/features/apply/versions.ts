@@ -1,0 +1,126 @@
+/**
+ * The versions of the configuration in one agent: the one that runs, the committed one, and a prepared one.
+ *
+ * @module
+ */
+import type { LoadConfig } from "../../agent/extension.ts";
+import { digestOf } from "../../base/synced_files.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { type Applied, type Committed, ConfigStore, type Content } from "./config_store.ts";
+import { dropInDigests, type DropInFiles, dropInsOf, stagedDropIns } from "./drop_in_files.ts";
+import type { FileVersion } from "./questions.ts";
+import type { Startup } from "./startup.ts";
+import { type Rejected, Trial } from "./trial.ts";
+
+/** The agent's side. */
+export interface VersionsHost {
+  /** Returns the configuration with which the agent runs now. */
+  running(): ClusterConfig;
+  load: LoadConfig;
+  startup: Startup;
+}
+
+/** The versions of one agent. */
+export class Versions {
+  readonly store: ConfigStore;
+  applied!: Applied;
+  committed: Committed;
+  /** The digests of the committed text, and of its drop-ins. */
+  digest = "";
+  dropInDigests: Record<string, string> = {};
+  /** The version that a commit would take. */
+  prepared: Applied | undefined;
+  /** Set while no agent can start here with the committed version. */
+  rejected: Rejected | undefined;
+  /** The content that runs. */
+  runs: Content;
+  /** False until the state folder has the committed version. */
+  isStored: boolean;
+
+  private constructor(private readonly host: VersionsHost) {
+    const { committed, rejected, origin } = host.startup;
+    const { path, stateDir } = host.running();
+    this.store = new ConfigStore(path, stateDir);
+    [this.committed, this.rejected, this.isStored] = [committed, rejected, origin === "stored"];
+    this.runs = rejected ? committed.previous! : committed;
+  }
+
+  static async open(host: VersionsHost): Promise<Versions> {
+    const versions = new Versions(host);
+    const { store, committed } = versions;
+    if (host.startup.origin === "first") await store.forget();
+    if (!host.startup.isUnpacked) await store.removeUnpacked();
+    [versions.applied, versions.prepared] = [await store.recall(), await store.prepared()];
+    const isNew = !versions.isStored && !versions.rejected && !host.startup.isUnpacked;
+    await versions.#set(isNew ? { ...committed, dropIns: (await dropInsOf(host.running())).files } : committed);
+    return versions;
+  }
+
+  /** True if the agent runs the committed version. */
+  get isRunning(): boolean {
+    return this.digest === this.host.running().digest;
+  }
+
+  /** Returns the committed version, for another server. */
+  get version(): FileVersion {
+    const { text, dropIns } = this.committed;
+    return { applied: { ...this.applied, digest: this.digest }, text, dropIns };
+  }
+
+  /** Returns the committed configuration. */
+  async config(): Promise<ClusterConfig> {
+    return this.isRunning ? this.host.running() : await this.host.load({ text: this.committed.text });
+  }
+
+  /** Writes the committed version into the state folder, with later versions of its drop-ins if there are any. */
+  async keep(dropIns: DropInFiles = this.committed.dropIns): Promise<void> {
+    const committed = { ...this.committed, dropIns };
+    await this.store.keep(committed);
+    this.isStored = true;
+    await this.#set(committed);
+  }
+
+  /** Checks a version with the plugins of this server. Throws a `ConfigError`. */
+  async check({ text, dropIns }: FileVersion): Promise<ClusterConfig> {
+    await this.store.stage(dropIns);
+    return await this.host.load({ text, staged: { dir: stagedDropIns(this.store.path) } });
+  }
+
+  /** Prepares a version that was checked as `config`. `keepsFile`: its commit leaves `cluster.yaml` alone. */
+  async prepare({ applied, text, dropIns }: FileVersion, config: ClusterConfig, keepsFile = false): Promise<void> {
+    const files = dropIns ?? (await dropInsOf(config)).files;
+    await this.store.prepare(applied, { text, dropIns: files, previous: this.runs }, keepsFile);
+    this.prepared = applied;
+  }
+
+  dropPrepared(): Promise<void> {
+    this.prepared = undefined;
+    return this.store.dropPrepared();
+  }
+
+  /** Commits the prepared version. Returns whether edits of `cluster.yaml` were set aside. */
+  async commit(applied: Applied, onTrial: boolean): Promise<boolean> {
+    // The operator may want to correct a text that was rejected.
+    const unedited = (this.rejected ? this.runs : this.committed).text;
+    const { committed, isSetAside } = await this.store.commit(applied, onTrial, unedited);
+    await this.#set(committed, () => {
+      [this.applied, this.prepared, this.rejected, this.isStored] = [applied, undefined, undefined, true];
+    });
+    return isSetAside;
+  }
+
+  /** Notes that the running agent has taken up this content. */
+  async tookUp(content: Content): Promise<void> {
+    this.runs = content;
+    if (this.isRunning) await Trial.pass(this.store.stateDir);
+  }
+
+  /** A heartbeat must not name the generation of one version and the digest of another, so all changes in one step. */
+  async #set(committed: Committed, more = (): void => {}): Promise<void> {
+    const digests = [await digestOf(committed.text), await dropInDigests(committed.dropIns)] as const;
+    [this.digest, this.dropInDigests] = digests;
+    this.committed = committed;
+    if (this.isRunning) this.runs = committed;
+    more();
+  }
+}

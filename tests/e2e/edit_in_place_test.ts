@@ -1,0 +1,211 @@
+/** `cluster.yaml` is edited in place, by hand or by a tool, and the agents are restarted or reloaded. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { freePort } from "../../sandbox/demo/ports.ts";
+import { startSandbox, vipTopology } from "../../sandbox/mod.ts";
+import { Cluster } from "../kit/cluster.ts";
+import { loopback } from "../kit/loopback.ts";
+import { until } from "./waiting.ts";
+
+const NAMES = ["server1", "server2"];
+const newPorts = () => Object.fromEntries([...NAMES, "server3", "server4"].map((name) => [name, freePort()]));
+
+/** Two servers and a witness. The service is a folder, so that a second start while it runs elsewhere is seen. */
+class Site {
+  ports = newPorts();
+
+  constructor(readonly kit) {}
+
+  get machines() {
+    return this.kit.hosts;
+  }
+
+  file({ group = "web", bucket = "votes-one", ports = this.ports, servers = NAMES, more = "" } = {}) {
+    const sh = (line) => JSON.stringify(["sh", "-c", `cd ${this.kit.folder}; ${line}`]);
+    return `cluster: edits
+state: state
+timing: standard
+aws: { region: ap-northeast-1 }
+servers: { ${servers.map((name) => `${name}: 127.0.0.1:${ports[name]}`).join(", ")} }
+quorum: { witness: { type: s3, bucket: ${bucket} } }
+groups:
+  ${group}:
+    servers: [server1, server2]
+    resources:
+      app:
+        type: script
+        start: ${sh("mkdir up 2>/dev/null || touch twice; touch up/$BATON_SERVER; echo >>starts")}
+        stop: ${sh("if test -e up/$BATON_SERVER; then rm up/$BATON_SERVER; rmdir up; fi; true")}
+${more}`;
+  }
+
+  write(text, machines = this.machines, name = "cluster.yaml") {
+    return Promise.all(machines.map(({ folder }) => Deno.writeTextFile(join(folder, name), text)));
+  }
+
+  get active() {
+    return this.machines.find(({ name }) => existsSync(join(this.kit.folder, "up", name)));
+  }
+
+  get starts() {
+    return Deno.readTextFileSync(join(this.kit.folder, "starts")).length;
+  }
+
+  baton(machine, ...args) {
+    return machine.baton(...args, "--url", machine.statusUrl);
+  }
+
+  async restart(...machines) {
+    await Promise.all(machines.map((machine) => machine.stop()));
+    for (const machine of machines) machine.start();
+  }
+
+  /** Waits until the statuses of all servers meet a condition. */
+  all(what, met, machines = this.machines) {
+    return until(
+      what,
+      async () => (await Promise.all(machines.map((one) => one.status()))).every((seen) => seen && met(seen)),
+    );
+  }
+
+  /** Waits until all servers run this text, have stored it, and its group is online. */
+  async runs(text) {
+    const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text))).toHex();
+    await this.all("all run the file", ({ file, view }) =>
+      file.running === digest && file.digest === digest &&
+      view.groups.some(({ servers }) =>
+        servers.some(({ status }) => status === "online") && servers.every(({ ready }) => ready)
+      ));
+    await until(
+      "it is stored",
+      () => this.machines.every(({ folder }) => existsSync(join(folder, "state/committed.json"))),
+    );
+    assert.ok(this.active);
+  }
+}
+
+function story(name, work) {
+  Deno.test(`edit in place: ${name}`, async () => {
+    const kit = await Cluster.on(loopback);
+    const sandbox = await startSandbox(vipTopology(), { buckets: ["votes-one", "votes-two"] });
+    const site = new Site(kit);
+    await kit.run(async () => {
+      for (const name of NAMES) (await kit.add(name, site.file(), { env: sandbox.env(name) })).start();
+      await site.runs(site.file());
+      await work(site, site.active, site.machines.find((one) => one !== site.active), sandbox);
+      assert.equal(existsSync(join(kit.folder, "twice")), false, "the service ran on two servers");
+    }, async () => {
+      await Promise.all(site.machines.map((machine) => machine.stop()));
+      await sandbox.close();
+    });
+  });
+}
+
+story("a rename takes effect only when all servers have restarted with it", async (site, active, standby) => {
+  const text = site.file({ group: "shop" });
+  await site.write(text);
+  await site.restart(standby);
+  await site.all("the standby waits", ({ file }) => file.waits?.servers?.join() === active.name, [standby]);
+  const { text: said } = await site.baton(standby, "status");
+  assert.match(said.replaceAll(/\s+/g, " "), new RegExp(`WARNING.*${active.name}`));
+  assert.deepEqual([site.active, site.starts], [active, 1]);
+  await site.restart(active);
+  await site.runs(text);
+});
+
+story(
+  "a server without a committed file does not start a renamed group beside the others",
+  async (site, active, standby) => {
+    await standby.stop();
+    await Deno.remove(join(standby.folder, "state/committed.json"));
+    await site.write(site.file({ group: "shop" }), [standby]);
+    standby.start();
+    await site.all("it says why", ({ view }) => /has no such group/.test(view.groups[0].waiting?.text), [standby]);
+    assert.deepEqual([site.active, site.starts], [active, 1]);
+  },
+);
+
+story("after a typo and a restart of both, the committed file runs, and the status has the line", async (site) => {
+  await site.write(site.file().replace("timing: standard", "timing: standart"));
+  await site.restart(...site.machines);
+  await site.runs(site.file());
+  await site.all("the error is shown", ({ file }) => /cluster\.yaml:3:\d+: .*standard/.test(file.waits?.text));
+  await site.write(site.file());
+  await site.all("the warning ends", ({ file }) => file.waits === null);
+});
+
+story("a stopped cluster starts with other addresses and another witness", async (site) => {
+  const text = site.file({ ports: newPorts(), bucket: "votes-two" });
+  await site.write(text);
+  await site.restart(...site.machines);
+  await site.runs(text);
+});
+
+story("two servers are added at once", async (site, _active, _standby, sandbox) => {
+  const text = site.file({ servers: [...NAMES, "server3", "server4"] });
+  await site.write(text);
+  await site.restart(...site.machines);
+  for (const name of ["server3", "server4"]) (await site.kit.add(name, text, { env: sandbox.env("server1") })).start();
+  await site.runs(text);
+});
+
+story("a local setting takes effect at the restart of one server", async (site, active, standby) => {
+  const text = `${site.file()}statusNames: [ha.example.com]\n`;
+  await site.write(text, [standby]);
+  await site.restart(standby);
+  await site.all("it runs its own file", ({ file }) => file.others.some(({ running }) => running !== file.running), [
+    standby,
+  ]);
+  await site.all("nothing waits", ({ file }) => file.waits === null);
+  assert.deepEqual([site.active, site.starts], [active, 1]);
+});
+
+story(
+  "reload on all servers at once changes the cluster once, ships a script, and stops nothing",
+  async (site, active, standby) => {
+    const reload = async () => {
+      const all = await Promise.all(site.machines.map((machine) => site.baton(machine, "reload", "--json")));
+      for (const { status, text } of all) assert.equal(status, 0, text);
+      return all.map(({ answer }) => JSON.parse(answer).changed).sort();
+    };
+    assert.deepEqual(await reload(), [false, false]);
+    const monitor = (interval) => `monitors: { lag: { type: mine, most: 010, interval: ${interval} } }\n`;
+    await Deno.mkdir(join(active.folder, "plugins"));
+    await site.write('echo "at most $BATON_OPTION_MOST"; echo more\n', [active], "plugins/mine.sh");
+    await site.write(site.file({ more: monitor("1s") }), [active]);
+    assert.equal((await site.baton(active, "reload")).status, 0);
+    await site.all("the script runs", ({ checks }) => checks.lag?.verdict.message === "at most 010");
+
+    const text = site.file({ more: monitor("2s") });
+    await site.write(text);
+    assert.deepEqual(await reload(), [false, true]);
+    assert.deepEqual(await reload(), [false, false]);
+    await site.runs(text);
+
+    await site.write("echo changed\n", [standby], "plugins/mine.sh");
+    await until(
+      "the difference is reported",
+      async () => /"drop-ins-differ"/.test((await site.baton(active, "status", "--json")).answer),
+    );
+    await Deno.remove(join(standby.folder, "plugins"), { recursive: true });
+    await site.restart(standby);
+    await site.all("the committed script runs", ({ checks }) => checks.lag?.verdict.message === "changed", [standby]);
+    assert.deepEqual([site.active, site.starts], [active, 1]);
+  },
+);
+
+story("curl gets the text of the status, a short summary, and the main routes", async (_site, active, standby) => {
+  const get = async (path) => await (await fetch(`${standby.statusUrl}${path}`)).text();
+  await until("all is well", async () => (await get("/")).startsWith("edits: OK"));
+  assert.match(await get("/"), new RegExp(`^web +online +${active.name} .*${standby.name}$`, "m"));
+  const summary = await get("/api/v1/summary");
+  assert.ok(summary.length < 1_000, summary);
+  const { verdict, groups } = JSON.parse(summary);
+  assert.deepEqual([verdict, groups], ["ok", [
+    { name: "web", state: "online", serving: true, active: active.name, readyStandbys: [standby.name] },
+  ]]);
+  for (const path of ["/status", "/api/v1/status"]) assert.equal(JSON.parse(await get(path)).verdict, "ok");
+  assert.equal(await get("/health"), "healthy\n");
+  assert.match(await get("/helth"), /there is no \/helth; .*\/api\/v1\/summary.*\/health/);
+});

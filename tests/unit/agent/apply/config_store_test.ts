@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { digestOf } from "../../../../core/base/synced_files.ts";
+import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
+import { Trial } from "../../../../core/features/apply/trial.ts";
+import { inFolder } from "../helpers.ts";
+
+const [OLD, NEW] = ["cluster: old\n", "cluster: new\n"];
+const APPLIED = { generation: 1, digest: await digestOf(NEW), order: ["a"], mayMove: false, by: "test" };
+const NEXT = { text: NEW, dropIns: { "mine.sh": "true\n" }, previous: { text: OLD, dropIns: {} } };
+
+async function storeIn(folder, stateDir = folder) {
+  await Deno.writeTextFile(join(folder, "cluster.yaml"), OLD);
+  return new ConfigStore(join(folder, "cluster.yaml"), stateDir);
+}
+
+Deno.test("config store: a prepared version changes nothing, outlives the agent, and is on trial once committed", () =>
+  inFolder(async (folder) => {
+    await (await storeIn(folder)).prepare(APPLIED, NEXT);
+    const store = await storeIn(folder);
+    await store.finishCommit();
+    assert.deepEqual([await store.prepared(), (await store.recall()).generation], [APPLIED, 0]);
+    assert.equal(await store.committed(), undefined);
+    assert.equal((await store.commit(APPLIED, true, OLD)).isSetAside, false);
+    assert.deepEqual(await store.committed(), { format: 1, path: store.path, ...NEXT });
+    assert.deepEqual([await Deno.readTextFile(store.path), await store.prepared()], [NEW, undefined]);
+    assert.notEqual(await Trial.open(folder, APPLIED.digest), null);
+  }));
+
+Deno.test("config store: a commit that was decided before a power loss is finished at the next start", () =>
+  inFolder(async (folder) => {
+    const store = await storeIn(folder);
+    await store.prepare(APPLIED, NEXT);
+    await Deno.rename(join(folder, "applied.json.next"), join(folder, "applied.json"));
+    await store.finishCommit();
+    assert.deepEqual([(await store.committed()).text, await Deno.readTextFile(store.path)], [NEW, NEW]);
+  }));
+
+Deno.test("config store: a version that the state folder can't take does not become the file", () =>
+  inFolder(async (folder) => {
+    // Nothing can be written there, as on a full disk.
+    const store = await storeIn(folder, join(folder, "missing"));
+    await assert.rejects(store.prepare(APPLIED, NEXT), /the state folder can't take the note of it/);
+    await assert.rejects(store.commit(APPLIED, true, OLD), /is not the version that was prepared/);
+    await store.dropPrepared();
+    assert.deepEqual([await Deno.readTextFile(store.path), existsSync(`${store.path}.next`)], [OLD, false]);
+  }));
