@@ -70,9 +70,13 @@ export class Invariants {
       // Without a witness, a freeze that no other server knows must never have been confirmed.
       if (holder === server && !known && this.world.spec.witness) this.#forgotten.add(group);
     }
-    // From now on epochs may occur again.
-    this.#epochs.clear();
+    this.forgetEpochs();
     return true;
+  }
+
+  /** Notes that epochs may occur again, because a disk that alone may have known them is gone. */
+  forgetEpochs(): void {
+    this.#epochs.clear();
   }
 
   /**
@@ -150,6 +154,11 @@ export class Invariants {
         this.#break(`${machine.name} is drained, and claims ${reason.group}, which ${last.join(" and ")} had last`);
       }
     }
+  }
+
+  /** Notes that the plan of an apply has told the operator of a higher cluster version. */
+  announcesVersion(): void {
+    this.#asked = true;
   }
 
   /** Checks that the way back stays open until an operator closes it, and all servers have had the later release. */

@@ -8,7 +8,7 @@
 import { Engine } from "../cluster/engine.ts";
 import type { Command, Event, Output } from "../cluster/events.ts";
 import { rebuilt } from "../cluster/files/adopt.ts";
-import type { Edition } from "../cluster/files/edition.ts";
+import type { Edition, PreparedFile } from "../cluster/files/edition.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
 import {
   type DurableState,
@@ -70,6 +70,8 @@ export class Machine implements Server {
   spec: ClusterSpec;
   /** The generation of `file`, its edition, and the place of that file's witness. */
   applied: { generation: number; edition?: Edition | undefined; place: number } = { generation: 0, place: 0 };
+  /** A later file on its disk that it could commit, and the life in which it coordinates that. */
+  prepared: PreparedFile & { ownInLife?: number } | undefined;
   /** The place of the witness that it asks. */
   place = 0;
   /** The names of the machine. Undefined: nobody can tell it from another. */
@@ -248,7 +250,7 @@ export class Machine implements Server {
     });
     this.#wakeMs = Infinity;
     this.#runs = 0;
-    if (this.applied.generation > 0) this.tellGeneration();
+    if (this.applied.generation > 0 || this.prepared) this.tellGeneration();
     else this.deliver({ type: "tick" });
     if (this.trouble.mistakes.size > 0) this.setMistakes([...this.trouble.mistakes]);
     this.#work.startUp();
@@ -274,7 +276,8 @@ export class Machine implements Server {
   tellGeneration(): void {
     const { generation: has, edition } = this.applied;
     if (this.spec === this.file) this.#runs = has;
-    this.deliver({ type: "generation", has, runs: this.#runs, ...(edition && { edition }) });
+    const prepared = this.prepared?.ownInLife === this.#life ? undefined : this.prepared;
+    this.deliver({ type: "generation", has, runs: this.#runs, ...edition && { edition }, ...prepared && { prepared } });
   }
 
   /** Kills the agent at once (kill -9). The dead man's switch takes the groups down before another server may begin. */
@@ -294,6 +297,7 @@ export class Machine implements Server {
     this.#loseWrite();
     if (keepDisk) return;
     this.disk = null;
+    this.prepared = undefined;
     this.applied = { generation: 0, place: this.applied.place };
   }
 

@@ -353,7 +353,8 @@ export class Work {
   deadMansSwitch(): void {
     for (const [group, { host }] of this.#hosted) {
       const release = this.#releases.died(group);
-      this.switchOff(group, 0, host.isVouchedFor ? release : undefined);
+      // A plan may let the service go out of sight while it stops.
+      this.switchOff(group, 0, host.isVouchedFor ? () => host.isVouchedFor && release?.() : undefined);
     }
   }
 

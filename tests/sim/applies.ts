@@ -1,16 +1,18 @@
 /**
- * `baton apply` and replaced instances in a simulated world: what the agents do around their engines. It is bolder than
+ * `baton apply`, edits by hand and replaced instances in a simulated world: what the agents do around their engines. It is bolder than
  * they are. It removes groups that run, changes the witness under them, and lets agents restart in any order, because
  * the engines alone must keep one carrier.
  */
 import { adoptable, rebuilt } from "../../core/cluster/files/adopt.ts";
-import { differenceOf } from "../../core/cluster/files/difference.ts";
+import { type Difference, differenceOf } from "../../core/cluster/files/difference.ts";
 import type { Edition, Proposal } from "../../core/cluster/files/edition.ts";
 import { waitsForServers } from "../../core/cluster/files/take_up.ts";
 import type { View } from "../../core/cluster/view.ts";
+import { EDITIONS_VERSION } from "../../core/cluster/votes/durable.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { type Act, Params } from "../../core/simulation/runner.ts";
 import type { Random } from "../../core/simulation/random.ts";
+import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";
 import { edited, type File, outlineOf } from "./edits.ts";
 
@@ -26,11 +28,33 @@ interface Version extends File {
   edition?: Edition | undefined;
 }
 
+/** A version that a server has prepared. It waits for the commit until `untilMs`, if its agent lives so long. */
+interface Prepared {
+  version: Version;
+  from: Machine;
+  life: number;
+  untilMs: number;
+}
+
+/** The flags of an apply. `lost`: the share of commits and aborts that don't arrive. */
+interface Manner {
+  without: boolean;
+  gone: boolean;
+  lost: number;
+  presented?: boolean;
+}
+
 /** The files of one world. */
 export class Applies {
   /** The number of files that have counted. */
   committed = 0;
-  readonly #prepared = new Map<Machine, { version: Version; untilMs: number }>();
+  /** The number of edits by hand that all servers have presented and prepared. */
+  presented = 0;
+  readonly #prepared = new Map<Machine, Prepared>();
+  /** The versions that have counted. */
+  readonly #counted = new Set<Version>();
+  /** The edited file of each machine, and its life at the edit. Only later agents present it. */
+  readonly #edited = new Map<Machine, { file: File; life: number }>();
   readonly #random: Random;
   /** The machine that waits to replace that of a server. */
   #successor: Machine | null = null;
@@ -49,6 +73,7 @@ export class Applies {
   /** The actions of a plan. */
   readonly acts: Readonly<Record<string, Act>> = {
     "apply": ({ params, servers }) => servers().slice(0, 1).forEach((machine) => this.apply(machine, params)),
+    "edit": ({ params, servers }) => this.edit(servers(), params),
     "launch": ({ servers }) => servers().slice(0, 1).forEach((machine) => this.launch(machine)),
     // The only copy of the latest generation is not lost: that is like a file changed by hand.
     "lose-disk": ({ world, servers }) => {
@@ -62,17 +87,53 @@ export class Applies {
 
   /** Applies an edit on a server. Returns false if it is refused at once. */
   apply(machine: Machine, params: Params): boolean {
+    const file = edited({ spec: machine.file, place: machine.applied.place }, params);
+    const manner = { without: params.has("without"), gone: params.has("gone"), lost: params.number("lost", 0) };
+    return file !== undefined && this.#propose(machine, file, manner);
+  }
+
+  /** Edits the file of the first machine by hand, and copies it to the others `except` one. `also` is a second edit. */
+  edit(all: readonly Machine[], params: Params): void {
+    const machines = all.filter(({ name }) => !params.has("except") || name !== params.text("except"));
+    const [first] = machines;
+    let file = first && edited({ spec: first.file, place: first.applied.place }, params);
+    if (file && params.has("also")) {
+      const also = { edit: params.text("also"), pick: params.number("pick"), name: `${params.text("name")}0` };
+      file = edited(file, new Params({ atMs: 0, what: "edit", params: also }));
+    }
+    for (const machine of file ? machines : []) this.#edited.set(machine, { file: file!, life: machine.life });
+  }
+
+  /** Applies an edited file if every server that stays has started with it. */
+  #present(machine: Machine): void {
+    const presented = (one: Machine | undefined) => {
+      const edit = one && this.#edited.get(one);
+      return edit && one.life > edit.life ? edit.file : undefined;
+    };
+    const file = presented(machine);
+    const staying = machine.spec.servers.filter((name) => file?.spec.servers.includes(name));
+    const agrees = (name: string) => {
+      const one = this.world.machines.find((one) => one.name === name);
+      return presented(one) === file && (one === machine || this.#hears(machine, one!));
+    };
+    if (!file || staying[0] !== machine.name || !staying.every(agrees)) return;
+    this.#propose(machine, file, { without: true, gone: false, lost: this.#random.pick([0, 0.5]), presented: true });
+  }
+
+  #propose(machine: Machine, file: File, manner: Manner): boolean {
     const { engine, name: me, applied } = machine;
+    const { presented = false } = manner;
     const before = { spec: machine.file, place: applied.place };
-    const file = edited(before, params);
-    if (!engine || machine.paused || !file?.spec.servers.includes(me) || machine.spec !== machine.file) return false;
+    if (!engine || machine.paused || !file.spec.servers.includes(me) || machine.spec !== machine.file) return false;
     const view = engine.view();
+    // 0.2.0 commits no edit by hand, and its rules for the first cluster version are known to be wrong.
+    if (machine.isPrevious && (presented || (view.version?.uses ?? 0) < EDITIONS_VERSION)) return false;
     const absent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
     const others = view.servers.filter(({ name }) => name !== me && !absent.includes(name))
       .map(({ name }) => this.world.machines.find((one) => one.name === name));
     const difference = differenceOf(outlineOf(before), outlineOf(file));
     const { servers } = file.spec;
-    const gone = params.has("gone") ? absent.filter((server) => !servers.includes(server)) : [];
+    const gone = manner.gone ? absent.filter((server) => !servers.includes(server)) : [];
     const asked = [machine, ...others.filter((one) => one !== undefined)];
     const generation = Math.max(...asked.map(({ applied }) => applied.generation));
     const decision = engine.proposals.decide({
@@ -82,18 +143,30 @@ export class Applies {
       absent,
       gone,
       generation,
+      presented,
     });
+    const keepsAll = presented && before.spec.servers.every((server) => servers.includes(server));
     const isReady = (one: Machine) =>
       one.running && !one.paused && (one === machine || this.#hears(machine, one)) && !one.poses &&
-      this.world.nowMs >= (this.#prepared.get(one)?.untilMs ?? 0) && this.#isNear(one, file);
+      !this.#isHeld(one) && (keepsAll || this.#isNear(one, file)) &&
+      this.#meetsDemands(one, difference, decision.proposal !== null);
     const isRefused = !view.votes.quorum || decision.obstacles.length > 0 || asked.length <= others.length ||
-      !asked.every(isReady) || (absent.length > 0 && !params.has("without"));
+      !asked.every(isReady) || (absent.length > 0 && !manner.without);
     if (isRefused || (absent.length > 0 && !this.#mayLeaveOut(view, file, before, absent, gone))) return false;
+    if (presented) this.presented += 1;
+    if (decision.raisesTo && !presented) this.world.invariants.announcesVersion();
     for (const server of gone) if (this.world.machines.some(({ name }) => name === server)) this.world.retire(server);
     const version = { ...file, generation: decision.generation, edition: decision.proposal?.edition };
-    for (const one of asked) this.#prepared.set(one, { version, untilMs: this.world.nowMs + STAMPS_MS.all + 1_000 });
+    const untilMs = this.world.nowMs + STAMPS_MS.all + 1_000;
+    for (const one of asked) {
+      this.#prepared.set(one, { version, from: machine, life: one.life, untilMs });
+      const { asked, strict } = decision.proposal ?? {};
+      const own = one === machine && { ownInLife: one.life };
+      one.prepared = asked && { generation: version.generation, asked, strict: strict!, ...own };
+      one.tellGeneration();
+    }
     this.world.note(machine, `Generation ${version.generation} is prepared on ${asked.map(({ name }) => name)}.`);
-    this.#stamp(asked, version, decision.proposal, params.number("lost", 0));
+    this.#stamp(asked, version, decision.proposal, manner.lost);
     return true;
   }
 
@@ -117,6 +190,7 @@ export class Applies {
     if (machine === null) return;
     this.#successor = null;
     if (world.machines.some(({ name }) => name === machine.as)) world.retire(machine.as);
+    world.invariants.forgetEpochs();
     machine.name = machine.as;
   }
 
@@ -124,11 +198,21 @@ export class Applies {
   quiet(): void {
     const { world } = this;
     this.terminate();
+    this.#edited.clear();
+    // A freeze may hold up a file, and the status asks for the thaw.
+    for (const machine of world.machines.filter(isFrozen)) {
+      for (const { name: group } of machine.spec.groups) {
+        machine.deliver({ type: "operator", request: { op: "thaw", group, by: "operator" } });
+      }
+    }
     // The latest file may have gone with its instance.
     world.spec = world.machines.reduce((a, b) => b.applied.generation > a.applied.generation ? b : a).file;
     for (const { name } of world.machines) if (!world.spec.servers.includes(name)) world.retire(name);
     // If nobody has the file that the others have heard of, the status asks for another one.
-    const stuck = world.machines.find(({ engine }) => engine?.view().files?.later?.servers.length === 0);
+    // So it does if both sides of a partition have applied a file without an edition.
+    const hasTwin = ({ file, applied }: Machine) =>
+      world.machines.some((other) => other.applied.generation === applied.generation && other.file !== file);
+    const stuck = world.machines.find((one) => one.engine?.view().files?.later?.servers.length === 0 || hasTwin(one));
     if (stuck && this.#random.chance(0.1)) {
       this.apply(stuck, new Params({ atMs: 0, what: "apply", params: { edit: "nothing" } }));
     }
@@ -166,6 +250,27 @@ export class Applies {
     return spec.timing === before.spec.timing && 2 * view.votes.visible.length > total;
   }
 
+  /** The rules of `demands.ts` that the engines can't do without. */
+  #meetsDemands({ engine }: Machine, { times, givers, removed, disjoint }: Difference, hasEdition: boolean): boolean {
+    const { groups } = engine!.view();
+    const mustBeDown = (name: string) => times !== undefined || disjoint || [...givers, ...removed].includes(name);
+    return groups.every(({ name, frozen, carrier, intent }) =>
+      frozen === undefined && (hasEdition || !mustBeDown(name) || (carrier === null && !intent.run))
+    );
+  }
+
+  #isHeld(machine: Machine): boolean {
+    const prepared = this.#prepared.get(machine);
+    return prepared?.life === machine.life && this.world.nowMs < prepared.untilMs;
+  }
+
+  #drop(machine: Machine, version: Version): void {
+    if (this.#prepared.get(machine)?.version !== version) return;
+    this.#prepared.delete(machine);
+    machine.prepared = undefined;
+    machine.tellGeneration();
+  }
+
   /** Each server compares the file with the one that it runs: no more than one vote may differ. */
   #isNear({ spec, place }: Machine, file: File): boolean {
     const all = new Set([...spec.servers, ...file.spec.servers]);
@@ -179,17 +284,24 @@ export class Applies {
 
   #stamp(asked: readonly Machine[], version: Version, proposal: Proposal | null, lost: number): void {
     const { world } = this, machine = asked[0]!, { life } = machine;
+    if (!machine.running) return;
     const untilMs = world.nowMs + (proposal?.strict ? STAMPS_MS.all : STAMPS_MS.some);
     if (proposal) machine.deliver({ type: "proposal", proposal });
+    const abort = (): void => {
+      machine.deliver({ type: "proposal", proposal: null });
+      for (const one of asked) {
+        if (one === machine || (one.running && !this.#random.chance(lost))) this.#drop(one, version);
+      }
+    };
     const look = (): void => {
       if (life !== machine.life) return;
       const state = machine.paused ? "waits" : proposal ? machine.engine!.proposals.stamping : "done";
       if (state === "waits" && (machine.paused || world.nowMs < untilMs)) return world.after(STAMP_LOOK_MS, look);
       if (state === "overtaken" || (state === "waits" && proposal?.strict)) {
-        for (const one of asked) if (this.#prepared.get(one)?.version === version) this.#prepared.delete(one);
-        return void machine.deliver({ type: "proposal", proposal: null });
+        return abort();
       }
-      this.#begin(machine, version);
+      if (keepsFile(machine)) return abort();
+      this.#commit(machine, version);
       for (const one of asked.slice(1)) {
         const { life } = one;
         if (this.#random.chance(lost)) continue;
@@ -199,12 +311,16 @@ export class Applies {
     world.after(this.#random.between(1, 200), look);
   }
 
-  /** The rename that decides. */
-  #begin(machine: Machine, version: Version): void {
+  /** Notes the first commit of a version. */
+  #begin(version: Version): void {
     const { world } = this;
+    const twin = [...this.#counted].find(({ edition }) => edition?.generation === version.generation);
+    if (twin && version.edition && world.spec.witness && world.machines.some(({ file }) => file === twin.spec)) {
+      throw new Violation(`two files count as generation ${version.generation}`);
+    }
+    this.#counted.add(version);
     this.committed += 1;
     world.spec = version.spec;
-    this.#commit(machine, version);
     for (const name of version.spec.servers) {
       if (world.machines.some((one) => one.as === name)) continue;
       const added = world.addMachine(name);
@@ -213,8 +329,12 @@ export class Applies {
     }
   }
 
-  #commit(machine: Machine, { spec, ...applied }: Version): void {
-    if (applied.generation <= machine.applied.generation) return;
+  #commit(machine: Machine, version: Version, isFetched = false): void {
+    const { spec, ...applied } = version;
+    if (applied.generation <= machine.applied.generation || keepsFile(machine)) return;
+    if (!isFetched && !this.#counted.has(version)) this.#begin(version);
+    this.#edited.delete(machine);
+    machine.prepared = undefined;
     this.world.note(machine, `The file of generation ${applied.generation} is in place.`);
     this.#prepared.delete(machine);
     machine.file = spec;
@@ -224,13 +344,13 @@ export class Applies {
 
   #look(machine: Machine): void {
     const { engine, as: me } = machine;
-    const { version } = this.#prepared.get(machine) ?? {};
-    const known = engine!.state().durable.editions?.edition;
-    if (known && known.digest === version?.edition?.digest) this.#commit(machine, version!);
+    this.#rollForward(machine);
     for (const other of this.world.machines) {
       const isNewer = other.applied.generation > machine.applied.generation && other.file.servers.includes(me);
-      if (isNewer && this.#hears(machine, other)) this.#commit(machine, { ...other.applied, spec: other.file });
+      if (isNewer && this.#hears(machine, other)) this.#commit(machine, { ...other.applied, spec: other.file }, true);
     }
+    if (!machine.running) return;
+    this.#present(machine);
     if (!machine.running) return;
     // An operator says that the old instance is off, as the status asks.
     for (
@@ -243,6 +363,17 @@ export class Applies {
       }
     }
     if (machine.running && machine.spec !== machine.file) this.#takeUp(machine);
+  }
+
+  /** Commits or drops a prepared file without its coordinator. */
+  #rollForward(machine: Machine): void {
+    const { version, from } = this.#prepared.get(machine) ?? {};
+    if (version === undefined || machine.prepared === undefined || machine.prepared.ownInLife === machine.life) return;
+    const { proposals } = machine.engine!;
+    const isKnown = machine.engine!.state().durable.editions?.edition.digest === version.edition!.digest;
+    if (!isKnown && this.#isHeld(machine) && this.#hears(machine, from!)) return;
+    if (isKnown || proposals.preparedFate === "counts") this.#commit(machine, version);
+    else if (proposals.preparedFate === "superseded") this.#drop(machine, version);
   }
 
   #takeUp(machine: Machine): void {
@@ -273,4 +404,13 @@ export class Applies {
     const heard = this.world.machines.filter(({ running }) => running).map(({ as }) => as);
     if (waitsForServers(view, file, heard) === undefined) machine.adopt();
   }
+}
+
+/** Returns whether a group may outlive the agent, which then commits no file. */
+function keepsFile(machine: Machine): boolean {
+  return machine.engine?.view().leaving === true || isFrozen(machine);
+}
+
+function isFrozen({ engine, as: me }: Machine): boolean {
+  return engine?.view().groups.some(({ frozen }) => frozen?.server === me) ?? false;
 }

@@ -40,7 +40,10 @@ export async function runBatch({ first, seeds, ...wish }: Order): Promise<Figure
   const startedMs = performance.now();
   const figures = nothing();
   for (let seed = first; seed < first + seeds; seed++) {
-    const { plan, simulatedMs, heartbeats, violation, applied, world } = history(seed, { ...wish, previousEngine });
+    const { plan, simulatedMs, heartbeats, violation, applied, presented, world } = history(seed, {
+      ...wish,
+      previousEngine,
+    });
     figures.seeds += 1;
     figures.simulatedMs += simulatedMs;
     figures.heartbeats += heartbeats;
@@ -52,6 +55,7 @@ export async function runBatch({ first, seeds, ...wish }: Order): Promise<Figure
       count(figures.faults, "histories with 0.2.0");
     }
     if (applied > 0) count(figures.faults, "files that counted", applied);
+    if (presented > 0) count(figures.faults, "edits by hand that were prepared", presented);
     if (violation !== undefined) figures.failures.push({ seed, kind: plan.kind, violation });
   }
   figures.busyMs = performance.now() - startedMs;

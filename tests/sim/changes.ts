@@ -11,15 +11,15 @@ const FIRST_MS = 3_500;
 
 /**
  * Adds changes to a plan. A `steady` history restarts no agent. Faults around a tie-breaker are drawn for fixed
- * servers.
+ * servers, and `mirrored` data stays on its servers.
  */
-export function drawChanges(seed: number, spec: ClusterSpec, steady: boolean, draft: Draft): void {
+export function drawChanges(seed: number, spec: ClusterSpec, steady: boolean, draft: Draft, mirrored = false): void {
   const random = new Random(seed ^ 0x510e527f);
   const servers = [...spec.servers];
   const edits = [...OF_GROUPS, "timing", "timing", "stop-time", "stop-time", "nothing"];
   if (spec.witness) edits.push("witness");
   // A server without memory has to hear all others, and one of them may be gone for good.
-  const grows = !spec.tieBreaker && !draft.has("lose-disk") && random.chance(0.6);
+  const grows = !mirrored && !spec.tieBreaker && !draft.has("lose-disk") && random.chance(0.6);
   if (grows) edits.push("add-server", "add-server", "remove-server", "remove-server", "remove-server");
   draft.wait(FIRST_MS);
   const times = Array.from({ length: 3 + Math.floor(random.next() * 8) }, () => random.between(FIRST_MS, draft.nowMs));
@@ -51,12 +51,40 @@ export function drawChanges(seed: number, spec: ClusterSpec, steady: boolean, dr
     }
     if (edit === "add-server") servers.push(String(words.name));
   }
-  if (grows || spec.tieBreaker || spec.fence || draft.has("lose-disk") || !random.chance(0.5)) return;
+  if (grows || mirrored || spec.tieBreaker || spec.fence || draft.has("lose-disk") || !random.chance(0.5)) return;
   const inMs = -Math.round(random.between(0, draft.nowMs - FIRST_MS));
   const old = random.pick(servers);
   leaveOut(old, inMs, random, draft);
   draft.act("launch", { server: old }, inMs);
   draft.act("terminate", {}, inMs + Math.round(random.between(0, 12_000)));
+}
+
+/** Adds edits by hand: the file is copied to most servers, and their agents or machines restart in any order. */
+export function drawHandEdits(seed: number, spec: ClusterSpec, draft: Draft, mirrored: boolean): void {
+  const random = new Random(seed ^ 0x9b05688c);
+  const hasFixedServers = mirrored || spec.tieBreaker || draft.has("lose-disk") || draft.has("wipe") ||
+    draft.has("launch");
+  const edits = [...OF_GROUPS, "timing", "witness", ...hasFixedServers ? [] : ["add-server", "add-server"]];
+  for (let count = random.pick([1, 1, 2]); count > 0; count--) {
+    const inMs = -Math.round(random.between(0, draft.nowMs - FIRST_MS));
+    const edit = random.pick(edits);
+    draft.act("edit", {
+      server: "all",
+      except: random.chance(0.2) ? random.pick(spec.servers) : undefined,
+      edit,
+      pick: Math.floor(random.next() * 1_000),
+      name: edit === "add-server" ? `server${10 + count}` : undefined,
+      also: edit === "add-server" ? random.pick([undefined, "add-server", "witness"]) : undefined,
+      detection: edit === "timing" ? random.pick(DETECTIONS) : undefined,
+    }, inMs);
+    const spreadMs = random.pick([100, 6_000]);
+    for (const server of spec.servers) {
+      const atMs = inMs + Math.round(random.between(1, spreadMs)), awayMs = Math.round(random.between(50, 2_000));
+      const how = random.pick(["upgrade", "restart-agent", "crash"]);
+      draft.act(how, { server, for: how === "crash" ? undefined : awayMs }, atMs);
+      if (how === "crash") draft.act("start", { server }, atMs + awayMs);
+    }
+  }
 }
 
 /** Takes a server out of sight before a change, and brings it back later: with the others, or first by itself. */

@@ -16,9 +16,14 @@ export interface File {
 export function withDatabases(spec: ClusterSpec): ClusterSpec {
   const withOne = (group: GroupSpec, i: number) => {
     const db = { ...group.resources.find(({ address }) => !address)!, name: `db${i + 1}` };
-    return { ...group, resources: [db, ...group.resources] };
+    return withResources(group, [db]);
   };
   return { ...spec, groups: spec.groups.map(withOne) };
+}
+
+/** Adds resources at the bottom of a group, but above its mirror. */
+function withResources(group: GroupSpec, more: readonly ResourceSpec[]): GroupSpec {
+  return { ...group, resources: group.resources.toSpliced(group.mirrored ? 1 : 0, 0, ...more) };
 }
 
 /**
@@ -70,7 +75,7 @@ function taken({ groups }: ClusterSpec, pick: number) {
 }
 
 function given(groups: readonly GroupSpec[], to: string, resources: readonly ResourceSpec[]): GroupSpec[] {
-  return groups.map((group) => group.name === to ? { ...group, resources: [...resources, ...group.resources] } : group);
+  return groups.map((group) => group.name === to ? withResources(group, resources) : group);
 }
 
 function renamed(monitor: MonitorSpec, from: string, group: string): MonitorSpec {
@@ -88,10 +93,10 @@ const EDITS: Readonly<Record<string, Edit>> = {
     return take && to && { ...spec, groups: given(take.rest, to.name, [take.db]) };
   },
   "swap": (spec) => {
-    const [a, b] = spec.groups.filter(({ resources }) => isDatabase(resources[0]!));
+    const [a, b] = spec.groups.filter(({ resources, mirrored }) => isDatabase(resources[mirrored ? 1 : 0]!));
     const swapped = (group: GroupSpec, other: GroupSpec) => ({
       ...group,
-      resources: group.resources.with(0, other.resources[0]!),
+      resources: group.resources.with(group.mirrored ? 1 : 0, other.resources.find(isDatabase)!),
     });
     const groups = spec.groups.map((one) => one === a ? swapped(a, b ?? a) : one === b ? swapped(b, a!) : one);
     return b && { ...spec, groups };
@@ -113,7 +118,7 @@ const EDITS: Readonly<Record<string, Edit>> = {
     const take = taken(spec, pick);
     const name = `part${pick}`;
     if (!take || spec.groups.some((group) => group.name === name)) return undefined;
-    const { healthy: _, ...like } = take.from;
+    const { healthy: _, mirrored: _mirrored, ...like } = take.from;
     const part = {
       ...like,
       name,
@@ -129,8 +134,8 @@ const EDITS: Readonly<Record<string, Edit>> = {
     return part && { ...spec, groups: given(rest, picked(rest, pick)!.name, part.resources) };
   },
   "rename": (spec, pick) => {
-    const [from, name] = [picked(spec.groups, pick)!.name, `renamed${pick}`];
-    if (spec.groups.some((group) => group.name === name)) return undefined;
+    const [{ name: from, mirrored }, name] = [picked(spec.groups, pick)!, `renamed${pick}`];
+    if (mirrored || spec.groups.some((group) => group.name === name)) return undefined;
     return {
       ...spec,
       groups: spec.groups.map((group) => group.name === from ? { ...group, name } : group),

@@ -9,9 +9,9 @@ import type { Plan } from "../../core/simulation/plan.ts";
 import { Random } from "../../core/simulation/random.ts";
 import { drawAgentRestarts } from "./agent_restarts.ts";
 import { CAMPAIGN_MS, Campaigns, FIRST_CAMPAIGN_MS } from "./campaigns.ts";
-import { drawChanges } from "./changes.ts";
+import { drawChanges, drawHandEdits } from "./changes.ts";
 import { Draft } from "./draft.ts";
-import { clusterOf, type Kind, KINDS } from "./kinds.ts";
+import { clusterOf, type Kind, KINDS, serversOf } from "./kinds.ts";
 import { drawMaintenance } from "./maintenance_requests.ts";
 import { hasMistakes, withMistakes } from "./mistakes.ts";
 import { misunderstand } from "./misunderstandings.ts";
@@ -50,6 +50,9 @@ const ACQUAINTED = 0.5;
 /** Share of the histories at whose end a minority is slow. */
 const GREY = 0.3;
 
+/** Shares of the combined histories with mirrors, and with freezes. */
+const [COMBINED_MIRRORS, COMBINED_FREEZES] = [0.3, 0.5];
+
 /** The histories that are drawn. Left out: any. */
 export interface Wish {
   kind?: Kind | undefined;
@@ -59,6 +62,8 @@ export interface Wish {
   services?: boolean | undefined;
   /** Only histories in which the file changes. Their services are slow too. */
   changes?: boolean | undefined;
+  /** Only such histories, which also have freezes, mirrors, mixed releases and edits by hand. */
+  combined?: boolean | undefined;
   /** Only histories whose groups pause. */
   pauses?: boolean | undefined;
   /** Only stories about the recovery policy. */
@@ -74,11 +79,12 @@ export function planOf(seed: number, wish: Wish = {}): Plan {
 
 function faultsOf(
   seed: number,
-  { kind: only, mirrored, services: wished = false, changes, pauses }: Wish,
+  { kind: only, mirrored, services: wished = false, combined = false, changes: wishesChanges, pauses }: Wish,
 ): Plan {
+  const changes = wishesChanges || combined;
   const random = new Random(seed ^ 0x9e3779b9);
   const drawn = random.pick(KINDS);
-  const kind = only ?? drawn;
+  const kind = only ?? (combined ? mostlySmall(seed, drawn) : drawn);
   const overload = new Overload(seed);
   const few = 1 + Math.floor(random.next() * 2);
   const groups = changes ? 2 : overload.groups ?? few;
@@ -89,6 +95,7 @@ function faultsOf(
   const spec = clusterOf(kind, groups);
   const paused = drawPauses(seed, spec, draft, { steady: faults.steady, wished: pauses, changes: changes ?? false });
   if (!faults.steady) drawAgentRestarts(seed, spec, draft);
+  if (combined) return combine({ seed, kind, groups, cloud, ...paused }, spec, faults.steady, draft, mirrored);
   if (changes) return withChanges({ seed, kind, groups, cloud, ...paused }, spec, faults.steady, draft);
   misunderstand(spec, faults.steady, new Random(seed ^ 0x2545f491), draft);
   // An agent that stands still can't take a file as it runs, and is restarted.
@@ -120,11 +127,38 @@ function faultsOf(
   return draft.plan({ ...head, ...maintained, mirrored: true });
 }
 
+/** Most clusters have two or three servers, and five cost as much time as seven pairs. */
+function mostlySmall(seed: number, kind: Kind): Kind {
+  const random = new Random(seed ^ 0x71374491);
+  return serversOf(kind).length > 3 && random.chance(0.75)
+    ? random.pick(["two-and-witness", "two-and-witness", "three"])
+    : kind;
+}
+
+type Head = Omit<Plan, "quietMs" | "actions">;
+
+/** Returns the plan of a history in which changes meet freezes, mirrors, mixed releases and edits by hand. */
+function combine(head: Head, spec: ClusterSpec, steady: boolean, draft: Draft, wishesMirrors = false): Plan {
+  const { seed } = head;
+  const mirrored = new Random(seed ^ 0x428a2f98).chance(COMBINED_MIRRORS) || wishesMirrors;
+  drawFreezes(seed, spec, steady, draft, COMBINED_FREEZES);
+  drawReleases(seed, spec.servers, steady, draft);
+  if (mirrored) drawMirrorFaults(seed, draft);
+  const { quietMs: _, actions: _actions, ...changed } = withChanges(
+    { ...head, ...mirrored && { mirrored } },
+    spec,
+    steady,
+    draft,
+  );
+  if (!steady) drawHandEdits(seed, spec, draft, mirrored);
+  return draft.plan(changed);
+}
+
 /** Returns the plan of a history with changes. The trials at the end of other histories know their groups by name. */
-function withChanges(head: Omit<Plan, "quietMs" | "actions">, spec: ClusterSpec, steady: boolean, draft: Draft): Plan {
+function withChanges(head: Head, spec: ClusterSpec, steady: boolean, draft: Draft): Plan {
   const { seed } = head;
   draft.act("acquaint", {}, -draft.nowMs);
-  drawChanges(seed, spec, steady, draft);
+  drawChanges(seed, spec, steady, draft, head.mirrored);
   const slow = new Random(seed ^ 0x51f15e5d);
   new SlowFaults(spec, slow, draft.drawnFrom(slow)).overlay(steady);
   drawSlowServices(seed, spec, draft, true);

@@ -16,9 +16,9 @@ const LASTS: readonly [number, number] = [300, 9_000];
 const AWAY: readonly [number, number] = [10, 6_000];
 
 /** Adds to what has been drawn up. `steady`: processes that have heard each other live on. */
-export function drawFreezes(seed: number, spec: ClusterSpec, steady: boolean, draft: Draft): void {
+export function drawFreezes(seed: number, spec: ClusterSpec, steady: boolean, draft: Draft, share = SHARE): void {
   const random = new Random(seed ^ 0x1b873593);
-  if (!random.chance(SHARE)) return;
+  if (!random.chance(share)) return;
   const someone = () => random.pick(spec.servers);
   const group = () => random.pick(spec.groups).name;
   let atMs = random.between(...FIRST) - draft.nowMs;

@@ -31,6 +31,8 @@ export interface HistoryResult {
   spoken: Action[];
   /** The number of files that have counted. */
   applied: number;
+  /** The number of edits by hand that were prepared. */
+  presented: number;
 }
 
 /** How a history is run. */
@@ -112,6 +114,7 @@ export function play(
     world,
     spoken,
     applied: applies?.committed ?? 0,
+    presented: applies?.presented ?? 0,
   };
   return violation === undefined ? result : { ...result, violation };
 }

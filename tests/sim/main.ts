@@ -19,8 +19,8 @@ const ENOUGH = 20;
 
 const USAGE = folded(
   `deno task sim [--seeds N] [--first SEED] [--kind KIND] [--mirrored]
-              [--services] [--changes] [--pauses] [--recovery] [--jobs J]
-              [--json]
+              [--services] [--changes] [--combined] [--pauses] [--recovery]
+              [--jobs J] [--json]
 deno task sim --trace SEED | --plan FILE | --shrink SEED|FILE [--all]
 
 Runs many random histories of the real engine in virtual time.
@@ -31,6 +31,8 @@ Runs many random histories of the real engine in virtual time.
   --mirrored     only histories in which the data of the groups is mirrored
   --services     only histories whose services are slow to start and to stop
   --changes      only histories with such services, in which the file changes
+  --combined     only such histories, also with freezes, mirrors, mixed releases
+                 and edits by hand
   --pauses       only histories whose groups pause; their servers of 0.2.0 run
                  its real engine, which needs the history of git
   --recovery     only short histories with broken services and broken checks;
@@ -58,6 +60,7 @@ const args = taskOptions(USAGE, {
   mirrored: { type: "boolean", default: false },
   services: { type: "boolean", default: false },
   changes: { type: "boolean", default: false },
+  combined: { type: "boolean", default: false },
   pauses: { type: "boolean", default: false },
   recovery: { type: "boolean", default: false },
   json: { type: "boolean", default: false },
@@ -86,6 +89,7 @@ const wish = {
   mirrored: args.mirrored,
   services: args.services,
   changes: args.changes,
+  combined: args.combined,
   pauses: args.pauses,
   recovery: args.recovery,
 };
@@ -136,7 +140,9 @@ else {
   const [worst] = figures.failures;
   const wished = [
     kind && ` --kind ${kind}`,
-    ...(["mirrored", "services", "changes", "pauses", "recovery"] as const).map((one) => args[one] && ` --${one}`),
+    ...(["mirrored", "services", "changes", "combined", "pauses", "recovery"] as const).map((one) =>
+      args[one] && ` --${one}`
+    ),
   ];
   if (worst) {
     console.log(`make the first one short: deno task sim --shrink ${worst.seed}${wished.filter(Boolean).join("")}`);

@@ -22,6 +22,8 @@ export interface Mutant extends Fault {
   services?: true;
   /** True to draw only histories in which the file changes. */
   changes?: true;
+  /** True to draw only such histories with freezes, mirrors, mixed releases and edits by hand. */
+  combined?: true;
   /** True to draw only histories whose groups pause. */
   pauses?: true;
   /** True to play only stories about the recovery policy. */

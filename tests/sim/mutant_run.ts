@@ -1,6 +1,6 @@
 /**
  * Runs histories until one breaks an invariant; for the engine with a fault in it. Arguments: `drawn`, `mirrored`,
- * `services`, `changes`, `pauses` or `recovery`, how many seeds, the kind of cluster or `any`, and the seed to begin with; or `plan` and one.
+ * `services`, `changes`, `combined`, `pauses` or `recovery`, how many seeds, the kind of cluster or `any`, and the seed to begin with; or `plan` and one.
  * Then `shrink` to make the history short. Prints one line of JSON.
  */
 import { formatPlan, parsePlan } from "../../core/simulation/plan.ts";

@@ -27,7 +27,8 @@ export async function hunt(
   const { history, kind = "any" } = mutant ?? {};
   const what = history === undefined
     ? [
-      (["mirrored", "services", "changes", "pauses", "recovery"] as const).find((wish) => mutant?.[wish]) ?? "drawn",
+      (["mirrored", "services", "changes", "combined", "pauses", "recovery"] as const).find((wish) => mutant?.[wish]) ??
+        "drawn",
       String(seeds),
       kind,
       String(likely),

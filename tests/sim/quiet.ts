@@ -25,6 +25,8 @@ const THAW_MS = 3_000;
 const OPERATOR_MS = 6_000;
 /** When one gives up data that is lost. */
 const DISCARD_MS = 10_000;
+/** When one upgrades a server that is too old for the cluster. */
+const UPGRADE_MS = 20_000;
 
 /** All faults stop. */
 export function quiet(world: World, applies?: Applies): void {
@@ -70,6 +72,9 @@ function finish(world: World, applies: Applies): void {
   const boundMs = settleMs(world);
   for (let passedMs = 0, wellMs = 0; wellMs < ROLL_MS; passedMs += STEP_MS) {
     applies.quiet();
+    // A group without a valid copy is not seen down either, so the heirs of its resources wait for the operator too.
+    if (passedMs === DISCARD_MS) restart(world);
+    if (passedMs > DISCARD_MS) goOnWithout(world);
     world.startAll();
     world.run(STEP_MS);
     const problem = applies.unfinished();
@@ -99,6 +104,7 @@ export function settle(world: World): void {
     for (const machine of world.machines) machine.start();
     if (passedMs >= THAW_MS) thaw(world);
     if (passedMs === OPERATOR_MS) restart(world);
+    if (passedMs === UPGRADE_MS) upgrade(world);
     if (passedMs >= DISCARD_MS) goOnWithout(world);
     problem = unwell(world);
   }
@@ -114,6 +120,16 @@ export function settle(world: World): void {
   world.run(world.spec.timing.detectionMs * 1.5);
   const after = unwell(world);
   if (after !== undefined) throw new Violation(`${after} though all was well and nothing happened: ${excuses(world)}`);
+}
+
+/** A server without a state can start an earlier release than the cluster needs. The status asks for its upgrade. */
+function upgrade({ machines }: World): void {
+  const uses = Math.max(...machines.map(({ disk }) => disk?.version ?? FIRST_VERSION));
+  for (const machine of machines.filter(({ speaks }) => speaks < uses)) {
+    machine.installed = uses;
+    machine.kill();
+    machine.start();
+  }
 }
 
 /** A group is not where it would go back to by itself. */
