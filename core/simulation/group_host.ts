@@ -282,10 +282,11 @@ export class GroupHost {
     return [job.mode === "planned" ? workMs + waitMs : Math.max(workMs, waitMs), () => {
       const failure = job.failure?.();
       if (failure) return { message: failure.message, cause: failure };
-      this.up.delete(name);
+      // The agent and its switch may both be stopping it.
+      const wasUp = this.up.delete(name);
       this.#inert.delete(name);
       if (!job.othersMs && !this.#lingersInSight) this.#lingersMs = -Infinity;
-      if (slowMs === 0 || this.#exitsMs !== undefined) return;
+      if (slowMs === 0 || !wasUp || this.#exitsMs !== undefined) return;
       this.#lingersInSight = isSeen;
       this.#lingersMs = Math.min(this.#downMs ?? -Infinity, isSeen ? Infinity : job.othersMs?.() ?? -Infinity);
     }];
