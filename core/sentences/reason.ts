@@ -422,12 +422,13 @@ const SENTENCES: Wording<Happenings> = {
     `This server had an older cluster.yaml; it has fetched generation ${generation} from ${peer}.`,
   "file-goes-on": ({ digest, changes }) => `The agent goes on with the file ${short(digest)}: ${takenUpText(changes)}.`,
   "file-restarts": ({ digest }) => `The agent starts again with the file ${short(digest)}.`,
-  "file-changed-by-hand": ({ path }) => sentence(capital(fileWaitText({ kind: "changed-by-hand", path }))),
+  "file-changed-by-hand": (facts) => sentence(capital(fileWaitText({ ...facts, kind: "changed-by-hand" }))),
+  "file-set-aside": ({ path, kept }) => `${path} had edits that are not in use, and was replaced. They are in ${kept}.`,
   "file-warning": ({ path, message }) => sentence(`${path}: ${message}`),
   "file-not-taken-up": ({ why }) => sentence(`The new cluster.yaml can't be taken up: ${fileWaitText(why)}`),
   "file-rejected": ({ digest, why, before }) =>
     `No agent can start here with the file ${short(digest)}: ${startFailureText(why)}. This one goes on with the ` +
-    `previous file, ${before}.`,
+    `previous one, from ${before}.`,
   "not-prepared": ({ name, failure }) => `${name} can't be prepared on this server. ${quoted(failure)}`,
   "mirror-failed": ({ name, failure }) => `The mirror ${name} does not work as it should here. ${quoted(failure)}`,
   "mirror-removed": ({ name }) =>

@@ -9,7 +9,7 @@ import { AgentClient, type Status } from "../../cli/agent_client.ts";
 import { type Command, printMessage, printToStderr, UsageError, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig, warningLines } from "../../cli/config_file.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
-import { printResult, printStep, printWhole } from "../../cli/result.ts";
+import { printResult, printStep, printWhole, type Result } from "../../cli/result.ts";
 import { folded } from "../../base/style.ts";
 import { Waiting } from "../../cli/waiting.ts";
 import type { FileRefusal } from "../../cluster/reasons/file.ts";
@@ -67,13 +67,19 @@ ${OPTIONS_HELP}`,
     const waitMs = waitOf(options);
     const plan = await planOf(options, options.args[0]!);
     printPlan(options, plan);
-    if (options.boolean("dry-run")) return finish(options, plan, { applied: null, ...await rehearse(options, plan) });
+    const { told, warnings: fileWarnings } = plan;
+    if (options.boolean("dry-run")) {
+      printWhole(options, { ...told?.data, fileWarnings, applied: null, ...await rehearse(options, plan) });
+      return 0;
+    }
     const { client, status } = await agentOf(options, plan.before?.config);
     if (plan.before && status.file && status.file.running !== plan.before.config.digest) {
       printToStderr("warning: the agent here runs another configuration, so the real changes differ from those shown");
     }
     const applied = await send(options, plan, client, status);
-    return finish(options, plan, await follow(options, plan, { client, status, applied }, waitMs));
+    const results = await follow(options, plan, { client, status, applied }, waitMs);
+    printWhole(options, { ...told?.data, fileWarnings, applied, results });
+    return 0;
   },
 };
 
@@ -98,11 +104,13 @@ ${OPTIONS_HELP}`,
     const { changed, stops, raisesVersion } = sent.applied;
     if (changed) printPlan(options, plan);
     else printStep(options, "Nothing has changed.");
-    if (!options.boolean("dry-run")) {
-      return finish(options, plan, { changed, ...await follow(options, plan, sent, waitMs) });
-    }
-    if (changed) printRehearsal(options, sent.applied);
-    return finish(options, plan, { changed, applied: null, stops, raisesVersion });
+    const isDry = options.boolean("dry-run");
+    if (isDry && changed) printRehearsal(options, sent.applied);
+    const outcome = isDry
+      ? { applied: null, stops, raisesVersion }
+      : { applied: sent.applied, results: await follow(options, plan, sent, waitMs) };
+    printWhole(options, { ...plan.told?.data, fileWarnings: plan.warnings, changed, ...outcome });
+    return 0;
   },
 };
 
@@ -163,11 +171,6 @@ function printPlan(options: Options, { told, warnings, dropIns }: Plan): void {
   const sent = Object.keys(dropIns.files);
   if (sent.length > 0) printStep(options, `Drop-ins that go to all servers: ${sent.join(", ")}`);
   for (const path of dropIns.left) printMessage(`warning: ${path} is too large or no text; copy it to each server`);
-}
-
-function finish(options: Options, { told, warnings }: Plan, data: object): number {
-  printWhole(options, { ...told?.data, fileWarnings: warnings, ...data });
-  return 0;
 }
 
 /** Finds the agent. An edit may have given the file another address than the one at which it listens. */
@@ -234,7 +237,7 @@ async function follow(
   { told, after }: Plan,
   { client, status, applied }: Sent,
   waitMs: number,
-): Promise<object> {
+): Promise<Result[] | undefined> {
   if (applied.changed !== false) {
     printStep(options, `All servers have generation ${applied.generation}${notYet(applied)}.`);
   }
@@ -243,10 +246,10 @@ async function follow(
   for (const warning of applied.warnings) {
     if (!told?.change.warnings.includes(warning)) printMessage(`warning: ${warning}`);
   }
-  if (waitMs === 0) return { applied };
+  if (waitMs === 0) return undefined;
   const clients = [client, AgentClient.of(after.config, options)];
   const say = (text: string) => applied.changed === false ? undefined : printStep(options, text);
-  return { applied, results: await taken(clients, applied, carriersIn(status), waitMs, say) };
+  return await taken(clients, applied, carriersIn(status), waitMs, say);
 }
 
 /** Asks the agent for its decision, and prints it. Without an agent that can tell, the differences are all. */

@@ -119,7 +119,12 @@ const PRINTED_OBJECT = /(?:print(?:Result|Whole)\(\s*options,\s*|\b(?:show|done)
 const SCRIPTS: Readonly<Record<string, readonly string[]>> = {
   resource: ["plugins/resources/script_events.ts"],
   monitor: ["plugins/monitors/script.ts"],
-  exec: ["plugins/lib/exec_program.ts", "plugins/exec_program.ts", "plugins/monitors/exec.ts"],
+  exec: [
+    "plugins/lib/exec_program.ts",
+    "plugins/exec_program.ts",
+    "plugins/monitors/exec.ts",
+    "plugins/lib/option_variables.ts",
+  ],
   fence: ["plugins/fence/script.ts"],
   recovery: ["core/agent/monitors/recovery_scripts.ts", "core/agent/recovery_scripts.ts"],
   notify: ["core/notify/senders/command.ts"],

@@ -83,8 +83,8 @@ Deno.test("operations: what can't be understood is refused before anybody is ask
     ["stop", {}, 400, /^group is missing: the name of the group/],
     ["move", { group: "g" }, 400, /^to is missing: the server that gets the group/],
     ["stop", { group: "g", gruop: "h" }, 400, /unknown field "gruop"; it may have group, dryRun, on, reason, by/],
-    ["suspend", { monitor: "m", forMs: -1 }, 400, /^forMs is wrong: for how long, in milliseconds/],
-    ["drain", { server: "s", reason: "x".repeat(201) }, 400, /^reason is wrong/],
+    ["suspend", { monitor: "m", forMs: -1 }, 400, /^forMs is too small \(at least 1\): for how long, in milliseconds/],
+    ["drain", { server: "s", reason: "x".repeat(201) }, 400, /^reason is too long \(at most 200 characters\)/],
   ];
   for (const [name, body, status, error] of wrong) {
     const answer = await operate(name, body);
