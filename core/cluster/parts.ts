@@ -178,7 +178,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     state.copies,
   );
   const freezeRequests = new FreezeRequests(local, peers, intents, groups);
-  const freeze = new Freeze(state.freeze, local, leases, intents, pinVotes, groups, voteTransfer, editions);
+  const freeze = new Freeze(state.freeze, local, leases, intents, pinVotes, groups, voteTransfer, editions, ballot);
   const ending = new Ending(state.ending, local, disk, groups);
   return {
     local,

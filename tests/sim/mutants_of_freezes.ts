@@ -84,4 +84,12 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
     from: "this.local.pins.learn(group, record.pins);",
     to: "",
   },
+  {
+    name: "a frozen group keeps an epoch that no majority can confirm",
+    within: 1,
+    file: "votes/ballot.ts",
+    from: "if (!run.frozen || lease === null) return undefined;",
+    to: "if (run || lease === null) return undefined;",
+    history: "thaw_after_a_withdrawn_claim.txt",
+  },
 ];

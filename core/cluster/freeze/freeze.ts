@@ -24,6 +24,7 @@ import type { Intents } from "../groups/intents.ts";
 import type { Local } from "../local.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
+import type { Ballot } from "../votes/ballot.ts";
 import type { Leases } from "../votes/lease.ts";
 import { isWon } from "../votes/lease_record.ts";
 import { isPromisedTo } from "../votes/vote_record.ts";
@@ -76,6 +77,7 @@ export class Freeze {
     private readonly groups: readonly GroupRun[],
     private readonly voteTransfer: Pick<VoteTransfer, "explain">,
     private readonly editions: Pick<Editions, "isChanging">,
+    private readonly ballot: Pick<Ballot, "reclaim">,
   ) {}
 
   /** Handles the look at a group that an earlier agent may have left running. */
@@ -210,6 +212,8 @@ export class Freeze {
 
   /** Ends the pin of a group that is up, once it has its lease and its switch again. */
   #thaw(run: GroupRun): void {
+    const { me } = this.local, peer = this.ballot.reclaim(run);
+    if (peer !== undefined) this.local.say(info({ kind: "epoch-raised", group: run.name, epoch: run.epoch, me, peer }));
     if (!this.#isLeased(run)) return this.#disarm(run);
     const guard = this.#guard(run.name);
     if (guard.is === "armed") {

@@ -104,7 +104,7 @@ export class GroupRun extends GroupFacts {
     if (lease?.timing.killsFirst && lease.timing.stopTimeMs === 0) lease.shorter = groupTiming(this.local.spec, {});
   }
 
-  /** Goes on with the bridge to other times (`files/retiming.ts`). */
+  /** Goes on with another lease: a bridge to other times (`files/retiming.ts`), or a claim for a thaw. */
   changeLease(lease: Lease): void {
     this.state.lease = lease;
   }
@@ -451,7 +451,9 @@ export class GroupRun extends GroupFacts {
     if (failure) return this.#enter("sweeping", { kind: "not-adopted", failure });
     this.state.raised = this.spec.resources.length;
     this.state.epoch = epoch;
-    this.state.lease = { ...newLease(this.name, epoch, this.waits.timing(this.spec)), wonMs: this.local.nowMs };
+    // The earlier agent may have ended during a claim for a thaw (`votes/ballot.ts`).
+    const wonMs = this.voter.voteRecord(this.name).won ? this.local.nowMs : null;
+    this.state.lease = { ...newLease(this.name, epoch, this.waits.timing(this.spec)), wonMs };
     this.#enter("online", { kind: "adopted" });
     this.freeze(true);
   }

@@ -13,7 +13,7 @@ import { decided } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Disk } from "./disk.ts";
 import type { Leases } from "./lease.ts";
-import { isWon, type Lease } from "./lease_record.ts";
+import { isWon, type Lease, newLease } from "./lease_record.ts";
 import { isPromisedTo, type VoteRecord } from "./vote_record.ts";
 import type { Voter } from "./voter.ts";
 import type { Witness } from "./witness.ts";
@@ -51,7 +51,8 @@ export class Ballot {
 
   /** Returns whether the claim is on the disk, and so in the heartbeats. */
   isAsked(run: GroupRun): boolean {
-    return run.phase === "claiming" && isPromisedTo(this.disk.voteRecord(run.name), this.local.me, run.epoch);
+    const claims = run.phase === "claiming" || (run.frozen && run.lease !== null && !isWon(run.lease));
+    return claims && isPromisedTo(this.disk.voteRecord(run.name), this.local.me, run.epoch);
   }
 
   /** Returns why the claim waits too long for the disk, so that nobody has been asked; undefined if it does not. */
@@ -115,6 +116,30 @@ export class Ballot {
     const epoch = this.#nextEpoch(run.name);
     run.continueUnder(epoch);
     this.voter.write(run.name, { epoch, holder: me, won: true, released: false });
+    return challenger;
+  }
+
+  /**
+   * Lets the holder of a frozen group claim it anew while it runs. Voters that remember a later claim of another server
+   * confirm no earlier epoch, and without them the group may never get the lease for its thaw. This is an ordinary
+   * claim, won only by a majority. Meanwhile the pin keeps others away, whatever the epoch (`freeze/pins.ts`).
+   * Returns the server that remembers such a claim, if a claim begins.
+   */
+  reclaim(run: GroupRun): string | undefined {
+    const { name, lease } = run;
+    if (!run.frozen || lease === null) return undefined;
+    if (this.isAgreed(lease)) {
+      if (!isWon(lease) && this.stands(run) && this.isAsked(run)) this.win(lease);
+      return undefined;
+    }
+    const challenger = this.local.others.find((server) => {
+      const record = this.peers.fresh(server) ? this.peers.news(server, name)?.voteRecord : undefined;
+      return record !== undefined && record.epoch >= run.epoch && !isPromisedTo(record, this.local.me, run.epoch);
+    });
+    if (challenger === undefined || !hasNext(this.latestEpoch(name))) return undefined;
+    const { epoch } = this.claim(name);
+    run.continueUnder(epoch);
+    run.changeLease({ ...newLease(name, epoch, lease.timing), askedMs: this.local.nowMs });
     return challenger;
   }
 
