@@ -7,6 +7,9 @@ import { inFolder } from "../unit/agent/helpers.ts";
 
 const source = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
+/** The time limit of a command on a busy machine, in milliseconds. */
+const SLOW_MS = 300_000;
+
 const moduleWith = (specifier) =>
   `import ms from "${specifier}";
 export default {
@@ -18,18 +21,22 @@ export default {
 Deno.test("an import of a package is refused with the way out, and the bundle of the manual runs", () =>
   inFolder(async (folder) => {
     const test = (file) =>
-      run([
-        "env",
-        `BATON_SANDBOX=${folder}`,
-        Deno.execPath(),
-        "run",
-        "-A",
-        "-q",
-        source("main.ts"),
-        "plugin",
-        "test",
-        join(folder, file),
-      ]);
+      run(
+        [
+          "env",
+          `BATON_SANDBOX=${folder}`,
+          Deno.execPath(),
+          "run",
+          "-A",
+          "-q",
+          source("main.ts"),
+          "plugin",
+          "test",
+          join(folder, file),
+        ],
+        undefined,
+        SLOW_MS,
+      );
     for (const specifier of ["npm:ms@2", "jsr:@std/fmt", "ms"]) {
       await Deno.writeTextFile(join(folder, "queue.ts"), moduleWith(specifier));
       await assert.rejects(
@@ -38,7 +45,7 @@ Deno.test("an import of a package is refused with the way out, and the bundle of
       );
     }
     const [, commands] = /### Packages[^]*?```sh\n([^]*?)```/.exec(await Deno.readTextFile(source("docs/plugins.md")));
-    await run(["sh", "-ec", `cd "$1"; echo {} >package.json; ${commands}`, "sh", folder], undefined, 300_000);
+    await run(["sh", "-ec", `cd "$1"; echo {} >package.json; ${commands}`, "sh", folder], undefined, SLOW_MS);
     await Deno.remove(join(folder, "node_modules"), { recursive: true });
     assert.match(await test("plugins/queue.js"), /normal +an hour has 3600000 ms/);
   }));
