@@ -82,6 +82,7 @@ function samePromise(mine: VoteRecord, theirs: VoteRecord): boolean {
  * - A later epoch that was won ends every earlier promise. This is not so if votes are `weak` (a tie-breaker): there
  *   the later epoch can have been over before the earlier promise was given.
  * - Otherwise a promise to a server that may be active goes before a mere epoch.
+ * - Of two promises to one server the later one stays, as it does when that server claims again at a single voter.
  * - One voter can't keep two promises to different servers.
  *
  * `bound` is false if this server had no vote, and so no promise, of its own.
@@ -96,8 +97,15 @@ export function inherit(mine: VoteRecord, theirs: VoteRecord, bound: boolean, we
     // The later epoch may have been won just before a loss of power, and nobody may win it again.
     return weak ? mine : raised(mine, theirs.epoch);
   }
-  if (bound && !mine.released) return null;
+  if (bound && !mine.released) return mine.holder === theirs.holder ? laterPromise(mine, theirs) : null;
   return theirs.epoch >= mine.epoch ? { ...theirs } : raised(theirs, mine.epoch);
+}
+
+/** Returns the later of two promises to one server, under an epoch that is no lower than that of either record. */
+function laterPromise(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
+  const isLater = (theirs.under ?? theirs.epoch) > (mine.under ?? mine.epoch);
+  const [earlier, later] = isLater ? [mine, theirs] : [theirs, mine];
+  return later.epoch >= earlier.epoch ? { ...later } : raised(later, earlier.epoch);
 }
 
 /**

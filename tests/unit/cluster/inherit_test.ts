@@ -84,3 +84,21 @@ Deno.test("two promises to different servers can't be kept by one voter", () => 
   assert.deepEqual(inherit(mine, winner, true, false), winner, "a later epoch that was won ends the promise before it");
   assert.deepEqual(inherit({ ...winner, epoch: 3, released: true }, mine, true, false)?.holder, "server2");
 });
+
+Deno.test("two promises to one server are kept as the later one", () => {
+  const open = { holder: "server1", won: false, released: false };
+  for (
+    const [one, other, kept] of [
+      [{ epoch: 3 }, { epoch: 4 }, { epoch: 4 }],
+      [{ epoch: 3, won: true }, { epoch: 4 }, { epoch: 4 }],
+      [{ epoch: 3 }, { epoch: 5, under: 2 }, { epoch: 5, under: 3 }],
+      [{ epoch: 6 }, { epoch: 5, under: 2 }, { epoch: 6 }],
+      [{ epoch: 4, under: 3 }, { epoch: 5, under: 2 }, { epoch: 5, under: 3 }],
+    ]
+  ) {
+    for (const weak of [false, true]) {
+      assert.deepEqual(inherit({ ...open, ...one }, { ...open, ...other }, true, weak), { ...open, ...kept });
+      assert.deepEqual(inherit({ ...open, ...other }, { ...open, ...one }, true, weak), { ...open, ...kept });
+    }
+  }
+});
