@@ -59,7 +59,7 @@ export interface ExtensionHost {
   view(): AgentView;
   /** Makes `config` the file that runs. */
   reconfigure(config: ClusterConfig): void;
-  /** Leaves in order. Then the agent starts again with the committed configuration, or stays down for good. */
+  /** Leaves gracefully. Then the agent starts again with the committed configuration, or stays down for good. */
   leave(by: string, then: "again" | "retired"): void;
 }
 
@@ -87,7 +87,7 @@ export interface Extension {
   close?(): Promise<void>;
   /** Nothing more happens. Writes what is left, if the disk takes it at once. */
   flush?(): Promise<void>;
-  /** Lets go of everything. Only an end in order has time for a short wait. */
+  /** Lets go of everything. Only a graceful exit has time for a short wait. */
   end?(inOrder: boolean): Promise<void> | void;
 }
 

@@ -13,13 +13,14 @@ import { printResult, printStep, printWhole, type Result } from "../../cli/resul
 import { folded } from "../../base/style.ts";
 import { Waiting } from "../../cli/waiting.ts";
 import type { FileRefusal } from "../../cluster/reasons/file.ts";
+import { lacksCommittedConfiguration } from "../../compat/committed_configuration.ts";
 import { changeOf, keyChangeLine, keyChanges, secretOptions } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { describeChange } from "./change_text.ts";
 import type { ApplyOutcome } from "./coordinator.ts";
 import { type DropInFiles, dropInsOf } from "./drop_in_files.ts";
 import { find } from "./startup.ts";
-import { answering, carriersIn, taken } from "./taken.ts";
+import { activeServersIn, answering, taken } from "./taken.ts";
 
 /** A reload tries this long while another apply is under way, with random pauses of up to the second time. */
 const CONTENTION_MS = { inAll: 90_000, pause: 1_000 };
@@ -207,7 +208,7 @@ async function reloadWhenFree(options: Options, path: string): Promise<Sent & { 
     try {
       const { client, status } = await agentOf(options, committed);
       hasAnswered = true;
-      if (!status.file || /^0\.[12]\./.test(status.version)) {
+      if (!status.file || lacksCommittedConfiguration(status.version)) {
         throw new WorkError("baton reload needs a newer agent on this server; use baton apply");
       }
       const plan = await planOf(options, path);
@@ -249,7 +250,7 @@ async function follow(
   if (waitMs === 0) return undefined;
   const clients = [client, AgentClient.of(after.config, options)];
   const say = (text: string) => applied.changed === false ? undefined : printStep(options, text);
-  return await taken(clients, applied, carriersIn(status), waitMs, say);
+  return await taken(clients, applied, activeServersIn(status), waitMs, say);
 }
 
 /** Asks the agent for its decision, and prints it. Without an agent that can tell, the differences are all. */

@@ -7,6 +7,7 @@ import { dirname, join, resolve } from "node:path";
 import { digestOf } from "../../base/synced_files.ts";
 import { inspectConfig } from "../../cli/config_file.ts";
 import { trustFile } from "../../cli/trust.ts";
+import { lacksCommittedConfiguration } from "../../compat/committed_configuration.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { readConfigText, stateDirIn } from "../../config/load.ts";
 import { sharedDigest } from "../../config/local_settings.ts";
@@ -51,9 +52,6 @@ export interface Found {
   /** False if it was taken over from an earlier release. */
   isStored: boolean;
 }
-
-/** The releases that keep no committed configuration. */
-const EARLIER_RELEASE = /^0\.[12]\./;
 
 /** Reads the files of the server whose `cluster.yaml` is at `path`. Changes nothing. */
 export async function find(path: string): Promise<Found> {
@@ -102,7 +100,7 @@ async function wasLastRunByThisRelease(stateDir: string): Promise<boolean> {
       Deno.readTextFile(join(stateDir, name)).then((text) => String(JSON.parse(text).baton ?? "0.1.0")).catch(() => "")
     ),
   );
-  return writers.some((version) => version !== "" && !EARLIER_RELEASE.test(version));
+  return writers.some((version) => version !== "" && !lacksCommittedConfiguration(version));
 }
 
 /** Takes over a trial of 0.2.0 or 0.1.0, which kept it and the previous text beside the file. */

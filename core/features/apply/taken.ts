@@ -27,7 +27,7 @@ export async function answering(
 }
 
 /** Returns the server on which each group is online, or undefined when there is none. */
-export function carriersIn({ view }: Pick<Status, "view">): Map<string, string | undefined> {
+export function activeServersIn({ view }: Pick<Status, "view">): Map<string, string | undefined> {
   const groups = view?.groups ?? [];
   return new Map(groups.map(({ name, servers }) => [name, servers.find(({ status }) => status === "online")?.name]));
 }
@@ -76,7 +76,7 @@ export async function taken(
       const retimes = seen.view.files?.retimes ?? [];
       if (retimes.length > 0) last = ` The new timing waits for ${retimes.join(", ")}.`;
       else if (order.every((server) => done.has(server))) {
-        const now = carriersIn(seen);
+        const now = activeServersIn(seen);
         const wanted = seen.view.groups.filter(({ name, intent }) =>
           intent.run && (!before.has(name) || before.get(name) !== undefined)
         ).map(({ name }) => name);

@@ -11,6 +11,7 @@ import { list } from "../../sentences/words.ts";
 import { AgentClient, type Status } from "../../cli/agent_client.ts";
 import { type Command, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig } from "../../cli/config_file.ts";
+import { lacksCommittedConfiguration } from "../../compat/committed_configuration.ts";
 import { awaitGoals, type Goal, groupGoal, waitOf } from "../../cli/operations/goals.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "../../cli/options.ts";
 import { printDone } from "../../cli/result.ts";
@@ -80,8 +81,8 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
 async function checkStart(path: string | undefined, { server, version, configDigest }: Status): Promise<void> {
   await trustFile(await configPath(path));
   const config = await openConfig(path);
-  // Those releases keep no committed configuration, so the next agent would run the edit without the other servers.
-  if (/^0\.[12]\./.test(version) && config.digest !== configDigest) {
+  // The next agent would commit the edit without the other servers.
+  if (lacksCommittedConfiguration(version) && config.digest !== configDigest) {
     throw new WorkError(
       `${config.path} was edited since the agent of Baton ${version} has read it. Undo the edit, restart, and then ` +
         "use baton apply or baton reload. Nothing was restarted.",
