@@ -1,37 +1,14 @@
 /** Scripts in the folder `plugins` as monitor types. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Contexts } from "../../../core/agent/contexts.ts";
-import { openConfig, SILENT } from "../../../core/cli/config_file.ts";
 import { changeOf, secretOptions } from "../../../core/config/change.ts";
 import { dropInsOf } from "../../../core/features/apply/drop_in_files.ts";
-import { SCRIPT_TEMPLATES } from "../../../core/features/plugin_kit/script_templates.ts";
-import { createOs } from "../../../core/os/mod.ts";
 import { scriptFor } from "../../../core/plugin/script_types.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
+import { check, checkTemplate, load } from "./drop_in_script.ts";
 
 const unix = (name, work) =>
   Deno.test({ name: `drop-in script: ${name}`, ignore: Deno.build.os === "windows", fn: () => inFolder(work) });
-
-async function load(folder, files, monitor, resource = '{ type: script, start: ["true"], stop: ["true"] }') {
-  await Deno.mkdir(join(folder, "plugins"), { recursive: true });
-  for (const [name, text] of Object.entries(files)) {
-    await Deno.writeTextFile(join(folder, "plugins", name), text, { mode: 0o644 });
-  }
-  const path = join(folder, "cluster.yaml");
-  await Deno.writeTextFile(
-    path,
-    `cluster: c\nservers: { a: 10.0.0.1, b: 10.0.0.2, c: 10.0.0.3 }\nmonitors: { m: ${monitor} }\ngroups: { g: { resources: { r: ${resource} } } }`,
-  );
-  return await openConfig(path);
-}
-
-async function check({ monitors: [monitor] }, server = "a") {
-  const contexts = new Contexts(server, await createOs(), { callTimeoutMs: 5_000 }, () => SILENT, () => 60_000);
-  const { status, message } = await monitor.plugin.check(contexts.of(monitor, new AbortController().signal));
-  contexts.close();
-  return [status, message];
-}
 
 unix(
   "options arrive as they are written, the status is the verdict, and the first line the message",
@@ -48,13 +25,7 @@ unix(
 );
 
 unix("the templates work, and a first line names the interpreter", async (folder) => {
-  for (const extension of [".sh", ".py"]) {
-    const type = `of${extension.slice(1)}`, files = { [type + extension]: SCRIPT_TEMPLATES[extension] };
-    const verdict = async (more) => await check(await load(folder, files, `{ type: ${type}${more} }`));
-    assert.deepEqual(await verdict(`, path: ${folder}`), ["normal", `${folder} exists`]);
-    assert.deepEqual(await verdict(`, path: ${folder}/no`), ["error", `${folder}/no does not exist`]);
-    assert.deepEqual(await verdict(""), ["unknown", "the option path is missing"]);
-  }
+  for (const extension of [".sh", ".py"]) await checkTemplate(folder, extension);
   const config = await load(folder, { "bash.sh": "#!/usr/bin/env bash\n[[ 1 ]] && echo bash" }, "{ type: bash }");
   assert.deepEqual(await check(config), ["normal", "bash"]);
 });

@@ -9,6 +9,7 @@ import { withProcess } from "../../../core/os/windows/processes.ts";
 import { library, wide } from "../../../core/os/windows/win32/library.ts";
 import { programFinding } from "../../../core/plugin/program_finding.ts";
 import { planned, stops } from "../../integration/os/plan.ts";
+import { checkTemplate } from "../../integration/plugins/drop_in_script.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";
 
 const said = async (...command: [string, ...string[]]) => (await os.exec(command, { signal })).stdout;
@@ -34,6 +35,8 @@ test("a batch file gets its words and variables, and no word becomes a command",
   assert.equal((await programFinding("app", "start", [file])).status, "ok");
   await assert.rejects(said("nowhere"), { symptom: "program-missing" });
 });
+
+test("the template of a batch file works as a drop-in monitor", (folder) => checkTemplate(folder, ".bat"));
 
 test("a daemon outlives its program, and is found without its parent and its variables", async () => {
   const [mark, other] = [crypto.randomUUID(), crypto.randomUUID()];
