@@ -59,7 +59,17 @@ Deno.test("the endpoint answers as the document says, whatever schemathesis make
       },
       recoverMirror: () => Promise.resolve("done"),
       apply: () =>
-        Promise.resolve({ generation: 1, digest: "d", reach: "live", order: [], late: [], warnings: [], stops: [] }),
+        Promise.resolve({
+          generation: 1,
+          digest: "d",
+          reach: "live",
+          order: [],
+          late: [],
+          warnings: [],
+          stops: [],
+          raisesVersion: null,
+          changed: true,
+        }),
       preflight: () => Promise.resolve({ own: null, peers: {}, readiness: [] }),
     });
     const at = { host: "127.0.0.1", port: 0 };
