@@ -176,7 +176,9 @@ export class Invariants {
       return;
     }
     this.#risen = true;
-    const behind = servers.find((server) => (this.#spoken.get(server) ?? version) < version);
+    // A server that the committed configuration removes holds nothing back.
+    const staying = servers.filter((server) => machine.file.servers.includes(server));
+    const behind = staying.find((server) => (this.#spoken.get(server) ?? version) < version);
     if (behind !== undefined) this.#break(`${name} uses version ${version}, which ${behind} has never spoken`);
     const isNeeded = machine.spec.groups.some(({ stopTimeMs }) => stopTimeMs !== undefined);
     if (!this.#asked && !isNeeded && !this.#forgetful && servers.some((server) => this.#old.has(server))) {

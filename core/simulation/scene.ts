@@ -37,6 +37,8 @@ export interface Server {
   readonly clockMs: number;
   /** The file that it runs with. */
   readonly spec: ClusterSpec;
+  /** The configuration that it has committed. */
+  readonly file: ClusterSpec;
   readonly manners: Conditions;
   /** Monitors that the engine has started. */
   readonly monitors: ReadonlySet<string>;

@@ -75,6 +75,7 @@ function finish(world: World, applies: Applies): void {
     // A group without a valid copy is not seen down either, so the heirs of its resources wait for the operator too.
     if (passedMs === DISCARD_MS) restart(world);
     if (passedMs > DISCARD_MS) goOnWithout(world);
+    if (passedMs === UPGRADE_MS) upgrade(world);
     world.startAll();
     world.run(STEP_MS);
     const problem = applies.unfinished();
