@@ -113,8 +113,14 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
     assert.equal(await shown(guest, "baton", "MainPID"), "0");
   });
 
-  await step("a wrong file: it is tried again until it is right", async () => {
-    await guest.run("mv /etc/baton/cluster.yaml /etc/baton/right.yaml && ! systemctl start baton", SLOW_MS);
+  await step("a missing file: the committed configuration runs", async () => {
+    await guest.run("mv /etc/baton/cluster.yaml /etc/baton/right.yaml && systemctl start baton", SLOW_MS);
+    run = await upAnew(run);
+    await guest.run("systemctl stop baton", SLOW_MS);
+  });
+
+  await step("no committed configuration either: the start is repeated until the file is there", async () => {
+    await guest.run("rm /var/lib/baton/committed.json && ! systemctl start baton", SLOW_MS);
     await guest.up('[ "$(systemctl show --value -p ExecMainStatus baton)" = 2 ]', SLOW_MS);
     await guest.up('[ "$(systemctl show --value -p NRestarts baton)" -ge 1 ]', SLOW_MS);
     await guest.run("mv /etc/baton/right.yaml /etc/baton/cluster.yaml");

@@ -1,0 +1,35 @@
+/** `systemctl reload baton` under real systemd. */
+import assert from "node:assert/strict";
+import { clusterFile, install, installService, withJournal } from "./lab/baton.ts";
+import { Guests } from "./lab/guests.ts";
+
+const SLOW_MS = 180_000;
+const GROUPS = "groups: { main: { resources: { app: { type: service, service: app } } } }\n";
+const MONITOR = "monitors: { mine: { type: mine, interval: 2s } }\n";
+
+Deno.test("systemd: a reload applies an edit and its script on both servers, and refuses a typo", async () => {
+  await using guests = await Guests.start({ guests: 2, init: "systemd" });
+  const both = [guests.guest(1), guests.guest(2)];
+  const [active, standby] = both;
+  await Promise.all(both.map(async (guest) => {
+    await installService(guest, "app");
+    await install(guests, guest, clusterFile(both, GROUPS));
+    await guest.run("systemctl start baton", SLOW_MS);
+  }));
+  await withJournal(active, async () => {
+    await active.up("journalctl -u baton | grep -q 'main is online'", SLOW_MS);
+    const processes = () => active.run("systemctl show --value -p MainPID app baton");
+    const before = await processes();
+
+    await active.run("mkdir -p /etc/baton/plugins; echo 'touch /run/checked' >/etc/baton/plugins/mine.sh");
+    await active.write("/etc/baton/cluster.yaml", clusterFile(both, GROUPS + MONITOR));
+    await active.run("systemctl reload baton", SLOW_MS);
+    for (const guest of both) await guest.up("test -e /run/checked", SLOW_MS);
+    assert.equal(await standby.run("cat /etc/baton/cluster.yaml"), clusterFile(both, GROUPS + MONITOR));
+
+    await active.write("/etc/baton/cluster.yaml", clusterFile(both, GROUPS + MONITOR.replace("monitors", "monitros")));
+    await active.run("! systemctl reload baton", SLOW_MS);
+    await active.up("journalctl -u baton | grep -q 'cluster.yaml:7.*monitros'");
+    assert.equal(await processes(), before);
+  });
+});
