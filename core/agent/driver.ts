@@ -7,10 +7,13 @@
  * a disk is slow go into the next write together. A disk that hangs keeps this server from voting, but not from being
  * heard, from carrying its groups, or from an emergency stop.
  *
+ * The progress of self-fencing is gathered into one step. With a step for each group, the first steps would use
+ * up the time of the last groups, and a machine on which everything is fenced would be reset.
+ *
  * @module
  */
 import type { Engine } from "../cluster/engine.ts";
-import type { Command, Event, Output } from "../cluster/events.ts";
+import type { Command, Event, FencingProgress, Output } from "../cluster/events.ts";
 import type { DurableState, Write } from "../cluster/votes/durable.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Reason } from "../cluster/reasons.ts";
@@ -72,6 +75,7 @@ export class Driver {
   #failed = false;
 
   #recorderFailed = false;
+  readonly #progress: FencingProgress[] = [];
 
   constructor(private readonly engine: Engine, private readonly ports: DriverPorts) {}
 
@@ -83,6 +87,13 @@ export class Driver {
   /** Hands an event to the engine. Returns why the engine refused an operator's request, or undefined. */
   handle(event: Event): Why | undefined {
     if (this.#stopped) return { kind: "agent-stopping" };
+    if (event.type === "self-fenced" || event.type === "paused" || event.type === "pause-failed") {
+      this.#progress.push(event);
+      soon("the progress of self-fencing", () => {
+        if (this.#progress.length > 0) this.handle({ type: "tick" });
+      });
+      return undefined;
+    }
     const { clock } = this.ports;
     // If the loop was held up, something else may have come before the timer.
     const lateMs = clock.nowMs() - this.#dueMs;
@@ -94,9 +105,9 @@ export class Driver {
       const forMs = clock.suspendedMs();
       if (forMs > 0) {
         const suspended = { type: "suspended", forMs, ...(clock.wentBack ? { atLeast: true as const } : {}) } as const;
-        this.#put(this.engine.step(suspended, clock.nowMs()));
+        this.#put(this.engine.step(suspended, clock.nowMs(), this.#progress.splice(0)));
       }
-      const output = this.engine.step(event, clock.nowMs());
+      const output = this.engine.step(event, clock.nowMs(), this.#progress.splice(0));
       wakeMs = output.wakeMs;
       this.#put(output);
       this.ports.stepped();

@@ -14,7 +14,7 @@
  *
  * @module
  */
-import type { Event, OperatorRequest, Output } from "./events.ts";
+import type { Event, FencingProgress, OperatorRequest, Output } from "./events.ts";
 import { adoptable, rebuilt, specInUse } from "./files/adopt.ts";
 import { type EditionRecord, NO_EDITION } from "./files/edition.ts";
 import type { Proposals } from "./files/proposals.ts";
@@ -97,16 +97,17 @@ export class Engine {
     return this.#parts.replacements.isGone(server);
   }
 
-  /** Handles one event. `nowMs` never goes back. */
-  step(event: Event, nowMs: number): Output {
+  /** Handles one event, after the `progress` that has come before it. `nowMs` never goes back. */
+  step(event: Event, nowMs: number, progress: readonly FencingProgress[] = []): Output {
     const { local } = this.#state;
     local.nowMs = Math.max(local.nowMs, nowMs);
     const { resumeCheck, starts } = this.#parts;
     const mayRest = event.type === "heartbeat" && event.unchanged && this.#parts.peers.mutual(event.heartbeat.from);
     const sleptMs = resumeCheck.step(event);
     starts.stepped();
-    this.#watchLeases(event);
+    this.#watchLeases(event, progress);
     if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);
+    for (const answer of progress) this.#answered(answer);
     this.#handle(event);
     if (mayRest && this.#isAtRest()) return { commands: [], reasons: [], wakeMs: this.#state.starts.dueMs };
     this.#parts.editions.watch();
@@ -415,11 +416,12 @@ export class Engine {
       this.#parts.groups.every(({ phase }) => phase === "online" || phase === "offline");
   }
 
-  #watchLeases(event: Event): void {
+  #watchLeases(event: Event, progress: readonly FencingProgress[]): void {
     const { local, groups, leases, leaseReport, lateness, finalActions } = this.#parts;
     for (const run of groups) {
       // A power action could not fence the group any sooner than this answer says it is.
-      if (!provesFenced(event, run)) run.watchEmergencyStop(finalActions);
+      const isFenced = provesFenced(event, run) || progress.some((answer) => provesFenced(answer, run));
+      if (!isFenced) run.watchEmergencyStop(finalActions);
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;
       const untilMs = run.lease ? leases.count(run.lease) : -Infinity;
       if (run.lease) shorten(run.lease, untilMs - local.nowMs);

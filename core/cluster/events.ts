@@ -75,6 +75,9 @@ export type WitnessOutcome =
 /** Why a resource is activated or deactivated; the plugin contract has the same words. */
 export type Cause = "start" | "failover" | "move" | "recover" | "stop" | "emergency-stop";
 
+/** What a group reports while it fences itself. */
+export type FencingProgress = Extract<Event, { type: "self-fenced" | "paused" | "pause-failed" }>;
+
 /** Something that happened. */
 export type Event =
   | { type: "tick" }

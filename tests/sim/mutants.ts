@@ -74,10 +74,10 @@ export const MUTANTS: readonly Mutant[] = [
     name: "the end of a lease is looked at after the event instead of before",
     within: 3_000,
     file: "engine.ts",
-    from:
-      "    this.#watchLeases(event);\n    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);\n    this.#handle(event);",
-    to:
-      "    this.#handle(event);\n    this.#watchLeases(event);\n    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);",
+    from: "    this.#watchLeases(event, progress);\n    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);\n" +
+      "    for (const answer of progress) this.#answered(answer);\n    this.#handle(event);",
+    to: "    this.#handle(event);\n    this.#watchLeases(event, progress);\n" +
+      "    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);",
   },
   {
     name: "half of the votes are a majority",

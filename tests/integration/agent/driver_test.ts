@@ -381,3 +381,19 @@ timerTest("an error of the history keeps nothing from the engine, and no command
     await driver.stop();
   }
 });
+
+timerTest("the progress of self-fencing of all groups reaches the engine in one step", async () => {
+  const steps = [];
+  const step = (event, nowMs, progress) => {
+    steps.push([...progress.map(({ group }) => group), event.type].join(" "));
+    return { commands: [], reasons: [], wakeMs: nowMs + 60_000 };
+  };
+  const driver = new Driver({ step }, ports().own);
+  for (const group of ["a", "b"]) driver.handle({ type: "self-fenced", group, epoch: 1 });
+  await settle();
+  driver.handle({ type: "paused", group: "a", epoch: 1 });
+  driver.handle({ type: "written", number: 1 });
+  await settle();
+  assert.deepEqual(steps, ["a b tick", "a written"]);
+  await driver.stop();
+});

@@ -83,3 +83,20 @@ Deno.test("self-fencing: a pause whose kill fails does not count as fenced", () 
   );
   assert.ok(commands.some((command) => command.do === "power"));
 });
+
+Deno.test("self-fencing: groups that are reported as fenced in one late step cost no machine", () => {
+  const spec = clusterOf("two-and-witness", 3, { timing: TIMING_PRESETS.standard });
+  const groups = spec.groups.map((group) => ({ ...group, servers: spec.servers }));
+  for (const unfenced of [0, 1]) {
+    const world = new World({ ...spec, groups }, 1);
+    world.startAll();
+    world.run(30_000);
+    const { engine, clockMs } = world.machine("server1");
+    const ordered = engine.step({ type: "tick" }, Math.max(...groups.map(({ name }) => engine.leaseUntilMs(name))))
+      .commands.filter((command) => command.do === "emergency-stop");
+    assert.equal(ordered.length, 3);
+    const progress = ordered.slice(unfenced).map(({ group, epoch }) => ({ type: "self-fenced", group, epoch }));
+    const { commands } = engine.step({ type: "tick" }, clockMs + 10_000, progress);
+    assert.equal(commands.some((command) => command.do === "power"), unfenced > 0);
+  }
+});
