@@ -155,7 +155,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a vote that is taken over does not bring what it promised",
-    within: 200,
+    within: 1,
+    history: "vote_left_by_the_carriers_last_friend.txt",
     file: "votes/vote_transfer.ts",
     from: "if (!this.#inherit(heartbeat, this.#bound)) return;",
     to: "this.local.remember();",
@@ -169,7 +170,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "with a vote the silence of others does not start anew",
-    within: 200,
+    within: 1,
+    history: "vote_left_by_the_carriers_last_friend.txt",
     file: "votes/vote_transfer.ts",
     from: "    this.peers.startAnew();\n    this.local.remember();\n",
     to: "    this.local.remember();\n",
