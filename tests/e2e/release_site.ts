@@ -145,8 +145,10 @@ export async function play({ monitors = "", play }, release, executable) {
     await site.ready();
     await until("the service runs", () => site.starts().some((count) => count > 0));
     // On a busy machine the other server may have been first.
-    if (!site.has("server1", "starts")) await site.baton("server1", "move", "failover1", "server1", "--wait", "60");
-    assert.equal((await site.outcome("server1")).served, "server1");
+    const isMoved = async () => await site.baton("server1", "move", "failover1", "server1", "--wait", "60") === 0;
+    if (!site.has("server1", "starts")) await site.becomes(isMoved);
+    const { served } = await site.outcome("server1");
+    assert.equal(served, "server1", `${executable ?? "today's code"} begins on ${served}\n${await kit.logs()}`);
     await site.ready();
     await Deno.remove(site.flag("server2", "starts")).catch(() => {});
     outcome = await play(site);
