@@ -64,6 +64,7 @@ export interface HttpServerParts {
   admits?(host: string): boolean;
   /**
    * Answers a request. Calls `work` once the request deserves an answer: from then on the connection keeps its place.
+   * `work` throws if a limit has closed the connection, because the client may then send the request again.
    */
   answer(request: HttpRequest, from: string, work: () => void): Promise<Response>;
 }
@@ -83,6 +84,8 @@ interface Guest {
   socket: Socket;
   /** True while its request is being answered. */
   busy: boolean;
+  /** A read that had already succeeded can still deliver a request after the close. */
+  isClosed: boolean;
   timer: ReturnType<typeof setTimeout> | undefined;
   ended: Promise<void>;
 }
@@ -167,7 +170,7 @@ export class HttpServer {
 
   #admit(socket: Socket): void {
     if (this.parts.admits?.(socket.remoteAddr.hostname) === false) return socket.close();
-    const guest: Guest = { socket, busy: false, timer: undefined, ended: Promise.resolve() };
+    const guest: Guest = { socket, busy: false, isClosed: false, timer: undefined, ended: Promise.resolve() };
     this.#guests.add(guest);
     guest.ended = this.#serve(guest).finally(() => {
       end(guest);
@@ -192,6 +195,7 @@ export class HttpServer {
         if (!request) return;
         this.#within(guest, bodyMs);
         const response = await this.parts.answer(request, from, () => {
+          if (guest.isClosed) throw new Error("the connection is closed");
           guest.busy = true;
           this.#within(guest, workMs);
         });
@@ -227,9 +231,10 @@ function listen(hostname: string, port: number, certificate: Certificate | undef
   return certificate ? Deno.listenTls({ hostname, port, ...certificate }) : Deno.listen({ hostname, port });
 }
 
-function end({ socket, timer }: Guest): void {
-  clearTimeout(timer);
-  close(socket);
+function end(guest: Guest): void {
+  guest.isClosed = true;
+  clearTimeout(guest.timer);
+  close(guest.socket);
 }
 
 function close(socket: Socket | Listener): void {

@@ -47,7 +47,7 @@ export interface Bindings {
   from: string;
   /** Reads the body; undefined if it is too long. */
   body(): Promise<Uint8Array<ArrayBuffer> | undefined>;
-  /** Called once the sender is known as a server of the cluster. The request is being handled from then on. */
+  /** Called once the sender is known as a server of the cluster. Throws if the connection is closed by then. */
   work(): void;
 }
 
@@ -90,7 +90,12 @@ export function createChannelApp(parts: AppParts): Hono<{ Bindings: Bindings }> 
     const question = await opened("question", [cluster, from, me, written], message);
     if (!question) return refuse(context, STATUS.key, { kind: "not-sealed" });
     if (!tickets.use(ticket)) return new Response(null, { status: STATUS.ticket });
-    context.env.work();
+    try {
+      context.env.work();
+    } catch {
+      // Nobody would get the answer.
+      return new Response(null, { status: 408 });
+    }
     const { name, asked } = question.content as { name: string; asked: unknown };
     let reply: Reply;
     try {
