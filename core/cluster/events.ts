@@ -75,7 +75,7 @@ export type WitnessOutcome =
 /** Why a resource is activated or deactivated; the plugin contract has the same words. */
 export type Cause = "start" | "failover" | "move" | "recover" | "stop" | "emergency-stop";
 
-/** What a group reports while it fences itself. */
+/** The reports of a group while it fences itself. */
 export type FencingProgress = Extract<Event, { type: "self-fenced" | "paused" | "pause-failed" }>;
 
 /** Something that happened. */
