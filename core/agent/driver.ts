@@ -13,7 +13,7 @@
  * @module
  */
 import type { Engine } from "../cluster/engine.ts";
-import type { Command, Event, FencingProgress, Output } from "../cluster/events.ts";
+import { type Command, type Event, type FencingProgress, isFencingProgress, type Output } from "../cluster/events.ts";
 import type { DurableState, Write } from "../cluster/votes/durable.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Reason } from "../cluster/reasons.ts";
@@ -87,7 +87,7 @@ export class Driver {
   /** Hands an event to the engine. Returns why the engine refused an operator's request, or undefined. */
   handle(event: Event): Why | undefined {
     if (this.#stopped) return { kind: "agent-stopping" };
-    if (event.type === "self-fenced" || event.type === "paused" || event.type === "pause-failed") {
+    if (isFencingProgress(event)) {
       this.#progress.push(event);
       soon("the progress of self-fencing", () => {
         if (this.#progress.length > 0) this.handle({ type: "tick" });

@@ -78,6 +78,11 @@ export type Cause = "start" | "failover" | "move" | "recover" | "stop" | "emerge
 /** The reports of a group while it fences itself. */
 export type FencingProgress = Extract<Event, { type: "self-fenced" | "paused" | "pause-failed" }>;
 
+/** Returns whether an event reports the progress of self-fencing, which the engine takes beside another event. */
+export function isFencingProgress(event: Event): event is FencingProgress {
+  return event.type === "self-fenced" || event.type === "paused" || event.type === "pause-failed";
+}
+
 /** Something that happened. */
 export type Event =
   | { type: "tick" }

@@ -44,8 +44,7 @@ const KILL_STOP = { ms: 680, share: 0.068 } as const;
 const KILL_BASE_MS = 280;
 /**
  * The part of each resource, in milliseconds. Linux fences with a write to a cgroup or a netlink message, so the least
- * time covers 40 resources: 20 groups with 40 addresses paused in 0.1 s, and in 0.5 s under a load of 11 on two cores.
- * Windows needs a kill and a stop.
+ * time covers 40 resources. Windows needs a kill and a stop.
  */
 const KILL_RESOURCE_MS = Deno.build.os === "windows" ? 2 * STOP_COMMAND_MS : 10;
 

@@ -6,7 +6,7 @@
  * @module
  */
 import { Engine } from "../cluster/engine.ts";
-import type { Command, Event, Output } from "../cluster/events.ts";
+import { type Command, type Event, isFencingProgress, type Output } from "../cluster/events.ts";
 import { rebuilt } from "../cluster/files/adopt.ts";
 import type { Edition, PreparedFile } from "../cluster/files/edition.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
@@ -370,7 +370,9 @@ export class Machine implements Server {
   #step(happened: Event): Output | undefined {
     if (!this.engine) return undefined;
     const event = this.isPrevious ? previousEvent(happened) : happened;
-    const output = this.engine.step(event, this.clockMs);
+    const output = isFencingProgress(event) && !this.isPrevious
+      ? this.engine.step({ type: "tick" }, this.clockMs, [event])
+      : this.engine.step(event, this.clockMs);
     this.#spinCheck.stepped(this.name, output, this.clockMs);
     this.world.observe(this, event, output);
     this.#work.live();

@@ -169,6 +169,22 @@ export const MUTANTS: readonly Mutant[] = [
     to: "this.local.remember();",
   },
   {
+    name: "a voter refuses two promises to one server",
+    within: 1,
+    history: "thaw_after_two_claims_of_one_holder.txt",
+    file: "votes/vote_record.ts",
+    from: "mine.holder === theirs.holder ? laterPromise(mine, theirs) : null;",
+    to: "null;",
+  },
+  {
+    name: "the progress of self-fencing that comes beside an event is dropped",
+    within: 100,
+    pauses: true,
+    file: "engine.ts",
+    from: "for (const answer of progress) this.#answered(answer);",
+    to: "",
+  },
+  {
     name: "with a vote the silence of others does not start anew",
     within: 1,
     history: "vote_left_by_the_carriers_last_friend.txt",

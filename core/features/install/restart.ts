@@ -5,13 +5,13 @@
  */
 import { readKeys } from "../../agent/keys/key.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
+import { lacksCommittedConfiguration } from "../../compat/committed_configuration.ts";
 import { createOs } from "../../os/mod.ts";
 import { SERVICE_NAME, SERVICE_STOP_MS } from "../../os/service_manager.ts";
 import { list } from "../../sentences/words.ts";
 import { AgentClient, type Status } from "../../cli/agent_client.ts";
 import { type Command, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig } from "../../cli/config_file.ts";
-import { lacksCommittedConfiguration } from "../../compat/committed_configuration.ts";
 import { awaitGoals, type Goal, groupGoal, waitOf } from "../../cli/operations/goals.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "../../cli/options.ts";
 import { printDone } from "../../cli/result.ts";
