@@ -278,16 +278,18 @@ export class Engine {
     switch (request.op) {
       case "leave":
         return leave.begin({ kind: "asked-to-leave", by: request.by }, request.keep);
-      case "confirm-stopped":
-        local.refused = fencing.confirm(
-          request.server,
-          request.by,
-          replacements.waits(request.server) || witness.lacksRecord,
-        );
+      case "confirm-stopped": {
+        // A server that has this server's vote may return with a majority, so a new record would not help.
+        const away = this.#parts.voteTransfer.explain();
+        const holder = away?.kind === "vote-given" ? away.to : undefined;
+        const isAwaited = replacements.waits(request.server) || (witness.lacksRecord && !holder);
+        local.refused = fencing.confirm(request.server, request.by, isAwaited);
+        if (local.refused?.kind === "nothing-waits" && holder) local.refused = { kind: "vote-is-away", holder };
         if (local.refused !== undefined) return;
         witness.vouch(request.server);
         if (replacements.waits(request.server)) replacements.gone(request.server);
         return freezeRequests.isOff(request.server, request.by);
+      }
       case "freeze":
       case "thaw":
         return freezeRequests.ask(request);

@@ -216,6 +216,8 @@ const CLAUSES: Wording<Whys> = {
   "not-off": ({ server, heardAgoMs }) => `${server} is not off: it was heard ${ago(heardAgoMs)}.`,
   "off-is-not-enough": ({ server }) =>
     `That is not enough: this server has no saved votes, and only ${server} may know what it has promised. Start the agent of ${server} once.`,
+  "vote-is-away": ({ holder }) =>
+    `That is not enough: this server gave its vote to ${holder}, which may return with a majority. Start ${holder}, or a new instance with its name.`,
   "nothing-waits": () =>
     "Nothing waits for that: cluster.yaml has no fence, and all servers that are heard are understood.",
   "monitor-not-running": ({ monitor, server }) =>

@@ -169,6 +169,14 @@ export const MUTANTS: readonly Mutant[] = [
     to: "this.local.remember();",
   },
   {
+    name: "the witness does not wait for a holder that has reported no release",
+    within: 100,
+    kind: "two-and-witness",
+    file: "votes/witness.ts",
+    from: "if (isAway && this.#ownRecord(holder, group, epoch)?.released) return undefined;",
+    to: "if (this.#ownRecord(holder, group, epoch)) return undefined;",
+  },
+  {
     name: "a voter refuses two promises to one server",
     within: 1,
     history: "thaw_after_two_claims_of_one_holder.txt",

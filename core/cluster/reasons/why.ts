@@ -329,6 +329,8 @@ interface RefusalWhys {
   "nothing-waits": unknown;
   /** A server without memory needs what `server` remembers, whether that is off or not. */
   "off-is-not-enough": { server: string };
+  /** This server's vote is with `holder`, which could use it again after a boot. */
+  "vote-is-away": { holder: string };
   "monitor-not-running": { monitor: string; server: string };
   "monitor-not-forced": { monitor: string; server: string };
   "monitor-suspended": { monitor: string; by: string };

@@ -33,8 +33,7 @@ export class FurtherVote {
     if (!witness) return groups.every(({ name }) => this.tieBreaker.isSettled(this.waits.waitMs(name)));
     // A witness that only answers reads confirms no lease.
     if (this.local.obstacles?.some(({ kind }) => kind === "write")) return false;
-    // A frozen group needs no vote from the witness, but its holder needs its own vote to thaw it.
-    return groups.every(({ name }) => [undefined, "frozen"].includes(this.witness.refusal(name)?.kind));
+    return groups.every(({ name }) => this.witness.supports(name));
   }
 
   /**

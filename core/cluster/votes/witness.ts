@@ -12,6 +12,9 @@
  *    this same version. So there was no other write in between, and the inequality of `timing.ts` holds as for any
  *    other vote.
  *
+ * The claimant need not wait if the holder has left or died and has reported the release of that same epoch, in a
+ * heartbeat or through its switch (`switch_release.ts`). A release is final, so it is as good as one in the record.
+ *
  * A request that arrives late or twice, or that is based on an old answer, names another version and changes nothing.
  * If the answer to a write is lost, the server recognizes its write later by the writer and the number.
  *
@@ -225,10 +228,27 @@ export class Witness {
     const { holder, released, epoch } = page.record;
     const limitMs = this.#detectionMs(page);
     if (holder === null || released || holder === this.local.me || silentMs >= limitMs) return undefined;
-    // The holder can't write its release here any more (`switch_release.ts`).
-    const last = this.peers.died(holder) ? this.peers.news(holder, group)?.voteRecord : undefined;
-    if (last?.holder === holder && last.epoch === epoch && last.released) return undefined;
+    const isAway = this.peers.died(holder) || this.peers.left(holder);
+    if (isAway && this.#ownRecord(holder, group, epoch)?.released) return undefined;
     return { kind: "witness-waits", holder, epoch, silentMs, ofMs: limitMs };
+  }
+
+  /** Returns whether the witness would give the group to this server if all the others had left gracefully. */
+  supports(group: string): boolean {
+    const refusal = this.refusal(group);
+    if (refusal?.kind === "witness-waits" || refusal?.kind === "witness-forgot") {
+      // The holder's release ends either wait. A holder creates a missing record, and the next read finds it.
+      const { holder, epoch } = refusal.kind === "witness-waits" ? refusal : this.voter.voteRecord(group);
+      return holder !== null && this.peers.fresh(holder) && this.#ownRecord(holder, group, epoch)?.won === true;
+    }
+    // A frozen group needs no vote from the witness, but its holder needs its own vote to thaw it.
+    return refusal === undefined || refusal.kind === "frozen";
+  }
+
+  /** Returns what `holder` last reported about its own `epoch` of the group. */
+  #ownRecord(holder: string, group: string, epoch: number): VoteRecord | undefined {
+    const record = this.peers.news(holder, group)?.voteRecord;
+    return record?.holder === holder && record.epoch === epoch ? record : undefined;
   }
 
   /**
