@@ -151,6 +151,8 @@ while look && [ -n "$primary" ] || where; do
     umount "$at" </dev/null &
     unmounting=$!
   elif demote && look && [ -z "$primary" ]; then
+    # For shutdown.ts. Unlike `:`, `true` does not end the script if the disk is full.
+    if [ "$mode" = patient ]; then true >"$folder/handed-over"; fi
     break
   fi
   runs "$signalling" || signalling=0

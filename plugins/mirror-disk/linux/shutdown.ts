@@ -29,8 +29,12 @@ while [ "$tries" -gt 0 ]; do
   case $(drbdsetup events2 --now "$1") in
     *"resource name:$1 role:Primary"*) exit 0 ;;
     *"connection:Connected role:Primary"*) exec drbdadm disconnect --force "$1" ;;
-    # After a handover the other server is about to promote its copy, which is fastest while connected.
-    *"connection:Connected "*) sleep 0.2 ;;
+    *"connection:Connected "*)
+      # After a handover the other server is about to promote its copy, which is fastest while connected.
+      # Without one, two servers that shut down together would wait for each other.
+      [ "$tries" -lt 25 ] || [ -n "$(find handed-over -mmin -1 2>/dev/null)" ] || exec drbdadm disconnect --force "$1"
+      sleep 0.2
+      ;;
     *) exit 0 ;;
   esac
   tries=$((tries - 1))

@@ -9,6 +9,7 @@ import type { DeactivationReason } from "../../../core/plugin/contract.ts";
 import { parseOptions } from "../../../core/plugin/option_values.ts";
 import { MIRROR_DISK_OPTIONS, type MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
 import { killUsers, wayOut } from "../../../plugins/mirror-disk/linux/demote.ts";
+import { SHUTDOWN_SCRIPT } from "../../../plugins/mirror-disk/linux/shutdown.ts";
 
 /** A server that uses the data of a mirror. */
 class Server implements AsyncDisposable {
@@ -233,4 +234,20 @@ Deno.test("way out: a kill fails writes only if they are held, and may be repeat
 Deno.test("way out: it keeps the disk if the link comes back while the users are killed", async () => {
   await using server = await Server.start(HELD, { fuser: "becomes s/s-----/r-----/" });
   assert.deepEqual((await server.leave("emergency-stop")).did, [KILL, "umount /data", "drbdadm secondary md"]);
+});
+
+Deno.test("way out: a shutdown waits for the other server's promotion only after a handover", async () => {
+  const events = `n=$(grep -c events2 did); role=Secondary; [ "$n" -lt 3 ] || role=Primary
+echo "exists resource name:md role:Secondary"; echo "exists connection name:md connection:Connected role:$role"`;
+  for (const [hasHandedOver, looks] of [[false, 1], [true, 3]] as const) {
+    await using server = await Server.start(CONNECTED, { drbdsetup: events });
+    if (hasHandedOver) await server.leave("move");
+    await server.write("did", "");
+    const env = { PATH: `${server.folder}:${Deno.env.get("PATH")}` };
+    await new Deno.Command("sh", { args: ["-c", SHUTDOWN_SCRIPT, "shutdown", "md"], cwd: server.folder, env }).output();
+    assert.deepEqual((await Deno.readTextFile(join(server.folder, "did"))).trim().split("\n"), [
+      ...Array(looks).fill("drbdsetup events2 --now md"),
+      "drbdadm disconnect --force md",
+    ]);
+  }
 });
