@@ -31,12 +31,12 @@ Deno.test("the dry run of an operation has the answer and the commands of the re
       const { engine } = machine;
       const event = { type: "operator", request: drawn(random, engine.view()) };
       const step = engine.step.bind(engine);
-      engine.step = (given, nowMs) => {
+      engine.step = (...given) => {
         delete engine.step;
         const before = structuredClone(engine.state().durable);
-        const dry = engine.fork().step(given, nowMs);
+        const dry = engine.fork().step(...given);
         assert.deepEqual(engine.state().durable, before);
-        const real = step(given, nowMs);
+        const real = step(...given);
         assert.deepEqual(real, dry);
         answers.add(`${event.request.op} ${real.refused?.kind ?? "accepted"}`);
         return real;

@@ -15,15 +15,15 @@ for (const kind of KINDS) {
     const { step } = Engine.prototype;
     const latest = new WeakMap<Engine, Map<string, string>>();
     let putOff = 0;
-    Engine.prototype.step = function (event, nowMs) {
-      if (event.type !== "heartbeat") return step.call(this, event, nowMs);
+    Engine.prototype.step = function (event, ...rest) {
+      if (event.type !== "heartbeat") return step.call(this, event, ...rest);
       const { from, incarnation, signs } = event.heartbeat;
       const texts = latest.get(this) ?? new Map<string, string>();
       const text = incarnation + writeNews(event.heartbeat).text;
       const isUnchanged = texts.get(from) === text && Object.keys(signs ?? {}).length === 0;
       latest.set(this, texts.set(from, text));
       if (isUnchanged) putOff += 1;
-      return step.call(this, isUnchanged ? { ...event, unchanged: true } : event, nowMs);
+      return step.call(this, isUnchanged ? { ...event, unchanged: true } : event, ...rest);
     };
     try {
       for (let seed = 1; seed <= SEEDS; seed++) {

@@ -1,7 +1,7 @@
 /** The state of an engine: all of it is in the tree that is copied, printed and compared. */
 import assert from "node:assert/strict";
 import { Engine } from "../../../core/cluster/engine.ts";
-import type { Event, Output } from "../../../core/cluster/events.ts";
+import type { Output } from "../../../core/cluster/events.ts";
 import { partsOf } from "../../../core/cluster/parts.ts";
 import { heartbeatOf } from "../../../core/cluster/protocol/heartbeat.ts";
 import { newState } from "../../../core/cluster/state.ts";
@@ -13,12 +13,12 @@ import { history } from "../../sim/history.ts";
 import { clusterOf, type Kind, KINDS } from "../../sim/kinds.ts";
 
 /** Runs `act` while `look` sees every step of every engine instead of the engine. */
-function intercept(look: (engine: Engine, event: Event, nowMs: number) => Output, act: () => void) {
+function intercept(look: (engine: Engine, ...given: Parameters<Engine["step"]>) => Output, act: () => void) {
   const { step } = Engine.prototype;
-  Engine.prototype.step = function (event, nowMs) {
+  Engine.prototype.step = function (...given) {
     Engine.prototype.step = step;
     try {
-      return look(this, event, nowMs);
+      return look(this, ...given);
     } finally {
       Engine.prototype.step = watched;
     }
@@ -43,7 +43,7 @@ for (const kind of KINDS) {
   Deno.test(`a fork goes on like the engine itself, and nobody notices it (${kind})`, () => {
     const twins = new WeakMap<Engine, { twin: Engine; steps: number }>();
     let forks = 0;
-    intercept((engine, event, nowMs) => {
+    intercept((engine, event, nowMs, progress) => {
       // Of the fork before, so that what one leaves out is lost for good.
       const known = twins.get(engine) ?? { twin: engine.fork(), steps: 0 };
       if (++known.steps % STEPS_OF_A_FORK === 0) {
@@ -59,8 +59,8 @@ for (const kind of KINDS) {
         assert.equal(stateText(known.twin.state()), before);
       }
       twins.set(engine, known);
-      const output = engine.step(event, nowMs);
-      assert.equal(textOf(known.twin.step(event, nowMs)), textOf(output));
+      const output = engine.step(event, nowMs, progress);
+      assert.equal(textOf(known.twin.step(event, nowMs, progress)), textOf(output));
       return output;
     }, () => assert.equal(history(1, { kind }).violation, undefined));
     assert.ok(forks > 50, `${forks} forks`);
