@@ -163,4 +163,12 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     from: "return leaseLeftMs + pauseMs + stopMs - powerMs(stopMs, stopTimeMs);",
     to: "return leaseLeftMs + pauseMs + stopMs;",
   },
+  {
+    name: "a group goes back to a server whose agent is stopping",
+    within: 1,
+    file: "groups/candidates.ts",
+    from: "return this.others.isLeaving(server) || ",
+    to: "return ",
+    history: "failback_to_a_server_that_leaves.txt",
+  },
 ];

@@ -49,6 +49,11 @@ export class Candidates {
     return obstacle.kind === "start" && !run.active && !this.isTaken(run) ? undefined : obstacle;
   }
 
+  /** Returns whether another server should not get a group back that runs well here. */
+  isUnsuited(run: GroupRun, server: string): boolean {
+    return this.others.isLeaving(server) || this.obstacle(run, server)?.kind === "preflight";
+  }
+
   /** Returns the candidate that should carry the group. */
   place(run: GroupRun): Placement {
     return place(this.of(run), {

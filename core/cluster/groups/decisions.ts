@@ -226,9 +226,7 @@ export class Decisions {
     if (run.spec.failback !== "auto") return;
     const candidates = this.candidates.of(run);
     const mine = candidates.findIndex(({ server }) => server === this.local.me);
-    const preferred = candidates.slice(0, mine).filter(({ server }) =>
-      this.candidates.obstacle(run, server)?.kind !== "preflight"
-    );
+    const preferred = candidates.slice(0, mine).filter(({ server }) => !this.candidates.isUnsuited(run, server));
     const better = preferred.find(({ alive, ready, crowded, unwell, unchecked, slow, errors }) =>
       alive && ready && !crowded && !unwell && !unchecked && !slow && errors <= run.errors
     );

@@ -43,6 +43,11 @@ export class Others {
     return undefined;
   }
 
+  /** Returns whether the agent of a server is stopping. Its monitors say nothing any more. */
+  isLeaving(server: string): boolean {
+    return this.peers.heartbeat(server)?.leaving === true;
+  }
+
   /** Returns the obstacles of another server; undefined if it is not heard, or its release reports none. */
   obstacles(server: string): readonly Obstacle[] | undefined {
     return this.peers.fresh(server) && !this.peers.left(server) ? this.peers.heartbeat(server)?.obstacles : undefined;
