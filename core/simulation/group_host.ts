@@ -143,6 +143,13 @@ export class GroupHost {
     return [...this.up].filter((name) => !this.#inert.has(name));
   }
 
+  /** Returns how long one of these resources goes on stopping out of Baton's sight. */
+  unseenForMs(resources: readonly { name: string }[]): number {
+    const isStopping = this.#sight !== "seen" &&
+      this.acting().some((name) => resources.some((one) => one.name === name));
+    return isStopping ? Math.max(0, (this.#downMs ?? 0) - this.world.nowMs) : 0;
+  }
+
   start(resource: string): void {
     this.up.add(resource);
     this.started.add(resource);

@@ -269,7 +269,12 @@ export class Work {
     const { host, guard } = this.#of(group);
     const order = ++this.#orderCount;
     this.#sweeps.set(group, order);
-    const workMs = this.random.between(1, 120) + sweepMs;
+    // A stop command waits for its service, also if that has run in another group of an earlier file.
+    const { resources = [] } = this.machine.spec.groups.find(({ name }) => name === group) ?? {};
+    const formerMs = [...this.#hosted.values()].map((other) =>
+      other.host === host ? 0 : other.host.unseenForMs(resources)
+    );
+    const workMs = this.random.between(1, 120) + Math.max(sweepMs, ...formerMs);
     const begin = () => void (life === this.machine.life && this.#sweep(group, workMs, order));
     if (host.isSlow) guard.outlive(begin);
     else begin();

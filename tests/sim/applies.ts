@@ -126,6 +126,7 @@ export class Applies {
     const before = { spec: machine.file, place: applied.place };
     if (!engine || machine.paused || !file.spec.servers.includes(me) || machine.spec !== machine.file) return false;
     const view = engine.view();
+    if (view.leaving && !machine.isPrevious) return false;
     // 0.2.0 commits no edit by hand, and its rules for the first cluster version are known to be wrong.
     if (machine.isPrevious && (presented || (view.version?.uses ?? 0) < EDITIONS_VERSION)) return false;
     const absent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
@@ -148,7 +149,8 @@ export class Applies {
     const keepsAll = presented && before.spec.servers.every((server) => servers.includes(server));
     const isReady = (one: Machine) =>
       one.running && !one.paused && (one === machine || this.#hears(machine, one)) && !one.poses &&
-      !this.#isHeld(one) && (keepsAll || this.#isNear(one, file)) &&
+      !this.#isHeld(one) && (one.isPrevious || !one.engine!.proposals.keepsPrepared([me, ...gone])) &&
+      (keepsAll || this.#isNear(one, file)) &&
       this.#meetsDemands(one, difference, decision.proposal !== null);
     const isRefused = !view.votes.quorum || decision.obstacles.length > 0 || asked.length <= others.length ||
       !asked.every(isReady) || (absent.length > 0 && !manner.without);
@@ -300,8 +302,14 @@ export class Applies {
       if (state === "overtaken" || (state === "waits" && proposal?.strict)) {
         return abort();
       }
-      if (keepsFile(machine)) return abort();
-      this.#commit(machine, version);
+      if (!keepsFile(machine)) this.#commit(machine, version);
+      else if (state !== "done" || proposal?.strict !== false || !machine.spec.witness) return abort();
+      else {
+        // The stamps stay, so this server commits the file later, like any other that has prepared it.
+        machine.prepared = { generation: version.generation, asked: proposal.asked, strict: false };
+        machine.deliver({ type: "proposal", proposal: null });
+        machine.tellGeneration();
+      }
       for (const one of asked.slice(1)) {
         const { life } = one;
         if (this.#random.chance(lost)) continue;
@@ -315,14 +323,19 @@ export class Applies {
   #begin(version: Version): void {
     const { world } = this;
     const twin = [...this.#counted].find(({ edition }) => edition?.generation === version.generation);
-    if (twin && version.edition && world.spec.witness && world.machines.some(({ file }) => file === twin.spec)) {
+    const isPromised = world.spec.witness ||
+      !(world.spec.tieBreaker || world.spec.fence || world.machines.some(({ isPrevious }) => isPrevious));
+    if (twin && version.edition && isPromised && world.machines.some(({ file }) => file === twin.spec)) {
       throw new Violation(`two files count as generation ${version.generation}`);
     }
     this.#counted.add(version);
     this.committed += 1;
     world.spec = version.spec;
     for (const name of version.spec.servers) {
-      if (world.machines.some((one) => one.as === name)) continue;
+      const known = world.machines.find((one) => one.as === name);
+      if (known?.file.servers.includes(name)) continue;
+      // A server that has left with a file returns with an empty state folder.
+      if (known) world.retire(known.name);
       const added = world.addMachine(name);
       Object.assign(added, { names: [`instance:${name}`], applied: { generation: 0, place: version.place } });
       world.after(this.#random.between(0, 4_000), () => added.start());

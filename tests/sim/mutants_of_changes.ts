@@ -95,6 +95,22 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     history: "two_files_while_a_partition_heals.txt",
   },
   {
+    name: "a server forgets a prepared file that its silent coordinator may have committed",
+    within: 1,
+    file: "files/editions.ts",
+    from: "return isKnown ? undefined : { generation, coordinator };",
+    to: "return undefined;",
+    history: "commit_that_only_its_coordinator_knows_of.txt",
+  },
+  {
+    name: "a witness is taken to show the outcome of every apply",
+    within: 1,
+    file: "files/editions.ts",
+    from: "(strict && spec.witness)",
+    to: "spec.witness",
+    history: "commit_without_a_stamp_beside_a_cut.txt",
+  },
+  {
     name: "a freeze begins while the server takes up another file",
     within: 1,
     file: "freeze/freeze.ts",

@@ -22,6 +22,11 @@
  * no other one whose edition it does not know. One that hears of an edition with the generation of its own file gives up. So
  * at most one of them stamps all records.
  *
+ * A file counts without a stamp if there is no witness, or if all servers take part and the witness is not reached. Its
+ * coordinator commits it first then, and a majority has prepared it. Those servers are *in doubt* while they don't hear
+ * the coordinator, and prepare no other file unless an operator says that it never returns. Every majority has one of
+ * them.
+ *
  * ## A stamp without a file
  *
  * The coordinator may fail between its stamps and the commit, and its stamps must not block the failover.
@@ -76,6 +81,12 @@ export interface EditionsState {
   vacated: readonly string[];
 }
 
+/** A prepared file of which only its coordinator knows whether it counts. */
+export interface Doubt {
+  generation: number;
+  coordinator: string;
+}
+
 /** Returns the state before the agent has named its generation. */
 export function newEditions(): EditionsState {
   return { has: 0, runs: 0, digest: null, proposal: null, prepared: null, unknown: new Map(), vacated: [] };
@@ -127,6 +138,16 @@ export class Editions {
     if (this.#isVoid(prepared) || stamps.some((stamp) => !this.#isPrepared(stamp))) return "superseded";
     const isNext = prepared.generation > this.record.edition.generation;
     return stamps.length > 0 && isNext && !prepared.strict ? "counts" : undefined;
+  }
+
+  /** The prepared file, if its coordinator is not heard and may have committed it without a stamp. */
+  get doubt(): Doubt | undefined {
+    const { prepared } = this.state, { me, spec } = this.local;
+    if (prepared === null || prepared.generation <= this.record.edition.generation) return undefined;
+    const { generation, strict, asked: [coordinator = me] } = prepared;
+    const isKnown = coordinator === me || this.peers.mutual(coordinator) || (strict && spec.witness) ||
+      this.preparedFate === "superseded";
+    return isKnown ? undefined : { generation, coordinator };
   }
 
   /** The stamps of files that this server knows nothing of. */

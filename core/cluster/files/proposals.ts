@@ -93,6 +93,13 @@ export class Proposals {
     return this.editions.preparedFate;
   }
 
+  /** Returns why this server must keep the file that it has prepared. `gone`: the servers that never return. */
+  keepsPrepared(gone: readonly string[]): FileObstacle | undefined {
+    const { doubt } = this.editions;
+    if (doubt === undefined || gone.includes(doubt.coordinator)) return undefined;
+    return { kind: "later-file", generation: doubt.generation, servers: [doubt.coordinator] };
+  }
+
   get stamping(): Stamping {
     if (this.editions.isOutdone) return "overtaken";
     return this.editions.proposal === null ? "waits" : this.witness.stamping();

@@ -43,10 +43,10 @@ export interface Applied {
   /** Left out: it was applied by the rules of the first cluster version. */
   edition?: Edition | undefined;
   /**
-   * The servers that take part, the coordinator first; whether one is left out; and the generation that the plan started
-   * from. Left out by earlier releases.
+   * The servers that take part, the coordinator first; whether one is left out; the generation that the plan started
+   * from; and the servers that never return. Left out by earlier releases.
    */
-  plan?: { asked: readonly string[]; strict: boolean; after: number } | undefined;
+  plan?: { asked: readonly string[]; strict: boolean; after: number; gone?: readonly string[] | undefined } | undefined;
   /** The digest of the shared settings with which all servers have started. Each of them commits its own text. */
   presented?: string | undefined;
 }
@@ -54,16 +54,18 @@ export interface Applied {
 /** The longest `by` of an {@linkcode Applied}, in characters. */
 export const MAX_BY = 256;
 
+const servers = z.array(z.string()).check(z.maxLength(64));
+
 /** The schema of what is on disk. */
 export const appliedSchema: z.ZodMiniType<Applied> = z.object({
   generation: count,
   digest: z.string().check(z.maxLength(64)),
-  order: z.array(z.string()).check(z.maxLength(64)),
+  order: servers,
   mayMove: z.boolean(),
   by: z.string().check(z.maxLength(MAX_BY)),
   back: z.optional(z.boolean()),
   edition: z.optional(edition),
-  plan: z.optional(z.object({ asked: z.array(z.string()).check(z.maxLength(64)), strict: z.boolean(), after: count })),
+  plan: z.optional(z.object({ asked: servers, strict: z.boolean(), after: count, gone: z.optional(servers) })),
   presented: z.optional(z.string().check(z.maxLength(64))),
 });
 

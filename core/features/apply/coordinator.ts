@@ -20,7 +20,7 @@ import type { ApplyRequest } from "./apply_request.ts";
 import type { Applied } from "./config_store.ts";
 import { demands, interrupted } from "./demands.ts";
 import { dropInDigests } from "./drop_in_files.ts";
-import { Busy, Outdated } from "./hold.ts";
+import { Occupied } from "./hold.ts";
 import type { Applying, Prepared } from "./participant.ts";
 import { abortFile, commitFile, type FileVersion, prepareFile } from "./questions.ts";
 
@@ -116,7 +116,7 @@ export class Coordinator {
     };
     let own: Prepared;
     try {
-      own = await applying.prepare(host.server, { applied: draft, text, dropIns });
+      own = await applying.prepare(host.server, { applied: draft, text, dropIns }, request.gone);
     } catch (error) {
       throw new ApplyRefused(refusalOf(error));
     }
@@ -143,7 +143,12 @@ export class Coordinator {
       ...draft,
       generation,
       order,
-      plan: { asked: proposal?.asked ?? [host.server, ...others], strict: proposal?.strict ?? false, after },
+      plan: {
+        asked: proposal?.asked ?? [host.server, ...others],
+        strict: proposal?.strict ?? false,
+        after,
+        ...request.gone?.length ? { gone: request.gone } : {},
+      },
       ...(proposal && { edition: proposal.edition }),
     };
     const abort = async () => {
@@ -168,20 +173,22 @@ export class Coordinator {
       throw new ApplyRefused({ kind: "not-stamped", overtaken: stamping === "overtaken" });
     }
     // From here on the file counts. A server that does not hear of it fetches it.
+    const late: ApplyOutcome["late"] = [];
     try {
       await applying.commit(applied);
     } catch (error) {
-      await abort();
-      throw new ApplyRefused({ kind: "not-in-place", message: said(error) });
+      // The stamps of a file that all servers have prepared can't be taken back.
+      if (proposal?.strict !== false || stamping !== "done" || !host.view().witness) {
+        await abort();
+        throw new ApplyRefused({ kind: "not-in-place", message: said(error) });
+      }
+      host.handle({ type: "proposal", proposal: null });
+      late.push({ server: host.server, why: said(error) });
     }
     for (const server of request.gone ?? []) host.handle({ type: "gone", server });
     const committed = await this.#ask(others, commitFile, applied, COMMIT_MS, signal);
-    return {
-      ...outcome,
-      late: [...committed].flatMap(([server, { why }]) =>
-        why === undefined ? [] : [{ server, why: fileRefusalText(why) }]
-      ),
-    };
+    for (const [server, { why }] of committed) if (why) late.push({ server, why: fileRefusalText(why) });
+    return { ...outcome, late };
   }
 
   /** Returns the outcome for a file that every server that is heard has committed, or is about to fetch. */
@@ -330,7 +337,7 @@ function unheard(view: View, servers: readonly string[]): FileObstacle[] {
 }
 
 function refusalOf(error: unknown): FileRefusal {
-  return error instanceof Busy || error instanceof Outdated ? error.why : { kind: "failed", message: said(error) };
+  return error instanceof Occupied ? error.why : { kind: "failed", message: said(error) };
 }
 
 function said(error: unknown): string {

@@ -62,6 +62,7 @@ export class FileChanges {
       handle: parts.handle,
       renewDropIns: parts.renewDropIns,
       preparedFate: () => parts.engine.proposals.preparedFate,
+      keepsPrepared: (gone) => parts.engine.proposals.keepsPrepared(gone),
       vacate: keepDown("vacated"),
       holdBack: keepDown("held"),
       inherits: parts.inherits,
@@ -141,7 +142,8 @@ export class FileChanges {
 
   /** Applies a file to all servers; throws an {@linkcode ApplyRefused}. */
   async apply(request: ApplyRequest): Promise<ApplyOutcome> {
-    if (this.#stop.signal.aborted) throw new ApplyRefused({ kind: "agent-stopping" });
+    const isStopping = this.#stop.signal.aborted || this.applying.host.view().leaving;
+    if (isStopping) throw new ApplyRefused({ kind: "agent-stopping" });
     return await this.coordinator.apply(request, this.#stop.signal);
   }
 

@@ -4,30 +4,42 @@
  *
  * @module
  */
-import type { FileRefusal } from "../../cluster/reasons/file.ts";
+import type { FileObstacle, FileRefusal } from "../../cluster/reasons/file.ts";
 import { fileRefusalText } from "../../sentences/file.ts";
 
+/** A server does not prepare a file, because of another one. */
+export class Occupied extends Error {
+  override name = "Occupied";
+
+  constructor(readonly why: FileRefusal) {
+    super(fileRefusalText(why));
+  }
+}
+
 /** The server `by` applies another file. */
-export class Busy extends Error {
+export class Busy extends Occupied {
   override name = "Busy";
-  readonly why: FileRefusal;
 
   constructor(by: string) {
-    const why = { kind: "busy" as const, by };
-    super(fileRefusalText(why));
-    this.why = why;
+    super({ kind: "busy", by });
   }
 }
 
 /** A server has committed another file than the one that a plan started from. */
-export class Outdated extends Error {
+export class Outdated extends Occupied {
   override name = "Outdated";
-  readonly why: FileRefusal;
 
   constructor(generation: number) {
-    const why = { kind: "outdated" as const, generation };
-    super(fileRefusalText(why));
-    this.why = why;
+    super({ kind: "outdated", generation });
+  }
+}
+
+/** A server that is not heard may have committed the file that this one has prepared. */
+export class InDoubt extends Occupied {
+  override name = "InDoubt";
+
+  constructor(obstacle: FileObstacle) {
+    super({ kind: "obstacles", obstacles: [obstacle] });
   }
 }
 

@@ -30,7 +30,7 @@ import { type Applied, MAX_BY } from "./config_store.ts";
 import { demands } from "./demands.ts";
 import { FileNewsBoard } from "./file_news.ts";
 import { firstLineOf } from "./first_line.ts";
-import { Busy, Hold, Outdated } from "./hold.ts";
+import { Busy, Hold, InDoubt, Occupied, Outdated } from "./hold.ts";
 import { LocalFiles } from "./local_files.ts";
 import { Presenter, type PresenterHost } from "./presenter.ts";
 import { abortFile, commitFile, fetchFile, type FileVersion, prepareFile } from "./questions.ts";
@@ -43,6 +43,7 @@ export interface ApplyingHost extends TakeUpHost, VersionsHost, PresenterHost {
   /** Returns the edition that the engine knows. */
   edition(): Edition | undefined;
   preparedFate(): Proposals["preparedFate"];
+  keepsPrepared: Proposals["keepsPrepared"];
   handle(event: Event): void;
   /** Loads the drop-ins anew whose files have changed. */
   renewDropIns(): Promise<void>;
@@ -177,8 +178,8 @@ export class Applying {
         try {
           return { refused: await this.#agree(server, file) };
         } catch (refusal) {
-          // A coordinator of an earlier release has no words for the second kind.
-          if (refusal instanceof Busy || (refusal instanceof Outdated && file.applied.plan)) {
+          // A coordinator of an earlier release has words only for the first kind.
+          if (refusal instanceof Busy || (refusal instanceof Occupied && file.applied.plan)) {
             return { refused: refusal.why };
           }
           throw refusal;
@@ -197,15 +198,18 @@ export class Applying {
   }
 
   /**
-   * Checks a file and stores it. Throws the refusal as a sentence, or {@linkcode Busy} while another file is being
-   * applied.
+   * Checks a file and stores it. Throws the refusal as a sentence, or {@linkcode Occupied} because of another file.
+   * `gone`: the servers that never return.
    */
-  async prepare(from: string, sent: FileVersion): Promise<Prepared> {
+  async prepare(from: string, sent: FileVersion, gone: readonly string[] = []): Promise<Prepared> {
     const { applied } = sent;
     const { generation } = this.versions.applied;
     if (applied.generation <= generation || generation > (applied.plan?.after ?? generation)) {
       throw new Outdated(generation);
     }
+    // A new file replaces the prepared one, even if it is refused later.
+    const doubt = this.versions.prepared && this.host.keepsPrepared([from, ...gone]);
+    if (doubt) throw new InDoubt(doubt);
     const held = this.#hold.acquire(from, applied.digest);
     try {
       if (await digestOf(sent.text) !== applied.digest) throw new Error("the file was damaged on its way");
@@ -236,7 +240,7 @@ export class Applying {
    */
   async #agree(from: string, file: FileVersion): Promise<FileRefusal | null> {
     const { applied } = file;
-    const { change } = await this.prepare(from, file);
+    const { change } = await this.prepare(from, file, applied.plan?.gone);
     const consent = { mayMove: applied.mayMove || applied.back === true, presented: applied.presented !== undefined };
     const untilMs = performance.now() + SETTLE_MS;
     for (;;) {
@@ -270,6 +274,7 @@ export class Applying {
       // Whatever comes of it, nobody has to wait for this file any more.
       this.#change = null;
       this.#hold.clear();
+      this.#tell();
     }
     const { digest, generation, by } = own;
     this.host.record([info({ kind: "file-in-place", digest, generation, by })]);

@@ -82,6 +82,11 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
         restart: () => {},
         handle: () => {},
         edition: () => undefined,
+        keepsPrepared: (gone) => {
+          const { generation, plan: { asked: [from] } = { asked: [name] } } = applying.versions.prepared;
+          const isSilent = servers.get(from).away && !gone.includes(from);
+          return isSilent ? { kind: "later-file", generation, servers: [from] } : undefined;
+        },
         expect: () => {},
         renewDropIns: () => Promise.resolve(),
       });
