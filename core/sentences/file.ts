@@ -214,6 +214,8 @@ const REFUSALS: Wording<FileRefusals> = {
       overtaken ? "the witness knows of a file of another server" : "the witness did not take note in time"
     }`,
   "not-in-place": ({ message }) => `nothing was changed: the file can't be put in place here: ${message}`,
+  "undecided": ({ message }) =>
+    `the file can't be put in place here: ${message}; it may still take effect, so check \`baton status\``,
   "agent-stopping": () => "the agent is stopping",
   "outdated": ({ generation }) => `it has generation ${generation} already; apply the file again`,
   "no-new-files": () => "this agent takes up no new files",

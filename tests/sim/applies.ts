@@ -289,9 +289,9 @@ export class Applies {
     if (!machine.running) return;
     const untilMs = world.nowMs + (proposal?.strict ? STAMPS_MS.all : STAMPS_MS.some);
     if (proposal) machine.deliver({ type: "proposal", proposal });
-    const abort = (): void => {
+    const abort = (servers = asked): void => {
       machine.deliver({ type: "proposal", proposal: null });
-      for (const one of asked) {
+      for (const one of servers) {
         if (one === machine || (one.running && !this.#random.chance(lost))) this.#drop(one, version);
       }
     };
@@ -303,12 +303,13 @@ export class Applies {
         return abort();
       }
       if (!keepsFile(machine)) this.#commit(machine, version);
-      else if (state !== "done" || proposal?.strict !== false || !machine.spec.witness) return abort();
+      else if (proposal?.strict !== false || !machine.spec.witness) return abort();
       else {
         // The stamps stay, so this server commits the file later, like any other that has prepared it.
         machine.prepared = { generation: version.generation, asked: proposal.asked, strict: false };
-        machine.deliver({ type: "proposal", proposal: null });
         machine.tellGeneration();
+        if (state !== "done") return abort(asked.slice(1));
+        machine.deliver({ type: "proposal", proposal: null });
       }
       for (const one of asked.slice(1)) {
         const { life } = one;

@@ -111,6 +111,14 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     history: "commit_without_a_stamp_beside_a_cut.txt",
   },
   {
+    name: "a stamp that a server has added after its commit is taken for that of another file",
+    within: 1,
+    file: "files/editions.ts",
+    from: "if (known && this.#isPrepared(stamp)) known.stamp = stamp;",
+    to: "",
+    history: "stamp_that_a_removed_server_completes.txt",
+  },
+  {
     name: "a freeze begins while the server takes up another file",
     within: 1,
     file: "freeze/freeze.ts",

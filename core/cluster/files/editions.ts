@@ -134,7 +134,7 @@ export class Editions {
   get preparedFate(): "counts" | "superseded" | undefined {
     const { prepared } = this.state;
     if (prepared === null) return undefined;
-    const stamps = this.unknown.filter(({ generation }) => generation >= prepared.generation);
+    const stamps = this.unknown.filter((stamp) => stamp.generation >= prepared.generation && !this.#isSilent(stamp));
     if (this.#isVoid(prepared) || stamps.some((stamp) => !this.#isPrepared(stamp))) return "superseded";
     const isNext = prepared.generation > this.record.edition.generation;
     return stamps.length > 0 && isNext && !prepared.strict ? "counts" : undefined;
@@ -228,7 +228,10 @@ export class Editions {
 
   /** Notes the stamp of a record that was read. */
   seen(stamp: Stamp | null): void {
-    if (stamp === null || !this.#isUnknown(stamp) || this.state.unknown.has(keyOf(stamp))) return;
+    if (stamp === null || !this.#isUnknown(stamp)) return;
+    const known = this.state.unknown.get(keyOf(stamp));
+    if (known && this.#isPrepared(stamp)) known.stamp = stamp;
+    if (known) return;
     this.state.unknown.set(keyOf(stamp), { stamp, sinceMs: this.local.nowMs });
     const { me } = this.local, { generation } = stamp;
     if (this.removedBy === generation) this.local.say(warning({ kind: "removed-from-file", me, generation }));
@@ -296,6 +299,16 @@ export class Editions {
   #isPrepared({ generation, asked }: Stamp): boolean {
     const { prepared } = this.state;
     return generation === prepared?.generation && asked.join() === prepared.asked.join();
+  }
+
+  /**
+   * Returns whether a stamp says nothing about the prepared file. A server that has committed that file stamps the
+   * remaining records, but no longer knows who took part, and names all servers.
+   */
+  #isSilent(stamp: Stamp): boolean {
+    const { generation, asked, servers } = stamp;
+    return generation === this.state.prepared?.generation && !this.#isPrepared(stamp) &&
+      asked.join() === servers.join() && asked.includes(this.local.me);
   }
 
   /** Returns whether an earlier agent of this server wrote the stamp, and ended before the commit that alone decides. */

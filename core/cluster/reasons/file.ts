@@ -145,6 +145,8 @@ export interface FileRefusals {
   /** `overtaken`: another server applies a file too. */
   "not-stamped": { overtaken: boolean };
   "not-in-place": { message: string };
+  /** The same, but a stamp may have reached the witness. Then the file counts. */
+  "undecided": { message: string };
   "agent-stopping": unknown;
   "no-new-files": unknown;
   /** Another file was committed after the request was made. */

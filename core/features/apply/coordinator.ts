@@ -178,9 +178,10 @@ export class Coordinator {
       await applying.commit(applied);
     } catch (error) {
       // The stamps of a file that all servers have prepared can't be taken back.
-      if (proposal?.strict !== false || stamping !== "done" || !host.view().witness) {
+      const mayCount = proposal?.strict === false && Boolean(host.view().witness);
+      if (!mayCount || stamping !== "done") {
         await abort();
-        throw new ApplyRefused({ kind: "not-in-place", message: said(error) });
+        throw new ApplyRefused({ kind: mayCount ? "undecided" : "not-in-place", message: said(error) });
       }
       host.handle({ type: "proposal", proposal: null });
       late.push({ server: host.server, why: said(error) });
