@@ -136,11 +136,10 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
   },
   {
     name: "a server that was left out of an apply is not needed for its stamps to count",
-    within: 400,
-    changes: true,
-    kind: "four-and-witness",
+    within: 1,
     file: "files/editions.ts",
     from: "isNext && !prepared.strict ?",
     to: "isNext ?",
+    history: "stamps_of_a_file_that_leaves_a_server_out.txt",
   },
 ];
