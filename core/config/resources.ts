@@ -176,6 +176,7 @@ export async function readResource(
     );
   }
   if (plugin === undefined) return undefined;
+  if (plugin.caveat !== undefined) context.warnings.push(`${at.place.keyPath}: ${plugin.caveat}`);
   const problemsBefore = context.problems.count;
   const options = await readPerServer({
     at,

@@ -306,6 +306,8 @@ export interface ResourcePlugin<Options = Record<string, unknown>> extends Prefl
    * with one of these symptoms. It must change nothing on this machine.
    */
   repair?: { symptoms: readonly string[]; run(context: PluginContext<Options>): Promise<unknown> };
+  /** Only for built-in types. A warning for every resource of the type. */
+  caveat?: string;
   /** Returns the monitor that is added for a resource called `name`. */
   companion?(options: Options, name: string): CompanionMonitor;
   /** Only for built-in types whose data has a copy on each server. */

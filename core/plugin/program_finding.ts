@@ -13,6 +13,11 @@ import { commandLine, findProgram } from "../os/windows/win32/command_line.ts";
 /** Programs that run the file in their first argument that is not an option. */
 const INTERPRETER = /^(?:sh|bash|dash|ash|zsh|ksh|perl|ruby|node|python[\d.]*)$/;
 
+/** Its `arm…` commands are listed, because many other words begin that way. Variables and labels don't count. */
+const VENDOR_COMMAND =
+  /(?<![\w$%{:.-])(?:clp[a-z]{2,}|arm(?:bcast|call|down|em|getcd|gwait|kill|load|loadc|log|mode|nsadd|nsdel|setcd|sleep|stdn))(?![\w=/\\}-])/gi;
+const MAX_SCRIPT_BYTES = 1 << 20;
+
 /** Checks the program, and also the script when the program is an interpreter. Runs nothing. */
 export async function programFinding(
   subject: string,
@@ -41,10 +46,8 @@ export async function programFinding(
     const finding = broken(subject, FAULT_CODES.internal, `${option}: ${started} exists, but ${said}`, remedy);
     return missing === undefined ? finding : { ...finding, missing };
   }
-  const script = INTERPRETER.test(program.split(/[/\\]/).at(-1) ?? "")
-    ? args.find((arg) => !arg.startsWith("-"))
-    : undefined;
-  if (script !== undefined && !args.includes("-c") && isAbsolute(script) && await stateOf(script) === "missing") {
+  const script = scriptOf(command);
+  if (script !== undefined && await stateOf(script) === "missing") {
     const finding = broken(
       subject,
       FAULT_CODES.internal,
@@ -53,7 +56,7 @@ export async function programFinding(
     );
     return { ...finding, missing: script };
   }
-  if (script !== undefined && isAbsolute(script)) {
+  if (script !== undefined) {
     // The command names the interpreter, so the script's first line is not used. But if it ends as on Windows, all
     // other lines do too.
     const lines = interpreterProblem(script);
@@ -62,7 +65,7 @@ export async function programFinding(
       return broken(subject, FAULT_CODES.internal, said, lines.remedy);
     }
   }
-  const files = script !== undefined && !args.includes("-c") && isAbsolute(script) ? [started, script] : [started];
+  const files = script === undefined ? [started] : [started, script];
   for (const file of files) {
     const open = await exposed(file).catch(() => undefined);
     // A warning only: with an error, nobody could take the group over, and the program works.
@@ -76,7 +79,40 @@ export async function programFinding(
       "begin it with $ErrorActionPreference = 'Stop', and write exit $LASTEXITCODE after a program",
     );
   }
+  const calls = await vendorCommandsIn(script ?? started);
+  if (calls.length > 0) {
+    return doubtful(
+      subject,
+      FAULT_CODES.internal,
+      `${option}: ${script ?? started} calls ${calls.join(", ")}, which only EXPRESSCLUSTER has`,
+      "remove or replace these calls; docs/from-expresscluster.md says how",
+    );
+  }
   return fine(subject, `${option}: ${program} exists`);
+}
+
+/** Returns the absolute path of the file that an interpreter runs; undefined for any other command. */
+export function scriptOf([program = "", ...args]: readonly string[]): string | undefined {
+  if (!INTERPRETER.test(program.split(/[/\\]/).at(-1) ?? "") || args.includes("-c")) return undefined;
+  const script = args.find((arg) => !arg.startsWith("-"));
+  return script !== undefined && isAbsolute(script) ? script : undefined;
+}
+
+/** Returns the commands of EXPRESSCLUSTER that a script names outside of its comments. */
+async function vendorCommandsIn(file: string): Promise<string[]> {
+  const text = await scriptText(file) ?? "";
+  const code = text.split("\n").filter((line) => !/^\s*(?:#|::|@?rem\b)/i.test(line)).join("\n");
+  return [...new Set(code.match(VENDOR_COMMAND)?.map((name) => name.toLowerCase()))];
+}
+
+/** Returns undefined for a file that is too large to be a script. Without the zeros, UTF-16 is readable enough. */
+async function scriptText(file: string): Promise<string | undefined> {
+  try {
+    const text = (await Deno.stat(file)).size > MAX_SCRIPT_BYTES ? undefined : await Deno.readTextFile(file);
+    return text?.startsWith("\x7fELF") || text?.startsWith("MZ") ? undefined : text?.replaceAll("\0", "");
+  } catch {
+    return undefined;
+  }
 }
 
 /**
@@ -85,8 +121,7 @@ export async function programFinding(
  */
 async function neverFails(file: string): Promise<boolean> {
   if (!/\.ps1$/i.test(file)) return false;
-  // Without the zeros, UTF-16 is readable enough.
-  const text = (await Deno.readTextFile(file).catch(() => undefined))?.replaceAll("\0", "");
+  const text = await scriptText(file);
   return text !== undefined && !/\b(?:exit|throw)\b|(?:ErrorAction(?:Preference)?|-EA)\W+Stop/i.test(text);
 }
 

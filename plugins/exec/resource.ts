@@ -33,7 +33,7 @@ const exec: ResourcePlugin<ExecOptions> = {
   stopPlan(context): Promise<StopCommands> {
     const stop: [string, ...string[]] = [...context.options.command, "stop"] as unknown as [string, ...string[]];
     // The switch can't set variables, but env(1) can. For the program, the death of the agent is a failover.
-    const env = execEnvironment(context, "stop", scriptEnvironment(context, "emergency-stop"));
+    const env = execEnvironment(context, "stop", scriptEnvironment(context, "emergency-stop", stop));
     return Promise.resolve({
       stop: [["env", ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...stop]],
     });
@@ -50,7 +50,7 @@ async function run(
 ): Promise<void> {
   const known = { ...defined({ epoch, lostServer }) };
   const facts: ExecFacts = { event, ...known };
-  const result = await runExec(context, verb, facts, scriptEnvironment(context, event, known));
+  const result = await runExec(context, verb, facts, scriptEnvironment(context, event, context.options.command, known));
   const program = context.options.command[0]!;
   assertEndedWell(verb, program, result);
   context.log.info(`${verb}: ${program} succeeded after ${measured(result.elapsedMs)}`);

@@ -36,6 +36,10 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
     description: `Runs the OCF agent ${agent.name}: ${description}.`,
     options: optionsOf(parameters),
     claims: ocfClaims(agent),
+    ...actions.has("promote") && {
+      caveat: `Baton starts and stops ${agent.name}, but never promotes it, so a read-only replica would count as ` +
+        "serving. Use it only with shared or mirrored data; for replication, see the recipes redis and patroni",
+    },
     defaults: {
       activateTimeoutMs: actions.get("start")?.timeoutMs ?? 20_000,
       deactivateTimeoutMs: actions.get("stop")?.timeoutMs ?? 20_000,

@@ -1,14 +1,19 @@
+import { dirname, isAbsolute } from "node:path";
 import type { ActivationReason, DeactivationReason, PluginContext } from "../../core/plugin/contract.ts";
+import { scriptOf } from "../../core/plugin/program_finding.ts";
 
-/** The events of the guide's product, which knows no others. */
-const EVENTS: Readonly<Record<ActivationReason | DeactivationReason, "START" | "FAILOVER" | "RECOVER">> = {
+/**
+ * The events of EXPRESSCLUSTER. Its scripts handle a restart as `START`. `RECOVER` means a server's return to the
+ * cluster there, at which they do nothing or fail.
+ */
+const EVENTS: Readonly<Record<ActivationReason | DeactivationReason, "START" | "FAILOVER">> = {
   start: "START",
   stop: "START",
   move: "START",
   sweep: "START",
+  recover: "START",
   failover: "FAILOVER",
   "emergency-stop": "FAILOVER",
-  recover: "RECOVER",
 };
 
 /** Facts that only an activation has. */
@@ -19,13 +24,14 @@ export interface ScriptFacts {
 }
 
 /**
- * Returns the environment of a start or stop script: Baton's own variables, and those of the guide's product. A
+ * Returns the environment of a start or stop script: Baton's own variables, and those of EXPRESSCLUSTER. A
  * variable without a meaning here is set but empty, because such scripts compare values and do not check whether a
  * variable is set.
  */
 export function scriptEnvironment(
   context: Pick<PluginContext, "name" | "server" | "group" | "servers">,
   reason: ActivationReason | DeactivationReason,
+  command: readonly string[],
   { epoch, lostServer = "" }: ScriptFacts = {},
 ): Record<string, string> {
   const { group = "", servers = [context.server] } = context;
@@ -36,12 +42,20 @@ export function scriptEnvironment(
     BATON_RESOURCE: context.name,
     BATON_SERVER: context.server,
     ...(epoch === undefined ? {} : { BATON_EPOCH: String(epoch) }),
+    // A script starts only after the storage below it, and must also stop when that has failed.
+    CLP_DISK: "SUCCESS",
     CLP_EVENT: EVENTS[reason],
     CLP_GROUPNAME: group,
     CLP_RESOURCENAME: context.name,
+    CLP_SCRIPT_PATH: folderOf(command),
     // The preferred server of the group is its home.
     CLP_SERVER: servers[0] === context.server ? "HOME" : "OTHER",
     CLP_SERVER_DOWN: lostServer,
     CLP_SERVER_LOCAL: context.server,
   };
+}
+
+function folderOf(command: readonly string[]): string {
+  const file = scriptOf(command) ?? command[0] ?? "";
+  return isAbsolute(file) ? dirname(file) : "";
 }

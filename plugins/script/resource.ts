@@ -38,11 +38,11 @@ const script: ResourcePlugin<ScriptOptions> = {
   validate: ({ start, stop }) => [...programProblems("start", start), ...programProblems("stop", stop)],
 
   async activate(context) {
-    await runScript(context, "start", scriptEnvironment(context, context.reason, context));
+    await runScript(context, "start", scriptEnvironment(context, context.reason, context.options.start, context));
   },
 
   async deactivate(context) {
-    await runScript(context, "stop", scriptEnvironment(context, context.reason));
+    await runScript(context, "stop", scriptEnvironment(context, context.reason, context.options.stop));
   },
 
   preflight: ({ name, options: { start, stop } }) =>
@@ -53,7 +53,7 @@ const script: ResourcePlugin<ScriptOptions> = {
   stopPlan(context): Promise<StopCommands> {
     const stop = context.options.stop as [string, ...string[]];
     // The switch can't set variables, but env(1) can. For the script, the death of the agent is a failover.
-    const variables = Object.entries(scriptEnvironment(context, "emergency-stop")).map(([name, value]) =>
+    const variables = Object.entries(scriptEnvironment(context, "emergency-stop", stop)).map(([name, value]) =>
       `${name}=${value}`
     );
     return Promise.resolve({ stop: [["env", ...variables, ...stop]] });

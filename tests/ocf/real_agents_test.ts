@@ -1,5 +1,6 @@
 /** Agents of the package resource-agents, with their effect. Needs root for the network namespace. */
 import assert from "node:assert/strict";
+import { openConfig } from "../../core/cli/config_file.ts";
 import { join } from "node:path";
 import { activateContext, createContext, deactivateContext } from "../../core/plugin/context.ts";
 import type { ResourcePlugin } from "../../core/plugin/contract.ts";
@@ -119,4 +120,15 @@ Deno.test("IPaddr2: what it can't do is told with its own words, before and when
     resource.activate(activateContext(context, "start", 1)),
     (error: Error) => /^start: the OCF agent IPaddr2 ended with not configured: \[findif\] failed$/.test(error.message),
   );
+});
+
+Deno.test("an agent that could be promoted gets a warning, and no other does", async () => {
+  const warningsOf = async (name: string) => {
+    const text = `cluster: c
+servers: { a: 10.0.1.10, b: 10.0.1.11, c: 10.0.1.12 }
+groups: { g: { resources: { r: { type: "ocf:heartbeat:${name}" } } } }`;
+    return (await openConfig("cluster.yaml", undefined, { text })).warnings.join();
+  };
+  assert.match(await warningsOf("redis"), /^groups.g.resources.r: .*never promotes/);
+  assert.equal(await warningsOf("Dummy"), "");
 });

@@ -143,11 +143,13 @@ export class Claims {
     assert(this.ballot.stands(run), "the own vote still names the winner");
     const before = this.state.before.get(run.name);
     const votes = this.ballot.win(run.lease);
-    const moved = this.intents.wanted(run.name) === this.local.me && !this.intents.of(run.name).recovery;
+    const { version, by, to, recovery } = this.intents.of(run.name);
+    const moved = this.intents.wanted(run.name) === this.local.me && !recovery;
+    const isAsked = version > 0 && version > this.intents.served(run.name) && typeof by === "string" && !to;
     this.intents.serve(run.name);
     const { me, totalVotes: total } = this.local;
     const fromOther = before !== undefined && before.holder !== null && before.holder !== this.local.me && before.won;
-    const cause = moved ? "move" : fromOther ? "failover" : "start";
+    const cause = moved ? "move" : fromOther && !(isAsked && before.released) ? "failover" : "start";
     this.local.say(info({ kind: "won", group: run.name, epoch: run.epoch, me, why: run.why, votes, total, cause }));
     const lost = fromOther && !before.released && before.holder ? before.holder : undefined;
     if (lost !== undefined) this.succession.follow(run, lost);

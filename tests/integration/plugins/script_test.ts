@@ -13,7 +13,13 @@ Deno.test("script: the programs know what happens to what, by Baton's names and 
   const context = bench.context({ start: dump, stop: dump });
   await script.activate(activateContext({ ...context, servers: ["server2", "server1"] }, "failover", 12, "server2"));
   const common = ["BATON_GROUP=group1", "BATON_RESOURCE=thing1", "BATON_SERVER=server1"];
-  const guide = ["CLP_GROUPNAME=group1", "CLP_RESOURCENAME=thing1", "CLP_SERVER_LOCAL=server1"];
+  const guide = [
+    "CLP_GROUPNAME=group1",
+    "CLP_RESOURCENAME=thing1",
+    "CLP_SERVER_LOCAL=server1",
+    "CLP_DISK=SUCCESS",
+    "CLP_SCRIPT_PATH=",
+  ];
   const lost = ["BATON_LOST_SERVER=server2", "CLP_SERVER_DOWN=server2", "CLP_SERVER=OTHER"];
   const home = ["BATON_LOST_SERVER=", "CLP_SERVER_DOWN=", "CLP_SERVER=HOME"];
   // A program also gets the variables of the agent, which here are those of the test run.
@@ -27,7 +33,7 @@ Deno.test("script: the programs know what happens to what, by Baton's names and 
   await script.deactivate(deactivateContext(context, "recover"));
   assert.deepEqual(
     new Set(await variables()),
-    new Set([...common, ...guide, ...home, "BATON_EVENT=recover", "CLP_EVENT=RECOVER"]),
+    new Set([...common, ...guide, ...home, "BATON_EVENT=recover", "CLP_EVENT=START"]),
   );
   const [guard] = (await script.stopPlan!(context)).stop!;
   await context.exec(guard ?? ["false"]);
@@ -141,4 +147,23 @@ Deno.test("script monitor: lists say what exit statuses mean, each of them in on
     scriptMonitor.validate!({ command: ["true"], normal: [0, 1], warning: [1] })[0]!,
     /1 is in normal and/,
   );
+});
+
+Deno.test("script: one from EXPRESSCLUSTER finds its folder, and the preflight names the vendor's commands", async () => {
+  await using bench = await createBench();
+  const file = join(bench.folder, "start.sh");
+  const text = `#!/bin/sh
+# clpstat shows the result
+cd "$CLP_SCRIPT_PATH" && : >found || exit 1
+armed=1 clpdir=/opt/clpfiles/x
+if false; then /opt/nec/clusterpro/bin/clplogcmd -m "$clpdir"; ARMLOAD app; armor; fi
+`;
+  await Deno.writeTextFile(file, text, { mode: 0o700 });
+  for (const start of [[file], ["sh", file]]) {
+    const context = bench.context({ start, stop: ["true"] });
+    await script.activate(activateContext(context, "start", 1));
+    await Deno.remove(join(bench.folder, "found"));
+    const [{ status, message }] = await script.preflight!(context as never);
+    assert.deepEqual([status, /calls (.*), which only/.exec(message)?.[1]], ["warning", "clplogcmd, armload"]);
+  }
 });

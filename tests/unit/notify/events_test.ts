@@ -32,7 +32,5 @@ Deno.test("events: it is a failover only if something has failed", () => {
   assert.deepEqual(kindsAfter(["leave server1"]), ["failover"], "as after a final action");
   assert.deepEqual(kindsAfter(["leave server1"], true), ["move"]);
   assert.deepEqual(kindsAfter(["move failover1 server2"]), ["move"]);
-  assert.deepEqual(kindsAfter(["stop failover1", "run 3s", "drain server1", "run 3s", "start failover1"]), [
-    "move",
-  ]);
+  assert.deepEqual(kindsAfter(["stop failover1", "run 3s", "drain server1", "run 3s", "start failover1"]), []);
 });
