@@ -9,7 +9,7 @@ import { atMost } from "../base/deadline.ts";
 import { defined } from "../base/defined.ts";
 import { isLoopback } from "../base/ip_address.ts";
 import { resolver } from "../base/resolver.ts";
-import { Engine } from "../cluster/engine.ts";
+import { Engine, type EngineStart } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
 import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
@@ -38,6 +38,7 @@ import { FrozenDefinitions } from "./groups/frozen_definitions.ts";
 import { Groups } from "./groups/groups.ts";
 import { markOf } from "./groups/leftover_processes.ts";
 import { NewResources } from "./groups/new_resources.ts";
+import { findPreexisting } from "./groups/preexisting.ts";
 import { Inbox } from "./interconnect/inbox.ts";
 import { Interconnect, interconnectOf } from "./interconnect/interconnect.ts";
 import { Isolation } from "./interconnect/isolation.ts";
@@ -178,6 +179,7 @@ export class Agent {
       holds: (group) => engine.queries.holds(group),
       sweeps: (group) => engine.queries.sweeps(group),
       adopts: (group) => engine.queries.adopts(group),
+      preexisting: [...engine.state().adoption.keys()],
       staysUp: (group) => stateOf(group)?.floor ?? 0,
       thawed: (group) => engine.queries.intent(group)?.frozen === undefined,
       record,
@@ -284,7 +286,7 @@ export class Agent {
         },
       },
       background: this.#background,
-      sweep: (group) => void this.#background.spawn(this.#groups.sweepBlocked(group)),
+      sweep: (group) => void this.#background.spawn(this.#groups.sweepAgain(group)),
       exit: (command) => this.#exit(command),
     });
     const { ask } = this;
@@ -610,7 +612,9 @@ async function openCore(parts: AgentParts): Promise<AgentCore> {
     const clock = new SystemClock();
     const boot = await bootOf(parts);
     const marks = await ClusterMark.open(() => parts.config, () => parts.keys.accepted, recalled.remembers);
-    const engine = newEngine(parts, recalled, { boot, machine: await namesOf(parts) }, clock.nowMs(), powerLog.count());
+    const preexisting = await findPreexisting(parts.config, server, os, recalled.state.voteRecords);
+    const found = { boot, machine: await namesOf(parts), preexisting };
+    const engine = newEngine(parts, recalled, found, clock.nowMs(), powerLog.count());
     await new FrozenDefinitions(stateDir, server).check(parts.config, (group) => engine.queries.adopts(group));
     const watchdog = await openWatchdog(parts, {
       nowMs: () => clock.nowMs(),
@@ -634,7 +638,7 @@ async function openCore(parts: AgentParts): Promise<AgentCore> {
 function newEngine(
   { config, server, noPower = false }: AgentParts,
   { state, remembers }: Recalled,
-  { boot, machine }: { boot: string | undefined; machine: string[] },
+  { boot, ...found }: { boot: string | undefined } & Required<Pick<EngineStart, "machine" | "preexisting">>,
   nowMs: number,
   powerActions: number,
 ): Engine {
@@ -648,7 +652,7 @@ function newEngine(
     seed: crypto.getRandomValues(new Uint32Array(1))[0]!,
     powerActions,
     noPower,
-    machine,
+    ...found,
     ...defined({ boot }),
   });
 }

@@ -478,6 +478,7 @@ export class Engine {
     for (const run of groups) {
       if (run.phase === "sweeping" && run.spec.removed) this.#outlive(run);
       if (run.phase === "sweeping") run.holdWhileSweeping();
+      if (!leave.leaving) this.#parts.adoption.watch(run);
       this.#parts.blocks.watch(run);
       this.#parts.finalActions.watch(run);
       draining.watch(run);

@@ -264,7 +264,7 @@ export type Command =
    * Arms or disarms the dead man's switch and the watchdog of a group that is up. The answer to arming is `guarded`.
    */
   | { do: "guard"; group: string; armed: boolean }
-  /** Disarms the switch and the watchdog of a blocked group, and sweeps it until it is released. Answered by `swept`. */
+  /** Disarms the switch and the watchdog of a group, and sweeps it until it is released. Answered by `swept`. */
   | { do: "sweep"; group: string }
   /** Replaces the dead man's switch by one with the present times of the group. The answer is `retimed`. */
   | { do: "retime"; group: string; request: number }

@@ -20,6 +20,7 @@ import { PinVotes } from "./freeze/pin_votes.ts";
 import { Reminders } from "./freeze/reminders.ts";
 import { Restarts } from "./freeze/restarts.ts";
 import { Queries } from "./queries.ts";
+import { Adoption } from "./groups/adoption.ts";
 import { Blocks } from "./groups/blocks.ts";
 import { Candidates } from "./groups/candidates.ts";
 import { Claims } from "./groups/claims.ts";
@@ -130,7 +131,8 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const others = new Others(local, peers, absence);
   const headStart = new HeadStart(state.headStart, local, peers, voter, votes, fencing);
   const precedence = new Precedence(local, peers, voter, intents, restraints, headStart);
-  const candidates = new Candidates(local, voter, intents, fitness, others, precedence);
+  const adoption = new Adoption(state.adoption, local, peers, voter, intents);
+  const candidates = new Candidates(local, voter, intents, fitness, others, precedence, adoption);
   const dependencies = new Dependencies(state.dependencies, local, peers, intents, candidates, regrouping, groups);
   const draining = new Draining(state.draining, local, standing, intents, candidates, dependencies, groups);
   const starts = new Starts(state.starts, local, groups, leases);
@@ -223,6 +225,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     votes,
     lateness,
     fitness,
+    adoption,
     candidates,
     starts,
     ballot,

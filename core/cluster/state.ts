@@ -16,6 +16,7 @@ import { type EditionsState, newEditions } from "./files/editions.ts";
 import { newReplacements, type ReplacementsState } from "./files/replacements.ts";
 import { type FencingState, newFencing } from "./stopping/fence_target.ts";
 import { type FreezeState, mayRun, newFreeze } from "./freeze/freeze.ts";
+import { type AdoptionState, newAdoption, type Preexisting } from "./groups/adoption.ts";
 import { type BlocksState, newBlocks } from "./groups/blocks.ts";
 import { type ClaimsState, newClaims } from "./groups/claims.ts";
 import { type DecisionsState, newDecisions } from "./groups/decisions.ts";
@@ -74,6 +75,8 @@ export interface EngineStart {
   speaks?: number;
   /** The names of the machine (`files/replacements.ts`). Left out: it has none. */
   machine?: readonly string[];
+  /** The groups that the agent has not swept, because it is newly installed (`groups/adoption.ts`). Left out: none. */
+  preexisting?: Readonly<Record<string, Preexisting>>;
 }
 
 /** The tree. The file that uses a branch describes it. */
@@ -103,6 +106,7 @@ export interface EngineState {
   copies: CopiesState;
   groups: GroupState[];
   intents: IntentsState;
+  adoption: AdoptionState;
   standing: StandingState;
   draining: DrainingState;
   claims: ClaimsState;
@@ -169,6 +173,7 @@ export function newState(start: EngineStart): EngineState {
     copies: newCopies(),
     groups: spec.groups.map(({ name }) => newGroup(name, start.nowMs, mayRun(local, name))),
     intents: newIntents(),
+    adoption: newAdoption(local, start.preexisting),
     standing: newStanding(local),
     draining: newDraining(),
     claims: newClaims(),
@@ -198,6 +203,11 @@ export function extend(state: EngineState, spec: ClusterSpec, anew: readonly str
   forgetUnknown(state.durable, spec);
   const names = new Set(spec.groups.map(({ name }) => name));
   state.groups = state.groups.filter(({ name }) => names.has(name) && !anew.includes(name));
+  for (const name of state.adoption.keys()) {
+    // The agent sweeps a group that begins again.
+    if (!names.has(name)) state.adoption.delete(name);
+    else if (anew.includes(name)) state.adoption.set(name, "stopping");
+  }
   for (const name of state.witness.pages.keys()) if (!names.has(name)) state.witness.pages.delete(name);
   for (const { name } of spec.groups) {
     if (state.groups.some((group) => group.name === name)) continue;

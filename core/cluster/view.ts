@@ -150,6 +150,10 @@ export interface GroupView {
   paused?: { server: string; leftMs: number | null };
   /** The preferred server to which `failback: auto` does not return yet, because of a check. Left out: there is none. */
   failback?: FailbackView;
+  /** The rules by which the group should run apart from others. Left out: there are none. */
+  apartFrom?: { rule: string; groups: string[] }[];
+  /** The servers on which its service has been running since before the installation. Left out: there are none. */
+  preexisting?: string[];
   intent: Intent;
   /** True if no other server takes the group over by itself. */
   byHand: boolean;
@@ -402,6 +406,9 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   const known = away.length === 0 && (absent.length === 0 || seesAll);
   const frozen = frozenView(parts, run);
   const blockedOn = local.pins.blockedOn(run.name);
+  const apartFrom = (local.spec.exclusions ?? []).filter(({ groups }) => groups.includes(run.name))
+    .map(({ name, groups }) => ({ rule: name, groups: groups.filter((group) => group !== run.name) }));
+  const preexisting = parts.adoption.keepers(run);
   return {
     name: run.name,
     status: run.status,
@@ -421,6 +428,8 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     ...(restarting && { restarting }),
     ...pauseOf(parts, run),
     ...failbackOf(parts, run, serves),
+    ...(apartFrom.length > 0 && { apartFrom }),
+    ...(preexisting.length > 0 && { preexisting }),
     intent: reminders.intent(run.name),
     byHand: run.spec.failover === "manual",
     startAfter: (run.spec.startAfter ?? []).map(({ group }) => group),

@@ -119,6 +119,11 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "Type baton notify test on this server.",
   },
   "swept": { meaning: "The agent has removed what an earlier agent may have left of the group on this server." },
+  "adoption": {
+    meaning:
+      "A service was running when Baton was installed. It keeps running until all servers have joined. The first " +
+      "server of the group on which it runs then adopts it without a restart, and other copies are stopped.",
+  },
   "sweep-failed": {
     meaning:
       "The agent could not remove what an earlier agent left of the group on this server. Until then, the group " +

@@ -23,9 +23,11 @@ export function groupProblems(seen: Seen): Problem[] {
       ),
       ...frozenProblems(seen, group),
       ...(group.failback ? [problem("failback-waits", subject, group.failback)] : []),
+      ...(group.preexisting ? [problem("service-unmanaged", subject, { servers: group.preexisting })] : []),
       ...(carrier === undefined ? mayRunUnheard(seen, group) ? [] : [downProblem(seen, group, subject)] : [
         ...reserveProblems(seen, group, subject, carrier),
         ...resourceProblems(seen, group),
+        ...exclusionProblems(seen, group, subject, carrier),
       ]),
     ];
   });
@@ -70,6 +72,21 @@ function reserveProblems(seen: Seen, group: GroupView, subject: Subject, carrier
   return unready.filter(({ is, away }) => away === null && is?.kind !== "drained").map((one) =>
     problem("server-not-ready", { kind: "server", name: one.server, group: group.name }, { unready: one })
   );
+}
+
+/** Warns while groups of an exclusion rule share a server. The last of them in the configuration has the problem. */
+function exclusionProblems(seen: Seen, group: GroupView, subject: Subject, server: string): Problem[] {
+  const { groups } = seen.view;
+  for (const { rule, groups: names } of group.apartFrom ?? []) {
+    const apart = groups.filter(({ name }) => names.includes(name));
+    const here = apart.filter(({ servers }) =>
+      servers.some(({ name, status }) => name === server && status === "online")
+    );
+    if (here.length === 0 || groups.indexOf(here.at(-1)!) > groups.indexOf(group)) continue;
+    const free = reserveOf(seen, group, server).find((name) => apart.every(({ carrier }) => carrier !== name)) ?? null;
+    return [problem("groups-together", subject, { server, rule, others: here.map(({ name }) => name), free })];
+  }
+  return [];
 }
 
 /** Names the resources that are down although their group is online here. */

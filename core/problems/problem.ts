@@ -170,6 +170,8 @@ export interface Problems {
   /** Baton waits for somebody's restart or upgrade of a service. */
   "maintenance-wait": { server: string; work: string | null };
   "no-reserve": { carrier: string; servers: Unready[] };
+  /** Groups that an exclusion rule should keep apart share a server. `free`: a server that could take this one. */
+  "groups-together": { server: string; rule: string; others: string[]; free: string | null };
   /** `optional`: `cluster.yaml` says that the group goes on without it. */
   "resource-down": { server: string; failure: Said | null; optional: boolean };
   /** `servers`: those that can't reach it, if the viewing server can. */
@@ -216,6 +218,8 @@ export interface Problems {
   "power-withheld": { count: number; latest: string[] };
 
   // Notices.
+  /** The service has been running since before the installation, and Baton does not manage it yet. */
+  "service-unmanaged": { servers: readonly string[] };
   "group-stopped": { by: string | null };
   "server-drained": DrainView;
   "monitor-suspended": SuspensionView;
@@ -262,6 +266,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "group-unchecked": "critical",
   "resource-down": "critical",
   "no-reserve": "warning",
+  "groups-together": "warning",
   "vote-unreachable": "warning",
   "witness-read-only": "warning",
   "fence-failed": "warning",
@@ -296,6 +301,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "drop-in-outdated": "warning",
   "history-waits": "warning",
   "power-withheld": "warning",
+  "service-unmanaged": "notice",
   "group-stopped": "notice",
   "server-drained": "notice",
   "monitor-suspended": "notice",

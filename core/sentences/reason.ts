@@ -217,6 +217,11 @@ const SENTENCES: Wording<Happenings> = {
 
   // Groups.
   "swept": ({ group }) => `An earlier agent has left nothing of ${group}.`,
+  "preexisting-found": ({ group, me }) =>
+    `The service of ${group} already runs on ${me}. It keeps running until all servers have joined.`,
+  "preexisting-adopted": ({ group, me }) => `${me} adopts the running service of ${group} without a restart.`,
+  "preexisting-stopped": ({ group, me }) =>
+    `The service of ${group} is stopped on ${me}: it may run on only one server, and ${me} is not the chosen one.`,
   "sweep-failed": ({ group, failure, blocked }) =>
     blocked
       ? `The stop of ${group} still fails, and is repeated. ${quoted(failure)}`

@@ -104,6 +104,8 @@ const CLAUSES: Wording<Whys> = {
     const todo = { "to-be-heard": "be heard", "to-hear": `hear of ${group}`, "to-get-ready": "get ready" }[what];
     return `${server} goes first, and has ${measured(leftMs)} more to ${todo}`;
   },
+  "runs-already": ({ server }) => `its service already runs on ${server}`,
+  "preexisting-elsewhere": ({ server }) => `${server} must first adopt or stop what ran there before the installation`,
   "comes-before-soon": ({ server }) => `${server} goes first, and may be ready in a moment`,
   "starts-after": ({ group, on }) => `it starts after ${group}, which ${comingText(on)}`,
   "awaits-monitors": ({ monitors }) => `it has started, and ${list(monitors)} must pass before it is online`,

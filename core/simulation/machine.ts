@@ -9,6 +9,7 @@ import { Engine } from "../cluster/engine.ts";
 import { type Command, type Event, isFencingProgress, type Output } from "../cluster/events.ts";
 import { rebuilt } from "../cluster/files/adopt.ts";
 import type { Edition, PreparedFile } from "../cluster/files/edition.ts";
+import type { Preexisting } from "../cluster/groups/adoption.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
 import {
   type DurableState,
@@ -38,6 +39,8 @@ const LEAST_SLEEP_MS = 0.01;
 /** One server of the simulated world. */
 export class Machine implements Server {
   engine: Engine | null = null;
+  /** The groups of which a copy runs since before the installation. */
+  readonly preexisting = new Map<string, Preexisting>();
   /** The rate of its clock in true time. The clock also has an offset that no other server knows. */
   rate = 1;
   offsetMs = 0;
@@ -247,6 +250,7 @@ export class Machine implements Server {
       speaks: this.speaks,
       boot: `${this.name}-boot-${this.#boots}`,
       ...(this.names && { machine: this.names }),
+      ...(this.preexisting.size > 0 && { preexisting: Object.fromEntries(this.preexisting) }),
     });
     this.#wakeMs = Infinity;
     this.#runs = 0;
@@ -294,6 +298,7 @@ export class Machine implements Server {
     this.#die();
     this.powered = false;
     this.#work.powerOff();
+    this.preexisting.clear();
     this.#loseWrite();
     if (keepDisk) return;
     this.disk = null;
@@ -373,6 +378,8 @@ export class Machine implements Server {
     const output = isFencingProgress(event) && !this.isPrevious
       ? this.engine.step({ type: "tick" }, this.clockMs, [event])
       : this.engine.step(event, this.clockMs);
+    if (event.type === "swept" && !event.failure) this.preexisting.delete(event.group);
+    for (const command of output.commands) if (command.do === "activate") this.#takeOver(command.group);
     this.#spinCheck.stepped(this.name, output, this.clockMs);
     this.world.observe(this, event, output);
     this.#work.live();
@@ -395,6 +402,13 @@ export class Machine implements Server {
     else if (atOnce) this.deliver({ type: "written", number: persist.number });
     else if (persist) this.#sync(persist);
     return output;
+  }
+
+  /** A start adopts the copy on this machine. No other agent may still have one. */
+  #takeOver(group: string): void {
+    this.preexisting.delete(group);
+    const other = this.world.machines.find(({ engine, preexisting }) => engine && preexisting.has(group));
+    if (other) throw new Violation(`${this.name} starts ${group} beside the copy that runs on ${other.name}`);
   }
 
   /** Carries out a write on a slow disk. */

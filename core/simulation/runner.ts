@@ -150,6 +150,10 @@ const ACTS: Readonly<Record<string, Act>> = {
     for (const machine of servers()) machine.crash();
   },
   /** This happens once in a history. */
+  /** The service already runs on servers whose agent has not started yet. `unknown`: it can't be adopted. */
+  preexisting: ({ params, servers, group }) => {
+    for (const machine of servers()) machine.preexisting.set(group()!, params.has("unknown") ? "unknown" : "running");
+  },
   "lose-disk": ({ world, servers }) => {
     for (const machine of servers()) {
       if (!world.invariants.loseDisk(machine.name)) continue;

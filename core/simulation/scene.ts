@@ -7,12 +7,15 @@
 import type { Engine } from "../cluster/engine.ts";
 import type { Event, Output } from "../cluster/events.ts";
 import type { DurableState } from "../cluster/votes/durable.ts";
+import type { Preexisting } from "../cluster/groups/adoption.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
 import type { Conditions } from "./conditions.ts";
 import type { Streams } from "./random.ts";
 
 /** A server as the network, the stores and the cloud see it. */
 export interface Server {
+  /** The groups of which a copy runs since before the installation. */
+  readonly preexisting: Map<string, Preexisting>;
   readonly name: string;
   /** The name that its agent uses. */
   readonly as: string;

@@ -128,6 +128,7 @@ export class Work {
   /** Removes what an earlier process may have left, apart from frozen groups that still run. */
   startUp(): void {
     for (const { name } of this.machine.spec.groups) {
+      if (this.machine.preexisting.has(name)) continue;
       if (this.machine.engine?.queries.adopts(name)) this.adopt(name);
       else if (!this.#inherit(name)) this.sweep(name);
     }

@@ -72,6 +72,22 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     to: "return this.quietMs(name);",
   },
   {
+    name: "a group is claimed beside a copy from before the installation",
+    within: 1,
+    history: "installation_beside_running_copies.txt",
+    file: "groups/adoption.ts",
+    from: 'return server === undefined ? undefined : { kind: "preexisting-elsewhere", server };',
+    to: "return undefined;",
+  },
+  {
+    name: "heartbeats do not report a copy from before the installation",
+    within: 1,
+    history: "installation_beside_running_copies.txt",
+    file: "protocol/heartbeat.ts",
+    from: "if (preexisting !== undefined) news.preexisting = preexisting;",
+    to: "",
+  },
+  {
     name: "a claim that its server has forgotten is remembered for ever",
     within: 1,
     history: "claim_that_its_server_has_forgotten.txt",

@@ -47,6 +47,8 @@ export interface GroupsParts extends ReleaseParts {
   sweeps(group: string): boolean;
   /** Returns whether a group may still run here that is frozen. */
   adopts(group: string): boolean;
+  /** The groups of which something may run since before the installation. */
+  preexisting?: readonly string[];
   /** Returns how many resources of a group stay up during its present restart. */
   staysUp(group: string): number;
   /** Returns whether a group is not to be frozen any more. */
@@ -80,9 +82,12 @@ export class Groups {
   readonly #blocked = new Set<string>();
   /** The switches under which the previous agent has left groups running, until their start-up. */
   readonly #waiting = new Map<string, InheritedSwitch>();
+  /** The groups that are swept only when the engine orders it, until their start-up. */
+  readonly #deferred: Set<string>;
   #booted: Promise<boolean> | undefined;
 
   constructor(private readonly parts: GroupsParts) {
+    this.#deferred = new Set(parts.preexisting);
     this.#switches = new SwitchPidFiles(parts.config.stateDir);
     for (const group of parts.config.groups) this.add(group);
   }
@@ -132,7 +137,8 @@ export class Groups {
   /** Removes what a predecessor may have left of a group, and warms up. */
   startUp(name: string): void {
     this.#copies?.run(name);
-    if (!this.#inherit(name)) this.#sweep(name);
+    if (this.#deferred.delete(name)) this.#prepareOnly(name);
+    else if (!this.#inherit(name)) this.#sweep(name);
   }
 
   /** Leaves a running group to the next agent. */
@@ -170,8 +176,16 @@ export class Groups {
     return true;
   }
 
-  /** Disarms the switch of a blocked group, and sweeps the group until the engine releases it. */
-  async sweepBlocked(name: string): Promise<void> {
+  #prepareOnly(group: string): void {
+    const { config, contexts, record, background, signal } = this.parts;
+    this.#booted ??= hasBooted(config.stateDir, contexts.os.boot?.());
+    const reportUnprepared = (failed: Unprepared) =>
+      record([warning({ kind: "not-prepared", about: "started", group, ...failed })]);
+    background.spawn(this.orders.get(group)!.prepare(signal, reportUnprepared));
+  }
+
+  /** Disarms the switch of a group, and sweeps the group until the engine releases it. */
+  async sweepAgain(name: string): Promise<void> {
     this.#blocked.add(name);
     await this.orders.get(name)!.disarm();
     this.#sweep(name);

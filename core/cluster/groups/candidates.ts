@@ -4,6 +4,7 @@
  * @module
  */
 import { blockingObstacle, type Obstacle } from "../protocol/obstacle.ts";
+import type { Adoption } from "./adoption.ts";
 import type { Fitness } from "./fitness.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
@@ -24,6 +25,7 @@ export class Candidates {
     private readonly fitness: Fitness,
     private readonly others: Others,
     private readonly precedence: Precedence,
+    private readonly adoption: Adoption,
   ) {}
 
   /** Returns the servers of a group in its order. */
@@ -56,6 +58,8 @@ export class Candidates {
 
   /** Returns the candidate that should carry the group. */
   place(run: GroupRun): Placement {
+    const { me } = this.local;
+    if (this.adoption.keeps(run)) return { server: me, why: { kind: "runs-already", server: me } };
     return place(this.of(run), {
       policy: run.spec.policy,
       wanted: this.intents.wanted(run.name),
@@ -92,6 +96,8 @@ export class Candidates {
     const carrier = this.others.carrier(run.name, this.voter.voteRecord(run.name).holder);
     if (carrier !== undefined) return { kind: "carried", ...carrier };
     if (this.needsOperator(run)) return { kind: "manual-failover" };
+    const preexisting = this.adoption.waitsFor(run);
+    if (preexisting !== undefined) return preexisting;
     const { server, why } = this.place(run);
     return server === me ? undefined : why;
   }

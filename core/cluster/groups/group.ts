@@ -492,6 +492,11 @@ export class GroupRun extends GroupFacts {
     assert(this.blocked, "only a blocked group does without its lease");
     this.state.raised = 0;
     this.state.lease = null;
+    this.sweepAgain();
+  }
+
+  /** Orders a sweep of a group that has no lease. */
+  sweepAgain(): void {
     this.#enter("sweeping", this.why);
     this.local.order({ do: "sweep", group: this.name });
   }

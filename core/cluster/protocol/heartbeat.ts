@@ -72,6 +72,8 @@ function newsOf(parts: Parts, run: GroupRun): GroupNews {
   };
   if (run.paused) news.paused = true;
   if (run.waives) news.waives = true;
+  const preexisting = parts.adoption.news(run);
+  if (preexisting !== undefined) news.preexisting = preexisting;
   if (!alike(voteRecord, memory)) news.promise = memory;
   const pins = disk.pins(run.name);
   if (Object.keys(pins).length > 0) news.pins = pins;

@@ -191,6 +191,11 @@ export interface GroupNews {
    * (`votes/waivers.ts`). Left out: it may count them.
    */
   waives?: true;
+  /**
+   * Something of the group that Baton has not started runs at the sender, or may run there (`groups/adoption.ts`).
+   * Left out: nothing of that kind.
+   */
+  preexisting?: "running" | "unknown";
   /** True if the sender could carry the group; otherwise `why` is the reason. */
   ready: boolean;
   why?: Condition;

@@ -33,6 +33,7 @@ export type ReasonCode =
   | "history"
   | "notify"
   | "swept"
+  | "adoption"
   | "sweep-failed"
   | "claim"
   | "claim-lost"

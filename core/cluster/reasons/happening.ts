@@ -89,6 +89,10 @@ interface FenceHappenings {
 
 interface GroupHappenings {
   "swept": OfGroup;
+  /** A service that was running before the installation (`groups/adoption.ts`). */
+  "preexisting-found": OfGroup & { me: string };
+  "preexisting-adopted": OfGroup & { me: string };
+  "preexisting-stopped": OfGroup & { me: string };
   "sweep-failed": OfGroup & Failed & { blocked?: boolean };
   "claim": OfGroup & { me: string; why: Why };
   "claim-lost": OfGroup & { why: Why };

@@ -214,6 +214,9 @@ interface WaitWhys {
    */
   "comes-before": { server: string; group: string; for: "to-be-heard" | "to-hear" | "to-get-ready"; leftMs: number };
   "comes-before-soon": { server: string };
+  /** `groups/adoption.ts`. */
+  "runs-already": { server: string };
+  "preexisting-elsewhere": { server: string };
   /** `on`: the server that `group` is on its way to; null if it is online nowhere. */
   "starts-after": { group: string; on: string | null };
   "stops-after": { groups: readonly string[] };

@@ -64,6 +64,11 @@ const GROUP = z.object({
     because: z.optional(facts("the same as data, if it was no operator")),
   }),
   byHand: z.boolean().check(z.describe("true when no other server takes the group over by itself")),
+  apartFrom: z.optional(z.array(z.object({
+    rule: text("an exclusion rule"),
+    groups: z.array(text("another group of that rule")),
+  }))),
+  preexisting: z.optional(z.array(text("a server on which the service runs since before the installation"))),
   failback: z.optional(z.object({
     to: text("the preferred server to which the group does not return yet"),
     monitor: z.nullable(text("the monitor that has to pass there; null: it waits for baton reset")),

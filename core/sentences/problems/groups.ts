@@ -15,6 +15,8 @@ type Kinds =
   | "group-stuck"
   | "group-blocked"
   | "no-reserve"
+  | "groups-together"
+  | "service-unmanaged"
   | "resource-down"
   | "resource-stray"
   | "group-frozen"
@@ -53,6 +55,17 @@ export const GROUP_WORDS: Words<Kinds> = {
       ],
     };
   },
+  "groups-together": ({ server, rule, others, free }, { name }) => ({
+    what: `${name} shares ${server} with ${list(others)}`,
+    why: `The exclusion rule ${rule} keeps them apart when they start, but Baton does not move a running group for it.`,
+    todo: [free === null ? `when another server is ready: baton move ${name} SERVER` : `baton move ${name} ${free}`],
+  }),
+  "service-unmanaged": ({ servers }, { name }) => ({
+    what: `the service of ${name} runs on ${list(servers)}, and Baton does not manage it yet`,
+    why: `It was running before the installation. When all servers have joined, ${servers[0]} adopts it without a ` +
+      "restart, and any other copy is stopped.",
+    todo: [`on each server that has not joined: baton install --now`],
+  }),
   "group-stuck": ({ server }, { name }) => ({
     what: `${server} could not stop ${name}`,
     why: `Something of ${name} may still be up there, so a second server must not start it.`,

@@ -58,6 +58,14 @@ const CASES: Record<ProblemKind, Case> = {
   "no-reserve": ["warning", /If server1 fails, no other server can take failover1: server2 has no route/, (seen) => {
     Object.assign(seen.preflight.readiness[1]!, { ready: false, message: "server2 has no route" });
   }],
+  "groups-together": ["warning", /failover1 shares server1 with db[^]*baton move failover1 server2/, (seen) => {
+    const db = { ...structuredClone(group(seen)), name: "db" };
+    group(seen).apartFrom = [{ rule: "apart", groups: ["db"] }];
+    seen.view.groups.unshift(db);
+  }],
+  "service-unmanaged": ["notice", /runs on server2, and Baton does not manage it yet[^]*without a restart/, (seen) => {
+    group(seen).preexisting = ["server2"];
+  }],
   "resource-down": ["critical", /failover1 is online without \w+1/, (seen) => {
     group(seen).resources.at(-1)!.status = "online-failure";
   }],

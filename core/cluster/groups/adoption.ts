@@ -1,0 +1,122 @@
+/**
+ * Adopts a service that was running before Baton was installed, so that the installation causes no outage.
+ *
+ * A server that starts for the first time after an installation defers its sweep until all servers have joined. Of the
+ * servers on which the whole service runs, the first in the group's order then keeps it, and claims the group without a
+ * sweep. All others sweep.
+ *
+ * ## Why no second copy starts
+ *
+ * 1. From its first heartbeat, a server reports that something may run there. It stops reporting only when a sweep has
+ *    succeeded, or when it has won the group and so answers for the copy with its lease.
+ * 2. Nobody claims the group while it hears such a report. A new voter votes only after it has heard every server
+ *    (`votes/forgetful.ts`), and so does a new claimant.
+ * 3. Claims are only delayed, so the proofs about leases are unchanged.
+ *
+ * A group that has ever been won is swept as usual, because the running copy is then a stray or a leftover.
+ *
+ * Until the group is won, Baton does not fence the copy. If its server falls silent in the moment between the last
+ * server's joining and that claim, another one may start the service beside it.
+ *
+ * @module
+ */
+import type { Local } from "../local.ts";
+import type { GroupNews } from "../protocol/message.ts";
+import type { Peers } from "../protocol/peers.ts";
+import { info, warning } from "../reasons.ts";
+import type { Why } from "../reasons/why.ts";
+import type { Voter } from "../votes/voter.ts";
+import type { GroupRun } from "./group.ts";
+import type { Intents } from "./intents.ts";
+
+/** `running`: the service runs, and can be adopted. `unknown`: something may run that has to be stopped first. */
+export type Preexisting = "running" | "unknown";
+
+/** By group. `stopping`: its sweep has been ordered. */
+export type AdoptionState = Map<string, Preexisting | "stopping">;
+
+/** Returns the state of a server that has found these groups at its start. */
+export function newAdoption(local: Local, found: Readonly<Record<string, Preexisting>> = {}): AdoptionState {
+  for (const [group, is] of Object.entries(found)) {
+    if (is === "running") local.say(info({ kind: "preexisting-found", group, me: local.me }));
+  }
+  return new Map(Object.entries(found));
+}
+
+/** The adoptions of one server. */
+export class Adoption {
+  constructor(
+    private readonly state: AdoptionState,
+    private readonly local: Local,
+    private readonly peers: Peers,
+    private readonly voter: Voter,
+    private readonly intents: Intents,
+  ) {}
+
+  /** Returns what heartbeats say about the group. */
+  news({ name }: GroupRun): GroupNews["preexisting"] {
+    const own = this.state.get(name);
+    return own === "stopping" ? "unknown" : own;
+  }
+
+  /** Returns whether this server keeps a running copy of the group. */
+  keeps({ name }: GroupRun): boolean {
+    return this.state.get(name) === "running";
+  }
+
+  /** Returns the servers that keep a running copy, in the group's order. */
+  keepers(run: GroupRun): string[] {
+    return run.spec.servers.filter((server) =>
+      server === this.local.me ? this.keeps(run) : this.#reportOf(server, run) === "running"
+    );
+  }
+
+  /** Returns why nobody may claim the group yet; undefined if no other server has anything of it. */
+  waitsFor(run: GroupRun): Why | undefined {
+    const server = this.local.others.find((other) => this.#reportOf(other, run) !== undefined);
+    return server === undefined ? undefined : { kind: "preexisting-elsewhere", server };
+  }
+
+  /** Takes the next step for a group. */
+  watch(run: GroupRun): void {
+    const { name: group, phase } = run;
+    const own = this.state.get(group);
+    if (own === undefined || phase === "claiming") return;
+    const { me } = this.local;
+    if (phase !== "sweeping" && (own === "stopping" || phase !== "offline")) {
+      this.state.delete(group);
+      if (own === "running") this.local.say(info({ kind: "preexisting-adopted", group, me }));
+    } else if (own === "stopping") return;
+    else if (this.#mustStop(run)) {
+      if (own === "running") this.local.say(warning({ kind: "preexisting-stopped", group, me }));
+      this.state.set(group, "stopping");
+      run.sweepAgain();
+    } else if (own === "running" && phase === "sweeping" && this.#isFormed() && !this.waitsFor(run)) {
+      run.release({ kind: "never-active" });
+    }
+  }
+
+  #mustStop(run: GroupRun): boolean {
+    const { me, others } = this.local;
+    const { name } = run;
+    if (this.voter.voteRecord(name).won || others.some((server) => this.peers.news(server, name)?.voteRecord.won)) {
+      return true;
+    }
+    const intent = this.intents.of(name);
+    // With `startup: manual`, everything stays as it is until an operator decides.
+    if (!intent.run) return intent.version > 0;
+    return this.#isFormed() && (!this.keeps(run) || (this.intents.wanted(name) ?? this.keepers(run)[0]) !== me);
+  }
+
+  /** An agent that has heard all servers in an earlier run gives them the detection time to be heard again. */
+  #isFormed(): boolean {
+    const { others, nowMs, startedMs, spec } = this.local;
+    return this.voter.unheard().length === 0 &&
+      (nowMs - startedMs >= spec.timing.detectionMs || others.every((server) => this.peers.fresh(server)));
+  }
+
+  #reportOf(server: string, { name }: GroupRun): GroupNews["preexisting"] {
+    const report = this.peers.news(server, name)?.preexisting;
+    return report && this.peers.fresh(server) && !this.peers.left(server) ? report : undefined;
+  }
+}
