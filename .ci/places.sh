@@ -18,7 +18,7 @@ place_of() {
       integration/preflight/*) echo integration ;;
     # These take long for what they show, or need a large tool.
     integration/cli/@(endless|output_width|progress) | integration/cluster/adopt_chain | integration/config/every_key | \
-      integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|windows_volumes) | \
+      integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|powershell_syntax|windows_volumes) | \
       integration/plugins/@(drop_in_powershell|mirror_way_out|nagios) | integration/task_help) echo integration ;;
     integration/agent/members | integration/os/switch_@(fencing|last_resort)) echo integration ;;
     integration/*) echo gate-integration ;;

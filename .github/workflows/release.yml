@@ -19,17 +19,36 @@ jobs:
         with: { fetch-depth: 0, persist-credentials: false }
       - run: sudo --preserve-env=PATH env "PATH=$PATH" bash -c 'chown -R root . && bash .ci/run'
 
+  pack:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with: { persist-credentials: false }
+      - run: sudo apt-get update && sudo apt-get install -y rpm wixl
+      - run: bash .ci/release "${TAG:-v$(node -p 'require("./deno.json").version')}" dist/release
+        env:
+          TAG: ${{ github.ref_type == 'tag' && github.ref_name || '' }}
+      - uses: actions/upload-artifact@v4
+        with: { name: release, path: dist/release, retention-days: 3 }
+
+  # It tests the very executable that is published.
   windows:
-    runs-on: windows-2025
+    needs: pack
+    strategy:
+      matrix: { system: [windows-2022, windows-2025] }
+    runs-on: ${{ matrix.system }}
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
         with: { persist-credentials: false }
-      - run: bash .ci/windows
+      - uses: actions/download-artifact@v4
+        with: { name: release, path: dist/release }
+      - run: bash .ci/windows dist/release
         shell: bash
 
   release:
-    if: startsWith(github.ref, 'refs/tags/')
+    if: github.ref_type == 'tag'
     needs: [gate, windows]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -40,8 +59,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: { persist-credentials: false }
-      - run: sudo apt-get update && sudo apt-get install -y rpm wixl
-      - run: bash .ci/release "$GITHUB_REF_NAME" dist/release
+      - uses: actions/download-artifact@v4
+        with: { name: release, path: dist/release }
       - uses: actions/attest-build-provenance@v2
         with: { subject-checksums: dist/release/SHA256SUMS }
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file CHANGELOG.md dist/release/*

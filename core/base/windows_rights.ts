@@ -4,6 +4,7 @@
  * @module
  */
 import { isTrusted, type Rights } from "../os/windows/win32/security.ts";
+import { powerShellWord } from "./powershell.ts";
 
 /** GENERIC_ALL, WRITE_OWNER and WRITE_DAC, which give all other rights. */
 const CONTROL = 0x1000_0000 | 0x8_0000 | 0x4_0000;
@@ -26,7 +27,10 @@ export type Place = "itself" | "above";
 /** Returns who else than administrators and `self` could change a path, and the command that ends it. */
 export function writerIn(path: string, { owner, allowed }: Rights, place: Place, self?: string) {
   if (!isTrusted(owner, self)) {
-    return { who: `belongs to ${NAMES[owner] ?? owner}`, remedy: `icacls "${path}" /setowner *S-1-5-32-544` };
+    return {
+      who: `belongs to ${NAMES[owner] ?? owner}`,
+      remedy: `icacls ${powerShellWord(path)} /setowner *S-1-5-32-544`,
+    };
   }
   const { account } =
     allowed.find(({ account, mask, inheritedOnly }) =>
@@ -44,5 +48,6 @@ export function readerIn(path: string, { allowed }: Rights, self?: string): stri
 
 /** An inherited entry can only be removed once it is a copy. */
 function without(account: string, path: string): string {
-  return `icacls "${path}" /inheritance:d && icacls "${path}" /remove:g *${account}`;
+  const word = powerShellWord(path);
+  return `icacls ${word} /inheritance:d; icacls ${word} /remove:g *${account}`;
 }

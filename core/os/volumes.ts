@@ -52,6 +52,8 @@ export interface MountPlan {
 
 /** Every method that waits takes a signal and throws its reason soon after it aborts. Failures are `Fault`s. */
 export interface Volumes {
+  /** True if an unmount closes open files, and succeeds when nothing is mounted. An emergency stop needs no more. */
+  readonly unmountsByForce?: boolean;
   /** Returns all mounts, the latest last. */
   mounts(signal: AbortSignal): Promise<Mount[]>;
   /**

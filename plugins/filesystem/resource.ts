@@ -99,6 +99,7 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
   async deactivate(context) {
     const { options: { path, patience }, signal, log, reason } = context;
     const volumes = volumesOf(context);
+    if (reason === "emergency-stop" && volumes.unmountsByForce) return await volumes.unmount(path, signal);
     const startedAt = performance.now();
     let busy: Fault | undefined;
     let asked: "users" | "containers" | undefined;

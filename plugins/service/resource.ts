@@ -5,6 +5,7 @@
  */
 import type { PreflightContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
+import { manualStartCommand, noRecoveryCommand } from "../../core/base/windows_commands.ts";
 import { normal } from "../../core/plugin/verdict.ts";
 import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { healthText, serviceHealth, type ServiceOptions } from "./health.ts";
@@ -108,12 +109,10 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
     if (atBoot || isEnabled) {
       const others = by.filter((one) => one !== unit && one !== `${unit}.service`);
       const all = [...isEnabled || others.length < by.length || by.length === 0 ? [unit] : [], ...others];
-      const command = os.name === "linux"
-        ? `systemctl disable ${all.join(" ")}`
-        : all.map((one) => `sc config ${one} start= demand`).join(" & ");
+      const command = os.name === "linux" ? `systemctl disable ${all.join(" ")}` : manualStartCommand(all);
       found.push(startsAlone(others.length > 0 ? `at boot (through ${others.join(", ")})` : "at boot", command));
     }
-    if (afterFailure) found.push(startsAlone("after a failure", `sc failure ${unit} reset= 0 actions= ""`));
+    if (afterFailure) found.push(startsAlone("after a failure", noRecoveryCommand(unit)));
     const later = (context.above ?? []).map(({ type, options }) =>
       type === "service" && String(options.service).toLowerCase()
     );

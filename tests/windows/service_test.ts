@@ -91,14 +91,13 @@ Deno.test("the service", async (test) => {
   await step("gets a new executable while its group runs", async () => {
     // As after an earlier upgrade.
     await Deno.writeTextFile(`${HOME_HERE}/baton.old`, "");
-    await succeed("cmd.exe", "/c", "del", `${HOME}\\baton.old`);
-    await succeed("cmd.exe", "/c", "ren", EXE, "baton.old");
+    await succeed(built("baton-windows-x64.exe"), "install", "--now", "--server", "windows");
+    assert.notEqual((await Deno.stat(`${HOME_HERE}/baton.old`)).size, 0);
     // A host that ends now comes back as the running version.
     const hosts = () => processes(/^C:.*__plugin-host/).map(({ pid }) => pid);
     const before = hosts();
     for (const pid of before) signalTo(pid, "SIGKILL");
     await pair.until("a new host runs", () => hosts().some((pid) => !before.includes(pid)));
-    await Deno.copyFile(built("baton-windows-x64.exe"), `${HOME_HERE}/baton.exe`);
     const { agent } = pair;
     assert.match(await succeed(EXE, "restart"), /shop ran all the time/);
     await pair.ready();

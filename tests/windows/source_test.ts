@@ -1,7 +1,7 @@
 /** Baton from source, under `deno.exe`. */
 import assert from "node:assert/strict";
 import { run } from "../lab/commands.ts";
-import { boot, launchDeno, processes, succeed } from "./lab/windows.ts";
+import { boot, launchDeno, processes, reboot, succeed } from "./lab/windows.ts";
 
 await run([
   "sh",
@@ -35,4 +35,9 @@ Deno.test("the tests of the operating system pass on Windows", async () => {
   assert.ok(/^ok \| \d+ passed/m.test(text), text);
   assert.deepEqual(processes(/deaf-service|wrapper-service|wrapped/), []);
   console.log(`figure: under deno.exe: ${/\d+ passed.*/.exec(text)}`);
+});
+
+Deno.test("the test of the installed executable, which the workflow runs on Windows", async () => {
+  await reboot();
+  assert.match(await denoExe("test", "-A", "--no-check", "tests/windows/installed"), /^ok \| 1 passed/m);
 });

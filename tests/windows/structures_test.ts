@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import type { Layout } from "../../core/os/windows/win32/struct.ts";
 import * as structures from "../../core/os/windows/win32/structures.ts";
+import { VOLUME_CONTROLS } from "../../core/os/windows/unmount.ts";
 import { run } from "../lab/commands.ts";
 import { CC, SLOW_MS } from "./lab/windows.ts";
 
@@ -39,11 +40,17 @@ Deno.test("each structure and each field has the size and the offset of the head
 });
 
 Deno.test("each function has as many parameters as in the headers, also those that Wine lacks", async () => {
-  const calls = ["kernel32", "iphlpapi", "advapi32"].flatMap((name) => {
+  const calls = ["kernel32", "iphlpapi", "advapi32", "user32"].flatMap((name) => {
     const text = Deno.readTextFileSync(new URL(`../../core/os/windows/win32/${name}.ts`, import.meta.url));
     return [...text.matchAll(/(\w+): \{\s*parameters: \[([^\]]*)\]/g)]
       .map(([, called, list]) => `${called}(${(list!.match(/\w+/g) ?? []).map(() => 0)});`);
   });
   assert.ok(calls.length > 60);
   await compile(["void all(void) {", ...calls, "}"]);
+});
+
+Deno.test("the control codes of volumes are those of the headers", async () => {
+  await compile(
+    Object.entries(VOLUME_CONTROLS).map(([name, code]) => `_Static_assert(${name} == ${code}, "${name}");`),
+  );
 });

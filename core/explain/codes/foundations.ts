@@ -112,7 +112,7 @@ export const AUTOSTART: CodeEntry = {
     {
       what: "Its package has enabled the service, as most packages do.",
       check: "systemctl is-enabled SERVICE; on Windows sc qc SERVICE",
-      remedy: "systemctl disable SERVICE; on Windows sc config SERVICE start= demand",
+      remedy: "systemctl disable SERVICE; on Windows sc.exe config SERVICE start= demand",
     },
   ],
   commands: ["baton check"],
@@ -147,7 +147,7 @@ export const UNIT: CodeEntry = {
     {
       what: "baton install or baton uninstall can't change the service.",
       symptoms: ["system-unsupported", "no-rights", "file-unusable", "command-failed"],
-      check: "systemctl cat baton.service, or on Windows: sc qc baton",
+      check: "systemctl cat baton.service, or on Windows: sc.exe qc baton",
       remedy: "type the command as root or an administrator; move a unit of your own away first",
     },
     {

@@ -7,6 +7,7 @@
  */
 import { duration } from "../../base/durations.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
+import { SERVICE_NAME } from "../../os/service_manager.ts";
 import { doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
 import type { PreflightParts } from "./parts.ts";
 
@@ -36,11 +37,23 @@ const PROPERTIES = [
 /** The properties of a unit, as systemd shows them. */
 export type UnitProperties = Readonly<Partial<Record<(typeof PROPERTIES)[number], string>>>;
 
+/** Checks that Windows restarts the agent. The installation of 0.2.0 has removed that setting. */
+async function windowsFindings(os: PreflightParts["os"], signal: AbortSignal): Promise<Finding[]> {
+  if (await os.serviceState(SERVICE_NAME, signal) === "missing") return [];
+  const subject = `service ${SERVICE_NAME}`;
+  return (await os.selfStarts?.(SERVICE_NAME, signal))?.afterFailure
+    ? [fine(subject, "Windows restarts the agent after a failure")]
+    : [
+      doubtful(subject, FAULT_CODES.unit, "Windows would not restart an agent that fails", "type baton install again"),
+    ];
+}
+
 /** Checks the unit of this agent. Returns nothing when systemd does not manage the machine. */
 export async function unitFindings(
   { config, os, bounded }: Pick<PreflightParts, "config" | "os" | "bounded">,
   systemd = SYSTEMD,
 ): Promise<Finding[]> {
+  if (os.name === "windows") return await bounded(ASK_MS, (signal) => windowsFindings(os, signal)).catch(() => []);
   if (os.name !== "linux" || !await Deno.stat(systemd).then(() => true, () => false)) return [];
   const unit = await os.ownService?.() ?? USUAL_UNIT;
   try {

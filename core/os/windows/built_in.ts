@@ -7,6 +7,7 @@
 import type { ExecResult } from "../exec_result.ts";
 import { removeAddress } from "./addresses.ts";
 import { killService, stopService } from "./services.ts";
+import { unmountVolume } from "./unmount.ts";
 
 /** No file can have these names. */
 const COMMANDS = {
@@ -14,6 +15,7 @@ const COMMANDS = {
   "baton:stop-service": stopService,
   "baton:stop-service-only": (name: string, signal: AbortSignal) => stopService(name, signal, { keepsLeftovers: true }),
   "baton:kill-service": killService,
+  "baton:unmount": unmountVolume,
 } as const;
 
 /** A command with its one argument. */

@@ -9,7 +9,15 @@ import { addAddress, nics, ping, removeAddress, whoHas } from "./addresses.ts";
 import type { BuiltIn } from "./built_in.ts";
 import { END_MACHINE } from "./last_resort.ts";
 import { powerSteps } from "./power.ts";
-import { dependentServices, selfStarts, serviceHealth, serviceState, startService, stopService } from "./services.ts";
+import {
+  dependentServices,
+  namedMembers,
+  selfStarts,
+  serviceHealth,
+  serviceState,
+  startService,
+  stopService,
+} from "./services.ts";
 import { armSwitch, prepareSwitches } from "./switch_start.ts";
 import { WindowsVolumes } from "./volumes.ts";
 import { kernel32 } from "./win32/kernel32.ts";
@@ -39,6 +47,7 @@ export class WindowsOs implements Os {
   readonly serviceState = serviceState;
   readonly selfStarts = selfStarts;
   readonly serviceHealth = serviceHealth;
+  readonly serviceMembers = namedMembers;
   readonly dependentServices = dependentServices;
   readonly startService = startService;
   readonly stopService = stopService;

@@ -5,6 +5,7 @@
  */
 import { pause, remainingMs, until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { manualStartCommand } from "../../base/windows_commands.ts";
 import { advapi32 } from "./win32/advapi32.ts";
 import { fromWide, type Handle, wide } from "./win32/library.ts";
 import { readValue } from "./win32/registry.ts";
@@ -18,6 +19,7 @@ import {
 import { errorText } from "./win32/texts.ts";
 import { healthByState, type SelfStarts, type ServiceHealth, type ServiceState } from "../machine_state.ts";
 import type { StopOptions } from "../service_control.ts";
+import { SERVICE_NAME } from "../service_manager.ts";
 import { ERROR, windowsFault } from "./fault.ts";
 import { killProcess, processParents, programOf } from "./processes.ts";
 import { serviceMembers } from "./service_members.ts";
@@ -30,6 +32,8 @@ export const OWN_PROCESS = 0x10;
 export const AUTO_START = 2;
 /** The action that starts a service again after a failure. */
 export const RESTART = 1;
+/** The action that runs a program, which may do the same: that of IIS does. */
+const RUN_COMMAND = 3;
 /** The levels of `ChangeServiceConfig2W`. */
 export const CONFIG = { description: 1, failureActions: 2, delayedStart: 3, preshutdown: 7 } as const;
 /** The states of a service, from winsvc.h. */
@@ -115,11 +119,11 @@ export async function serviceHealth(name: string, signal: AbortSignal): Promise<
 
 /**
  * Starts a service and waits until it runs. Its recovery actions are removed first: no stop takes back a restart that
- * Windows has queued after a crash, and by then another server may have the group.
+ * Windows has queued after a crash, and by then another server may have the group. The agent's own service keeps them.
  */
 export async function startService(name: string, signal: AbortSignal): Promise<void> {
   // If Windows refuses, the preflight goes on warning.
-  await removeRecovery(name, signal).catch(() => signal.throwIfAborted());
+  if (name !== SERVICE_NAME) await removeRecovery(name, signal).catch(() => signal.throwIfAborted());
   const status = await withService(name, MAY.start, signal, async (service) => {
     const before = await settled(service, signal);
     if (before === STATE.stopped) await advapi32().StartServiceW(service, 0, null);
@@ -136,7 +140,7 @@ export async function startService(name: string, signal: AbortSignal): Promise<v
   }
   const code = status.number("dwWin32ExitCode");
   const [why, remedy] = await until(startType(name), signal) === DISABLED
-    ? [": it is disabled", `sc config ${name} start= demand`]
+    ? [": it is disabled", manualStartCommand([name])]
     : [code === 0 || code === NEVER_STARTED ? "" : `: ${errorText(code)}`, "see the event log System"];
   throw new Fault(FAULT_CODES.internal, `the service ${name} did not start${why}`, {
     symptom: "command-failed",
@@ -205,8 +209,8 @@ async function killOne(name: string, signal: AbortSignal): Promise<void> {
   } finally {
     let pids = await membersOf(name, signal);
     const own = pids.length === 0 && status ? await until(processOf(status), signal) : undefined;
-    if (own !== undefined && isShared(status!)) isReached = killProcess(own);
-    else if (own !== undefined) pids = await until(serviceMembers(name, own), signal);
+    // Also the children of a shared process: the workers of IIS are those of its svchost.exe.
+    if (own !== undefined) pids = await until(serviceMembers(name, own), signal);
     isReached ||= pids.length > 0;
     // A terminated process can't act, however long it takes to exit. It may just have started a child.
     const killed = new Set<number>();
@@ -218,6 +222,11 @@ async function killOne(name: string, signal: AbortSignal): Promise<void> {
   }
   // Success counts as fencing. A driver has no process, and that of a starting service may not be known yet.
   if (!isReached) throw new Error(`the service ${name} is not stopped, and has no process that could be killed`);
+}
+
+/** Returns the processes of a service by name and number. One that shares its process has none that Baton can see. */
+export async function namedMembers(name: string, signal: AbortSignal): Promise<string[]> {
+  return (await membersOf(name, signal)).map((pid) => `${programOf(pid) ?? "a program"} (process ${pid})`);
 }
 
 /** Returns the processes of a service. One that shares its process has none of its own. */
@@ -247,7 +256,8 @@ function isShared(status: Status): boolean {
 async function restartsItself(name: string): Promise<boolean> {
   const failures = await readValue(`${SERVICES_KEY}\\${name}`, "FailureActions");
   // The registry has SERVICE_FAILURE_ACTIONSW with pointers of four bytes, and the actions behind it.
-  return failures?.subarray(20).some((byte, at) => at % SC_ACTION.size === 0 && byte === RESTART) ?? false;
+  const types = failures?.subarray(20).filter((_, at) => at % SC_ACTION.size === 0);
+  return types?.some((type) => type === RESTART || type === RUN_COMMAND) ?? false;
 }
 
 async function removeRecovery(name: string, signal: AbortSignal): Promise<void> {

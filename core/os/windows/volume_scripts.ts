@@ -132,7 +132,7 @@ export const READ_FOLDER = "Get-ChildItem -LiteralPath $given.path -Force | Sele
 // texts. Values reach them as data (`$given.device`), so PowerShell never parses one.
 
 /** Questions and answers are lines of JSON in base64, which no code page changes. */
-const LOOP = `$ErrorActionPreference = 'Stop'; $ProgressPreference = 'SilentlyContinue'
+export const LOOP = `$ErrorActionPreference = 'Stop'; $ProgressPreference = 'SilentlyContinue'
 $utf8 = [System.Text.Encoding]::UTF8
 while ($line = [Console]::In.ReadLine()) {
   $call = ConvertFrom-Json $utf8.GetString([Convert]::FromBase64String($line))

@@ -1,8 +1,7 @@
 /**
  * Volumes of Windows: each has a name of its own (`\\?\Volume{…}\`), and is mounted on a drive letter or a folder.
  *
- * `mountvol /P` does what an unmount has to do: it closes what is open, writes what is left to be written, and takes
- * the volume offline, so that nothing mounts it again by itself.
+ * PowerShell finds and prepares them. Only the unmount has to be quick, and needs no program (`unmount.ts`).
  *
  * @module
  */
@@ -30,6 +29,8 @@ const APPEARS = { looks: 40, pauseMs: 250 } as const;
 
 /** The volumes of this machine. */
 export class WindowsVolumes implements Volumes {
+  readonly unmountsByForce = true;
+
   constructor(private readonly shell = new PowerShell(), private readonly run = plain) {}
 
   async mounts(signal: AbortSignal): Promise<Mount[]> {
@@ -127,7 +128,7 @@ export class WindowsVolumes implements Volumes {
   }
 
   unmountCommand(path: string): CommandLine {
-    return ["mountvol.exe", path, "/P"];
+    return ["baton:unmount", path];
   }
 
   endUsersCommand(path: string): CommandLine {

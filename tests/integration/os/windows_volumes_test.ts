@@ -55,7 +55,7 @@ Deno.test(name, { ignore: lacks(name, "PowerShell", await succeeds("pwsh", "-Ver
     await volumes.format("DISK=WinDRBD1", "ntfs", signal);
     assert.deepEqual(await shell.run("$global:did", {}, signal), ["online 2", "initialize 2", "format 2 ntfs"]);
     await assert.rejects(volumes.repair(first, "ntfs", signal), /can't repair .*Repair-Volume/);
-    assert.match(ran.join("; "), /^D:\\ \/D; (.*baton-repair-\w+) \S+\{g1\}\\; \1 \/P$/);
+    assert.match(ran.join("; "), /^D:\\ \/D; (.*baton-repair-\w+) \S+\{g1\}\\; \1$/);
     // The code compiles. Only Windows has the library that it calls.
     await assert.rejects(volumes.online("DISK=WinDRBD1", signal), /Exception calling "Online"/);
     const played =
@@ -74,7 +74,7 @@ Deno.test(name, { ignore: lacks(name, "PowerShell", await succeeds("pwsh", "-Ver
       "until boot 2",
       "offline 2",
     ]);
-    assert.deepEqual(ran, ["C:\\größe /D", "D:\\ /P"]);
+    assert.deepEqual(ran, ["C:\\größe /D", "D:\\"]);
     assert.equal(started.length, 1);
   } finally {
     const hanging = shell.run("Start-Sleep 600", {}, signal);

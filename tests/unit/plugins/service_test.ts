@@ -37,8 +37,8 @@ Deno.test("preflight of a service: the units through which a boot starts it are 
 Deno.test("preflight of a service: what Windows starts by itself", async () => {
   const onWindows = (starts: object) => said("", { name: "windows", selfStarts: () => Promise.resolve(starts) });
   assert.match(await onWindows({}), /^ok/);
-  assert.match(await onWindows({ atBoot: true }), /^warning 50 .*at boot.*sc config db start= demand/);
-  assert.match(await onWindows({ afterFailure: true }), /^warning 50 .*after a failure.*sc failure db/);
+  assert.match(await onWindows({ atBoot: true }), /^warning 50 .*at boot.*sc.exe config db start= demand/);
+  assert.match(await onWindows({ afterFailure: true }), /^warning 50 .*after a failure.*sc.exe --% failure "db"/);
 });
 
 Deno.test("preflight of a service: dependents on Windows that start it, or that nothing starts again", async () => {
@@ -48,7 +48,7 @@ Deno.test("preflight of a service: dependents on Windows that start it, or that 
     dependentServices: () => Promise.resolve(["Agent", "Reports"]),
   };
   const [boot, failure, left] = (await said("", os, [{ type: "service", options: { service: "agent" } }])).split("\n");
-  assert.match(boot!, /^warning 50 .*through Agent.*; sc config Agent start= demand:/);
+  assert.match(boot!, /^warning 50 .*through Agent.*; sc.exe config Agent start= demand:/);
   assert.match(failure!, /after a failure/);
   assert.match(left!, /^warning .*also stops Reports, which no start brings back; add each as a service after db1/);
 });

@@ -9,7 +9,7 @@ import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { killTree } from "../../../core/os/kill_tree.ts";
 import { spawn } from "../../../core/os/windows/spawn.ts";
 import { sleep } from "../../lab/commands.ts";
-import { test } from "./on_windows.ts";
+import { IS_WINE, test, wineTest } from "./on_windows.ts";
 
 /** Asserts that `work` waits while another program holds the files, and succeeds after that. */
 async function waitsFor(files: string[], work: () => Promise<unknown>): Promise<void> {
@@ -33,7 +33,7 @@ test("files that a virus scanner holds are written and replaced when it lets go"
   assert.equal(await Deno.readTextFile(file), "new");
 });
 
-test("a key that others can read is refused, and one from PowerShell is the same key", async (folder) => {
+wineTest("a key that others can read is refused, and one from PowerShell is the same key", async (folder) => {
   const [file, key] = [`${folder}\\baton.key`, "k".repeat(64)];
   await Deno.writeTextFile(file, key);
   await assert.rejects(readKeys(file), /can be read by others; run `icacls .* \/remove:g \*S-1-1-0`/);
@@ -46,5 +46,5 @@ test("rights are read and set, also at a path of over 260 characters", async (fo
   const deep = folder + `\\${"d".repeat(100)}`.repeat(3);
   await makePrivateFolder(deep);
   assert.deepEqual([await exposed(deep), await hidingCommand(deep)], [undefined, undefined]);
-  assert.match((await exposed("Z:\\tmp"))!.message, /can be changed by Everyone/);
+  if (IS_WINE) assert.match((await exposed("Z:\\tmp"))!.message, /can be changed by Everyone/);
 });

@@ -4,12 +4,13 @@ import { programOf } from "../../../core/os/windows/processes.ts";
 import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
 import { MEMBERS_KEY, serviceMembers } from "../../../core/os/windows/service_members.ts";
 import { SERVICES_KEY } from "../../../core/os/windows/services.ts";
-import { readTexts, writeValue } from "../../../core/os/windows/win32/registry.ts";
-import { eventually, os, signal, test } from "./on_windows.ts";
+import { ENVIRONMENT_KEY, setInPath } from "../../../core/os/windows/search_path.ts";
+import { readTexts, readUnexpanded, writeValue } from "../../../core/os/windows/win32/registry.ts";
+import { eventually, os, signal, test, wineTest } from "./on_windows.ts";
 import { connectTcp } from "../../../core/base/connect.ts";
 import { connectionsIn, readTable } from "../../../core/os/windows/connections.ts";
 
-test("the adapters are those that the lab has made", async () => {
+wineTest("the adapters are those that the lab has made", async () => {
   const nics = await os.nics(signal);
   assert.deepEqual(nics.map(({ name }) => name).sort(), ["eth0", "eth1"]);
   const { mac, link, addresses } = nics.find(({ name }) => name === "eth0")!;
@@ -22,7 +23,7 @@ test("the adapters are those that the lab has made", async () => {
   await os.removeAddress("10.9.0.1", signal);
 });
 
-test("a ping is answered or not, and the loop goes on meanwhile", async () => {
+wineTest("a ping is answered or not, and the loop goes on meanwhile", async () => {
   const times: number[] = [];
   while (times.length < 21) {
     const startedMs = performance.now();
@@ -53,19 +54,19 @@ test("a service starts and stops, each as often as it is asked to", async () => 
   await assert.rejects(os.startService("off", signal), /did not start: it is disabled/);
 });
 
-/** Wine does not keep what `sc failure` sets. `action`: 0 nothing, 1 a restart; the second one, after a minute. */
-async function setRecovery(service: string, action: 0 | 1): Promise<void> {
+/** Wine does not keep what `sc failure` sets. `action`: 0 nothing, 1 a restart, 3 a program; the second one, after a minute. */
+async function setRecovery(service: string, action: 0 | 1 | 3): Promise<void> {
   const value = new Uint8Array(Uint32Array.of(1, 0, 0, 2, 20, 0, 1, action, 60_000).buffer).toHex();
   const key = `HKLM\\${SERVICES_KEY}\\${service}`;
   await os.exec(["reg", "add", key, "/f", "/v", "FailureActions", "/t", "REG_BINARY", "/d", value], { signal });
 }
 
-test("a service that starts by itself is known", async () => {
+wineTest("a service that starts by itself is known", async () => {
   assert.deepEqual(await os.selfStarts("service", signal), { atBoot: false, afterFailure: false, by: [] });
   await os.exec(["sc", "create", "eager", "binpath=", "nowhere.exe", "start=", "auto"], { signal });
-  for (const action of [0, 1] as const) {
+  for (const action of [0, 1, 3] as const) {
     await setRecovery("eager", action);
-    assert.deepEqual(await os.selfStarts("eager", signal), { atBoot: true, afterFailure: action === 1, by: ["eager"] });
+    assert.deepEqual(await os.selfStarts("eager", signal), { atBoot: true, afterFailure: action > 0, by: ["eager"] });
   }
 });
 
@@ -109,7 +110,7 @@ test("another process kills what a service has left, and no stranger with the nu
   assert.deepEqual(pids.filter(isTool), []);
 });
 
-test("the agent is first in the order of a shutdown while it is installed", async () => {
+wineTest("the agent is first in the order of a shutdown while it is installed", async () => {
   const [key, name] = ["SYSTEM\\CurrentControlSet\\Control", "PreshutdownOrder"];
   await writeValue(key, name, ["wuauserv", "gpsvc"]);
   for (let round = 0; round < 2; round++) await WINDOWS_SERVICE.install(["tool.exe", "service"], signal);
@@ -134,4 +135,28 @@ test("a client that has connected by name is found in the table of connections",
     row.field("dwLocalPort")
   );
   assert.equal(ports.filter(([high, low]) => (high! << 8 | low!) === listener.addr.port).length, 1);
+});
+
+test("PATH gets a folder once, and loses only that", async () => {
+  const before = await readUnexpanded(ENVIRONMENT_KEY, "Path");
+  assert.match(before!, /system32/i);
+  for (let round = 0; round < 2; round++) await setInPath("C:\\a b", true);
+  assert.equal(await readUnexpanded(ENVIRONMENT_KEY, "Path"), `${before!.replace(/;$/, "")};C:\\a b`);
+  await setInPath("c:\\A B", false);
+  assert.equal(await readUnexpanded(ENVIRONMENT_KEY, "Path"), before!.replace(/;$/, ""));
+});
+
+test("an unmount succeeds where nothing is mounted", async (folder) => {
+  for (const path of ["Q:", folder]) {
+    assert.equal((await os.exec(os.volumes.unmountCommand(path), { signal })).status, 0, path);
+  }
+});
+
+test("the processes of a service are named, unless it shares its process", async () => {
+  await os.startService("service", signal);
+  assert.match((await os.serviceMembers("service", signal)).join(), /^tool\.exe \(process \d+\)/);
+  await os.stopService("service", signal);
+  // It runs in svchost.exe on Windows and under Wine.
+  assert.equal(await os.serviceState("EventLog", signal), "running");
+  assert.deepEqual(await os.serviceMembers("EventLog", signal), []);
 });

@@ -17,6 +17,14 @@ export function test(name: string, body: (folder: string) => Promise<void>): voi
   Deno.test(name, { sanitizeResources: false, sanitizeOps: false }, async () => await body(await Deno.makeTempDir()));
 }
 
+/** True in the Wine lab, which has its own adapters and drives, but can't change addresses or restart a service. */
+export const IS_WINE = Deno.env.has("BATON_WINE");
+
+/** Registers a test that needs the Wine lab. */
+export function wineTest(name: string, body: (folder: string) => Promise<void>): void {
+  if (IS_WINE) test(`under Wine: ${name}`, body);
+}
+
 /** Waits until something is true. */
 export async function eventually(isTrue: () => boolean | Promise<boolean>): Promise<void> {
   assert.ok(await until(60_000, isTrue), String(isTrue));

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { Questions } from "../../../core/features/mirror/questions.ts";
 import { ownCommand, WINDRBD_COMMAND } from "../../../core/base/own_command.ts";
 import { handlerBatch, handlerIn, removalBatch } from "../../../plugins/mirror-disk/windows/batch.ts";
-import { eventually, os, signal, test } from "./on_windows.ts";
+import { eventually, IS_WINE, os, signal, test } from "./on_windows.ts";
 
-const env = { DENO_DIR: Deno.env.get("DENO_DIR")! };
+const env = IS_WINE ? { DENO_DIR: Deno.env.get("DENO_DIR")! } : {};
 
 test("the handler lets writes go on only if the agent says so", async (folder) => {
   const line = `${handlerIn(folder).replaceAll("\\\\", "\\")} fence-peer 60`;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { bootstrap, BUILD_MS, builtOnce } from "../../lab/cache.ts";
@@ -50,14 +51,29 @@ export function inRoot(root: string, folders: readonly string[], command: readon
   return ["unshare", ...own, "sh", "-c", ENTER, "enter", root, ...folders, "--", ...command];
 }
 
+/** The SID of Wine's only account, and that of LocalSystem, in hex. */
+const AS_SYSTEM = [`010500000000000515000000${"00".repeat(12)}e8030000`, "010100000000000512000000"] as const;
+
+/** That account owns all files and runs the services too. Baton rightly wants a service's files to belong to the system. */
+async function runAsSystem(server: string): Promise<void> {
+  const bytes = Buffer.from(await Deno.readFile(server));
+  const at = bytes.indexOf(AS_SYSTEM[0], 0, "hex");
+  if (at < 0) throw new Error(`${server} does not have the SID of Wine's account`);
+  bytes.write(AS_SYSTEM[1], at, "hex");
+  await Deno.writeFile(server, bytes);
+}
+
 /** Returns the path of the root, and builds it when the cache doesn't have it. */
 export function wineRoot(): Promise<string> {
   const install = ["sh", "-c", "wineboot --init && wineserver --wait"];
   const variables = Object.entries({ ...QUIET, WINEPREFIX: PREFIX }).map((pair) => pair.join("="));
-  const recipe = createHash("sha256").update(JSON.stringify([SUITE, PACKAGES, install, variables])).digest("hex");
+  const recipe = createHash("sha256").update(JSON.stringify([SUITE, PACKAGES, install, variables, AS_SYSTEM])).digest(
+    "hex",
+  );
   return builtOnce(`wine-${recipe.slice(0, 16)}`, async (folder) => {
     const root = join(folder, "root");
     await bootstrap(SUITE, PACKAGES, root);
+    await runAsSystem(join(root, "usr/lib/wine/wineserver64"));
     await run(inRoot(root, [], ["env", ...variables, ...install]), undefined, BUILD_MS);
     return root;
   });

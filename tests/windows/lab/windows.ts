@@ -67,7 +67,12 @@ export function launch(command: readonly string[], { cwd = WORK, env = {} } = {}
 export function launchDeno(...args: string[]): ReturnType<typeof launch> {
   const onZ = (path: string) => `Z:${path}`.replaceAll("/", "\\");
   const exe = onZ(built("baton-windows-x64.exe"));
-  const env = { DENO_DIR: onZ(Deno.env.get("DENO_DIR")!), BATON_EXECUTABLE: exe, BATON_DEMO_EXECUTABLE: exe };
+  const env = {
+    DENO_DIR: onZ(Deno.env.get("DENO_DIR")!),
+    BATON_EXECUTABLE: exe,
+    BATON_DEMO_EXECUTABLE: exe,
+    BATON_WINE: "1",
+  };
   return launch([built("deno.exe"), ...args], { cwd: Deno.cwd(), env });
 }
 

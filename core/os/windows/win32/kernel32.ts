@@ -18,6 +18,7 @@ export const kernel32 = library("kernel32", {
   },
   CreateToolhelp32Snapshot: { parameters: ["u32", "u32"], result: "usize", nonblocking: true },
   DeleteProcThreadAttributeList: { parameters: ["buffer"], result: "void" },
+  DeleteVolumeMountPointW: { parameters: ["buffer"], result: "i32", nonblocking: true },
   DeviceIoControl: {
     parameters: ["usize", "u32", "buffer", "u32", "buffer", "u32", "buffer", "buffer"],
     result: "i32",

@@ -4,10 +4,10 @@
  * @module
  */
 import { advapi32 } from "./advapi32.ts";
-import { wide } from "./library.ts";
+import { fromWide, wide } from "./library.ts";
 
 const MACHINE = 0xffff_ffff_8000_0002n;
-const RRF_RT_ANY = 0xffff;
+const [RRF_RT_ANY, RRF_NOEXPAND] = [0xffff, 0x1000_0000];
 const REG = { expandedText: 2, number: 4, texts: 7 } as const;
 
 /** Returns the bytes of a value of at most 4 KiB, or undefined if it can't be read. */
@@ -15,6 +15,14 @@ export async function readValue(key: string, name: string): Promise<Uint8Array |
   const [bytes, size] = [new Uint8Array(4_096), Uint32Array.of(4_096)];
   const error = await advapi32().RegGetValueW(MACHINE, wide(key), wide(name), RRF_RT_ANY, null, bytes, size);
   return error === 0 ? bytes.subarray(0, size[0]) : undefined;
+}
+
+/** Returns a text with its variables as they are written, or undefined if it can't be read whole. */
+export async function readUnexpanded(key: string, name: string): Promise<string | undefined> {
+  const [bytes, size] = [new Uint8Array(65_536), Uint32Array.of(65_536)];
+  const flags = RRF_RT_ANY | RRF_NOEXPAND;
+  const error = await advapi32().RegGetValueW(MACHINE, wide(key), wide(name), flags, null, bytes, size);
+  return error === 0 ? fromWide(bytes.subarray(0, size[0])) : undefined;
 }
 
 /** Returns a value that is a list of texts; an empty one if it can't be read. */

@@ -30,12 +30,9 @@ const TRUSTED = [
   ...["S-1-3-0", "S-1-3-4"],
 ];
 
-/** Wine's only account, which owns all files and runs the services too. No machine of Windows has the id 0-0-0. */
-const WINE = "S-1-5-21-0-0-0-1000";
-
 /** Returns whether an account is `self`, or may do everything on this machine anyway. */
 export function isTrusted(account: string, self = ownAccount()): boolean {
-  return account === self || account === WINE || TRUSTED.includes(account);
+  return account === self || TRUSTED.includes(account);
 }
 
 /** Returns the rights in a self-relative security descriptor ([MS-DTYP], section 2.4.6). */

@@ -1,0 +1,10 @@
+import { library } from "./library.ts";
+
+/** Messages to windows. */
+export const user32 = library("user32", {
+  SendMessageTimeoutW: {
+    parameters: ["usize", "u32", "usize", "buffer", "u32", "u32", "buffer"],
+    result: "usize",
+    nonblocking: true,
+  },
+});

@@ -1,0 +1,104 @@
+/** A real PowerShell parses every script and command that Baton has for Windows, and finds only the syntax of 5.1. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { powerShellWord } from "../../../core/base/powershell.ts";
+import { readerIn, writerIn } from "../../../core/base/windows_rights.ts";
+import { userData } from "../../../core/features/cloudformation/user_data.ts";
+import { SCRIPT_TEMPLATES } from "../../../core/features/plugin_kit/script_templates.ts";
+import { RECIPES } from "../../../core/features/setup/init/recipes.ts";
+import { manualStartCommand, noRecoveryCommand } from "../../../core/base/windows_commands.ts";
+import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
+import * as volumeScripts from "../../../core/os/windows/volume_scripts.ts";
+import { lacks, succeeds } from "../../needs.ts";
+import { pages, ROOT } from "../../unit/docs_pages.ts";
+
+/** Prints what is wrong with each text. In 5.1, `sc`, `curl` and `wget` are aliases of other commands. */
+const JUDGE = `$found = foreach ($text in ConvertFrom-Json ([Console]::In.ReadToEnd())) {
+  $tokens = $errors = $null
+  $tree = [Management.Automation.Language.Parser]::ParseInput($text, [ref]$tokens, [ref]$errors)
+  $later = $tokens | Where-Object { "$($_.Kind)" -match '^(AndAnd|OrOr|Question.*)$' }
+  $odd = $tree.FindAll({ param($node) $node.Background -or
+    ($node -is [Management.Automation.Language.CommandAst] -and $node.GetCommandName() -in 'sc', 'curl', 'wget') }, $true)
+  (@($errors | ForEach-Object Message) + @($later | ForEach-Object Text) + @($odd | ForEach-Object { "$_" })) -join '; '
+}
+ConvertTo-Json @($found)`;
+
+const ODD_PATH = "C:\\it's $a (b) \u2019`c";
+const hasShell = await succeeds("pwsh", "-Version");
+
+async function pwsh(script: string, input = ""): Promise<string> {
+  const env = { POWERSHELL_TELEMETRY_OPTOUT: "1", POWERSHELL_UPDATECHECK: "Off" };
+  const args = ["-NoProfile", "-NonInteractive", "-Command", script];
+  const child = new Deno.Command("pwsh", { args, env, stdin: "piped", stdout: "piped" }).spawn();
+  await new Blob([input]).stream().pipeTo(child.stdin);
+  return new TextDecoder().decode((await child.output()).stdout);
+}
+
+const judge = async (texts: string[]): Promise<string[]> => JSON.parse(await pwsh(JUDGE, JSON.stringify(texts)));
+
+/** Returns the user data as CloudFormation would fill it in. */
+function firstBoot(url: string): string {
+  const boot = { url, sha256: "ab", file: "größe: eipalloc-1 # '$(x)", name: "a", id: "Server1" };
+  const text = userData("windows", { ...boot, services: ["MSSQL$A"], replacements: [["eipalloc-1", "Address"]] })!;
+  return text.replaceAll(/\$\{([\w:.]+)\}/g, (_, name) => name.replace("::", "")).replaceAll(/<\/?powershell>/g, "");
+}
+
+const parses = "powershell: scripts, remedies, recipes and the manual keep to 5.1";
+Deno.test(parses, { ignore: lacks(parses, "PowerShell", hasShell) }, async () => {
+  const rights = { owner: "S-1-5-18", allowed: [{ account: "S-1-1-0", mask: 0x1000_0000 }] };
+  const manual = await Promise.all((await pages(join(ROOT, "docs"))).map((page) => Deno.readTextFile(page)));
+  const texts = [
+    ...Object.values(volumeScripts).filter((one) => typeof one === "string"),
+    SCRIPT_TEMPLATES[".ps1"],
+    ...["s3://b/baton.exe", "https://example.com/baton.exe"].map(firstBoot),
+    manualStartCommand(["W3SVC", "MSSQL$A"]),
+    noRecoveryCommand("MSSQL$A"),
+    WINDOWS_SERVICE.startCommand,
+    `& ${powerShellWord(ODD_PATH)} status`,
+    readerIn(ODD_PATH, rights, "S-1-5-18")!,
+    writerIn(ODD_PATH, { ...rights, owner: "S-1-1-0" }, "itself", "S-1-5-18")!.remedy,
+    ...[RECIPES.iis!, RECIPES["sql-server"]!].flatMap((text) => text.match(/(?<=^# {3}).*/gm)!),
+    ...manual.flatMap((text) => text.match(/(?<=```powershell\n)[^]*?(?=```)/g) ?? []),
+  ];
+  assert.ok(texts.length >= 25, `${texts.length} texts`);
+  assert.deepEqual((await judge(texts)).flatMap((wrong, at) => wrong ? `${wrong}: ${texts[at]}` : []), []);
+  for (const wrong of await judge(["a && b", "a & b", "sc config a", "$a ?? 1", "$a ? 1 : 2", "if ("])) {
+    assert.ok(wrong);
+  }
+  assert.equal((await pwsh(`Write-Output ${powerShellWord(ODD_PATH)}`)).trim(), ODD_PATH);
+});
+
+const boots = "powershell: the user data writes the file and reports success, or the reason of a failure";
+Deno.test(boots, { ignore: lacks(boots, "PowerShell", hasShell) }, async () => {
+  for (const status of [0, 2]) {
+    const folder = await Deno.makeTempDir();
+    const signal = Promise.withResolvers<Request & { said: Record<string, string> }>();
+    await using stack = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
+      signal.resolve({ headers: new Headers(request.headers), said: await request.json() } as never);
+      return new Response();
+    });
+    const program = `#!/bin/sh\necho "$@" >>${folder}/did; cp cluster.yaml ${folder}
+[ "$1" != check ] || { echo 'error: no route' >&2; exit ${status}; }\n`;
+    await Deno.writeTextFile(`${folder}/baton`, program, { mode: 0o755 });
+    // Stand-ins for what only Windows and AWS have.
+    const played = `$env:SystemRoot = $env:ProgramData = '${folder}'
+function Install-WindowsFeature {}; function New-NetFirewallRule {}
+function Set-Service($Name) { $Name | Add-Content ${folder}/did }
+function Read-S3Object($File) { Copy-Item ${folder}/baton $File }
+function Get-FileHash { @{ Hash = 'AB' } }; function Get-SECSecretValue { @{ SecretString = 'key' } }\n`;
+    const script = firstBoot("s3://b/baton.exe").replaceAll("$folder\\", "$folder/")
+      .replace(/\\System32\\config\\/, "/").replace("Server1Signal", `http://127.0.0.1:${stack.addr.port}/`);
+    await Deno.writeTextFile(`${folder}/boot.ps1`, played + script);
+    await pwsh(`${folder}/boot.ps1`);
+    const { headers, said } = await signal.promise;
+    assert.deepEqual(
+      [said.Status, headers.get("content-type")],
+      [status === 0 ? "SUCCESS" : "FAILURE", null],
+      said.Reason,
+    );
+    if (status > 0) assert.match(said.Reason, /check --here ended with 2: error: no route/);
+    assert.equal(await Deno.readTextFile(`${folder}/cluster.yaml`), "größe: Address # '$(x)");
+    assert.match(await Deno.readTextFile(`${folder}/did`), /^MSSQL\$A\ninstall --now --server a\nhealth/);
+    await Deno.remove(folder, { recursive: true });
+  }
+});
