@@ -25,7 +25,7 @@ type Mine = Pick<Deno.FileInfo, "uid" | "gid" | "mode" | "isDirectory" | "isSyml
 export interface Exposed {
   /** The path, its owner, its mode, and the consequence, without a full stop. */
   message: string;
-  /** The command that fixes it. */
+  /** The advice, as a clause. */
   remedy: string;
 }
 
@@ -43,7 +43,12 @@ export const SERVICE_ACCOUNT: Account = Deno.build.os === "windows"
   : { uid: 0, gid: 0 };
 
 /** The account of this process. It has no ids on Windows. */
-const SELF: Account = { uid: Deno.uid(), gid: Deno.gid() };
+let SELF: Account = { uid: Deno.uid(), gid: Deno.gid() };
+
+/** Lets root trust the files of one more account from now on. Only for an account that may become root anyway. */
+export function trustAccount(account: Account): void {
+  SELF = account;
+}
 
 /**
  * Returns what lets accounts other than root and `self` change `path`: the file or folder itself, a parent folder, or a
@@ -82,18 +87,16 @@ export async function exposed(path: string, self: Account = SELF): Promise<Expos
   return undefined;
 }
 
-/** Returns what to do about an exposed `cluster.yaml` or key. Nobody should be told to give a user's home to root. */
+/** Returns the finding and its remedy as one sentence. */
 export function adviceFor({ message, remedy }: Exposed): string {
-  return /^chown root \/home\/[^/]+$/.test(remedy)
-    ? `${message}; move cluster.yaml and its key to /etc/baton, and give them to root; \`baton install --now\` does that`
-    : `${message}; run \`${remedy}\``;
+  return `${message}; ${remedy}`;
 }
 
 /** Checks one file or folder on Windows, without its parents. */
 export async function exposedOnWindows(path: string, place: Place, self?: string): Promise<Exposed | undefined> {
   const rights = await rightsOf(path);
   const writer = rights && writerIn(path, rights, place, self);
-  return writer && { message: `${path} ${writer.who}: ${MEANS}`, remedy: writer.remedy };
+  return writer && { message: `${path} ${writer.who}: ${MEANS}`, remedy: `run \`${writer.remedy}\`` };
 }
 
 /** Checks one file or folder by its mode, without its parents. */
@@ -108,16 +111,19 @@ export function exposedAs(
   }`;
   if (uid !== 0 && uid !== self.uid) {
     const owner = self.uid === 0 ? "root" : String(self.uid);
-    return { message: `${shown}: ${MEANS}`, remedy: `chown ${isSymlink ? "-h " : ""}${owner} ${path}` };
+    const remedy = path === accountRow(uid)?.[5] || /^\/home\/[^/]+$/.test(path)
+      ? "move it out of that home folder, for example to /etc/baton; `baton install --now` does that for cluster.yaml"
+      : `run \`chown ${isSymlink ? "-h " : ""}${owner} ${path}\``;
+    return { message: `${shown}: ${MEANS}`, remedy };
   }
   // A link has no mode of its own.
   if (isSymlink || (isDirectory && (mode & STICKY) !== 0)) return undefined;
   if ((mode & OTHERS) !== 0) {
-    return { message: `${shown}: everybody may write there, and ${MEANS}`, remedy: `chmod go-w ${path}` };
+    return { message: `${shown}: everybody may write there, and ${MEANS}`, remedy: `run \`chmod go-w ${path}\`` };
   }
   // The account's own group usually has no other members.
   if ((mode & GROUP) !== 0 && gid !== 0 && gid !== self.gid) {
-    return { message: `${shown}: the group ${gid} may write there, and ${MEANS}`, remedy: `chmod g-w ${path}` };
+    return { message: `${shown}: the group ${gid} may write there, and ${MEANS}`, remedy: `run \`chmod g-w ${path}\`` };
   }
   return undefined;
 }
@@ -135,11 +141,16 @@ function foldersTo(path: string): string[] {
 export function accountName(uid: number | null): string {
   if (uid === null) return "an unknown account";
   if (uid === 0) return "root";
+  const name = accountRow(uid)?.[0];
+  return name ? `${name} (uid ${uid})` : `uid ${uid}`;
+}
+
+function accountRow(uid: number): string[] | undefined {
   try {
-    const rows = Deno.readTextFileSync("/etc/passwd").split("\n").map((row) => row.split(":"));
-    const name = rows.find((row) => row[2] === String(uid))?.[0];
-    return name ? `${name} (uid ${uid})` : `uid ${uid}`;
+    return Deno.readTextFileSync("/etc/passwd").split("\n").map((row) => row.split(":")).find((row) =>
+      row[2] === String(uid)
+    );
   } catch {
-    return `uid ${uid}`;
+    return undefined;
   }
 }

@@ -12,7 +12,7 @@ export async function readSecretFile(path: string, code: FaultCode, signal: Abor
     throw unusable(`the secret ${path} ${is}`, "copy it to every server");
   });
   const open = await exposed(path);
-  if (open !== undefined) throw unusable(`the secret ${open.message}`, `run \`${open.remedy}\``);
+  if (open !== undefined) throw unusable(`the secret ${open.message}`, open.remedy);
   const hiding = await hidingCommand(path);
   if (hiding !== undefined) throw unusable(`the secret ${path} can be read by others`, `run \`${hiding}\``);
   // Windows PowerShell writes UTF-16.

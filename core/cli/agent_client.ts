@@ -102,15 +102,19 @@ export class AgentClient {
       return placeOf(await openConfig(path));
     } catch (broken) {
       if (!(broken instanceof ConfigError)) throw broken;
-      const place = placeIn(await Deno.readTextFile(path).catch(() => ""), path);
+      const text = await Deno.readTextFile(path).catch((error: Error) => error);
+      const place = placeIn(typeof text === "string" ? text : "", path);
       const url = at ?? place.url;
       await new AgentClient(url, waiting).status().catch(() => {
         throw broken;
       });
-      printToStderr(
-        `warning: ${broken.toString().split("\n")[0]}; the agent at ${url} still runs with the earlier version ` +
-          "of the file: correct the file",
-      );
+      // Nothing is wrong with a file that only this account can't read.
+      if (!(text instanceof Deno.errors.PermissionDenied)) {
+        printToStderr(
+          `warning: ${broken.toString().split("\n")[0]}; the agent at ${url} still runs with the earlier version ` +
+            "of the file: correct the file",
+        );
+      }
       return { url, stateDir: place.stateDir };
     }
   }
@@ -214,7 +218,7 @@ export class AgentClient {
       await this.#ask("/healthz", { method: "GET" });
       throw new WorkError(
         `the operator's token ${path} can't be read (${(error as Error).message}); check that the agent runs ` +
-          "here, and that you are root or its user",
+          "here, and that you are root (sudo) or its user",
         FAULT_CODES.noAgent,
       );
     }

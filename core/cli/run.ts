@@ -174,7 +174,8 @@ async function runAgent(
   const servers = withAddressesOf(config.servers, more?.proposedServers ?? []);
   const server = identify(servers, { hostname: os.hostname(), addresses }, options.string("server"));
   const keys = new KeyRing(await readKeys(config.keyFile), config.keyFile);
-  if (await fetchesFile?.({ config, server, keys }, addresses)) {
+  // The old instance may take minutes to be proven gone, and the service manager would give this start up.
+  if (await fetchesFile?.({ config, server, keys }, addresses, () => stop.manager?.ready())) {
     await dropIns.close();
     return { status: 0, reason: "it has joined", again: true, path: config.path };
   }

@@ -4,12 +4,16 @@
  * @module
  */
 import { FAULT_CODES } from "../base/fault.ts";
-import { type Account, adviceFor, exposed } from "../base/ownership.ts";
+import { type Account, adviceFor, exposed, trustAccount } from "../base/ownership.ts";
+import { exec } from "../os/exec.ts";
 import { PluginError } from "../plugin/loader.ts";
 import type { DropInLoader } from "../plugin/registry.ts";
 import { NOTHING_ALLOWED } from "../plugin/settings.ts";
 import { importedFiles } from "../plugin/stripped_copy.ts";
 import { UsageError } from "./command.ts";
+
+/** The time limit for asking sudo, in milliseconds. */
+const SUDO_MS = 10_000;
 
 /**
  * Throws a {@linkcode UsageError} when accounts other than root and `account` could change a `cluster.yaml`, because
@@ -20,11 +24,22 @@ export async function trustFile(path: string, account?: Account): Promise<void> 
   if (open !== undefined) throw new UsageError(adviceFor(open), FAULT_CODES.fileText);
 }
 
+/**
+ * Trusts the files of the user who has typed `sudo`, so that a configuration can be checked in that user's home. Sudo
+ * may allow only some commands, so it is asked whether that user may also start a shell.
+ */
+export async function trustSudoUser(): Promise<void> {
+  const [name, uid, gid] = ["USER", "UID", "GID"].map((part) => Deno.env.get(`SUDO_${part}`));
+  if (Deno.uid() !== 0 || !name || !uid || !gid) return;
+  const asked = exec(["sudo", "-n", "-l", "-U", name, "/bin/sh"], { signal: AbortSignal.timeout(SUDO_MS) });
+  if (await asked.then(({ status }) => status === 0, () => false)) trustAccount({ uid: Number(uid), gid: Number(gid) });
+}
+
 /** Checks the files of a drop-in in the same way; throws a {@linkcode PluginError}. For `DropIns`. */
 export async function trustDropIn(type: string, files: readonly string[]): Promise<void> {
   for (const file of files) {
     const open = await exposed(file);
-    if (open !== undefined) throw new PluginError(type, `${open.message}; run \`${open.remedy}\``, { file });
+    if (open !== undefined) throw new PluginError(type, adviceFor(open), { file });
   }
 }
 

@@ -80,7 +80,10 @@ async function readBytes(path: string): Promise<Uint8Array<ArrayBuffer>> {
     const said = error instanceof Deno.errors.NotFound
       ? "does not exist"
       : `can't be read (${(error as Error).message})`;
-    throw broken(path, `${said}; give the path of a cluster.yaml`);
+    const remedy = error instanceof Deno.errors.PermissionDenied
+      ? `type the command ${Deno.build.os === "windows" ? "as an administrator" : "with sudo"}`
+      : "give the path of a cluster.yaml";
+    throw broken(path, `${said}; ${remedy}`);
   }
   using opened = file;
   const bytes = new Uint8Array(MAX_FILE_BYTES + 1);

@@ -50,8 +50,15 @@ export interface Attempt {
   adjust?(config: ClusterConfig): ClusterConfig;
   /** More parts for the agent. */
   parts?: Partial<AgentParts>;
-  /** Runs before the agent, with the addresses of this machine. Returns true if it has brought another file. */
-  fetchesFile?(parts: Pick<AgentParts, "config" | "server" | "keys">, addresses: readonly string[]): Promise<boolean>;
+  /**
+   * Runs before the agent, with the addresses of this machine. Calls `waits` if that may take long. Returns true if it
+   * has brought another file.
+   */
+  fetchesFile?(
+    parts: Pick<AgentParts, "config" | "server" | "keys">,
+    addresses: readonly string[],
+    waits: () => void,
+  ): Promise<boolean>;
   /** The agent runs. */
   started?(ended: Promise<Ended>): Promise<void>;
 }

@@ -172,12 +172,12 @@ async function readCertificate({ certificate, key }: Secured): Promise<Certifica
 /** Anyone who has the private key can pass for this server, and gets the tokens of operators. */
 async function refuseOpenKey(path: string): Promise<void> {
   const refuse = (problem: string, remedy: string) => {
-    throw new StatusError(`the private key ${problem}; run \`${remedy}\``);
+    throw new StatusError(`the private key ${problem}; ${remedy}`);
   };
   const open = await exposed(path);
   if (open !== undefined) refuse(open.message, open.remedy);
   const { mode } = await Deno.stat(path);
-  if (((mode ?? 0) & READ_BY_OTHERS) !== 0) refuse(`${path} can be read by everybody`, `chmod o-r ${path}`);
+  if (((mode ?? 0) & READ_BY_OTHERS) !== 0) refuse(`${path} can be read by everybody`, `run \`chmod o-r ${path}\``);
 }
 
 function reportUnusable({ agent }: StatusParts, message: string): void {

@@ -13,8 +13,15 @@ await withFleet(async (fleet) => {
 
   // The image has the first file.
   const two = await fleet.add("server2", fileOf(servers), { ip: "10.0.2.77" });
+  const path = join(two.folder, "notify");
+  using systemd = Deno.listenDatagram({ transport: "unixpacket", path });
+  Deno.env.set("NOTIFY_SOCKET", path);
   two.start();
+  Deno.env.delete("NOTIFY_SOCKET");
   await until("it waits for a proof", async () => /not proven gone/.test(await logOf(two)));
+  let told = "";
+  systemd.receive().then(([bytes]) => told = new TextDecoder().decode(bytes), () => {});
+  await until("its service counts as started meanwhile", () => told === "READY=1");
   assert.equal(await Deno.readTextFile(join(one.folder, "cluster.yaml")), fileOf(servers));
   await command(one, ["confirm-stopped", "server2", "--yes"]);
   await until("it is ready", async () => await allReady(one) && await allReady(two));

@@ -118,3 +118,33 @@ Deno.test({
       assert.equal(await hasRun(), true);
     }),
 });
+
+Deno.test({
+  name: "check --here reads a file in the home of a user who may become root, and refuses that of another",
+  ignore: Deno.uid() !== 0,
+  async fn() {
+    const folder = await Deno.makeTempDir({ prefix: "baton-home-" });
+    try {
+      await Deno.mkdir(join(folder, "machine", "nics"), { recursive: true });
+      await Deno.writeTextFile(join(folder, "cluster.yaml"), FILE.replace(/monitors:[^]*/, ""));
+      await Deno.writeTextFile(join(folder, "baton.key"), crypto.randomUUID().repeat(2), { mode: 0o600 });
+      await Deno.writeTextFile(join(folder, "sudo"), '#!/bin/sh\n[ "$*" = "-n -l -U admin /bin/sh" ]\n', {
+        mode: 0o755,
+      });
+      for (const name of ["", "cluster.yaml", "baton.key"]) await Deno.chown(join(folder, name), 4242, 4242);
+      const check = async (SUDO_USER: string) => {
+        const sudo = { SUDO_USER, SUDO_UID: "4242", SUDO_GID: "4242", PATH: `${folder}:${Deno.env.get("PATH")}` };
+        const env = { ...sudo, NO_COLOR: "1", BATON_SANDBOX: join(folder, "machine") };
+        const args = ["check", "--here", "--server", "server1", "-c", join(folder, "cluster.yaml")];
+        const { stdout, stderr } = await batonCommand(args, { env, stdin: "null" }).output();
+        return [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
+      };
+      const [report, complaints] = await check("admin");
+      assert.match(report, /^server1: /);
+      assert.doesNotMatch(report + complaints, /belongs\s+to/);
+      assert.match((await check("limited"))[1], /belongs to uid 4242/);
+    } finally {
+      await removeFolder(folder);
+    }
+  },
+});

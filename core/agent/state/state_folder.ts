@@ -9,7 +9,7 @@ import { accountName, exposed, exposedAs, exposedOnWindows } from "../../base/ow
  */
 export async function strangersIn(dir: string): Promise<string | undefined> {
   const open = await exposed(dir);
-  if (open !== undefined) return `the state folder can't be used: ${open.message}; run \`${open.remedy}\``;
+  if (open !== undefined) return `the state folder can't be used: ${open.message}; ${open.remedy}`;
   for await (const { name } of Deno.readDir(dir)) {
     const path = join(dir, name);
     const info = await Deno.lstat(path).catch(missing);

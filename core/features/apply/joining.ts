@@ -70,7 +70,7 @@ export interface Newcomer {
   keys: KeyRing;
   own: Endpoint[];
   /** Gets each new refusal of a server. */
-  refused(peer: string, answer: { refused: string }): void;
+  refused(peer: string, answer: { refused: string; waits: boolean }): void;
   signal: AbortSignal;
 }
 

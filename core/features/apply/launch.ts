@@ -154,7 +154,7 @@ class Starts<Result> {
       adjust: (config) => ({ ...config, stateDir }),
       ...rest,
       parts: { ...parts, startup },
-      fetchesFile: (own, addresses) => hasJoined(own, addresses, this.stop),
+      fetchesFile: (own, addresses, waits) => hasJoined(own, addresses, waits, this.stop),
       started: async (ended) => {
         this.#hasStarted = true;
         await started?.(ended);
@@ -167,13 +167,16 @@ class Starts<Result> {
 async function hasJoined(
   { config, server, keys }: Pick<AgentParts, "config" | "server" | "keys">,
   addresses: readonly string[],
+  waits: () => void,
   signal: AbortSignal,
 ): Promise<boolean> {
   const own = ownAddresses(config.servers.find(({ name }) => name === server)!.interconnect, addresses);
   if (own.length === 0 || existsSync(`${config.stateDir}/state.json`)) return false;
   await Deno.mkdir(config.stateDir, { recursive: true, mode: 0o700 });
-  const refused: Newcomer["refused"] = (peer, answer) =>
+  const refused: Newcomer["refused"] = (peer, answer) => {
     printLog("warning", `${peer} does not let this machine join as ${server}: ${answer.refused}`);
+    if (answer.waits) waits();
+  };
   // If that fails, the start says which address of the file can't be bound.
   return await join({ config, server, keys, own, refused, signal }).catch(() => false);
 }

@@ -6,22 +6,28 @@
 import { dirname, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Discovery } from "../../agent/discovery.ts";
+import { noteInstallation, runningServices } from "../../agent/groups/preexisting.ts";
 import { identify } from "../../agent/identity.ts";
 import { readKeys } from "../../agent/keys/key.ts";
 import { createImds } from "../../aws/imds_client.ts";
 import { FORM, ownCommand } from "../../base/own_command.ts";
 import { SERVICE_ACCOUNT } from "../../base/ownership.ts";
+import { powerShellWord } from "../../base/powershell.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { createOs } from "../../os/mod.ts";
 import { SERVICE_NAME, SERVICE_STOP_MS } from "../../os/service_manager.ts";
 import { SYSTEMD } from "../../os/linux/systemd_unit.ts";
 import { WINDOWS_SERVICE } from "../../os/windows/service_install.ts";
-import { type Command, UsageError } from "../../cli/command.ts";
+import { setInPath } from "../../os/windows/search_path.ts";
+import { AgentClient } from "../../cli/agent_client.ts";
+import { type Command, printMessage, UsageError } from "../../cli/command.ts";
 import { configPath, openConfig } from "../../cli/config_file.ts";
-import { CONFIG_HELP, JSON_HELP, readOptions, SYSTEM_FILE } from "../../cli/options.ts";
+import { CONFIG_HELP, JSON_HELP, type Options, readOptions, SYSTEM_FILE } from "../../cli/options.ts";
 import { printDone } from "../../cli/result.ts";
 import { trustFile } from "../../cli/trust.ts";
 import { Waiting } from "../../cli/waiting.ts";
+import { preflightAlone } from "../preflight/command.ts";
+import { adoptionNotes, reinstallationNotes, removalNotes } from "./announce.ts";
 import { closeFirewall, openFirewall } from "./firewall.ts";
 import { placeExecutable, placeFile } from "./places.ts";
 
@@ -41,12 +47,16 @@ The command checks cluster.yaml and its key, and says how to start the service,
 which uses them and this program where they are. Type it again to change the
 options; they apply at the next start.
 
+A service that is already running keeps running until all servers have joined.
+One server then adopts it without a restart, and other copies are stopped.
+
 ${CONFIG_HELP}
   --now              do it all: copy the file, its key and this executable to
-                     their places with the right owner and rights, open the
-                     ports in the firewall of Windows, and start the service.
-                     Without -c the file and its key are moved, so that later
-                     commands in this folder find the ones in force
+                     their places with the right owner and rights, run the
+                     preflight, and start the service. On Windows also open the
+                     ports in the firewall, and add Baton to PATH. Without -c
+                     the file and its key are moved, so that later commands in
+                     this folder find the ones in force
   --server NAME      as for baton run
   --no-power         as for baton run
 ${JSON_HELP}
@@ -57,7 +67,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
   async run(argv) {
     const options = readOptions("install", argv, install.options);
     needExecutable("install");
-    const [now, signal] = [options.boolean("now"), AbortSignal.timeout(INSTALL_MS)];
+    const now = options.boolean("now");
     const given = resolve(await configPath(options.string("config")));
     const originals = now ? await placeFile(given) : [];
     const path = now ? SYSTEM_FILE : given;
@@ -75,13 +85,14 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
       ...server === undefined ? [] : ["--server", server],
       ...options.boolean("no-power") ? ["--no-power"] : [],
     ];
-    await INSTALLER.install(ownCommand(["run", "-c", path, ...more], program), signal);
-    if (now) await start(config, server, signal);
+    await INSTALLER.install(ownCommand(["run", "-c", path, ...more], program), AbortSignal.timeout(INSTALL_MS));
+    const isFirst = await noteInstallation(config);
+    if (now) await start(config, options, isFirst, program);
     const moved = options.string("config") === undefined ? originals : [];
     for (const file of moved) await Deno.remove(file);
     const whence = moved.length === 0 ? "" : ` (moved there from ${dirname(given)})`;
     const text = now
-      ? `the service ${SERVICE_NAME} runs ${path}${whence}, now and after each boot; next: baton status`
+      ? `the service ${SERVICE_NAME} runs ${path}${whence}, now and after each boot; next: ${statusCommand(program)}`
       : `the service ${SERVICE_NAME} starts at each boot; to start it now: ${INSTALLER.startCommand}`;
     printDone(options, { about: SERVICE_NAME, state: "done", text });
     return 0;
@@ -92,8 +103,10 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
 export const uninstall: Command = {
   help: `baton uninstall [--json]
 
-Stops the service of baton install in order, so that another server takes its
-groups, and removes it. The executable, cluster.yaml and the state folder stay.
+Stops the agent gracefully, so that another server takes its groups, and removes
+its service and its helper units. It says first which groups it stops. The
+executable, the configuration, the key, the state, the data and the records of
+the witness stay.
 
 ${JSON_HELP}
 
@@ -104,22 +117,50 @@ Exit status: 0 success, also if there is no service; 1 failure; 2 usage error.`,
     const options = readOptions("uninstall", argv, uninstall.options);
     needExecutable("uninstall");
     const signal = AbortSignal.timeout(SERVICE_STOP_MS + INSTALL_MS);
+    const status = await AgentClient.find(options, true).then((client) => client.status()).catch(() => undefined);
+    for (const note of status ? removalNotes(status.view) : []) printMessage(note);
     const found = await new Waiting(options.boolean("json")).for("the service", () => INSTALLER.uninstall(signal));
-    if (Deno.build.os === "windows") await closeFirewall(signal);
-    const text = found ? `the service ${SERVICE_NAME} is stopped and removed` : `there is no service ${SERVICE_NAME}`;
+    if (Deno.build.os === "windows") await Promise.all([closeFirewall(signal), setInPath(dirname(SYSTEM_FILE), false)]);
+    const text = found
+      ? `the service ${SERVICE_NAME} is stopped and removed; the configuration, key, state and data are kept`
+      : `there is no service ${SERVICE_NAME}`;
     printDone(options, { about: SERVICE_NAME, state: "done", text });
     return 0;
   },
 };
 
 /** Says first what would keep the agent from starting, because the service manager would not say why. */
-async function start(config: ClusterConfig, server: string | undefined, signal: AbortSignal): Promise<void> {
+async function start(config: ClusterConfig, options: Options, isFirst: boolean, program: string): Promise<void> {
   const os = await createOs();
-  const addresses = (await os.nics(signal)).flatMap((nic) => nic.addresses.map(({ ip }) => ip));
-  const me = identify(config.servers, { hostname: os.hostname(), addresses }, server);
+  const within = () => AbortSignal.timeout(INSTALL_MS);
+  const addresses = (await os.nics(within())).flatMap((nic) => nic.addresses.map(({ ip }) => ip));
+  const me = identify(config.servers, { hostname: os.hostname(), addresses }, options.string("server"));
   await new Discovery(me, createImds({ endpoint: config.aws.way?.instead?.imds })).find(config, false);
-  if (Deno.build.os === "windows") await openFirewall(config, signal);
-  await os.startService(SERVICE_NAME, signal);
+  if (Deno.build.os === "windows") {
+    await openFirewall(config, within());
+    if (FORM === "executable") await setInPath(dirname(program), true);
+  }
+  if (await os.serviceState(SERVICE_NAME, within()) !== "running") {
+    await tellPreflight(config, options);
+    const found = await runningServices(config.groups, me, os);
+    for (const note of (isFirst ? adoptionNotes : reinstallationNotes)(found)) printMessage(note);
+  }
+  await os.startService(SERVICE_NAME, within());
+}
+
+/** Its findings stop nothing: some can only be fixed once all servers run, and the agent keeps reporting them. */
+async function tellPreflight({ path }: ClusterConfig, options: Options): Promise<void> {
+  const waiting = new Waiting(options.boolean("json"));
+  const { own } = await waiting.for("the preflight of this server", () => preflightAlone(path, options));
+  for (const { status, subject, message, remedy } of own?.findings ?? []) {
+    if (status !== "ok") printMessage(`warning: ${subject}: ${message}${remedy === "" ? "" : `; ${remedy}`}`);
+  }
+}
+
+/** The window in which the command was typed does not know the new PATH. */
+function statusCommand(program: string): string {
+  const isUnknown = Deno.build.os === "windows" && FORM === "executable";
+  return isUnknown ? `& ${powerShellWord(program)} status` : "baton status";
 }
 
 function needExecutable(command: string): void {

@@ -61,8 +61,19 @@ export async function placeExecutable(): Promise<string> {
   await Deno.mkdir(dirname(place), { recursive: true }).catch(notAllowed);
   // Written anew, because a copy on Windows would bring the rights of the original.
   await Deno.writeFile(`${place}.new`, (await Deno.open(own)).readable, { mode: 0o755 }).catch(notAllowed);
+  // Windows can rename a running program, but not replace it.
+  if (Deno.build.os === "windows") await rename(place, join(HOME, "baton.old")).catch(() => {});
   await rename(`${place}.new`, place);
+  if (isHiddenFromSudo(await readIfThere("/etc/sudoers").catch(() => undefined) ?? "")) {
+    await Deno.symlink(place, EXECUTABLES[1]!).catch(() => {});
+  }
   return place;
+}
+
+/** Returns whether sudo does not search /usr/local/bin, as in the family of RHEL. */
+export function isHiddenFromSudo(sudoers: string): boolean {
+  const path = /^Defaults\s+secure_path\s*=\s*"?([^"\s]+)/m.exec(sudoers)?.[1];
+  return path !== undefined && !path.split(":").includes("/usr/local/bin");
 }
 
 function notAllowed(thrown: unknown): never {

@@ -54,9 +54,28 @@ export async function cloudFindings(parts: PreflightParts): Promise<ReportedFind
   const found = await Promise.all([
     look("credentials", "*", (signal) => credentialFindings(inspection, signal)),
     look("EC2 endpoint", "*", (signal) => endpointFindings(parts, inspection, signal)),
+    look("emergencyStop", null, (signal) => powerOffFindings(parts, signal)),
     look("interconnect", null, (signal) => filterFindings(parts, inspection, signal)),
   ]);
   return [...way, ...found.flat()];
+}
+
+/**
+ * Warns if a power-off would probably lose this instance. Its shutdown behaviour is not read: that permission would also
+ * show the user data of other instances.
+ */
+export async function powerOffFindings(
+  { config, server, context }: Pick<PreflightParts, "config" | "server" | "context">,
+  signal: AbortSignal,
+): Promise<Finding[]> {
+  if (config.emergencyStop !== "shutdown") return [];
+  const { imds } = context({ name: "emergencyStop", options: new Map([[server, {}]]) }, signal);
+  const read = (path: string) => imds.optional?.(path, { signal }).catch(() => null);
+  const [cycle, group] = await Promise.all([read("instance-life-cycle"), read("autoscaling/target-lifecycle-state")]);
+  if (cycle !== "spot" && !group) return [];
+  const fate = group ? "its Auto Scaling group may replace it" : "it is a Spot instance, which may be terminated";
+  const message = `as a last resort Baton powers this instance off, and then ${fate}`;
+  return [doubtful("emergencyStop", FAULT_CODES.unit, message, "set emergencyStop: reboot to keep it")];
 }
 
 async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal): Promise<Finding[]> {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { readKeys } from "../../agent/keys/key.ts";
 import type { PreflightState, ReportedFinding } from "../../agent/reports.ts";
 import { ClusterMark } from "../../agent/votes/cluster_mark.ts";
@@ -28,9 +28,9 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { printMessage, WorkError } from "../../cli/command.ts";
 import { openConfig, SILENT } from "../../cli/config_file.ts";
-import type { Options } from "../../cli/options.ts";
+import { type Options, SYSTEM_FILE } from "../../cli/options.ts";
 import { withStoredFiles } from "./stored_files.ts";
-import { trustDropIn, trustFile } from "../../cli/trust.ts";
+import { trustDropIn, trustFile, trustSudoUser } from "../../cli/trust.ts";
 import { Waiting } from "../../cli/waiting.ts";
 import { VERSION } from "../../cli/version.ts";
 import { exitStatus, renderReport } from "./text.ts";
@@ -83,6 +83,8 @@ export async function preflightHere(config: ClusterConfig, options: Options): Pr
       printMessage(`warning: the agent could not be asked: ${error.message}`);
     }
   }
+  // An installed configuration has to pass as the agent will judge it.
+  if (resolve(config.path) !== SYSTEM_FILE) await trustSudoUser();
   const waiting = new Waiting(options.boolean("json"));
   const found = await waiting.for("the preflight of this server", () => preflightAlone(config.path, options));
   return await withStoredFiles(config, found, []);

@@ -5,12 +5,14 @@
  */
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { rename } from "../../base/held_files.ts";
-import { checked } from "../exec.ts";
+import { checked, exec } from "../exec.ts";
 import { readIfThere } from "../machine_files.ts";
 import { SERVICE_NAME, SERVICE_RESTART_MS, SERVICE_STOP_MS, type ServiceInstaller } from "../service_manager.ts";
 import { removeBars } from "./unit_bar.ts";
 
 const PATH = `/etc/systemd/system/${SERVICE_NAME}.service`;
+/** The transient units that the agent starts. */
+const HELPERS = ["baton-mirror-*.service", "held-for-baton-*.service"];
 const FIRST_LINE = "# Written by baton install, which replaces this file. For your own settings: systemctl edit baton";
 
 /** Returns the text of a unit that runs `command`. */
@@ -74,12 +76,17 @@ export const SYSTEMD: ServiceInstaller = {
     await checked(["systemctl", "enable", SERVICE_NAME], { signal });
   },
   async uninstall(signal) {
-    if (!await isInstalled()) return false;
-    await checked(["systemctl", "disable", "--now", "--no-reload", SERVICE_NAME], { signal });
-    await Deno.remove(PATH);
+    const isOurs = await isInstalled();
+    if (isOurs) {
+      await checked(["systemctl", "disable", "--now", "--no-reload", SERVICE_NAME], { signal });
+      await Deno.remove(PATH);
+    }
+    // The unit of a package is not ours to stop, and its agent needs the helpers.
+    if ((await exec(["systemctl", "is-active", "--quiet", SERVICE_NAME], { signal })).status === 0) return isOurs;
+    await checked(["systemctl", "stop", ...HELPERS], { signal });
     await removeBars();
     await checked(["systemctl", "daemon-reload"], { signal });
-    return true;
+    return isOurs;
   },
 };
 

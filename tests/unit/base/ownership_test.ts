@@ -54,7 +54,7 @@ Deno.test("ownership: a file is as safe as the folders and links on the way to i
     await Deno.chmod(join(folder, "a"), 0o777);
     for (const path of [file, linked]) {
       const found = await exposed(path, SELF);
-      assert.equal(found?.remedy, `chmod go-w ${join(folder, "a")}`);
+      assert.equal(found?.remedy, `run \`chmod go-w ${join(folder, "a")}\``);
     }
     await Deno.chmod(join(folder, "a"), 0o755);
     await Deno.chmod(file, 0o666);
@@ -73,6 +73,6 @@ Deno.test("ownership: links that go round in circles end", () =>
 
 Deno.test("ownership: the advice for a file in a user's home is to move it, and not to take the home away", () => {
   const info = { uid: 4242, gid: 4242, mode: 0o40755, isDirectory: true, isSymlink: false };
-  assert.match(adviceFor(exposedAs("/home/admin", info, ROOT)!), /move cluster.yaml and its key to \/etc\/baton/);
+  assert.match(adviceFor(exposedAs("/home/admin", info, ROOT)!), /move it out of that home folder.* \/etc\/baton/);
   assert.match(adviceFor(exposedAs("/srv/baton", info, ROOT)!), /run `chown root \/srv\/baton`/);
 });

@@ -1,0 +1,43 @@
+/**
+ * Says what an installation or its removal does to the services of this server.
+ *
+ * @module
+ */
+import type { RunningServices } from "../../agent/groups/preexisting.ts";
+import type { View } from "../../cluster/view.ts";
+import { list } from "../../sentences/words.ts";
+
+/** Returns a sentence for each group of which something runs, or may run, at a first installation. */
+export function adoptionNotes(found: readonly RunningServices[]): string[] {
+  return found.flatMap(({ group: { name, servers, resources }, services, isAdoptable }) => {
+    const running = `${list(services)} ${services.length === 1 ? "is" : "are"} running here.`;
+    if (isAdoptable) {
+      return `${running} Baton leaves that alone until all servers have joined. Then the first of ${
+        list(servers)
+      } on ` +
+        "which the service runs adopts it without a restart, and it is stopped on the others.";
+    }
+    const restart = `When all servers have joined, Baton stops ${name} everywhere, and starts it on one server.`;
+    if (services.length > 0) return `${running} It can't be adopted, because of the other resources. ${restart}`;
+    const isUnseen = resources.some(({ address, plugin }) => !address && plugin.check === undefined);
+    return isUnseen ? `If the service of ${name} is running, it keeps running for now. ${restart}` : [];
+  });
+}
+
+/** Returns a sentence for each running service that the agent of an earlier installation will stop. */
+export function reinstallationNotes(found: readonly RunningServices[]): string[] {
+  return found.filter(({ services }) => services.length > 0).map(({ group, services }) =>
+    `Baton has run here before, so it stops ${list(services)} now, and the cluster decides where ${group.name} runs.`
+  );
+}
+
+/** Returns a sentence for each group that is up on this server when its agent is removed. */
+export function removalNotes({ me, groups }: View): string[] {
+  return groups.filter(({ carrier }) => carrier === me).map(({ name, servers, frozen }) => {
+    if (frozen !== undefined) return `${name} is frozen, and keeps running here without Baton.`;
+    const standbys = servers.filter((server) => server.name !== me && server.ready).map((server) => server.name);
+    return standbys.length > 0
+      ? `Stopping ${name} here; ${list(standbys)} can take it over.`
+      : `Stopping ${name} here. No other server is ready, so its clients will not be served.`;
+  });
+}

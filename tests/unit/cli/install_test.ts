@@ -1,0 +1,57 @@
+/** The announcements of an installation, and its checks of the machine. */
+import assert from "node:assert/strict";
+import { adoptionNotes, removalNotes } from "../../../core/features/install/announce.ts";
+import { isHiddenFromSudo } from "../../../core/features/install/places.ts";
+import { powerOffFindings } from "../../../core/features/preflight/cloud.ts";
+import { withIds } from "../../../core/aws/own_interfaces.ts";
+
+Deno.test("install: it says whether a running service is adopted, restarted or may be there unseen", () => {
+  const note = (services, isAdoptable, plugin = { check() {} }) =>
+    adoptionNotes([{ group: { name: "main", servers: ["a", "b"], resources: [{ plugin }] }, services, isAdoptable }])
+      .join();
+  assert.match(note(["nginx"], true), /nginx is running here.*first of a and b.*without a restart/);
+  assert.match(note(["postgresql"], false), /can't be adopted.*stops main everywhere/);
+  assert.match(note([], false, {}), /If the service of main is running/);
+  assert.equal(note([], false), "");
+});
+
+Deno.test("uninstall: it says who takes each group, or that nobody can", () => {
+  const group = (name, ready, more = {}) => ({ name, carrier: "a", servers: [{ name: "b", ready }], ...more });
+  const groups = [
+    group("x", true),
+    group("y", false),
+    group("z", true, { frozen: {} }),
+    group("w", true, { carrier: "b" }),
+  ];
+  assert.match(
+    removalNotes({ me: "a", groups }).join("\n"),
+    /^.*x.*b can take it.*\n.*y.*not be served.*\nz is frozen.*$/,
+  );
+});
+
+Deno.test("install: sudo on RHEL needs a link in /usr/bin", () => {
+  assert.ok(isHiddenFromSudo("Defaults    secure_path = /sbin:/bin:/usr/sbin:/usr/bin\n"));
+  assert.ok(!isHiddenFromSudo('Defaults\tsecure_path="/usr/local/sbin:/usr/local/bin:/usr/bin"\n'));
+  assert.ok(!isHiddenFromSudo("# Defaults secure_path = /bin\n"));
+});
+
+Deno.test("preflight: a power-off is a warning on Spot instances and in Auto Scaling groups", async () => {
+  const found = async (emergencyStop, values) => {
+    const context = () => ({ imds: { optional: (path) => Promise.resolve(values[path] ?? null) } });
+    return (await powerOffFindings({ config: { emergencyStop }, server: "a", context }, AbortSignal.abort())).length;
+  };
+  assert.equal(await found("shutdown", { "instance-life-cycle": "on-demand" }), 0);
+  assert.equal(await found("shutdown", { "instance-life-cycle": "spot" }), 1);
+  assert.equal(await found("shutdown", { "autoscaling/target-lifecycle-state": "InService" }), 1);
+  assert.equal(await found("reboot", { "instance-life-cycle": "spot" }), 0);
+});
+
+Deno.test("discovery: of two interfaces with interconnect addresses, clients use the primary one", () => {
+  const all = [1, 0].map((device) => ({
+    id: `eni-${device}`,
+    vpcId: "vpc-1",
+    privateIps: [`10.0.${device}.9`],
+    isPrimary: !device,
+  }));
+  assert.equal(withIds({ eni: "eni-auto" }, all, ["10.0.1.9", "10.0.0.9"]).eni, "eni-0");
+});
