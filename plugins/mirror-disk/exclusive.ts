@@ -17,13 +17,14 @@
  * So A completes no write after B's promotion. DRBD starts a new data generation only when held writes go on to a
  * disk, so A's copy stays an ancestor of B's, and is resynchronized without a split brain.
  *
- * An asynchronous mirror holds no writes, and WinDRBD is untested. Both need a confirmed stop.
+ * An asynchronous mirror holds no writes, and WinDRBD is untested. The kernel may serve a raw device to others, by
+ * iSCSI for example, and no pause holds that. All three need a confirmed stop.
  *
  * @module
  */
-import { isForWindows, type MirrorDiskOptions } from "./options.ts";
+import { isForWindows, isRaw, type MirrorDiskOptions } from "./options.ts";
 
 /** Returns whether the proof applies to a mirror. */
 export function excludesSecondWriter(options: MirrorDiskOptions): boolean {
-  return options.mode === "sync" && !isForWindows(options);
+  return options.mode === "sync" && !isForWindows(options) && !isRaw(options);
 }

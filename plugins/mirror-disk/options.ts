@@ -11,7 +11,7 @@ export interface MirrorDiskOptions {
   dataPartition: string | string[];
   clusterPartition?: string | string[];
   device: string | string[];
-  mountPoint: string | string[];
+  mountPoint?: string | string[];
   fileSystem: string;
   mountOptions: string;
   interconnect: number;
@@ -29,6 +29,7 @@ export interface VolumeOptions extends MirrorDiskOptions {
   dataPartition: string;
   clusterPartition?: string;
   device: string;
+  /** Empty without a file system. */
   mountPoint: string;
 }
 
@@ -74,16 +75,15 @@ export const MIRROR_DISK_OPTIONS: OptionSpecs = {
   },
   mountPoint: {
     type: "string",
-    required: true,
     orList: true,
     pattern: MOUNT_POINT,
-    description: "the folder or drive in which the data appears",
+    description: "the folder or drive in which the data appears; required unless fileSystem is none",
   },
   fileSystem: {
     type: "string",
     default: "ext4",
     pattern: { test: /^[a-z0-9]+$/, expected: "a type that mount knows, such as ext4 or xfs" },
-    description: "the type of the file system; on Windows ntfs or refs",
+    description: "the type of the file system; on Windows ntfs or refs. none: a raw device, for LVM or iSCSI on top",
   },
   mountOptions: {
     type: "string",
@@ -124,7 +124,13 @@ export const MIRROR_DISK_OPTIONS: OptionSpecs = {
 
 /** Returns whether these are the options of a Windows server. */
 export function isForWindows({ dataPartition }: MirrorDiskOptions): boolean {
-  return ![dataPartition].flat()[0]!.startsWith("/");
+  // It is missing in a configuration that is being refused.
+  return [dataPartition].flat()[0]?.startsWith("/") === false;
+}
+
+/** Returns whether the mirror has no file system of its own, so that later resources use its device. */
+export function isRaw({ fileSystem }: MirrorDiskOptions): boolean {
+  return fileSystem === "none";
 }
 
 /** Returns the number of the device: 0 for `/dev/drbd0`. */
@@ -148,7 +154,7 @@ export function volumesIn(options: MirrorDiskOptions): VolumeOptions[] {
 /** Returns whether a volume is mounted on a folder of another one. */
 export function isInside(inner: VolumeOptions, outer: VolumeOptions): boolean {
   const folder = ({ mountPoint }: VolumeOptions) => `${mountPoint.replaceAll("\\", "/").replace(/\/+$/, "")}/`;
-  return inner.volume !== outer.volume && folder(inner).startsWith(folder(outer));
+  return !isRaw(inner) && inner.volume !== outer.volume && folder(inner).startsWith(folder(outer));
 }
 
 /** Returns a sentence for each option that does not fit the others. */
@@ -156,6 +162,13 @@ export function optionProblems(options: MirrorDiskOptions): string[] {
   const volumes = volumesIn(options);
   if (volumes.length > MAX_VOLUMES) return [`a mirror can have ${MAX_VOLUMES} volumes, not ${volumes.length}`];
   const { clusterPartition, device, mountPoint } = options;
+  if (isRaw(options) && isForWindows(options)) return ["Windows needs fileSystem: ntfs, or refs"];
+  if (isRaw(options) && (mountPoint !== undefined || options.fsck || options.mountOptions !== "defaults")) {
+    return ["with fileSystem: none nothing is mounted: leave mountPoint, mountOptions and fsck out"];
+  }
+  if (!isRaw(options) && mountPoint === undefined) {
+    return ["mountPoint is missing: the folder or drive in which the data appears; or set fileSystem: none"];
+  }
   const uneven = Object.entries({ clusterPartition, mountPoint, device: Array.isArray(device) ? device : undefined })
     .filter(([, values]) => values !== undefined && [values].flat().length !== volumes.length)
     .map(([key]) => `${key} needs one value for each of dataPartition, which has ${volumes.length}`);
@@ -165,7 +178,7 @@ export function optionProblems(options: MirrorDiskOptions): string[] {
     const own = [earlier.dataPartition, earlier.clusterPartition, earlier.device, earlier.mountPoint];
     for (const later of volumes.slice(index + 1)) {
       const twice = [later.dataPartition, later.clusterPartition, later.device, later.mountPoint]
-        .find((path) => path !== undefined && own.includes(path));
+        .find((path) => path && own.includes(path));
       if (twice) problems.push(`two volumes have ${twice}: give each its own`);
       else if (isInside(earlier, later)) {
         problems.push(`${later.mountPoint} would hide ${earlier.mountPoint}: list it first`);
@@ -181,11 +194,13 @@ function volumeProblems(options: VolumeOptions): string[] {
   if (dataPartition === clusterPartition) return ["clusterPartition is the same as dataPartition: leave it out"];
   const windows = isForWindows(options);
   const problems = Object.entries({ clusterPartition, mountPoint })
-    .filter(([, path]) => path?.startsWith("/") === windows)
+    .filter(([, path]) => path && path.startsWith("/") === windows)
     .map(([key]) => `dataPartition is written for ${windows ? "Windows" : "Linux"}, but ${key} is not`);
   if (!windows) return problems;
   if (fileSystem !== "ntfs" && fileSystem !== "refs") problems.push("Windows needs fileSystem: ntfs, or refs");
   if (mountOptions !== "defaults") problems.push("Windows has no mountOptions: leave them out");
-  if (mountPoint.startsWith(dataPartition)) problems.push("mountPoint needs another drive than dataPartition");
+  if (mountPoint !== dataPartition && mountPoint.startsWith(dataPartition)) {
+    problems.push(`mountPoint can't be a folder on dataPartition: write ${dataPartition}, or another drive`);
+  }
   return problems;
 }

@@ -12,7 +12,7 @@ import { bringUp, look, outdate, resumeWrites } from "./bring_up.ts";
 import { readState } from "./commands.ts";
 import { excludesSecondWriter } from "./exclusive.ts";
 import { judge } from "./judgement.ts";
-import { MIRROR_DISK_OPTIONS, type MirrorDiskOptions, optionProblems, volumesIn } from "./options.ts";
+import { isRaw, MIRROR_DISK_OPTIONS, type MirrorDiskOptions, optionProblems, volumesIn } from "./options.ts";
 import { promote } from "./promote.ts";
 import { eachVolume } from "./system.ts";
 import { systemOf } from "./system_of.ts";
@@ -43,12 +43,12 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
     for (const volume of eachVolume(context)) {
       const { device, mountPoint } = volume.options;
       const at = await systemOf(context).mountedAt(volume);
-      if (state?.role !== "Primary" || at !== mountPoint) {
+      if (state?.role !== "Primary" || (at !== mountPoint && !isRaw(volume.options))) {
         const is = `it is ${state?.role ?? "not running"}, mounted on ${at ?? "nothing"}`;
         const message = `the data of ${context.name} is not in use here: ${is}`;
         return { status: "error", code: FAULT_CODES.mirror, symptom: "not-on-server", message };
       }
-      mounted.push(`${device} is mounted on ${mountPoint}`);
+      mounted.push(isRaw(volume.options) ? `${device} is writable` : `${device} is mounted on ${mountPoint}`);
     }
     return normal(mounted.join(", "));
   },
@@ -58,7 +58,9 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
   stopTraits: (options) => ({
     fencedBy: excludesSecondWriter(options) ? "exclusive-storage" : "stop",
     storage: true,
-    occupies: { kind: "mount", name: String([options.mountPoint].flat()[0]) },
+    occupies: isRaw(options)
+      ? { kind: "volume", name: volumesIn(options)[0]!.device }
+      : { kind: "mount", name: String([options.mountPoint].flat()[0]) },
   }),
 
   stopPlan(context) {

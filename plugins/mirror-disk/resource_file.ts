@@ -99,7 +99,8 @@ function hostPart(each: MirrorServer, index: number, parts: ResourceFileParts): 
     throw new RangeError(`${JSON.stringify(host)}, the host name of ${each.name}, can't stand in a file of DRBD`);
   }
   const kept = nodeId === undefined || each.name === server ? nodeId : 1 - nodeId;
-  const volumes = volumesIn(options);
+  const own = each.name === server ? parts.partitions : undefined;
+  const volumes = volumesIn(options).map((one) => ({ ...one, dataPartition: own?.[one.volume] ?? one.dataPartition }));
   const lines = volumes.length === 1
     ? volumePart(volumes[0]!)
     : volumes.map((one) => `volume ${one.volume} { ${volumePart(one).join(" ")} }`);

@@ -31,6 +31,8 @@ export interface Installation {
   handler: string;
   /** False if the kernel has no algorithm with which the servers could prove the secret. */
   authenticates: boolean;
+  /** The names by which DRBD opens the data partitions here. Absent: as the configuration has them. */
+  partitions?: string[];
 }
 
 /** A partition, as the disk itself has it. */

@@ -264,3 +264,26 @@ Deno.test("mirror disk: the shutdown unit disconnects only a standby, and writes
   await bringUp(contextOf(two));
   await together(one);
 });
+
+Deno.test("mirror disk: without a file system it moves a raw device, also one that a stranger has open", async () => {
+  await using guests = await Guests.start({ guests: 2, disksMb: [64] });
+  const [one, two] = [guests.guest(1), guests.guest(2)];
+  for (const memory of MEMORIES) (memory as Map<unknown, unknown>).clear();
+  const written = { dataPartition: "/dev/ubdb", fileSystem: "none", initialCopy: false };
+  const raw = (guest: Guest) =>
+    contextOf(guest, undefined, parseOptions(mirrorDisk.options, written, { baseDir: "/" }).values);
+  assert.deepEqual(mirrorDisk.validate!(raw(one).options), []);
+  for (const guest of [one, two]) {
+    await guest.run(`mkdir -p ${FOLDER}`);
+    await constructCopy(raw(guest));
+  }
+  await one.up("drbdadm dstate md | grep -qx Inconsistent/Inconsistent");
+  await joinCopies(raw(one));
+  await mirrorDisk.activate(activateContext(raw(one), "start", 1));
+  assert.equal((await mirrorDisk.check!(raw(one))).message, "/dev/drbd0 is writable");
+  await one.run("echo kept | dd of=/dev/drbd0 conv=fsync 2>&1; setsid sleep 600 3<>/dev/drbd0 >/dev/null 2>&1 &");
+  await mirrorDisk.deactivate(deactivateContext(raw(one), "move"));
+  assert.equal((await mirrorDisk.check!(raw(one))).status, "error");
+  await mirrorDisk.activate(activateContext(raw(two), "move", 2));
+  assert.equal(await two.run("head -c 5 /dev/drbd0"), "kept\n");
+});

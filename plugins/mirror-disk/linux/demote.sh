@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Unmounts and demotes a mirror; demote.ts explains the steps and the modes. The times are tenths of a second:
 # `patience` before it uses force, `closing` for a detached disk to close, and `limit` for everything.
-name=$1 devices=$2 leaving=$3 patience=$4 closing=$5 limit=$6 mode=$7
+name=$1 devices=$2 leaving=$3 patience=$4 closing=$5 limit=$6 mode=$7 raw=${8-}
 folder=${leaving%/*}
 case $mode in
   deadline) unleased=1 hurried=1 ;;
@@ -79,6 +79,8 @@ demote() {
 # By device, because a folder on which nothing is mounted stands for the whole system. Replaces its subshell.
 signal_users() {
   # shellcheck disable=SC2086 # A list of paths without blanks.
+  if [ -n "$raw" ]; then fuser -s -k "$@" $devices; fi
+  # shellcheck disable=SC2086 # A list of paths without blanks.
   exec fuser -s -k "$@" -m $devices
 }
 # Kills the users of the data, and then fails the writes that they wait for.
@@ -154,6 +156,13 @@ while look && [ -n "$primary" ] || where; do
     # For shutdown.ts. Unlike `:`, `true` does not end the script if the disk is full.
     if [ "$mode" = patient ]; then true >"$folder/handed-over"; fi
     break
+  elif [ -n "$raw" ]; then
+    # A process that has the device open keeps it from being demoted.
+    tries=$((tries + 1))
+    case $tries in
+      10) (signal_users -TERM) ;;
+      [4-9]0 | ??0) (signal_users) ;;
+    esac
   fi
   runs "$signalling" || signalling=0
   # Something that looks at new devices may hold it open for a moment.

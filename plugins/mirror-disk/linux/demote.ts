@@ -14,7 +14,7 @@ import type { DeactivationReason } from "../../../core/plugin/contract.ts";
 import type { MirrorHome } from "../../../core/plugin/mirrored.ts";
 import { LEAVING_FILE } from "../metadata.ts";
 import { excludesSecondWriter } from "../exclusive.ts";
-import { type MirrorDiskOptions, volumesIn } from "../options.ts";
+import { isRaw, type MirrorDiskOptions, volumesIn } from "../options.ts";
 import { leavingTimes } from "../times.ts";
 import SCRIPT from "./demote.sh" with { type: "text" };
 
@@ -61,5 +61,6 @@ function argumentsOf([name, options, { folder, timing }]: Mirror, reason: Deacti
   const own = leavingTimes(timing, reason);
   const { patienceMs, closingMs } = mode === "fenced" ? leavingTimes(timing, "stop") : own;
   const tenths = [own.patienceMs, closingMs, patienceMs + REST_MS].map((ms) => String(Math.ceil(ms / 100)));
-  return [name, volumesIn(options).map(({ device }) => device).join(" "), `${folder}/${LEAVING_FILE}`, ...tenths, mode];
+  const devices = volumesIn(options).map(({ device }) => device).join(" ");
+  return [name, devices, `${folder}/${LEAVING_FILE}`, ...tenths, mode, ...isRaw(options) ? ["raw"] : []];
 }

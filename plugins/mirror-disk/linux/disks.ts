@@ -7,7 +7,7 @@ import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
 import { said } from "../commands.ts";
 import { type Metadata, metadataIn } from "../metadata.ts";
-import { minorOf } from "../options.ts";
+import { isRaw, minorOf } from "../options.ts";
 import { eachVolume, type MirrorContext, type Partition, type VolumeContext } from "../system.ts";
 
 /**
@@ -98,7 +98,9 @@ function wordsOf(text: string): string[] {
 // The file system on the device of a mirror.
 
 /** Makes an empty one. */
-export async function format({ exec, options: { fileSystem, device } }: VolumeContext): Promise<void> {
+export async function format({ exec, options }: VolumeContext): Promise<void> {
+  if (isRaw(options)) return;
+  const { fileSystem, device } = options;
   const { status, stderr } = await exec([`mkfs.${fileSystem}`, "-q", device]);
   if (status === 0) return;
   throw new Fault(
@@ -121,7 +123,7 @@ export async function mountedAt({ files, options }: VolumeContext): Promise<stri
 /** Checks it if that is wanted, and mounts it. */
 export async function mount(context: VolumeContext): Promise<void> {
   const { options: { device, mountPoint, fileSystem, mountOptions, fsck, volume }, exec, files, log } = context;
-  if (await mountedAt(context) === mountPoint) return;
+  if (isRaw(context.options) || await mountedAt(context) === mountPoint) return;
   if (fsck) {
     const { status, lastLines = [] } = await exec(["fsck", "-p", "-t", fileSystem, device]);
     // 1: it has repaired something.
@@ -161,7 +163,7 @@ async function mountedAtBoot({ name, files, options }: VolumeContext): Promise<F
   const { device, dataPartition, mountPoint } = options;
   const table = (await files.read("/etc/fstab") ?? "").split("\n").map((line) => line.trim().split(/\s+/));
   if (!table.some(([what, at]) => what === device || what === dataPartition || at === mountPoint)) return [];
-  const message = `/etc/fstab mounts ${mountPoint} at boot, also on a server that does not carry the group`;
+  const message = `/etc/fstab mounts ${mountPoint || device} at boot, also on a server that does not carry the group`;
   return [doubtful(name, FAULT_CODES.autostart, message, "remove the line: Baton mounts it")];
 }
 

@@ -10,7 +10,7 @@ import { REMOVAL_FILE } from "../../../core/plugin/mirrored.ts";
 import { said } from "../commands.ts";
 import { homeOf, keepFile } from "../folder.ts";
 import { COPY_MARKS, PARTITION_FILE } from "../metadata.ts";
-import { isInside, type MirrorDiskOptions, volumesIn } from "../options.ts";
+import { isInside, isRaw, type MirrorDiskOptions, volumesIn } from "../options.ts";
 import { WRITTEN_BY_BATON } from "../resource_file.ts";
 import { type DrbdSystem, eachVolume, type Installation, type MirrorContext } from "../system.ts";
 import { abandonScript, killUsers, wayOut } from "./demote.ts";
@@ -52,7 +52,9 @@ export const LINUX: DrbdSystem = {
   copyId: (context) => readMetadata(context).then((read) => read === undefined ? undefined : read?.copyId ?? null),
   nodeId: async (context) => (await readMetadata(context))?.nodeId,
   partitionKiB: (context) => sizeKiB(context, context.options.dataPartition),
-  checkFormat: async ({ exec, options }) => void await exec([`mkfs.${options.fileSystem}`, "-V"]),
+  async checkFormat({ exec, options }) {
+    if (!isRaw(options)) await exec([`mkfs.${options.fileSystem}`, "-V"]);
+  },
   erase,
   nameCopy,
   format,
@@ -140,7 +142,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
     if (partition === undefined || await files.stat(partition) !== null) continue;
     found.push([`there is no ${partition} on this server`, "correct dataPartition, or its value under individually"]);
   }
-  const volumes = volumesIn(options);
+  const volumes = isRaw(options) ? [] : volumesIn(options);
   for (const { mountPoint } of volumes.filter((one) => !volumes.some((other) => isInside(one, other)))) {
     if ((await files.stat(mountPoint))?.kind === "folder") continue;
     found.push([`there is no folder ${mountPoint}`, `mkdir -p ${mountPoint}`]);

@@ -19,7 +19,14 @@ import { said } from "../commands.ts";
 import { homeOf, keepFile } from "../folder.ts";
 import { PARTITION_FILE, volumeFile } from "../metadata.ts";
 import { minorOf, volumesIn } from "../options.ts";
-import type { DrbdSystem, Installation, MirrorContext, Partition, VolumeContext } from "../system.ts";
+import {
+  type DrbdSystem,
+  eachVolume,
+  type Installation,
+  type MirrorContext,
+  type Partition,
+  type VolumeContext,
+} from "../system.ts";
 import { leavingTimes } from "../times.ts";
 import { HANDLER_BATCH, handlerBatch, handlerIn, removalBatch } from "./batch.ts";
 
@@ -33,7 +40,7 @@ const ROOT = {};
 export const WINDOWS: DrbdSystem = {
   install,
   async inspect(context) {
-    const { options: { dataPartition, clusterPartition, volume }, exec, name } = context;
+    const { options: { clusterPartition, volume }, exec, name } = context;
     const partition = async (path: string): Promise<Partition> => {
       const found = await volumeNamed(context, path);
       const serials = found?.serial ? [found.serial] : [];
@@ -45,17 +52,17 @@ export const WINDOWS: DrbdSystem = {
     const { stdout, stderr } = await exec(["drbdadm", "dump-md", `${name}/${volume}`]);
     const isUsed = !/^current-uuid 0x0*4;/m.test(stdout);
     return {
-      data: await partition(dataPartition),
+      data: await partition(await backingOf(context)),
       cluster: clusterPartition === undefined ? undefined : await partition(clusterPartition),
       metadata: /No valid meta data found/.test(stderr) ? null : { isUsed },
     };
   },
   async identify(context) {
-    const found = await volumeNamed(context, context.options.dataPartition);
+    const found = await volumeNamed(context, await backingOf(context));
     // EC2 writes `vol0123_00000001.`
     return found ? [found.serial?.split("_")[0] ?? "", found.name].filter((word) => word !== "") : [];
   },
-  partitionKiB: async (context) => (await volumeNamed(context, context.options.dataPartition))?.sizeKiB ?? 0,
+  partitionKiB: async (context) => (await volumeNamed(context, await backingOf(context)))?.sizeKiB ?? 0,
   // Every Windows Server can make the file systems that `check` allows.
   checkFormat: () => Promise.resolve(),
   copyId: () => Promise.resolve(null),
@@ -109,7 +116,25 @@ async function install(context: MirrorContext): Promise<Installation> {
   const isNew = await keepFile(context, PARTITION_FILE, String(options.dataPartition)) === null;
   if (isNew) await exec(helper(context, "adopt-marks"));
   await keepFile(context, REMOVAL_BATCH, removalBatch(helper(context, "remove", path)));
-  return { path, hostname: os.hostname(), version: 9, handler, authenticates: false };
+  const partitions = await Promise.all(eachVolume(context).map(backingOf));
+  return { path, hostname: os.hostname(), version: 9, handler, authenticates: false, partitions };
+}
+
+/**
+ * Returns the name of the data partition. As in the guide, it may give its drive letter to the mirror. Then its GUID is
+ * noted while it still has the letter.
+ */
+async function backingOf(context: VolumeContext): Promise<string> {
+  const { options: { dataPartition, mountPoint }, files } = context;
+  if (dataPartition !== mountPoint) return dataPartition;
+  const file = `backing.${dataPartition[0]}`;
+  const noted = await files.read(`${homeOf(context).folder}/${file}`);
+  if (noted) return noted;
+  const [found, mirror] = [await volumeNamed(context, dataPartition), await volumeNamed(context, diskOf(context))];
+  const guid = found?.name === mirror?.name ? undefined : /\{(.*)\}/.exec(found?.name ?? "")?.[1];
+  // A preflight may run before there is a folder.
+  if (guid !== undefined && await files.stat(homeOf(context).folder)) await keepFile(context, file, guid);
+  return guid ?? dataPartition;
 }
 
 /** Returns the folder that was chosen at the installation. The registry has it as a path of Cygwin. */
@@ -140,9 +165,10 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
   }
   if (await os.serviceState(HELPER_SERVICE, signal) !== "running") {
     const message = `the service ${HELPER_SERVICE} does not run, so the mirror could not ask the votes`;
-    found.push([message, `sc start ${HELPER_SERVICE}`]);
+    found.push([message, `sc.exe start ${HELPER_SERVICE}`]);
   }
-  for (const partition of [options.dataPartition, options.clusterPartition].flat()) {
+  const backing = await Promise.all(eachVolume(context).map(backingOf));
+  for (const partition of [backing, options.clusterPartition].flat()) {
     if (partition === undefined || await volumeNamed(context, partition)) continue;
     found.push([`there is no ${partition} on this server`, "correct dataPartition; mountvol lists the GUIDs"]);
   }
@@ -190,6 +216,11 @@ async function mount(context: VolumeContext): Promise<void> {
   }))!;
   await keepFile(context, volumeFile(context.options.volume), volume.name);
   if (mountAt(await volumes.mountsOf(volume, signal), mountPoint)) return;
+  if (context.options.dataPartition === mountPoint) {
+    const backing = await volumeNamed(context, await backingOf(context));
+    const hasLetter = backing && mountAt(await volumes.mountsOf(backing, signal), mountPoint);
+    if (hasLetter) await context.exec(["mountvol.exe", mountPoint, "/D"]);
+  }
   if (fsck) await volumes.repair(volume, fileSystem, signal);
   await volumes.mount({ device: volume.name, path: mountPoint, options: [] }, signal);
   if (await mountedAt(context) === mountPoint) return log.info(`${volume.name} is mounted on ${mountPoint}`);

@@ -100,7 +100,8 @@ Deno.test("windrbd: check names what is missing, and says that it was never run"
     /mountPoint is not.*ntfs.*mountOptions/,
   );
   assert.match(problems({ dataPartition: "/dev/vdb" }), /for Linux, but mountPoint is not$/);
-  assert.match(problems({ dataPartition: "D:" }), /another drive/);
+  assert.match(problems({ dataPartition: "D:", mountPoint: "D:\\data" }), /another drive/);
+  assert.equal(problems({ dataPartition: "D:" }), "");
 });
 
 Deno.test("windrbd: its file asks for no algorithm that the driver lacks", async () => {
@@ -113,4 +114,25 @@ Deno.test("windrbd: create refuses a partition with a file system, and can't kee
   await assert.rejects(guard(context, {}), { message: /ntfs\) has data/, remedy: /partition\. --overwrite DESTROYS/ });
   await assert.rejects(guard(context, { keepData: true }), /as a whole disk/);
   assert.match(await guard(context, { overwrite: true }), /ALL DATA ON .*ntfs\) IS LOST/);
+});
+
+Deno.test("windrbd: as in the guide, the data partition gives its letter to the mirror", async () => {
+  const { server, context } = windows({ dataPartition: "D:" });
+  const { volumes } = context.os;
+  const [find, mountsOf] = [volumes.find, volumes.mountsOf];
+  let hasLetter = true;
+  server.does["mountvol.exe D: /D"] = () => (hasLetter = false, {});
+  volumes.find = (name, signal) =>
+    name === GUID || (name === "D:" && hasLetter)
+      ? Promise.resolve({ name: `\\\\?\\Volume{${GUID}}\\`, number: "1:1" })
+      : find(name, signal);
+  volumes.mountsOf = (volume, signal) =>
+    volume.number === "1:1" ? Promise.resolve(hasLetter ? [{ path: "D:\\" }] : []) : mountsOf(volume, signal);
+  const stat = context.files.stat;
+  context.files.stat = (path) => path === FOLDER ? Promise.resolve({ kind: "folder" }) : stat(path);
+  const before = await writeFiles(context);
+  assert.match(before, new RegExp(`on WIN-1 \\{[^}]*disk "${GUID}"`));
+  await promote(activateContext(context, "start", 1));
+  assert.deepEqual(server.did.filter((line) => line.startsWith("mount")), ["mountvol.exe D: /D", "mount data D:"]);
+  assert.equal(await writeFiles(context), before);
 });
