@@ -17,6 +17,8 @@ export interface OwnInterface {
   id: string;
   vpcId: string;
   privateIps: readonly string[];
+  /** True for device number 0, with which the instance was launched. */
+  isPrimary?: boolean;
 }
 
 type Options = Readonly<Record<string, unknown>>;
@@ -31,9 +33,12 @@ export async function readInterfaces(imds: Imds, signal: AbortSignal): Promise<O
   const lines = async (path: string) =>
     (await imds.optional?.(`network/interfaces/macs/${path}`, { signal }))?.split("\n") ?? [];
   const found = await Promise.all((await lines("")).map(async (folder) => {
-    const values = ["interface-id", "vpc-id", "local-ipv4s", "ipv6s"].map((name) => lines(`${folder}${name}`));
-    const [[id] = [], [vpcId] = [], ...ips] = await Promise.all(values);
-    return id && vpcId ? [{ id, vpcId, privateIps: ips.flat().flatMap((ip) => canonicalIp(ip) ?? []) }] : [];
+    const values = ["interface-id", "vpc-id", "device-number", "local-ipv4s", "ipv6s"].map((name) =>
+      lines(`${folder}${name}`)
+    );
+    const [[id] = [], [vpcId] = [], [device] = [], ...ips] = await Promise.all(values);
+    const privateIps = ips.flat().flatMap((ip) => canonicalIp(ip) ?? []);
+    return id && vpcId ? [{ id, vpcId, privateIps, ...device === "0" && { isPrimary: true } }] : [];
   }));
   return found.flat();
 }
@@ -45,7 +50,8 @@ export async function readInterfaces(imds: Imds, signal: AbortSignal): Promise<O
 export function withIds(options: Options, all: readonly OwnInterface[], addresses: readonly string[]): Options {
   const named = all.filter(({ id }) => id === options.eni);
   const matching = all.filter(({ privateIps }) => privateIps.some((ip) => addresses.includes(ip)));
-  const choices = [named, matching, all].find((list) => list.length > 0) ?? [];
+  const primary = matching.filter(({ isPrimary }) => isPrimary);
+  const choices = [named, primary, matching, all].find((list) => list.length > 0) ?? [];
   const theOnly = (option: string, key: "id" | "vpcId") => {
     const [first, ...others] = new Set(choices.map((one) => one[key]));
     if (first !== undefined && others.length === 0) return first;

@@ -23,9 +23,9 @@ const ROUTED = await Deno.readTextFile(join(ROOT, "examples", "route-server.yaml
 const BUCKET = "votes-of-mine";
 const witnessed = (text: string) => text.replace(/quorum:\n.*/, `quorum: { store: { type: s3, bucket: ${BUCKET} } }`);
 const WITNESS = witnessed(EIP);
-const MIRRORED = VIP.replace(
-  /^ {4}resources:.*\n/m,
-  "$&      md1: { type: mirror-disk, dataPartition: /dev/vdb, mountPoint: /data }\n",
+const MIRRORED = VIP.replaceAll('"E:"', "/dev/vdb").replace(/mountPoint: \S+/, "mountPoint: /data").replace(
+  "ntfs",
+  "ext4",
 );
 
 const INSTALL = ["--install", "https://example.com/baton", "--sha256", "ab".repeat(32)];
@@ -78,6 +78,10 @@ Deno.test("cloudformation: cfn-lint has nothing to say about any of the template
       template(folder, "fenced", FENCED, "--instances"),
       template(folder, "installing", RECIPES.nginx!, ...INSTALL),
       template(folder, "installing-existing", RECIPES.nginx!, "--network", "existing", ...INSTALL),
+      template(folder, "debian", RECIPES.nginx!, "--os", "debian", ...INSTALL),
+      template(folder, "postgresql", RECIPES.postgresql!, "--instances"),
+      template(folder, "iis", RECIPES.iis!, ...INSTALL.with(1, "s3://my-votes/baton.exe")),
+      template(folder, "sql-server", RECIPES["sql-server"]!, "--instances"),
       template(folder, "fenced-existing", FENCED, "--network", "existing"),
       template(folder, "eip-topic", eipFile(TOPIC)),
       template(folder, "eip-hook", eipFile(HOOK, true), "--instances"),

@@ -4,16 +4,17 @@
  * @module
  */
 import { basename, dirname } from "node:path";
-import { gzipSync } from "node:zlib";
 import { lacksIds } from "../../aws/own_interfaces.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { WorkError } from "../../cli/command.ts";
 import { neighbourOf } from "../../cli/config_file.ts";
 import { secretOptions } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
+import { editedText, valuesIn } from "../../config/edited_text.ts";
 import { secretsOf } from "../../config/receiver.ts";
 import type { Layout } from "./layout.ts";
-import { ref, type Section, type Value } from "./yaml.ts";
+import { servicesOn, type System, SYSTEMS } from "./systems.ts";
+import { ref, type Section, sub, type Value } from "./yaml.ts";
 
 /** The things that the instances install. */
 export interface Bootstrap {
@@ -24,91 +25,68 @@ export interface Bootstrap {
   file: string;
 }
 
-/** EC2 takes 16 KiB of user data, and the script needs its part. */
-const MAX_FILE = 14_000;
+/** Stands for the stack in the prefix of the witness. The id of the servers' security group replaces it. */
+export const STACK_WORD = "sg-ofstack";
 
-/** The key of the cluster. */
-export const KEY_SECTION: Section = {
-  comment: "The key of the cluster. It is made in AWS, and only the servers read it",
-  entries: {
-    ClusterKey: {
-      Type: "AWS::SecretsManager::Secret",
-      Properties: { GenerateSecretString: { PasswordLength: 64, ExcludePunctuation: true } },
-    },
-    KeyPolicy: {
-      Type: "AWS::IAM::Policy",
-      Properties: {
-        PolicyName: "baton-key",
-        Roles: [ref("ServerRole")],
-        PolicyDocument: {
-          Version: "2012-10-17",
-          Statement: [
-            { Effect: "Allow", Action: ["secretsmanager:GetSecretValue"], Resource: ref("ClusterKey") },
-            // The servers have no SSH. This is the least that a shell of Session Manager needs.
-            {
-              Effect: "Allow",
-              Action: [
-                "ssm:UpdateInstanceInformation",
-                ...["Create", "Open"].flatMap((verb) =>
-                  ["Control", "Data"].map((one) => `ssmmessages:${verb}${one}Channel`)
-                ),
-              ],
-              Resource: "*",
-            },
-          ],
+/** Returns the bucket and the key of an `s3://` address; undefined for any other. */
+export function objectOf(url: string): { bucket: string; key: string } | undefined {
+  const [, bucket, key] = /^s3:\/\/([^/]+)\/(.+)$/.exec(url) ?? [];
+  return bucket && key ? { bucket, key } : undefined;
+}
+
+/**
+ * Returns the configuration with a prefix of the stack's own for a witness in AWS. Each stack makes a new key, so it would
+ * take the records of an earlier try for those of another cluster, and never fail over.
+ */
+export function withOwnPrefix(text: string, { witness }: ClusterConfig): string {
+  if (witness?.type !== "s3" && witness?.type !== "dynamodb") return text;
+  const values = valuesIn(text) as { quorum: Record<string, object> };
+  const [{ prefix = "" } = {}] = [...witness.options.values()];
+  const own = { ...values.quorum[witness.name], prefix: `${prefix}${STACK_WORD}/` };
+  return editedText(text, { ...values, quorum: { ...values.quorum, [witness.name]: own } });
+}
+
+/** Returns the key of the cluster, and the permission to read it and the executable. */
+export function keySection({ url }: Bootstrap): Section {
+  const object = objectOf(url);
+  const allow = (action: string, Resource: Value): Value => ({ Effect: "Allow", Action: [action], Resource });
+  const Statement = [
+    allow("secretsmanager:GetSecretValue", ref("ClusterKey")),
+    ...object ? [allow("s3:GetObject", sub(`arn:\${AWS::Partition}:s3:::${object.bucket}/${object.key}`))] : [],
+  ];
+  return {
+    comment: "The key of the cluster. It is made in AWS, and only the servers read it",
+    entries: {
+      ClusterKey: {
+        Type: "AWS::SecretsManager::Secret",
+        Properties: { GenerateSecretString: { PasswordLength: 64, ExcludePunctuation: true } },
+      },
+      KeyPolicy: {
+        Type: "AWS::IAM::Policy",
+        Properties: {
+          PolicyName: "baton-key",
+          Roles: [ref("ServerRole")],
+          PolicyDocument: { Version: "2012-10-17", Statement },
         },
       },
     },
-  },
-};
+  };
+}
 
-/** The parameter with the packages of the service. */
-export const PACKAGES: Section["entries"] = {
-  Packages: {
-    Type: "String",
-    Default: "",
-    AllowedPattern: "^([A-Za-z0-9][A-Za-z0-9_.+-]* ?)*$",
-    Description: "Packages of the service for dnf, with blanks between them, such as nginx",
-  },
-};
-
-/** Returns the script for the first boot of a server, as a text for `Fn::Sub`. */
-export function userData(
-  { url, sha256, file }: Bootstrap,
-  server: { name: string; id: string },
-  allocations: readonly string[],
-): string {
-  const packed = gzipSync(file).toString("base64");
-  if (packed.length > MAX_FILE) refuse("the file is too large for the user data of an instance");
-  const replacements = allocations.map((id, at) =>
-    `sed -i 's/\\b${id}\\b/\${ElasticIp${at + 1}.AllocationId}/g' cluster.yaml\n`
-  );
-  return `#!/bin/sh
-set -eu
-PATH=$PATH:/opt/aws/bin
-folder=$(mktemp -d -p /root)
-cd "$folder"
-# Without a signal, the stack fails at its time limit.
-trap 'status=$?; rm -r "$folder"; cfn-signal -e $status --stack \${AWS::StackName} --region \${AWS::Region} --resource ${server.id}' EXIT
-# At the first boot, the way out, the role or the package manager may not be ready yet.
-again() { for attempt in $(seq 30); do "$@" && return; sleep 10; done; return 1; }
-key() { aws secretsmanager get-secret-value --region \${AWS::Region} --secret-id '\${ClusterKey}' --query SecretString --output text >baton.key; }
-again dnf install -y aws-cfn-bootstrap \${Packages}
-again curl -fsSL -o baton '${url}'
-echo '${sha256}  baton' | sha256sum -c
-chmod 755 baton
-again key
-echo '${packed}' | base64 -d | gunzip >cluster.yaml
-${replacements.join("")}./baton install --now --server ${server.name}
-`;
+/** Returns the parameter with the packages of the service. */
+export function packagesParameter(system: System): Section["entries"] {
+  const AllowedPattern = "^([A-Za-z0-9][A-Za-z0-9_.+-]* ?)*$";
+  return { Packages: { Type: "String", Default: "", AllowedPattern, Description: SYSTEMS[system].packages } };
 }
 
 /** Returns the command that shows the cluster from anywhere. */
-export function statusCommand(instance: string): Value {
-  return {
-    "Fn::Sub": `aws ssm start-session --target \${${instance}} --document-name AWS-StartInteractiveCommand ` +
-      "--parameters 'command=sudo baton status'",
-  };
+export function statusCommand(instance: string, system: System): Value {
+  // The agent of Session Manager has started before PATH was extended.
+  const baton = system === "windows" ? "C:\\Progra~1\\Baton\\baton.exe" : "sudo baton";
+  return sub(
+    `aws ssm start-session --target \${${instance}} --document-name AWS-StartInteractiveCommand ` +
+      `--parameters 'command=${baton} status'`,
+  );
 }
 
 /** Throws a {@linkcode WorkError} if instances could not run the file by themselves. */
@@ -135,6 +113,8 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
   const other = await neighbourOf(config) ??
     (dirname(keyFile) !== dirname(path) || basename(keyFile) !== "baton.key" ? keyFile : undefined);
   if (other !== undefined) refuse(`the instances would not have ${other}`);
+  const odd = config.servers.flatMap(({ name }) => servicesOn(config, name)).find((name) => /[<>\p{C}]/u.test(name));
+  if (odd !== undefined) refuse(`${JSON.stringify(odd)} is not the name of a service`);
   if (layout.dataVolumes.length > 0) refuse("a mirror disk needs DRBD and baton mirror create; use --instances alone");
   if (
     isNewNetwork && layout.allocations.length > 0 && layout.servers.some(({ secondaries }) => secondaries.length === 0)
@@ -145,6 +125,7 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
   }
 }
 
-function refuse(why: string): never {
+/** Throws a {@linkcode WorkError} about `--install`. */
+export function refuse(why: string): never {
   throw new WorkError(`--install: ${why}`, FAULT_CODES.output);
 }

@@ -5,6 +5,7 @@
  * @module
  */
 import { attribute, ref, type Section, sub, type Value } from "./yaml.ts";
+import { launched } from "./launch.ts";
 import type { Layout, Subnet } from "./layout.ts";
 import { gatewayEndpoint } from "./witness.ts";
 
@@ -104,22 +105,24 @@ iptables -t nat -A POSTROUTING -s BLOCK -j MASQUERADE
 service iptables save
 `;
 
+/** The parameters with which NAT instances are launched. They run Amazon Linux, whatever the servers do. */
+export const NAT_LAUNCH = { image: "NatImageId", type: "NatInstanceType" } as const;
+
 function natInstances(layout: Layout): Section["entries"] {
-  return Object.fromEntries(layout.nats.map(({ id, ip, subnet }) => [id, {
-    Type: "AWS::EC2::Instance",
-    DependsOn: ["PublicDefaultRoute", `${subnet.id}Routes`],
-    CreationPolicy: { ResourceSignal: { Timeout: "PT15M" } },
-    Properties: {
-      ImageId: ref("ImageId"),
-      InstanceType: ref("NatInstanceType"),
-      SubnetId: ref(subnet.id),
-      PrivateIpAddress: ip,
-      SecurityGroupIds: [attribute("NatSecurityGroup", "GroupId")],
-      SourceDestCheck: false,
-      UserData: { "Fn::Base64": sub(NAT_SCRIPT.replace("BLOCK", layout.block).replace("SELF", id)) },
-      Tags: tags(layout, id),
-    },
-  }]));
+  const all = layout.nats.map(({ id, ip, subnet }) =>
+    launched(id, { ...NAT_LAUNCH, userData: NAT_SCRIPT.replace("BLOCK", layout.block).replace("SELF", id) }, {
+      DependsOn: ["PublicDefaultRoute", `${subnet.id}Routes`],
+      CreationPolicy: { ResourceSignal: { Timeout: "PT15M" } },
+      Properties: {
+        SubnetId: ref(subnet.id),
+        PrivateIpAddress: ip,
+        SecurityGroupIds: [attribute("NatSecurityGroup", "GroupId")],
+        SourceDestCheck: false,
+        Tags: tags(layout, id),
+      },
+    })
+  );
+  return Object.assign({}, ...all);
 }
 
 function natGateways(layout: Layout): Section["entries"] {

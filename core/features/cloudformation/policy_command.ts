@@ -44,10 +44,15 @@ Exit status: 0 success, 2 usage error.`,
     });
     print(JSON.stringify(document, null, 2));
     if (actions.length === 0) printToStderr("nothing in this file uses AWS, so no policy is needed");
-    else if (account === undefined) {
+    const text = JSON.stringify(document);
+    if (actions.length > 0 && account === undefined) {
       printToStderr("replace ACCOUNT by the number of the account, or give it with --account");
     }
-    if (JSON.stringify(document).includes("network-interface/*")) {
+    if (text.includes(":REGION:")) printToStderr("replace REGION by the region, or give it with --region");
+    if (text.includes("aws:Ec2InstanceSourceVpc")) {
+      printToStderr("only an instance's own role may change routes; for other credentials, give vpc");
+    }
+    if (text.includes("network-interface/*")) {
       printToStderr("the policy allows all network interfaces; to narrow it, give eni in the file");
     }
     for (const { action, purposes, resourceLevel } of actions) {

@@ -32,6 +32,13 @@ export function securityGroups(layout: Layout, ours: boolean): Section {
         SecurityGroupEgress: [
           tcp(443, "to the endpoints of AWS"),
           ...layout.askedPorts.map((port) => tcp(port, "to the hosts that the file names")),
+          ...layout.vips.map((ip) => ({
+            Description: "to the service, for a test from the standby",
+            IpProtocol: "tcp",
+            FromPort: ref("ServicePort"),
+            ToPort: ref("ServicePort"),
+            CidrIp: `${ip}/32`,
+          })),
           ...(layout.isPinging || !ours ? [ping(layout, "to the hosts that are pinged")] : []),
           ...routeServerRules(layout.routeServers, "out"),
         ],

@@ -3,7 +3,11 @@
  *
  * @module
  */
-import { type Bootstrap, userData } from "./bootstrap.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { type Bootstrap, STACK_WORD } from "./bootstrap.ts";
+import { launched } from "./launch.ts";
+import { servicesOn, type System } from "./systems.ts";
+import { userData } from "./user_data.ts";
 import type { PolicyStatement } from "./iam_policy.ts";
 import { attribute, literal, ref, type Section, sub, type Value } from "./yaml.ts";
 import type { Layout, Subnet } from "./layout.ts";
@@ -143,6 +147,7 @@ function whole(id: string): RegExp {
 function idsOf(layout: Layout, ours: boolean): [id: string, now: string][] {
   return [
     ["arn:aws:", "arn:${AWS::Partition}:"],
+    [STACK_WORD, "${ServerSecurityGroup.GroupId}"],
     ...(layout.vpcId === undefined ? [] : [[layout.vpcId, ours ? "${Vpc}" : "${VpcId}"] as [string, string]]),
     ...layout.servers.flatMap(({ eni, id }): [string, string][] =>
       eni === undefined ? [] : [[eni, `\${${id}Interface}`]]
@@ -153,29 +158,70 @@ function idsOf(layout: Layout, ours: boolean): [id: string, now: string][] {
   ];
 }
 
+/** The least that a shell of Session Manager needs. The servers have neither SSH nor RDP. */
+const SESSION_POLICY: Value = {
+  Type: "AWS::IAM::Policy",
+  Properties: {
+    PolicyName: "baton-sessions",
+    Roles: [ref("ServerRole")],
+    PolicyDocument: {
+      Version: "2012-10-17",
+      Statement: [{
+        Effect: "Allow",
+        Action: [
+          "ssm:UpdateInstanceInformation",
+          ...["Create", "Open"].flatMap((verb) => ["Control", "Data"].map((one) => `ssmmessages:${verb}${one}Channel`)),
+        ],
+        Resource: "*",
+      }],
+    },
+  },
+};
+
+/** The parameters with which servers are launched. */
+export const SERVER_LAUNCH = { image: "ImageId", type: "InstanceType" } as const;
+/** How long the stack waits for a server to report that the service is served, in seconds. */
+const READY_S = 1_800;
+
 /** Returns the instances, for users who want the template to create them. */
-export function instances(layout: Layout, ours: boolean, bootstrap?: Bootstrap): Section {
+export function instances(
+  config: ClusterConfig,
+  layout: Layout,
+  { newNetwork, system, bootstrap }: { newNetwork: boolean; system: System; bootstrap?: Bootstrap },
+): Section {
   const wayOut = ({ id, number }: Subnet) => [
     `${id}Routes`,
     layout.allocations.length > 0 ? "PublicDefaultRoute" : `PrivateRoutes${number + 1}Default`,
   ];
-  const entries = Object.fromEntries(layout.servers.map(({ name, id, paths, subnet }) => [id, {
-    Type: "AWS::EC2::Instance",
-    ...bootstrap && {
-      DependsOn: ["KeyPolicy", ...ours ? wayOut(subnet) : []],
-      CreationPolicy: { ResourceSignal: { Timeout: "PT15M" } },
-    },
-    Properties: {
-      ImageId: ref("ImageId"),
-      InstanceType: ref("InstanceType"),
-      IamInstanceProfile: ref("ServerProfile"),
-      NetworkInterfaces: ["", ...paths.map((_, index) => index + 2)].map((path, index) => ({
-        DeviceIndex: String(index),
-        NetworkInterfaceId: ref(`${id}Interface${path}`),
-      })),
-      ...bootstrap && { UserData: { "Fn::Base64": sub(userData(bootstrap, { name, id }, layout.allocations)) } },
-      Tags: [{ Key: "Name", Value: name }],
-    },
-  }]));
-  return { comment: "The servers", entries };
+  const replacements = [
+    ...layout.allocations.map((id, at) => [id, `ElasticIp${at + 1}.AllocationId`] as const),
+    [STACK_WORD, "ServerSecurityGroup.GroupId"] as const,
+  ];
+  const entries: Section["entries"] = { SessionPolicy: SESSION_POLICY };
+  for (const { name, id, paths, subnet } of layout.servers) {
+    const boot = bootstrap && { ...bootstrap, name, id, services: servicesOn(config, name), replacements };
+    Object.assign(
+      entries,
+      launched(id, { ...SERVER_LAUNCH, userData: userData(system, boot) }, {
+        DependsOn: ["SessionPolicy", ...bootstrap ? ["KeyPolicy"] : [], ...newNetwork ? wayOut(subnet) : []],
+        Properties: {
+          IamInstanceProfile: ref("ServerProfile"),
+          NetworkInterfaces: ["", ...paths.map((_, index) => index + 2)].map((path, index) => ({
+            DeviceIndex: String(index),
+            NetworkInterfaceId: ref(`${id}Interface${path}`),
+          })),
+          Tags: [{ Key: "Name", Value: name }],
+        },
+      }),
+    );
+    if (!bootstrap) continue;
+    // Unlike a creation policy, this shows the reason of a failure, and lets what depends on the instance go ahead.
+    entries[`${id}Signal`] = { Type: "AWS::CloudFormation::WaitConditionHandle" };
+    entries[`${id}Ready`] = {
+      Type: "AWS::CloudFormation::WaitCondition",
+      DependsOn: [id],
+      Properties: { Handle: ref(`${id}Signal`), Timeout: String(READY_S) },
+    };
+  }
+  return { comment: "The servers. An update of the stack does not restart or replace them", entries };
 }

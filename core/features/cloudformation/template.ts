@@ -6,21 +6,23 @@
 import { withIds } from "../../aws/own_interfaces.ts";
 import { VOLUMES_BY_ID } from "../../aws/volumes.ts";
 import type { ClusterConfig, PerServer } from "../../config/config.ts";
-import { type Bootstrap, KEY_SECTION, PACKAGES, statusCommand } from "./bootstrap.ts";
+import { type Bootstrap, keySection, objectOf, packagesParameter, statusCommand } from "./bootstrap.ts";
 import { iamPolicy } from "./iam_policy.ts";
-import { attribute, ref, type Section, type Template, type Value } from "./yaml.ts";
+import { launchParameters } from "./launch.ts";
+import { attribute, ref, type Section, sub, type Template, type Value } from "./yaml.ts";
 import { type Layout, layoutOf, refuseImpossible } from "./layout.ts";
-import { newNetwork, newTables, rowsInParameters } from "./network.ts";
+import { NAT_LAUNCH, newNetwork, newTables, rowsInParameters } from "./network.ts";
 import { routeServerSection } from "./route_servers.ts";
 import { securityGroups } from "./security.ts";
-import { elasticIps, instances, interfaces, role } from "./servers.ts";
+import { elasticIps, instances, interfaces, role, SERVER_LAUNCH } from "./servers.ts";
+import { likelySystem, type System, SYSTEMS } from "./systems.ts";
 import {
   BUCKET_CONDITION,
   bucketSection,
   ENDPOINT_CONDITION,
   ENDPOINT_TABLES,
-  MAKE_BUCKET,
   MAKE_TABLE,
+  makeBucket,
   optionalEndpoint,
   TABLE_CONDITION,
   tableSection,
@@ -36,12 +38,17 @@ export interface TemplateOptions {
   tables: number;
   /** Set if the instances install Baton by themselves. */
   bootstrap?: Bootstrap;
+  /** The system of the servers. Absent: the one that the configuration points to. */
+  system?: System;
 }
 
+type Options = TemplateOptions & { system: System };
+
 /** Returns the template. Throws a `WorkError` when the file does not describe a network. */
-export function networkTemplate(file: ClusterConfig, options: TemplateOptions): Template {
+export function networkTemplate(file: ClusterConfig, given: TemplateOptions): Template {
+  const options = { ...given, system: given.system ?? likelySystem(file, given.bootstrap?.url) };
   const config = withInventedIds(file);
-  const layout = layoutOf(config);
+  const layout = options.instances ? withWayIn(layoutOf(config)) : layoutOf(config);
   const ours = options.newNetwork;
   if (ours) refuseImpossible(layout);
   const { document } = iamPolicy(config, { region: "${AWS::Region}", account: "${AWS::AccountId}" });
@@ -59,8 +66,8 @@ export function networkTemplate(file: ClusterConfig, options: TemplateOptions): 
     elasticIps(layout, ours),
     ...witness(layout, ours),
     role(layout, document.Statement, { ours, tables, instances: options.instances }),
-    ...(options.instances ? [instances(layout, ours, options.bootstrap)] : []),
-    ...(options.bootstrap ? [KEY_SECTION] : []),
+    ...(options.instances ? [instances(config, layout, options)] : []),
+    ...(options.bootstrap ? [keySection(options.bootstrap)] : []),
     volumes(layout, ours, options.instances),
   ];
   return {
@@ -69,6 +76,16 @@ export function networkTemplate(file: ClusterConfig, options: TemplateOptions): 
     Conditions: conditions(layout, ours),
     Resources: resources,
     Outputs: [{ comment: "Values for cluster.yaml", entries: outputs(layout, options, tables) }],
+  };
+}
+
+/** Adds what new servers need: HTTP for packages, and Session Manager also while they have no public address. */
+function withWayIn(layout: Layout): Layout {
+  const isShut = layout.servers.some(({ secondaries }) => secondaries.length === 0);
+  return {
+    ...layout,
+    askedPorts: [...new Set([...layout.askedPorts, 80])],
+    services: [...layout.services, ...isShut ? ["ssm", "ssmmessages"] : []],
   };
 }
 
@@ -113,8 +130,10 @@ function description({ cluster, isRouted, servers }: Layout): string {
   return `Network and role of the cluster ${cluster}: ${servers.length} servers behind ${kind}`;
 }
 
-function parameters(layout: Layout, options: TemplateOptions): Section[] {
-  const image = options.instances || (options.newNetwork && layout.nats.length > 0);
+function parameters(layout: Layout, options: Options): Section[] {
+  const natDefaults = { ...SYSTEMS["amazon-linux"], instanceType: "t3.micro" };
+  // The bucket with the executable exists already.
+  const isBucketNew = objectOf(options.bootstrap?.url ?? "")?.bucket !== layout.bucket;
   const service: Section["entries"] = {
     ServicePort: {
       Type: "Number",
@@ -128,27 +147,14 @@ function parameters(layout: Layout, options: TemplateOptions): Section[] {
       Default: layout.allocations.length > 0 ? "0.0.0.0/0" : layout.block,
       Description: "Clients of the service, as a CIDR block",
     },
-    ...options.bootstrap && PACKAGES,
-    ...(image
-      ? {
-        ImageId: {
-          Type: "AWS::SSM::Parameter::Value<AWS::EC2::Image::Id>",
-          Default: "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64",
-          Description: "Image of the instances",
-        },
-      }
-      : {}),
-    ...(options.instances
-      ? { InstanceType: { Type: "String", Default: "t3.small", Description: "Type of the servers" } }
-      : {}),
-    ...(options.newNetwork && layout.nats.length > 0
-      ? { NatInstanceType: { Type: "String", Default: "t3.micro", Description: "Type of the NAT instances" } }
-      : {}),
+    ...options.bootstrap && packagesParameter(options.system),
+    ...options.instances && launchParameters(SERVER_LAUNCH, SYSTEMS[options.system], "servers"),
+    ...options.newNetwork && layout.nats.length > 0 && launchParameters(NAT_LAUNCH, natDefaults, "NAT instances"),
   };
   const sections: Section[] = [
     { comment: "The service", entries: service },
     { comment: "The mirror disks", entries: volumeParameters(layout, options.newNetwork) },
-    { comment: "The witness", entries: layout.bucket ? MAKE_BUCKET : layout.table ? MAKE_TABLE : {} },
+    { comment: "The witness", entries: layout.bucket ? makeBucket(isBucketNew) : layout.table ? MAKE_TABLE : {} },
     {
       comment: "The instances, which the role may stop or give a volume",
       entries: instanceParameters(layout, options),
@@ -194,14 +200,16 @@ function instanceParameters({ servers }: Layout, { instances }: TemplateOptions)
   );
 }
 
-function outputs(layout: Layout, options: TemplateOptions, tables: readonly string[]): Section["entries"] {
+function outputs(layout: Layout, options: Options, tables: readonly string[]): Section["entries"] {
   const ours = options.newNetwork;
   const entries: Section["entries"] = {};
   const put = (name: string, what: string, value: Value) => entries[name] = { Description: what, Value: value };
   put("Vpc", "vpc of aws-vip", ref(ours ? "Vpc" : "VpcId"));
   for (const { name, id } of layout.servers) {
     put(`${id}Interface`, `eni of ${name}`, ref(`${id}Interface`));
-    if (options.instances) put(`${id}Instance`, `instance of ${name}`, ref(id));
+    if (!options.instances) continue;
+    put(`${id}Instance`, `instance of ${name}`, ref(id));
+    put(`${id}Shell`, `Opens a shell on ${name}`, sub(`aws ssm start-session --target \${${id}}`));
   }
   if (layout.tables.length > 0) put("Tables", "tables of aws-vip", { "Fn::Join": [", ", tables.map(ref)] });
   for (const at of layout.allocations.keys()) {
@@ -215,9 +223,10 @@ function outputs(layout: Layout, options: TemplateOptions, tables: readonly stri
     }
   }
   for (const { id, mirror, server } of layout.dataVolumes) {
-    put(`${id}Partition`, `dataPartition of ${mirror} on ${server.name}`, partitionName(id));
+    if (options.system === "windows") put(`${id}Volume`, `volume of ${mirror} on ${server.name}`, ref(id));
+    else put(`${id}Partition`, `dataPartition of ${mirror} on ${server.name}`, partitionName(id));
   }
-  if (options.bootstrap) put("Status", "Shows the cluster", statusCommand(layout.servers[0]!.id));
+  if (options.bootstrap) put("Status", "Shows the cluster", statusCommand(layout.servers[0]!.id, options.system));
   put("Profile", "Instance profile of the servers", ref("ServerProfile"));
   return entries;
 }
@@ -253,7 +262,7 @@ function volumes({ cluster, dataVolumes }: Layout, ours: boolean, attached: bool
   for (const { id, mirror, server, number } of dataVolumes) {
     entries[id] = {
       Type: "AWS::EC2::Volume",
-      DeletionPolicy: "Retain",
+      DeletionPolicy: "RetainExceptOnCreate",
       UpdateReplacePolicy: "Retain",
       Properties: {
         AvailabilityZone: ours ? attribute(server.subnet.id, "AvailabilityZone") : ref(`${server.id}Zone`),

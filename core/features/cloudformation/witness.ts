@@ -39,7 +39,7 @@ export function tableSection({ name, key }: { name: string; key: string }): Sect
   const WitnessTable = {
     Type: "AWS::DynamoDB::Table",
     Condition: "TableIsNew",
-    DeletionPolicy: "Retain",
+    DeletionPolicy: "RetainExceptOnCreate",
     UpdateReplacePolicy: "Retain",
     Properties: {
       TableName: name,
@@ -54,15 +54,11 @@ export function tableSection({ name, key }: { name: string; key: string }): Sect
   };
 }
 
-/** Several clusters can share a bucket; the first one creates it. */
-export const MAKE_BUCKET: Section["entries"] = {
-  MakeBucket: {
-    Type: "String",
-    Default: "yes",
-    AllowedValues: ["yes", "no"],
-    Description: "no: the bucket of the witness exists already",
-  },
-};
+/** Returns the parameter that says whether the stack creates the bucket. Several clusters can share one. */
+export function makeBucket(isNew: boolean): Section["entries"] {
+  const Description = "no: the bucket of the witness exists already";
+  return { MakeBucket: { Type: "String", Default: isNew ? "yes" : "no", AllowedValues: ["yes", "no"], Description } };
+}
 export const BUCKET_CONDITION: Section["entries"] = { BucketIsNew: { "Fn::Equals": [ref("MakeBucket"), "yes"] } };
 
 /** The parameter for the route tables of an existing network, which get the endpoint. */
@@ -91,7 +87,7 @@ export function bucketSection(bucket: string): Section {
       WitnessBucket: {
         Type: "AWS::S3::Bucket",
         Condition: "BucketIsNew",
-        DeletionPolicy: "Retain",
+        DeletionPolicy: "RetainExceptOnCreate",
         UpdateReplacePolicy: "Retain",
         Properties: {
           BucketName: bucket,
@@ -173,7 +169,7 @@ export function witnessTemplate(config: ClusterConfig): Template {
       Default: "",
       Description: "Names of the servers' IAM roles, which get the policy; empty: you attach it yourself",
     },
-    ...MAKE_BUCKET,
+    ...makeBucket(true),
   };
   return {
     description: `The witness of the cluster ${config.cluster}: bucket, endpoint and policy`,

@@ -28,7 +28,7 @@ Deno.test("cloudformation: each server gets an encrypted volume that outlives it
   const { Resources, Outputs } = dataOf(true, true);
   for (const [id, subnet] of [["Server1", "ServerSubnet1"], ["Server2", "ServerSubnet2"]] as const) {
     const volume = Resources[`${id}Data1`];
-    assert.equal(volume.DeletionPolicy, "Retain");
+    assert.equal(volume.DeletionPolicy, "RetainExceptOnCreate");
     assert.equal(volume.Properties.Encrypted, true);
     assert.deepEqual(volume.Properties.AvailabilityZone, { "Fn::GetAtt": [subnet, "AvailabilityZone"] });
     assert.deepEqual(Resources[`${id}Data1Attachment`].Properties, {

@@ -32,7 +32,7 @@ Deno.test("stack: second paths, the table of the witness, and NAT instances that
   assert.equal(Resources.Server2.Properties.NetworkInterfaces.length, 2);
   assert.equal(Resources.WitnessTable.Properties.TableName, "votes");
   assert.ok(Resources.Nat1.CreationPolicy.ResourceSignal);
-  assert.match(JSON.stringify(Resources.Nat1.Properties.UserData), /cfn-signal .*--resource Nat1/);
+  assert.match(JSON.stringify(Resources.Nat1Launch.Properties), /cfn-signal .*--resource Nat1/);
   await assert.rejects(stackOf(FENCED.replace("10.0.4.10", "10.9.4.10")), /10\.9\.4\.10 of b is not in/);
 });
 

@@ -1,0 +1,47 @@
+/**
+ * The operating systems that the servers of a stack can have.
+ *
+ * @module
+ */
+import type { ClusterConfig } from "../../config/config.ts";
+import { traitsOf } from "../../plugin/stop_plan.ts";
+
+/** By the word of `--os`. `image`: the public SSM parameter of the latest image. */
+export const SYSTEMS = {
+  "amazon-linux": {
+    image: "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64",
+    instanceType: "t3.small",
+    packages: "Packages of the service for dnf, with blanks between them, such as nginx",
+  },
+  "debian": {
+    image: "/aws/service/debian/release/12/latest/amd64",
+    instanceType: "t3.small",
+    packages: "Packages of the service for apt-get, with blanks between them, such as nginx",
+  },
+  "windows": {
+    image: "/aws/service/ami-windows-latest/Windows_Server-2022-English-Full-Base",
+    instanceType: "t3.medium",
+    packages: "Windows features of the service, with blanks between them, such as Web-Server",
+  },
+} as const;
+
+/** The name of a system. */
+export type System = keyof typeof SYSTEMS;
+
+/** A path of Windows, or a service that only Windows has. */
+const OF_WINDOWS = /^(?:[a-z]:(?:\\|$)|W3SVC$|MSSQL(?:SERVER$|\$))/i;
+
+/** Returns the system that the configuration and the executable point to. Amazon Linux has no DRBD. */
+export function likelySystem({ groups }: ClusterConfig, executable?: string): System {
+  const resources = groups.flatMap((group) => group.resources);
+  const values = resources.flatMap(({ options }) => [...options.values()]).flatMap(Object.values).flat();
+  if (/\.exe$/i.test(executable ?? "") || values.some((value) => OF_WINDOWS.test(String(value)))) return "windows";
+  return resources.some(({ plugin }) => plugin.mirrored) ? "debian" : "amazon-linux";
+}
+
+/** Returns the services that Baton starts on a server, and that must not start at boot. */
+export function servicesOn({ groups }: ClusterConfig, server: string): string[] {
+  return groups.filter(({ servers }) => servers.includes(server)).flatMap(({ resources }) => resources)
+    .map((resource) => traitsOf(resource, server).occupies)
+    .flatMap((occupies) => occupies?.kind === "service" ? [occupies.name] : []);
+}
