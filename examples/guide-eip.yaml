@@ -23,6 +23,11 @@ quorum:
 groups:
   failover1: # servers: all of them, server1 preferred
     resources: # activated in this order, deactivated in reverse
+      md1: # the guide's mirror disk; create it with: baton mirror create
+        type: mirror-disk
+        dataPartition: "E:" # on Linux a device, such as /dev/disk/by-id/NAME
+        mountPoint: "E:" # on Linux a folder
+        fileSystem: ntfs
       awseip1:
         type: aws-eip
         allocation: eipalloc-1234abcd

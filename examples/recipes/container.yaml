@@ -4,6 +4,7 @@
 cluster: web
 servers: { a: 10.0.1.10, b: 10.0.2.10 }
 quorum: { witness: { type: s3, bucket: my-votes } }
+emergencyStop: reboot # the last resort; on EC2, the default shutdown leaves the instance stopped
 groups:
   main:
     stopTime: 10s

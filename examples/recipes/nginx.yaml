@@ -1,10 +1,11 @@
 # nginx behind an address that moves. Keep its settings and pages the same on all servers.
 # On all servers, as root:
 #   apt-get install -y nginx
-#   systemctl disable --now nginx
+#   systemctl disable nginx
 cluster: web
 servers: { a: 10.0.1.10, b: 10.0.2.10 }
 quorum: { witness: { type: s3, bucket: my-votes } }
+emergencyStop: reboot # the last resort; on EC2, the default shutdown leaves the instance stopped
 groups:
   main:
     resources:

@@ -1,5 +1,6 @@
 # PostgreSQL on a mirror disk, behind an address that moves. Each of the two servers needs an empty
-# volume of the same size, and the kernel module of DRBD. Admit your clients in pg_hba.conf.
+# volume of the same size, and DRBD: Debian has it, Amazon Linux does not (see docs/mirror.md).
+# Admit your clients in pg_hba.conf.
 # On all servers, as root:
 #   apt-get install -y postgresql drbd-utils psmisc
 #   systemctl disable --now postgresql
@@ -15,6 +16,7 @@
 cluster: db
 servers: { a: 10.0.1.10, b: 10.0.2.10 }
 quorum: { witness: { type: s3, bucket: my-votes } }
+emergencyStop: reboot # the last resort; on EC2, the default shutdown leaves the instance stopped
 groups:
   main:
     resources:

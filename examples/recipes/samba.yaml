@@ -2,10 +2,11 @@
 # app, as the recipe postgresql does. Keep smb.conf and the accounts the same on all servers.
 # On all servers, as root:
 #   apt-get install -y samba
-#   systemctl disable --now smbd
+#   systemctl disable smbd
 cluster: files
 servers: { a: 10.0.1.10, b: 10.0.2.10 }
 quorum: { witness: { type: s3, bucket: my-votes } }
+emergencyStop: reboot # the last resort; on EC2, the default shutdown leaves the instance stopped
 groups:
   main:
     resources:

@@ -6,7 +6,7 @@
  */
 import { defined } from "../../core/base/defined.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
-import type { ActivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import type { ActivateContext, PluginContext, PreflightContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { pause } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { findingOfThrown, fine } from "../../core/plugin/finding.ts";
@@ -40,6 +40,11 @@ export const FLOATING_IP_OPTIONS: OptionSpecs = {
 
 /** The pause between two announcements, in milliseconds: a neighbour that missed the first may get the next. */
 const ANNOUNCE_PAUSE_MS = 200;
+
+/** The types that certainly change nothing in EC2. */
+const LOCAL_TYPES = ["service", "filesystem", "mirror-disk", "floating-ip"];
+/** The vendor of the network adapters of EC2. */
+const AMAZON_PCI_ID = "0x1d0f";
 
 const floatingIp: ResourcePlugin<FloatingIpOptions> = {
   kind: "resource",
@@ -99,11 +104,13 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
     return { stop: [os.removeAddressCommand(nic.name, options.ip)] };
   },
 
-  preflight: async ({ name, options, os, signal }) => {
+  preflight: async (context) => {
+    const { name, options, os, signal } = context;
     try {
       const nics = await os.nics(signal);
       const nic = chosenNic(nics, options);
       refuseStatic(nics, options.ip);
+      await refuseOnEc2(context, nic.name);
       // ARP needs a right of its own. Somebody who only types the command may lack it, so this is no error.
       const usesArp = os.name === "linux" && !options.ip.includes(":");
       const denied = usesArp && await os.whoHas(nic.name, options.ip, 1, signal).then(() => false, (thrown) => thrown);
@@ -120,6 +127,25 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
 };
 
 export default floatingIp;
+
+/** A VPC ignores ARP. Only a resource that tells EC2 makes the address reachable, and a script may be one. */
+async function refuseOnEc2(context: PreflightContext<FloatingIpOptions>, nic: string): Promise<void> {
+  const { options, os, files, imds, signal, below = [], above = [] } = context;
+  if (![...below, ...above].every(({ type }) => LOCAL_TYPES.includes(type))) return;
+  // Other networks are spared the request.
+  const mayBeEc2 = os.name === "windows" || Deno.env.has("AWS_EC2_METADATA_SERVICE_ENDPOINT") ||
+    (os.name === "linux" && (await files.read(`/sys/class/net/${nic}/device/vendor`))?.trim() === AMAZON_PCI_ID);
+  const id = mayBeEc2 ? await imds.instanceId({ signal }).catch(() => undefined) : undefined;
+  if (id === undefined) return;
+  throw new Fault(
+    FAULT_CODES.nicAddress,
+    `this is the EC2 instance ${id}, and a VPC delivers nothing to ${options.ip}`,
+    {
+      symptom: "no-subnet",
+      remedy: "use the type aws-secondary-ip within one subnet, or aws-vip across zones",
+    },
+  );
+}
 
 function chosenNic(nics: readonly Nic[], { ip, nic }: FloatingIpOptions): Nic {
   const found = nic === undefined ? nicOfSubnet(nics, ip) : nics.find((one) => one.name === nic);

@@ -1,7 +1,7 @@
 /** A new user's ways to a first failover, on Debian's services under systemd: README.md, a stack, and a mirror. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { userData } from "../../core/features/cloudformation/bootstrap.ts";
+import { userData } from "../../core/features/cloudformation/user_data.ts";
 import { Etcd } from "../independent/etcd.ts";
 import { withJournal } from "./lab/baton.ts";
 import type { Guest } from "./lab/guest.ts";
@@ -47,39 +47,103 @@ async function onServers(
   await withJournal(a, () => withJournal(b, () => work(a, b, init)));
 }
 
-Deno.test("nginx: one server follows README.md, the other runs the user data of a stack, and they fail over", () =>
+const README = await Deno.readTextFile(new URL("../../README.md", import.meta.url));
+const NGINX = "cat /run/nginx.pid";
+
+Deno.test("nginx: README.md, on two servers where it already runs, leads to a failover without a restart before it", () =>
   onServers({ recipe: RECIPE }, async (a, b, init) => {
     const table = await a.run("/host/baton selftest", SLOW_MS);
     assert.equal(table.match(/\| ok /g)?.length, 5, table);
     assert.doesNotMatch(await a.run("ip address; ls /run/systemd/system /tmp"), /192\.0\.2|selftest/);
 
-    const file = await init("--recipe nginx");
-    await Promise.all([a, b].map((guest) => follow(file, "On all servers", guest, HOME)));
-    assert.match(await a.run(`cd ${HOME} && /host/baton install --now`, SLOW_MS), /runs \/etc\/baton\/cluster.yaml/);
-    assert.equal(await a.run("stat -c '%U %a' /etc/baton/baton.key /usr/local/bin/baton"), "root 600\nroot 755\n");
+    await Promise.all([a, b].map((guest) => guest.run("systemctl enable -q --now nginx", SLOW_MS)));
+    const pids = await Promise.all([a, b].map((guest) => guest.run(NGINX)));
+    await init("--recipe nginx");
+    const commands = /Then on both:\s+```sh\n([^`]*)/.exec(README)![1]!.replaceAll("sudo ", "");
+    const install = (guest: Guest) => guest.run(`cd ${HOME} && PATH=$PATH:/host && { ${commands} } 2>&1`, SLOW_MS);
+    const said = (await install(b)).replaceAll(/\s+/g, " ");
+    assert.match(said, /nginx is running here.*adopts it without a restart.*runs \/etc\/baton\/cluster.yaml/);
+    assert.doesNotMatch(said, /warning/);
+    assert.equal(await b.run("stat -c '%U %a' /etc/baton/baton.key /usr/local/bin/baton"), "root 600\nroot 755\n");
+    const asUser = await b.run(
+      "cd / && setpriv --reuid=1000 --clear-groups --regid=1000 baton status 2>&1; true",
+      SLOW_MS,
+    );
+    assert.match(asUser, /^web: [^]*runs on b, and Baton does not manage it/);
+    assert.equal(await b.run(NGINX), pids[1]);
 
-    // These stand for AWS. The first question for the key fails, as it may while a role is new.
-    const stubs = {
-      "dnf": "true",
-      "curl": 'cp /host/baton "$3"',
-      "aws": `test -e /root/asked && cat ${HOME}/baton.key || ! touch /root/asked`,
-      "cfn-signal": 'echo "$@" >/root/signal',
-    };
-    for (const [name, text] of Object.entries(stubs)) {
-      await b.write(`/opt/aws/bin/${name}`, `#!/bin/sh\n${text}\n`, "755");
-    }
-    const sha256 = createHash("sha256").update(await Deno.readFile(EXECUTABLE)).digest("hex");
-    const script = userData({ url: "https://example.com/baton", sha256, file }, { name: "b", id: "Server2" }, []);
-    await b.write("/root/user-data", script.replaceAll(/\$\{([\w:]+)\}/g, (_, name) => name.replace("::", "")), "755");
-    await b.run("PATH=/opt/aws/bin:$PATH /root/user-data", SLOW_MS);
-    assert.match(await b.run("cat /root/signal"), /^-e 0 .* --resource Server2$/m);
-
+    await install(a);
     await a.up(CARRIES, SLOW_MS);
     await b.up(PAGE);
-    await a.run(`cd ${HOME} && baton move main b --wait 180`, SLOW_MS);
+    assert.equal(await a.run(NGINX), pids[0]);
+    assert.match(await b.run("systemctl is-active nginx; journalctl -u baton"), /^inactive[^]*is stopped on b/);
+    await b.run("baton move main b --wait 180", SLOW_MS);
     await a.up(PAGE);
-    await b.pullPower();
+
+    assert.match(await b.run("baton uninstall 2>&1", SLOW_MS), /Stopping main here; a can take it over/);
+    assert.equal(await b.run("systemctl list-units --all --plain --no-legend '*baton*'"), "");
+    await b.run("test -s /etc/baton/cluster.yaml -a -s /etc/baton/baton.key -a -s /var/lib/baton/state.json");
     await a.up(`${CARRIES} && ${PAGE}`, SLOW_MS);
+    await b.run("baton install --now", SLOW_MS);
+    await b.up("baton health", SLOW_MS);
+    await a.pullPower();
+    await b.up(`${CARRIES} && ${PAGE}`, SLOW_MS);
+  }));
+
+Deno.test("nginx: the user data of a stack reports success when it is served, and the reason of a failure", () =>
+  onServers({ recipe: RECIPE }, async (a, b, init) => {
+    const file = await init("--recipe nginx");
+    const sha256 = createHash("sha256").update(await Deno.readFile(EXECUTABLE)).digest("hex");
+    // These stand for AWS. The first question for the key fails, as it may while a role is new.
+    const stubs = {
+      dnf: "true",
+      curl: 'cp "$3" /root/signal',
+      aws:
+        `if [ "$1" = s3 ]; then cp /host/baton baton; else test -e /root/asked && cat ${HOME}/baton.key || ! touch /root/asked; fi`,
+    };
+    const boot = async (guest: Guest, name: string, service: string) => {
+      for (const [name, text] of Object.entries(stubs)) {
+        await guest.write(`/opt/stubs/${name}`, `#!/bin/sh\n${text}\n`, "755");
+      }
+      const values = { url: "s3://b/baton", sha256, file, name, id: "Server", services: [service], replacements: [] };
+      const script = userData("amazon-linux", values)!.replaceAll(
+        /\$\{([\w:]+)\}/g,
+        (_, name) => name.replace("::", ""),
+      );
+      await guest.write("/root/user-data", script, "755");
+      await guest.run("PATH=/opt/stubs:$PATH /root/user-data; true", 2 * SLOW_MS);
+      return JSON.parse(await guest.run("cat /root/signal"));
+    };
+    const failed = await boot(a, "a", "httpd");
+    assert.match(`${failed.Status} ${failed.Reason}`, /^FAILURE .*httpd.service does not exist/);
+    for (const { Status, Reason } of await Promise.all([boot(a, "a", "nginx"), boot(b, "b", "nginx")])) {
+      assert.equal(Status, "SUCCESS", Reason);
+    }
+    await b.run(PAGE);
+  }));
+
+Deno.test("redis: the recipe as written promotes the replica after a move and after a crash", () =>
+  onServers({ recipe: RECIPE }, async (a, b, init) => {
+    const file = await init("--recipe redis");
+    await Promise.all([a, b].map(async (guest) => {
+      await guest.run("printf '%s\\n' 'requirepass s3cret' 'masterauth s3cret' >>/etc/redis/redis.conf");
+      await follow(file, "On all servers", guest, HOME);
+      await guest.run(`cd ${HOME} && /host/baton install --now`, SLOW_MS);
+    }));
+    const ask = (words: string) => `sh /root/redis -h ${ADDRESS} ${words}`;
+    const write = async (standby: Guest, key: string) => {
+      await standby.up(ask(`set ${key} 1`), SLOW_MS);
+      await standby.up(`sh /root/redis role | grep -qx connected && sh /root/redis get ${key} | grep -qx 1`, SLOW_MS);
+      assert.match(await standby.run("sh /root/redis set x 1 2>&1; true"), /READONLY/);
+      await standby.up("baton health", SLOW_MS);
+    };
+    await write(b, "one");
+    await a.run("baton move main b --wait 180", SLOW_MS);
+    await write(a, "two");
+    await b.run("systemctl kill -s KILL redis-server");
+    await a.up(CARRIES, SLOW_MS);
+    await b.up(ask("set three 1"), SLOW_MS);
+    assert.equal(await b.run(ask("mget one two three")), "1\n1\n1\n");
   }));
 
 Deno.test("postgresql: the recipe as written keeps a row through a loss of power", () =>

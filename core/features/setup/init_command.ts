@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { basename } from "node:path";
 import { defined } from "../../base/defined.ts";
 import { readAccount } from "../../aws/account.ts";
 import { Ec2Sdk } from "../../aws/ec2_sdk.ts";
@@ -15,7 +16,7 @@ import { fileText } from "./init/file_text.ts";
 import { LinePrompter, OptionPrompter, type Prompter } from "./init/prompter.ts";
 import { askPlan } from "./init/questions.ts";
 import { askIngredients } from "./init/recipe_questions.ts";
-import { cooked, RECIPES } from "./init/recipes.ts";
+import { cooked, recipeNamed, RECIPES } from "./init/recipes.ts";
 import { Survey } from "./init/survey.ts";
 import type { InitPlan } from "./init/plan.ts";
 import { refuseExisting, writeCluster, type Written } from "./init/write.ts";
@@ -61,11 +62,11 @@ suggestions, and names the first option that is missing.
 
 With --recipe it needs no account. The file runs a service, and its first lines
 say what that service needs. Of the options below, it takes --name, --servers,
---ip, --quorum (also etcd:URL), --bucket, --mirror (one device), and --topology
-(also lan, for a subnet outside of EC2).
+--ip, --quorum (also etcd:URL), --bucket, --mirror (also one device), and
+--topology (also subnet, within one subnet of a VPC; or lan, outside of EC2).
 
-  --recipe NAME           postgresql, patroni, nginx, samba, container or
-                          windows-service
+  --recipe NAME           postgresql, patroni, redis, nginx, samba, container;
+                          for Windows iis or sql-server
   --topology vip|eip      clients in the VPC (vip), or on the Internet (eip)
   --name NAME             name of the cluster
   --vpc VPC               VPC of the servers
@@ -121,12 +122,13 @@ function asking<Answers>(
 }
 
 async function fromRecipe(name: string, path: string, options: Options): Promise<number> {
-  if (!Object.hasOwn(RECIPES, name)) {
+  const recipe = recipeNamed(name);
+  if (recipe === undefined) {
     throw new UsageError(`there is no recipe ${name}; name one of ${Object.keys(RECIPES).join(", ")}`);
   }
   const odd = ["vpc", "timing", "interconnect", "group", "final-action", "region"].find((one) => options.string(one));
   if (odd !== undefined) throw new UsageError(`--${odd} can't be used with --recipe; edit the file afterwards`);
-  const text = cooked(RECIPES[name]!, await asking(options, (prompter) => askIngredients(prompter, RECIPES[name]!)));
+  const text = cooked(recipe, await asking(options, (prompter) => askIngredients(prompter, recipe)));
   const { file, key, keptKey, config } = await writeCluster(path, text, openConfig);
   const warnings = warningLines(file, text, config.warnings);
   printStep(options, `${file} is written; ${keptKey ? `the existing key ${key} was kept` : `its new key is ${key}`}.`);
@@ -137,7 +139,10 @@ async function fromRecipe(name: string, path: string, options: Options): Promise
       `\n${text}\nNext:`,
       ...usesAws(config) ? onAws : [],
       folded(`  copy ${file} and ${key} to the other servers, and do what the comments above say`),
-      ...step(`baton install --now -c ${file}`, "on each server, as root"),
+      ...step(
+        `baton install --now${basename(file) === "cluster.yaml" ? "" : ` -c ${basename(file)}`}`,
+        "on each server, as root, beside them",
+      ),
       ...step("baton status", "shows the cluster"),
     ].join("\n"));
   return 0;

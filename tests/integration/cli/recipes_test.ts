@@ -2,11 +2,13 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { RECIPES } from "../../../core/features/setup/init/recipes.ts";
+import { parse } from "yaml";
+import { cooked, RECIPES } from "../../../core/features/setup/init/recipes.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { baton } from "./willing_agent.ts";
 
 const INSTALL = ["--install", "https://example.com/baton", "--sha256", "ab".repeat(32)];
+const scriptOf = ({ Server2Launch }) => Server2Launch.Properties.LaunchTemplateData.UserData["Fn::Base64"]["Fn::Sub"];
 
 Deno.test("recipes: each gives a sound file, and all in examples are offered", () =>
   inFolder(async (folder) => {
@@ -32,15 +34,18 @@ Deno.test("recipes: the answers choose the types, and a wrong one writes nothing
       assert.equal((await init(...wrong)).status, 2, String(wrong));
     }
     assert.deepEqual([...Deno.readDirSync(folder)], []);
+    assert.equal((await init("--servers", "x=10.9.0.1,y=10.9.0.2", "--ip", "10.9.0.9")).status, 0);
+    assert.match(await Deno.readTextFile(out), /type: s3[^]*aws-secondary-ip, ip: 10\.9\.0\.9/);
+    await Deno.remove(out);
     assert.equal((await init("--servers", "x=10.9.0.1,y=10.9.0.2,z=10.9.0.3", "--ip", "10.9.0.9")).status, 0);
     const text = await Deno.readTextFile(out);
     assert.match(
       text,
-      /^servers: \{ x: 10\.9\.0\.1, y: 10\.9\.0\.2, z: 10\.9\.0\.3 \}\ngroups:[^]*floating-ip, ip: 10\.9\.0\.9/m,
+      /^servers: \{ x: 10\.9\.0\.1, y: 10\.9\.0\.2, z: 10\.9\.0\.3 \}\nemergencyStop: reboot[^]*floating-ip, ip: 10\.9\.0\.9/m,
     );
   }));
 
-Deno.test("stack: its instances get the very file, its role the real ids; what they can't run is refused", () =>
+Deno.test("stack: its instances get the file with a prefix of its own, its role the real ids; what they can't run is refused", () =>
   inFolder(async (folder) => {
     const path = join(folder, "cluster.yaml");
     const stack = async (text: string, ...more: string[]) => {
@@ -50,11 +55,15 @@ Deno.test("stack: its instances get the very file, its role the real ids; what t
     const file = `# it's \${Vpc} $(reboot)\n${RECIPES.nginx}`;
     const { out } = await stack(file);
     const { Resources, Parameters } = JSON.parse(out);
-    const packed = /echo '(\S+)' \| base64/.exec(Resources.Server2.Properties.UserData["Fn::Base64"]["Fn::Sub"])![1]!;
-    assert.equal(gunzipSync(Uint8Array.fromBase64(packed)).toString(), file);
+    const packed = /echo '(\S+)' \| base64/.exec(scriptOf(Resources))![1]!;
+    const shipped = gunzipSync(Uint8Array.fromBase64(packed)).toString();
+    assert.ok(shipped.startsWith("# it's ${Vpc} $(reboot)\n"));
+    assert.deepEqual(parse(shipped), parse(file.replace("my-votes", "my-votes, prefix: baton/sg-ofstack/")));
+    assert.match(scriptOf(Resources), /sed -i 's.*sg-ofstack.*\$\{ServerSecurityGroup.GroupId\}/);
+    assert.match(JSON.stringify(Resources.ServerRole), /my-votes\/baton\/\$\{ServerSecurityGroup.GroupId\}\/\*/);
     assert.equal(Parameters.ServicePort.Default, 80);
     assert.match(JSON.stringify(Resources.ServerRole), /vpc\/\$\{Vpc\}/);
-    assert.doesNotMatch(out, /-auto|ofstack/);
+    assert.doesNotMatch(JSON.stringify(Resources.ServerRole), /-auto|ofstack/);
     assert.match((await baton(["iam-policy", "-c", path])).out, /vpc\/\$\{aws:Ec2InstanceSourceVpc\}/);
 
     assert.match((await stack(RECIPES.postgresql!)).out, /a mirror disk needs DRBD/);
@@ -63,4 +72,53 @@ Deno.test("stack: its instances get the very file, its role the real ids; what t
       (await stack(`${file}notify: { ops: { webhook: { url: "https://example.com/x" } } }`)).out,
       /Secrets Manager/,
     );
+  }));
+
+Deno.test("recipes: volumes by their ids, the address in commands, the line ends of Windows, and an earlier name", () =>
+  inFolder(async (folder) => {
+    const written = async (name: string, ...more: string[]) => {
+      const { status, err } = await baton(["init", "--recipe", name, "--out", join(folder, name), ...more]);
+      assert.equal(status, 0, err);
+      return await Deno.readTextFile(join(folder, name));
+    };
+    const mirrored = await written("postgresql", "--mirror", "vol-0a,vol-0b");
+    assert.match(mirrored, /mkfs.*_vol0a /);
+    assert.match(parse(mirrored).groups.main.resources.data.individually.b.dataPartition, /by-id.*_vol0b$/);
+    assert.equal((await written("redis", "--ip", "10.2.0.7")).match(/replicaof 10\.2\.0\.7 /g)?.length, 2);
+    assert.match(await written("windows-service"), /service: WAS[^]*service: W3SVC/);
+    const values = { cluster: "c", servers: "{}", quorum: "{}", vip: "{}" };
+    assert.equal(cooked(RECIPES.nginx.replaceAll("\n", "\r\n"), values), cooked(RECIPES.nginx, values));
+    assert.throws(() => cooked("cluster: a\n", values), /no line for servers/);
+  }));
+
+Deno.test("stack: the system fits the service, each server has a way in, and no update touches an instance", () =>
+  inFolder(async (folder) => {
+    const path = join(folder, "cluster.yaml");
+    const run = async (text: string, ...more: string[]) => {
+      await Deno.writeTextFile(path, text);
+      return await baton(["cloudformation", "-c", path, "--json", ...more]);
+    };
+    const stack = async (text: string, ...more: string[]) => JSON.parse((await run(text, ...more)).out);
+    const install = (url: string) => ["--install", url, "--sha256", "ab".repeat(32)];
+    const instancesOf = ({ Resources }) => Object.values(Resources).filter(({ Type }) => Type === "AWS::EC2::Instance");
+
+    const first = await stack(RECIPES.nginx, ...install("s3://my-votes/baton"));
+    const later = await stack(`${RECIPES.nginx}timing: relaxed\n`, ...install("https://example.com/next"));
+    assert.deepEqual(instancesOf(first), instancesOf(later));
+    assert.doesNotMatch(JSON.stringify(instancesOf(first)), /ImageId|InstanceType|UserData|Latest/);
+    assert.deepEqual([first, later].map(({ Parameters }) => Parameters.MakeBucket.Default), ["no", "yes"]);
+    assert.match(JSON.stringify(first.Resources.KeyPolicy), /s3:GetObject.*:::my-votes\/baton"/);
+    assert.equal(later.Resources.WitnessBucket.DeletionPolicy, "RetainExceptOnCreate");
+
+    const guide = await Deno.readTextFile(new URL("../../../examples/guide-vip.yaml", import.meta.url));
+    for (const [text, image] of [[RECIPES.nginx, /al2023/], [RECIPES.postgresql, /debian/], [guide, /Windows/]]) {
+      const { Parameters, Resources, Outputs } = await stack(text, "--instances");
+      assert.match(Parameters.ImageId.Default, image);
+      assert.match(JSON.stringify([Resources.SessionPolicy, Outputs.Server2Shell]), /ssmmessages:.*start-session/);
+      if (text === guide) assert.match(Parameters.NatImageId.Default, /al2023/);
+    }
+    assert.match(scriptOf((await stack(RECIPES.iis, ...install("s3://b/baton.exe"))).Resources), /^<powershell>/);
+    for (const wrong of [install("s3://b/baton"), ["--instances", "--os", "beos"], ["--os", "debian"]]) {
+      assert.equal((await run(RECIPES.iis, ...wrong)).status, 2, String(wrong));
+    }
   }));

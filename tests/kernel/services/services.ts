@@ -14,12 +14,12 @@ import { SESSIONS, type Workload } from "./sessions.ts";
 export const RECIPE: Recipe = {
   packages: [
     ...["libpam-systemd", "postgresql-15", "nginx", "samba", "crun", "busybox-static", "drbd-utils", "e2fsprogs"],
-    ...["patroni", "python3-etcd", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents"],
+    ...["patroni", "python3-etcd", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "redis-server"],
   ],
   masked: ["man-db.timer"],
   archives: ["nginx", "postgresql-15"],
   disabled: [
-    ...["postgresql", "nginx", "smbd", "nmbd", "samba-ad-dc", "patroni", "corosync", "pacemaker"],
+    ...["postgresql", "nginx", "smbd", "nmbd", "samba-ad-dc", "patroni", "corosync", "pacemaker", "redis-server"],
   ],
 };
 

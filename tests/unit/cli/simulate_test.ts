@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { UsageError } from "../../../core/cli/command.ts";
 import { simulated, simulateOptions } from "../../../core/features/whatif/command.ts";
 import { styleFor } from "../../../core/base/style.ts";
+import { withoutMirror } from "../config/examples.ts";
 
 const VIP = fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url));
 
@@ -17,7 +18,7 @@ async function withFile(change: [string | RegExp, string][], use: (path: string)
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     const path = join(dir, "cluster.yaml");
-    const text = await Deno.readTextFile(VIP);
+    const text = withoutMirror(await Deno.readTextFile(VIP));
     await Deno.writeTextFile(path, change.reduce((text, [from, to]) => text.replace(from, to), text));
     await use(path);
   } finally {
@@ -32,7 +33,7 @@ Deno.test("a crash that is survived ends with 0, a link cut that both survive wi
   assert.match(crash.text, /^ {2}two carriers: never$/m);
   const cut = await simulate(["--cut", "server1,server2"]);
   assert.equal(cut.status, 1);
-  assert.match(cut.text, /two carriers: from 9\.\d s on \(weak vote\)/);
+  assert.match(cut.text, /two carriers: for \d+ ms \(weak vote\)/);
   assert.match(
     cut.text,
     /^advice: .*vip\.yaml:\d+: quorum: [^]*with a\s+witness:\s+no\s+outage,\s+never\s+two\s+carriers/m,
@@ -113,7 +114,7 @@ Deno.test("as data: times, the line of the file, and what would come of the chan
 
 Deno.test("how long resources take makes the outage longer", async () => {
   const text = (await simulate(["--crash", "server1", "--activation", "30s"])).text;
-  assert.match(text, /outage: 40 s/);
+  assert.match(text, /outage: 70 s/, "the detection time, the mirror and the address");
 });
 
 Deno.test("without a fault each usual question has its result", async () => {

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { builtIns } from "../../../plugins/mod.ts";
 import { changeOf, keyChangeLine, keyChanges } from "../../../core/config/change.ts";
 import { readCluster } from "../../../core/config/cluster.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { RAW } from "../base/raw_text.ts";
+import { readExample, withoutMirror } from "./examples.ts";
 
-const VIP = await Deno.readTextFile(fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url)));
+const VIP = withoutMirror(await readExample("guide-vip.yaml"));
 
 async function read(text: string): Promise<ClusterConfig> {
   const file = { label: "c.yaml", path: "/c.yaml", baseDir: "/", text, digest: text, defaultStateDir: "/state" };

@@ -17,3 +17,8 @@ export function readExample(name: string): Promise<string> {
 
 /** The loader that the program uses for a file in `examples`. */
 export const exampleLoader = pluginLoader({ builtIns, dropInDirs: dropInDirs(examplePath("vip.yaml")) });
+
+/** Returns one of the guide's examples without its mirror disk. */
+export function withoutMirror(text: string): string {
+  return text.replace(/^ {6}md1:.*\n(?: {8}.*\n)+/m, "");
+}

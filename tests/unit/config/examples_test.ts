@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { CLUSTER_SHAPE } from "../../../core/config/cluster.ts";
 import { loadConfig } from "../../../core/config/load.ts";
 import { isValueShape, type Shape } from "../../../core/config/shape/shape.ts";
-import { exampleLoader, examplePath, readExample } from "./examples.ts";
+import { exampleLoader, examplePath, readExample, withoutMirror } from "./examples.ts";
 import { fromText } from "./from_text.ts";
 
 Deno.test("examples: the VIP cluster is the guide's", async () => {
@@ -52,11 +52,15 @@ Deno.test("examples: the EIP cluster is the guide's", async () => {
   assert.deepEqual([config.quorum, config.witness?.type], [[], "s3"]);
 });
 
-Deno.test("examples: the guide's own votes are the same clusters, with the weaker vote and nothing else", async () => {
+Deno.test("examples: the guide's own votes are the same clusters, with the weaker vote and a mirror", async () => {
   for (const name of ["vip", "eip"] as const) {
     const [sound, weak] = await Promise.all(
-      [`${name}.yaml`, `guide-${name}.yaml`].map((file) =>
-        loadConfig(examplePath(file), { plugins: exampleLoader, server: "server2" })
+      [`${name}.yaml`, `guide-${name}.yaml`].map(async (file) =>
+        loadConfig(examplePath(file), {
+          plugins: exampleLoader,
+          server: "server2",
+          text: withoutMirror(await readExample(file)),
+        })
       ),
     );
     const rest = (

@@ -4,11 +4,12 @@
  * @module
  */
 import { isIPv4 } from "node:net";
+import { partitionOf } from "../../../aws/volumes.ts";
 import { canonicalIp, cidrContains, unusable } from "../../../base/ip_address.ts";
 import { NAME } from "../../../config/shape/shape.ts";
 import { bucketNameProblem, newBucketName } from "./plan.ts";
 import type { Prompter } from "./prompter.ts";
-import { type Ingredients, SAMPLE_VOLUME } from "./recipes.ts";
+import { type Ingredients, SAMPLE_ADDRESS, SAMPLE_VOLUME } from "./recipes.ts";
 
 /** Asks for the values of a recipe. Every answer is checked, so that it needs no quotes. */
 export async function askIngredients(prompter: Prompter, recipe: string): Promise<Ingredients> {
@@ -30,18 +31,29 @@ export async function askIngredients(prompter: Prompter, recipe: string): Promis
       },
     }),
   );
+  const quorum = await askVote(prompter, cluster, servers.length);
   return {
     cluster,
     servers: `{ ${servers.map(([name, ip]) => `${name}: ${isIPv4(ip) ? ip : `"${canonicalIp(ip)}"`}`).join(", ")} }`,
-    vip: await askAddress(prompter, servers.map(([, ip]) => ip)),
-    quorum: await askVote(prompter, cluster, servers.length),
-    volume: !recipe.includes(SAMPLE_VOLUME) ? undefined : await prompter.ask({
-      option: "mirror",
-      text: "Empty volume for the data, by a name that it has on both servers",
-      suggestion: SAMPLE_VOLUME,
-      problem: (answer) => /^\/dev\/[\w./-]+$/.test(answer) ? undefined : "give a device, like /dev/sdf",
-    }),
+    ...await askAddress(prompter, servers.map(([, ip]) => ip), quorum?.includes("type: s3") ?? false, recipe),
+    quorum,
+    ...recipe.includes(SAMPLE_VOLUME) && await askVolumes(prompter, servers[1]![0]),
   };
+}
+
+async function askVolumes(prompter: Prompter, server: string): Promise<Pick<Ingredients, "volume" | "second">> {
+  const answer = await prompter.ask({
+    option: "mirror",
+    text: "Empty volumes for the data: the EBS ids of both servers, or a device that both have",
+    suggestion: SAMPLE_VOLUME,
+    problem: (answer) =>
+      /^(?:\/dev\/[\w./-]+|vol-[0-9a-f]+,vol-[0-9a-f]+)$/.test(answer)
+        ? undefined
+        : "give two volumes, like vol-0a1,vol-0b2, or a device, like /dev/sdf",
+  });
+  if (answer.startsWith("/")) return { volume: answer };
+  const [first, second] = answer.split(",").map(partitionOf);
+  return { volume: first, second: { server, volume: second! } };
 }
 
 function pairsOf(answer: string): [name: string, ip: string][] {
@@ -51,22 +63,38 @@ function pairsOf(answer: string): [name: string, ip: string][] {
   });
 }
 
-async function askAddress(prompter: Prompter, hosts: readonly string[]): Promise<string> {
-  const isElastic = (answer: string) => /^eipalloc-[0-9a-z]+$/.test(answer);
+/** The types of addresses, by the word of `--topology`. */
+const ADDRESS_TYPES: Readonly<Record<string, string>> = {
+  vip: "aws-vip",
+  subnet: "aws-secondary-ip",
+  lan: "floating-ip",
+};
+
+async function askAddress(
+  prompter: Prompter,
+  hosts: readonly string[],
+  isOnAws: boolean,
+  recipe: string,
+): Promise<Pick<Ingredients, "vip" | "address">> {
+  // Servers that connect to the address need to know it.
+  const isElastic = (answer: string) =>
+    /^eipalloc-[0-9a-z]+$/.test(answer) && recipe.split(SAMPLE_ADDRESS).length === 2;
   const ip = await prompter.ask({
     option: "ip",
     text: "Address for the clients, or the allocation id of an Elastic IP",
-    suggestion: "10.1.0.20",
+    suggestion: SAMPLE_ADDRESS,
     problem: (answer) => isElastic(answer) ? undefined : isIPv4(answer) ? unusable(answer) : "give an IPv4 address",
   });
-  if (isElastic(ip)) return `{ type: aws-eip, allocation: ${ip} }`;
+  if (isElastic(ip)) return { vip: `{ type: aws-eip, allocation: ${ip} }` };
+  const isNear = hosts.every((host) => cidrContains(ip.replace(/\d+$/, "0/24"), host));
   const topology = await prompter.ask({
     option: "topology",
-    text: "How the address moves: vip (a route of a VPC), or lan (in a subnet outside of EC2)",
-    suggestion: hosts.every((host) => cidrContains(ip.replace(/\d+$/, "0/24"), host)) ? "lan" : "vip",
-    problem: (answer) => /^(?:vip|lan)$/.test(answer) ? undefined : "choose vip or lan, or give --ip eipalloc-...",
+    text: "How the address moves: vip (a route of a VPC), subnet (in one subnet of a VPC), or lan (outside of EC2)",
+    suggestion: !isNear ? "vip" : isOnAws ? "subnet" : "lan",
+    problem: (answer) =>
+      Object.hasOwn(ADDRESS_TYPES, answer) ? undefined : "choose vip, subnet or lan, or give --ip eipalloc-...",
   });
-  return `{ type: ${topology === "vip" ? "aws-vip" : "floating-ip"}, ip: ${ip} }`;
+  return { vip: `{ type: ${ADDRESS_TYPES[topology]}, ip: ${ip} }`, address: ip };
 }
 
 async function askVote(prompter: Prompter, cluster: string, servers: number): Promise<string | undefined> {

@@ -4,43 +4,59 @@
  * @module
  */
 import container from "../../../../examples/recipes/container.yaml" with { type: "text" };
+import iis from "../../../../examples/recipes/iis.yaml" with { type: "text" };
 import nginx from "../../../../examples/recipes/nginx.yaml" with { type: "text" };
 import patroni from "../../../../examples/recipes/patroni.yaml" with { type: "text" };
 import postgresql from "../../../../examples/recipes/postgresql.yaml" with { type: "text" };
+import redis from "../../../../examples/recipes/redis.yaml" with { type: "text" };
 import samba from "../../../../examples/recipes/samba.yaml" with { type: "text" };
-import windows from "../../../../examples/recipes/windows-service.yaml" with { type: "text" };
+import sqlServer from "../../../../examples/recipes/sql-server.yaml" with { type: "text" };
 
 /** The texts by their names. */
 export const RECIPES: Readonly<Record<string, string>> = {
   postgresql,
   patroni,
+  redis,
   nginx,
   samba,
   container,
-  "windows-service": windows,
+  iis,
+  "sql-server": sqlServer,
 };
 
-/** The volume that a recipe with a mirror names. */
-export const SAMPLE_VOLUME = "/dev/sdf";
+/** Returns a recipe, also by a name that an earlier release had; undefined if there is none. */
+export function recipeNamed(name: string): string | undefined {
+  return name === "windows-service" ? iis : Object.hasOwn(RECIPES, name) ? RECIPES[name] : undefined;
+}
 
-/** The values of the lines with these keys, as YAML; and the volume of a mirror. */
+/** The volume that a recipe with a mirror on Linux names. */
+export const SAMPLE_VOLUME = "/dev/sdf";
+/** The address of the clients in all recipes. */
+export const SAMPLE_ADDRESS = "10.1.0.20";
+
+/** The values of the lines with these keys, as YAML; and what stands for the samples elsewhere. */
 export interface Ingredients {
   cluster: string;
   servers: string;
   /** Absent: the servers are a majority by themselves. */
   quorum?: string | undefined;
   vip: string;
+  address?: string | undefined;
+  /** The mirror's volume on the first server, and on the second one if it has another name there. */
   volume?: string | undefined;
+  second?: { server: string; volume: string } | undefined;
 }
 
 /** Returns a recipe with these values. */
-export function cooked(recipe: string, { cluster, servers, quorum, vip, volume = SAMPLE_VOLUME }: Ingredients): string {
-  return Object.entries({ cluster, servers, quorum, vip }).reduce(
-    (text, [key, value]) =>
-      text.replace(
-        new RegExp(`^( *${key}: ).*\\n`, "m"),
-        (_, start) => value === undefined ? "" : `${start}${value}\n`,
-      ),
-    recipe.replaceAll(SAMPLE_VOLUME, () => volume),
-  );
+export function cooked(recipe: string, { address, volume, second, ...lines }: Ingredients): string {
+  const own = second ? `, individually: { ${second.server}: { dataPartition: ${second.volume} } }` : "";
+  const filled = recipe.replaceAll("\r\n", "\n")
+    .replace(/(type: mirror-disk.*) \}/, (_, start) => `${start}${own} }`)
+    .replaceAll(SAMPLE_VOLUME, () => volume ?? SAMPLE_VOLUME)
+    .replaceAll(SAMPLE_ADDRESS, () => address ?? SAMPLE_ADDRESS);
+  return (["cluster", "servers", "quorum", "vip"] as const).reduce((text, key) => {
+    const [line, value] = [new RegExp(`^( *${key}: ).*\\n`, "m"), lines[key]];
+    if (!line.test(text)) throw new Error(`the recipe has no line for ${key}`);
+    return text.replace(line, (_, start) => value === undefined ? "" : `${start}${value}\n`);
+  }, filled);
 }

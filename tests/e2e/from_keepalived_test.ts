@@ -1,0 +1,37 @@
+/** The translation of docs/from-keepalived.md, on two real agents. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { Pair } from "./pair.ts";
+import { until } from "./waiting.ts";
+
+const PAGE = await Deno.readTextFile(new URL("../../docs/from-keepalived.md", import.meta.url));
+const GROUPS = /^groups:[^`]*/m.exec(PAGE)![0];
+
+Deno.test("from keepalived: the address follows the tracked script and returns, and notify is told", async () => {
+  const pair = await Pair.open("", "{ detection: 4s }", (folder) => GROUPS.replaceAll("/etc/ha", folder));
+  const { folder } = pair;
+  const scripts = {
+    "check.sh": `test ! -e ${folder}/$BATON_SERVER.broken`,
+    "notify.sh": `echo "$@" >>${folder}/$BATON_SERVER.told`,
+  };
+  for (const [name, text] of Object.entries(scripts)) {
+    await Deno.writeTextFile(`${folder}/${name}`, `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  }
+  const has = (server) => existsSync(`${folder}/${server}/machine/nics/eth0/addresses/10.0.1.100`);
+  const told = (server) => Deno.readTextFileSync(`${folder}/${server}.told`).trim().split("\n").at(-1);
+  const isMaster = (server, other) =>
+    until(`${server} is master`, () => has(server) && told(server) === "INSTANCE main MASTER").then(() =>
+      assert.deepEqual([has(other), told(other)], [false, "INSTANCE main BACKUP"])
+    );
+  try {
+    pair.start("server1");
+    pair.start("server2");
+    await isMaster("server1", "server2");
+    await Deno.writeTextFile(`${folder}/server1.broken`, "");
+    await isMaster("server2", "server1");
+    await Deno.remove(`${folder}/server1.broken`);
+    await isMaster("server1", "server2");
+  } finally {
+    await pair.close();
+  }
+});
