@@ -129,7 +129,7 @@ Deno.test("cloudformation: moto deploys the VIP cluster: a row in every table, c
       const { SecurityGroups: [rules] } = await cli.ec2("describe-security-groups", "--group-ids", group);
       type Rule = { IpProtocol: string; FromPort?: number };
       const ports = (list: Rule[]) => list.map(({ IpProtocol, FromPort }) => `${IpProtocol} ${FromPort}`).sort();
-      assert.deepEqual(ports(rules.IpPermissions), ["tcp 443", "tcp 7710", "udp 7710"]);
+      assert.deepEqual(ports(rules.IpPermissions), ["tcp 443", "tcp 7710", "tcp 7788", "udp 7710"]);
       const text = await policy(cli, id("ServerRole"));
       assert.match(
         text,
@@ -178,6 +178,8 @@ Deno.test("cloudformation: moto puts the rows into the tables of a network that 
         Subnet1: subnets[0].Subnet.SubnetId,
         Subnet2: subnets[1].Subnet.SubnetId,
         RouteTable1: table,
+        Server1Zone: subnets[0].Subnet.AvailabilityZone,
+        Server2Zone: subnets[1].Subnet.AvailabilityZone,
       };
     });
   }));
@@ -243,16 +245,33 @@ for (const isThere of [false, true]) {
     }));
 }
 
-Deno.test("cloudformation: moto deploys a recipe whose instances install it", () =>
-  inFolder(async (folder) => {
-    const path = await template(folder, "nginx", RECIPES.nginx!, ...INSTALL);
-    // Moto makes no secret from a template. On AWS a reference to one is its ARN.
-    const arn = "arn:aws:secretsmanager:us-east-1:123456789012:secret:ClusterKey-a1b2c3";
-    await Deno.writeTextFile(path, (await Deno.readTextFile(path)).replace("Ref: ClusterKey", arn));
-    await deployed(path, {}, async (outputs, cli, id) => {
-      const asked = ["--instance-id", outputs.Server2Instance!, "--attribute", "userData"];
-      assert.ok((await cli.ec2("describe-instance-attribute", ...asked)).UserData.Value.length > 1_000);
-      assert.match(await policy(cli, id("ServerRole")), new RegExp(`ec2:ReplaceRoute.*vpc/${outputs.Vpc}`));
-      assert.match(outputs.Status!, new RegExp(`--target ${outputs.Server1Instance} .*baton status`));
-    });
-  }));
+for (const [recipe, url] of [["nginx", "s3://programs/baton"], ["iis", "s3://programs/baton.exe"]]) {
+  Deno.test(`cloudformation: moto deploys the recipe ${recipe}, whose instances install it`, () =>
+    inFolder(async (folder) => {
+      const path = await template(folder, recipe, RECIPES[recipe], ...INSTALL.with(1, url));
+      // Moto makes no secret from a template. On AWS a reference to one is its ARN.
+      const arn = "arn:aws:secretsmanager:us-east-1:123456789012:secret:ClusterKey-a1b2c3";
+      await Deno.writeTextFile(path, (await Deno.readTextFile(path)).replace("Ref: ClusterKey", arn));
+      await deployed(path, {}, async (outputs, cli, id) => {
+        const { LaunchTemplateVersions: [{ LaunchTemplateData }] } = await cli.ec2(
+          ...["describe-launch-template-versions", "--launch-template-id", id("Server2Launch"), "--versions", "1"],
+        );
+        assert.ok(LaunchTemplateData.UserData.length > 1_000);
+        const allowed = await policy(cli, id("ServerRole"));
+        assert.match(allowed, new RegExp(`ec2:ReplaceRoute.*vpc/${outputs.Vpc}`));
+        assert.ok(allowed.includes(`my-votes/baton/${id("ServerSecurityGroup")}/*`), allowed);
+        assert.match(outputs.Status!, new RegExp(`--target ${outputs.Server1Instance} .*baton(.exe)? status`));
+        assert.equal(outputs.Server2Shell, `aws ssm start-session --target ${outputs.Server2Instance}`);
+      });
+    }));
+}
+
+for (const recipe of ["postgresql", "sql-server"]) {
+  Deno.test(`cloudformation: moto deploys the servers and volumes of the recipe ${recipe}`, () =>
+    inFolder(async (folder) => {
+      await deployed(await template(folder, recipe, RECIPES[recipe], "--instances"), {}, async (outputs, cli, id) => {
+        const { Volumes: [{ Attachments }] } = await cli.ec2("describe-volumes", "--volume-ids", id("Server2Data1"));
+        assert.equal(Attachments[0].InstanceId, outputs.Server2Instance);
+      });
+    }));
+}

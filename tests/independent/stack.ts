@@ -35,7 +35,13 @@ export async function deployed(
 ): Promise<void> {
   await using moto = await startMoto();
   const cli = new AwsCli(moto.url, moto.env);
-  const all = { ...parameters, ...await before(cli) };
+  // Moto takes no image from a launch template.
+  const images = (await Deno.readTextFile(path)).match(/\w*ImageId(?=IsFixed)/g) ?? [];
+  const all = {
+    ...Object.fromEntries(images.map((name) => [name, "ami-12c6146b"])),
+    ...parameters,
+    ...await before(cli),
+  };
   const words = Object.entries(all).map(([key, value]) => `ParameterKey=${key},ParameterValue=${value}`);
   const created = await cli.run(
     "cloudformation",

@@ -3,14 +3,17 @@ import assert from "node:assert/strict";
 import { signalTo, sleep } from "../lab/commands.ts";
 import { randomOf } from "../lab/random.ts";
 import { HOME_HERE, Pair } from "./lab/pair.ts";
-import { boot, processes, succeed } from "./lab/windows.ts";
+import { boot, launch, processes, succeed } from "./lab/windows.ts";
 
 const event = (number: number) => () => succeed("tool.exe", "event", "baton.exe", String(number));
 
 /** After these, the dead man's switch stops the group. */
 const KILLS: Record<string, () => unknown> = {
   "kill of the process": () => succeed("taskkill.exe", "/F", "/IM", "baton.exe"),
-  "kill of the tree": () => succeed("taskkill.exe", "/T", "/F", "/IM", "baton.exe"),
+  "kill of the tree": async () => {
+    // It fails if a child ends by itself meanwhile.
+    assert.match((await launch(["taskkill.exe", "/T", "/F", "/IM", "baton.exe"]).ended).text, /has been terminated/);
+  },
   "end of its job object": () => signalTo(processes(/tool\.exe wrap/)[0]!.pid, "SIGKILL"),
   "suspension": () => succeed("tool.exe", "suspend", "baton.exe"),
 };

@@ -1,9 +1,12 @@
 /**
  * Instances that an update of the stack leaves alone.
  *
- * CloudFormation restarts an instance whose type or user data changes, and replaces it for another image. It does so
- * with all instances at once, and `DependsOn` would wait only for EC2, not for the service. So these settings are in a
- * launch template, and the instance stays with its first version. EC2 looks the image up at the launch.
+ * CloudFormation restarts an instance whose type or user data changes. It does so with all instances at once, and
+ * `DependsOn` would wait only for EC2, not for the service. So these settings are in a launch template, and the instance
+ * stays with its first version.
+ *
+ * EC2 looks the name of an image up at the launch, so a new release changes nothing in the stack. Another id would
+ * replace the instance, which fails without harm, because its address is in use.
  *
  * @module
  */
@@ -17,8 +20,6 @@ export interface LaunchSettings {
   userData?: string | undefined;
 }
 
-const ONLY_AT_LAUNCH = "; existing instances keep theirs";
-
 /** Returns the parameters for the image and the type of some instances. */
 export function launchParameters(
   { image, type }: LaunchSettings,
@@ -29,10 +30,20 @@ export function launchParameters(
     [image]: {
       Type: "String",
       Default: defaults.image,
-      Description: `Image of the ${whose}, as the name of an SSM parameter${ONLY_AT_LAUNCH}`,
+      Description: `Image of the ${whose}, by its id or by the name of an SSM parameter; only for the creation`,
     },
-    [type]: { Type: "String", Default: defaults.instanceType, Description: `Type of the ${whose}${ONLY_AT_LAUNCH}` },
+    [type]: {
+      Type: "String",
+      Default: defaults.instanceType,
+      Description: `Type of new ${whose}; existing ones keep theirs`,
+    },
   };
+}
+
+/** Returns the condition that tells the id of an image from a name. */
+export function imageCondition({ image }: LaunchSettings): Section["entries"] {
+  const start = { "Fn::Select": [0, { "Fn::Split": ["-", ref(image)] }] };
+  return { [`${image}IsFixed`]: { "Fn::Equals": [start, "ami"] } };
 }
 
 /** Returns an instance and its launch template. */
@@ -41,8 +52,9 @@ export function launched(
   { image, type, userData }: LaunchSettings,
   { Properties, ...attributes }: { Properties: Record<string, Value>; [attribute: string]: Value },
 ): Section["entries"] {
+  const ImageId = { "Fn::If": [`${image}IsFixed`, ref(image), ref("AWS::NoValue")] };
   const LaunchTemplateData = {
-    ImageId: sub(`resolve:ssm:\${${image}}`),
+    ImageId: { "Fn::If": [`${image}IsFixed`, ref("AWS::NoValue"), sub(`resolve:ssm:\${${image}}`)] },
     InstanceType: ref(type),
     MetadataOptions: { HttpTokens: "required" },
     ...userData !== undefined && { UserData: { "Fn::Base64": sub(userData) } },
@@ -50,6 +62,6 @@ export function launched(
   const LaunchTemplate = { LaunchTemplateId: ref(`${id}Launch`), Version: "1" };
   return {
     [`${id}Launch`]: { Type: "AWS::EC2::LaunchTemplate", Properties: { LaunchTemplateData } },
-    [id]: { Type: "AWS::EC2::Instance", ...attributes, Properties: { LaunchTemplate, ...Properties } },
+    [id]: { Type: "AWS::EC2::Instance", ...attributes, Properties: { ImageId, LaunchTemplate, ...Properties } },
   };
 }

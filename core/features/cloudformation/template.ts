@@ -8,7 +8,7 @@ import { VOLUMES_BY_ID } from "../../aws/volumes.ts";
 import type { ClusterConfig, PerServer } from "../../config/config.ts";
 import { type Bootstrap, keySection, objectOf, packagesParameter, statusCommand } from "./bootstrap.ts";
 import { iamPolicy } from "./iam_policy.ts";
-import { launchParameters } from "./launch.ts";
+import { imageCondition, launchParameters } from "./launch.ts";
 import { attribute, ref, type Section, sub, type Template, type Value } from "./yaml.ts";
 import { type Layout, layoutOf, refuseImpossible } from "./layout.ts";
 import { NAT_LAUNCH, newNetwork, newTables, rowsInParameters } from "./network.ts";
@@ -73,7 +73,7 @@ export function networkTemplate(file: ClusterConfig, given: TemplateOptions): Te
   return {
     description: description(layout),
     Parameters: parameters(layout, options),
-    Conditions: conditions(layout, ours),
+    Conditions: conditions(layout, options),
     Resources: resources,
     Outputs: [{ comment: "Values for cluster.yaml", entries: outputs(layout, options, tables) }],
   };
@@ -114,13 +114,18 @@ function witness({ bucket, table, gatewayEndpoints }: Layout, ours: boolean): Se
   ];
 }
 
-function conditions({ bucket, table, gatewayEndpoints }: Layout, ours: boolean): Section[] {
+function conditions(
+  { bucket, table, gatewayEndpoints, nats }: Layout,
+  { newNetwork: ours, instances }: Options,
+): Section[] {
   return [{
     comment: "Created resources",
     entries: {
       ...(bucket === undefined ? {} : BUCKET_CONDITION),
       ...(table === undefined ? {} : TABLE_CONDITION),
       ...(ours || gatewayEndpoints.length === 0 ? {} : ENDPOINT_CONDITION),
+      ...instances && imageCondition(SERVER_LAUNCH),
+      ...ours && nats.length > 0 && imageCondition(NAT_LAUNCH),
     },
   }];
 }

@@ -105,7 +105,8 @@ Deno.test("stack: the system fits the service, each server has a way in, and no 
     const first = await stack(RECIPES.nginx, ...install("s3://my-votes/baton"));
     const later = await stack(`${RECIPES.nginx}timing: relaxed\n`, ...install("https://example.com/next"));
     assert.deepEqual(instancesOf(first), instancesOf(later));
-    assert.doesNotMatch(JSON.stringify(instancesOf(first)), /ImageId|InstanceType|UserData|Latest/);
+    assert.doesNotMatch(JSON.stringify(instancesOf(first)), /InstanceType|UserData|Latest/);
+    assert.doesNotMatch(JSON.stringify(first.Parameters), /SSM::Parameter/);
     assert.deepEqual([first, later].map(({ Parameters }) => Parameters.MakeBucket.Default), ["no", "yes"]);
     assert.match(JSON.stringify(first.Resources.KeyPolicy), /s3:GetObject.*:::my-votes\/baton"/);
     assert.equal(later.Resources.WitnessBucket.DeletionPolicy, "RetainExceptOnCreate");
