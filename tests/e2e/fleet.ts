@@ -47,9 +47,9 @@ export class Fleet {
   constructor(private readonly kit: Cluster<Machine>, readonly sandbox: Sandbox) {}
 
   /** Makes a new machine for a server. Its agent does not run yet. */
-  async add(name: string, text: string, { key = this.kit.key, ip = "" } = {}): Promise<Machine> {
+  async add(name: string, text: string, { key = this.kit.key, ip = "", env = {} } = {}): Promise<Machine> {
     const mac = `02:00:00:00:00:0${this.kit.hosts.length}`;
-    const machine = await this.kit.add(name, text, { key, mac, env: this.sandbox.env(name) });
+    const machine = await this.kit.add(name, text, { key, mac, env: { ...this.sandbox.env(name), ...env } });
     if (ip) await Deno.writeTextFile(join(machine.folder, "machine", "nics", "eth0", "addresses", ip), "");
     return machine;
   }

@@ -1,6 +1,7 @@
 /** A new instance joins in place of a dead one. It runs in a network namespace where 10.0.0.0/16 is local. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { until as bounded } from "../../core/base/deadline.ts";
 import { answers, command, failsOver, fileOf, logOf, withFleet } from "./fleet.ts";
 import { allReady, until } from "./waiting.ts";
 
@@ -12,16 +13,13 @@ await withFleet(async (fleet) => {
   await until("it is missed", async () => (await one.status())?.view.servers[1].status === "offline");
 
   // The image has the first file.
-  const two = await fleet.add("server2", fileOf(servers), { ip: "10.0.2.77" });
-  const path = join(two.folder, "notify");
-  using systemd = Deno.listenDatagram({ transport: "unixpacket", path });
-  Deno.env.set("NOTIFY_SOCKET", path);
+  const path = join(old.folder, "notify");
+  const systemd = Deno.listenDatagram({ transport: "unixpacket", path });
+  const two = await fleet.add("server2", fileOf(servers), { ip: "10.0.2.77", env: { NOTIFY_SOCKET: path } });
   two.start();
-  Deno.env.delete("NOTIFY_SOCKET");
   await until("it waits for a proof", async () => /not proven gone/.test(await logOf(two)));
-  let told = "";
-  systemd.receive().then(([bytes]) => told = new TextDecoder().decode(bytes), () => {});
-  await until("its service counts as started meanwhile", () => told === "READY=1");
+  const [told] = await bounded(systemd.receive(), AbortSignal.timeout(20_000)).finally(() => systemd.close());
+  assert.equal(new TextDecoder().decode(told), "READY=1");
   assert.equal(await Deno.readTextFile(join(one.folder, "cluster.yaml")), fileOf(servers));
   await command(one, ["confirm-stopped", "server2", "--yes"]);
   await until("it is ready", async () => await allReady(one) && await allReady(two));
