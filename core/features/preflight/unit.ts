@@ -50,12 +50,13 @@ async function windowsFindings(os: PreflightParts["os"], signal: AbortSignal): P
 
 /** Checks the unit of this agent. Returns nothing when systemd does not manage the machine. */
 export async function unitFindings(
-  { config, os, bounded }: Pick<PreflightParts, "config" | "os" | "bounded">,
+  { config, os, bounded, peers }: Pick<PreflightParts, "config" | "os" | "bounded" | "peers">,
   systemd = SYSTEMD,
 ): Promise<Finding[]> {
   if (os.name === "windows") return await bounded(ASK_MS, (signal) => windowsFindings(os, signal)).catch(() => []);
   if (os.name !== "linux" || !await Deno.stat(systemd).then(() => true, () => false)) return [];
-  const unit = await os.ownService?.() ?? USUAL_UNIT;
+  // A command runs in the unit of something else, such as cloud-init or Session Manager.
+  const unit = (peers && await os.ownService?.()) ?? USUAL_UNIT;
   try {
     const { status, stdout, stderr } = await bounded(
       ASK_MS,

@@ -109,3 +109,16 @@ Deno.test("unit: the example is what baton install writes, and any path survives
   assert.equal(unitText(["/usr/local/bin/baton", "run", "-c", "/etc/baton/cluster.yaml"]), example);
   assert.ok(unitText(["/a $b/%i", '$x"\nUser=%u']).includes('\nExecStart="/a $b/%%i" "$$x\\"\\nUser=%%u"\n'));
 });
+
+Deno.test("preflight: only an agent checks the unit in which it runs", async () => {
+  const asked = [];
+  const os = {
+    name: "linux",
+    ownService: () => Promise.resolve("own.service"),
+    exec: (command) => (asked.push(command[2]), Promise.resolve({ status: 0, stdout: "", stderr: "" })),
+  };
+  const parts = { config: { groups: [] }, os, bounded: (_, work) => work(new AbortController().signal) };
+  await unitFindings(parts, ".");
+  await unitFindings({ ...parts, peers: {} }, ".");
+  assert.deepEqual(asked, ["baton.service", "own.service"]);
+});
