@@ -16,7 +16,8 @@ servers:
   server2: { interconnect: 10.0.20.20 } # zone b, subnet 1B
 
 # Network partition resolution, the guide's own: the server that still reaches the regional endpoint goes on. Weaker than
-# the witness of eip.yaml: both sides of a partition may reach it, and then both carry until they hear each other again.
+# the witness of eip.yaml: both sides of a partition may reach it, and then both write to their own copy of the mirror.
+# The writes of one side are lost then. `baton witness` replaces it with a sound vote.
 quorum:
   endpoint: { type: tcp, host: ec2.ap-northeast-1.amazonaws.com, port: 443 }
 

@@ -16,7 +16,8 @@ servers: # one address per path between the servers, the preferred path first
   server2: { interconnect: 10.0.120.20 } # zone b, subnet 2B
 
 # Network partition resolution, the guide's own: the server that still reaches a NAT instance goes on. Weaker than the
-# witness of vip.yaml: both sides of a partition may reach one, and then both carry until they hear each other again.
+# witness of vip.yaml: both sides of a partition may reach one, and then both write to their own copy of the mirror.
+# The writes of one side are lost then. `baton witness` replaces it with a sound vote.
 quorum:
   nat: { type: ping, addresses: [10.0.10.100, 10.0.20.100] }
 

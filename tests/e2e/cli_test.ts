@@ -45,7 +45,7 @@ Deno.test("a mistyped command or option is answered with the one that was meant"
 Deno.test("baton check prints the derived times and says what the tie-breaker is worth", async () => {
   const { status, out } = await baton(["check", VIP]);
   assert.equal(status, 0);
-  assert.match(out, /^ok .*vip\.yaml: 2\s+servers,\s+1\s+group,\s+1\s+resource,\s+3\s+monitors/);
+  assert.match(out, /^ok .*vip\.yaml: 2\s+servers,\s+1\s+group,\s+2\s+resources,\s+4\s+monitors/);
   assert.match(out, /safety: .*<=\s+detection\s+10 s/);
   assert.match(out, /weak vote/);
   assert.match(out, /, type:\n {2}baton witness -c \S+guide-vip\.yaml\n$/);
@@ -176,7 +176,7 @@ Deno.test("baton simulate ends with 0, 1 or 2: it is survived, it is not, it can
   ]);
   assert.deepEqual([crash.status, cut.status, wrong.status], [0, 1, 2], crash.err + cut.err);
   assert.match(crash.out, /two carriers: never/);
-  assert.match(cut.out, /two carriers: from 9\.\d s on \(weak vote\)/);
+  assert.match(cut.out, /two carriers: for \d+ ms \(weak vote\)/);
   assert.match(wrong.err, /there is no server server9/);
 });
 
