@@ -35,10 +35,12 @@ export function anotherServer(question: Question): Remedy {
   let number = spec.servers.length + 1;
   while (spec.servers.includes(`server${number}`)) number += 1;
   const grown = withServers(spec, [...spec.servers, `server${number}`]);
+  // A mirror has two copies, so the new server only votes for such a group.
+  const groups = spec.groups.map((group, index) => group.mirrored ? group : grown.groups[index]!);
   const more = spec.servers.length === 2 ? "with a third server" : "with one server more";
   return {
     label: spec.tieBreaker || spec.witness ? `${more} in place of it` : more,
-    question: { ...question, spec: { ...grown, tieBreaker: false, witness: false } },
+    question: { ...question, spec: { ...grown, groups, tieBreaker: false, witness: false } },
   };
 }
 
