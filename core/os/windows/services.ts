@@ -67,9 +67,14 @@ type Status = Struct<keyof typeof SERVICE_STATUS_PROCESS.fields>;
 /** When the processes of each watched service were last looked at. */
 const lookedMs = new Map<string, number>();
 
+/** Connections open one at a time. Under Wine, two first ones at once get handles that later calls reject. */
+let connecting: Promise<unknown> = Promise.resolve();
+
 /** Returns what `work` makes of the service manager. */
 export async function withManager<T>(rights: number, work: (manager: Handle) => Promise<T>): Promise<T> {
-  const manager = await advapi32().OpenSCManagerW(null, null, rights);
+  const opening = connecting.then(() => advapi32().OpenSCManagerW(null, null, rights));
+  connecting = opening.catch(() => {});
+  const manager = await opening;
   if (manager === 0n) throw windowsFault("open the service manager", ERROR.denied);
   try {
     return await work(manager);
