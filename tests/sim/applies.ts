@@ -289,9 +289,9 @@ export class Applies {
     if (!machine.running) return;
     const untilMs = world.nowMs + (proposal?.strict ? STAMPS_MS.all : STAMPS_MS.some);
     if (proposal) machine.deliver({ type: "proposal", proposal });
-    const abort = (servers = asked): void => {
+    const abort = (): void => {
       machine.deliver({ type: "proposal", proposal: null });
-      for (const one of servers) {
+      for (const one of asked) {
         if (one === machine || (one.running && !this.#random.chance(lost))) this.#drop(one, version);
       }
     };
@@ -308,8 +308,8 @@ export class Applies {
         // The stamps stay, so this server commits the file later, like any other that has prepared it.
         machine.prepared = { generation: version.generation, asked: proposal.asked, strict: false };
         machine.tellGeneration();
-        if (state !== "done") return abort(asked.slice(1));
         machine.deliver({ type: "proposal", proposal: null });
+        if (state !== "done") return;
       }
       for (const one of asked.slice(1)) {
         const { life } = one;

@@ -178,12 +178,12 @@ export class Coordinator {
       await applying.commit(applied);
     } catch (error) {
       // The stamps of a file that all servers have prepared can't be taken back.
-      const mayCount = proposal?.strict === false && Boolean(host.view().witness);
-      if (!mayCount || stamping !== "done") {
+      if (proposal?.strict !== false || !host.view().witness) {
         await abort();
-        throw new ApplyRefused({ kind: mayCount ? "undecided" : "not-in-place", message: said(error) });
+        throw new ApplyRefused({ kind: "not-in-place", message: said(error) });
       }
       host.handle({ type: "proposal", proposal: null });
+      if (stamping !== "done") throw new ApplyRefused({ kind: "undecided", message: said(error) });
       late.push({ server: host.server, why: said(error) });
     }
     for (const server of request.gone ?? []) host.handle({ type: "gone", server });
