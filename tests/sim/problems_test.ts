@@ -58,7 +58,7 @@ class Observer {
       const online = group.servers.filter(({ status }) => status === "online");
       if (online.length === 0) {
         this.looks += 1;
-        if (!about.some((kind) => /^group-(?:down|unknown|stopped|frozen)$/.test(kind))) {
+        if (!about.some((kind) => /^(?:group-(?:down|unknown|stopped|frozen|blocked)|agent-restarting)$/.test(kind))) {
           this.wrong.add(`${server}: ${group.name} is ${group.status}, and the problems are ${about.join()}`);
         }
       }
