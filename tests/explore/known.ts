@@ -351,7 +351,7 @@ export const BEYOND: Readonly<Record<string, string>> = {
   coordinator_dies_between_stamp_and_commit: "no file changes there",
   coordinator_stops_after_its_stamps: "no file changes there",
   coordinator_stops_between_two_stamps: "no file changes there",
-  failback_to_a_server_that_leaves: "no check has to pass before a failback there",
+  failback_to_a_server_that_leaves: "no group fails back there",
   first_version_joins_during_a_rename: "no file changes there",
   freeze_while_a_file_is_taken_up: "no file changes there",
   installation_beside_running_copies: "no service runs before its agent there",
