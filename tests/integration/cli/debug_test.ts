@@ -58,7 +58,7 @@ groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
     assert.match(late.out, /^2 of 100 steps that were due began more than 5 ms late\.\n\n.*\n +2 +90 ms {2}a packet$/);
     const none = await baton("debug", "state", "nothing", "-c", config);
     assert.equal(none.status, 2);
-    assert.match(none.err, /the state has no part nothing; its parts are blocks, claims, /);
+    assert.match(none.err, /the state has no part nothing; its parts are adoption, blocks, claims, /);
     await Deno.writeTextFile(`${folder}/operator.token`, "wrong");
     const denied = await baton("debug", "state", "-c", config);
     assert.equal(denied.status, 1);

@@ -146,7 +146,7 @@ Deno.test("preflight warns of a program that everybody may change, as the agent 
       assert.equal((await found()).status, "ok");
       await Deno.chmod(program, 0o777);
       const { status, remedy } = await found();
-      assert.deepEqual([status, remedy], ["warning", `chmod go-w ${program}`]);
+      assert.deepEqual([status, remedy], ["warning", `run \`chmod go-w ${program}\``]);
     }
   } finally {
     await Deno.remove(dir, { recursive: true });

@@ -84,7 +84,7 @@ Deno.test("recipes: every check needs an answer, and fails within 10 s by the va
   for (const [name, text] of Object.entries(RECIPES)) {
     const { groups, monitors } = parse(text);
     const { type, expect, interval, requestTimeout, timeout = requestTimeout, retries } =
-      groups.main.resources.app?.check ?? monitors.leader;
+      Object.values(groups.main.resources).find(({ check }) => check)?.check ?? monitors.leader;
     assert.ok(type !== "tcp" || expect !== undefined, name);
     assert.ok(retries > 0 && writtenMs(interval)! + (retries + 1) * writtenMs(timeout)! < 10_000, name);
   }
