@@ -36,7 +36,7 @@ Deno.test("a crash that is survived ends with 0, a link cut that both survive wi
   assert.match(cut.text, /two carriers: for \d+ ms \(weak vote\)/);
   assert.match(
     cut.text,
-    /^advice: .*vip\.yaml:\d+: quorum: [^]*with a\s+witness:\s+no\s+outage,\s+never\s+two\s+carriers/m,
+    /^advice:\s+.*vip\.yaml:\d+:\s+quorum:\s[^]*with\s+a\s+witness:\s+no\s+outage,\s+never\s+two\s+carriers/m,
   );
 });
 
