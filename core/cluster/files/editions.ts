@@ -25,7 +25,7 @@
  * A file counts without a stamp if there is no witness, or if all servers take part and the witness is not reached. Its
  * coordinator commits it first then, and a majority has prepared it. Those servers are *in doubt* while they don't hear
  * the coordinator, and prepare no other file unless an operator says that it never returns. Every majority has one of
- * them.
+ * them. While they hear it, they hold the file for longer than an apply takes, also after a restart (`hold.ts`).
  *
  * ## A stamp without a file
  *

@@ -71,6 +71,11 @@ export class Hold {
     return this.#held = { from, digest, sinceMs: this.nowMs() };
   }
 
+  /** Holds a file that an earlier agent prepared: its coordinator may still be at work, but no commit is imminent. */
+  restore(from: string, digest: string): void {
+    this.#held = { from, digest, sinceMs: this.nowMs() - SOON_MS };
+  }
+
   /** Returns true if the door is still held for this very file. */
   has(held: Held): boolean {
     return this.#held === held;

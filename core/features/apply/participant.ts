@@ -101,6 +101,8 @@ export class Applying {
     this.#taking = new TakeUp(host, this.board);
     // The file before a rejected one may be of any earlier generation.
     this.#runs = versions.rejected ? 0 : versions.applied.generation;
+    const { prepared } = versions, coordinator = prepared?.plan?.asked[0] ?? host.server;
+    if (prepared && coordinator !== host.server) this.#hold.restore(coordinator, prepared.digest);
   }
 
   static async open(host: ApplyingHost): Promise<Applying> {
@@ -422,6 +424,9 @@ export class Applying {
     if (await digestOf(sent.text) !== sent.applied.digest) {
       throw new Error(`the file of ${server} was damaged on its way`);
     }
+    // The apply of that generation is over, whoever has coordinated it.
+    const { prepared } = versions;
+    if (prepared && prepared.generation <= sent.applied.generation) this.#hold.release(prepared.digest);
     const held = this.#hold.acquire(server, sent.applied.digest);
     try {
       const version = this.#ownVariant(sent);

@@ -1,6 +1,5 @@
 /** A file that comes while the one before is being taken up takes more of the servers that are behind. */
 import assert from "node:assert/strict";
-import { digestOf } from "../../../../core/base/synced_files.ts";
 import { type FileServer, fileWith, withServers } from "./servers.ts";
 
 const request = (text: string, mayMove = false) => ({ text, without: [], mayMove, by: "test" });
@@ -58,20 +57,4 @@ Deno.test("a group that only the servers ahead know is stopped before a file wit
       two!.coordinator.apply(request(fileWith(2)), soon()),
       /nothing was changed: server1: a group has to be stopped before it is removed: first type `baton stop h`/,
     );
-  }));
-
-Deno.test("a prepared file outlasts other files while its coordinator is silent, unless that never returns", () =>
-  withServers(async ([one, two, three]) => {
-    const text = fileWith(2);
-    const plan = { asked: ["server1", "server3"], strict: true, after: 0 };
-    const applied = { generation: 1, digest: await digestOf(text), order: [], mayMove: false, by: "test", plan };
-    await three.applying.prepare("server1", { applied, text });
-    one.away = true;
-    const next = { ...request(fileWith(3)), without: ["server1"] };
-    for (const { coordinator } of [three, two, three]) {
-      await assert.rejects(coordinator.apply(next, soon()), /server1 may have generation 1 .* --gone server1/);
-      assert.equal(three.applying.versions.prepared.digest, applied.digest);
-    }
-    // With --gone, only the hold of the last seconds is left.
-    await assert.rejects(two.coordinator.apply({ ...next, gone: ["server1"] }, soon()), /server3: server1 .*appl/);
   }));

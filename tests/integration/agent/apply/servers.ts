@@ -5,6 +5,9 @@ import { dirname, join } from "node:path";
 import { Applying } from "../../../../core/features/apply/participant.ts";
 import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
 import { digestOf } from "../../../../core/base/synced_files.ts";
+import { Editions, newEditions } from "../../../../core/cluster/files/editions.ts";
+import { NO_EDITION } from "../../../../core/cluster/files/edition.ts";
+import { Proposals, type Stamping } from "../../../../core/cluster/files/proposals.ts";
 import type { Reason } from "../../../../core/cluster/reasons.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import type { ClusterConfig } from "../../../../core/config/config.ts";
@@ -15,6 +18,14 @@ const NAMES = ["server1", "server2", "server3"];
 /** The engine of a cluster in which server3 has an earlier release, so that files have no editions. */
 const decide = ({ generation }) => ({ generation: generation + 1, proposal: null, old: ["server3"], obstacles: [] });
 
+/** The engine of `me` in a cluster whose files have editions. */
+const decideOn = (me: string) => ({ generation, digest, absent }) => {
+  const edition = { ...NO_EDITION.edition, generation: generation + 1, digest, servers: NAMES };
+  const asked = [me, ...NAMES.filter((name) => name !== me && !absent.includes(name))];
+  const proposal = { edition, asked, strict: absent.length > 0, over: [] };
+  return { generation: generation + 1, proposal, old: [], obstacles: [] };
+};
+
 /** One of them. */
 export interface FileServer {
   name: string;
@@ -23,6 +34,14 @@ export interface FileServer {
   applying: Applying;
   /** It runs what it has committed from now on. */
   takeUp(): Promise<void>;
+  /** Replaces its agent by a new one with the same folder. */
+  restart(): Promise<void>;
+  /** What its engine knows of files and stamps. */
+  editions: Editions;
+  /** If set, files have editions, and the coordinator asks this how far their stamps are. */
+  stamping?: () => Stamping;
+  /** Its agent is stopping. */
+  leaving?: boolean;
   /** The others don't hear it. */
   away: boolean;
   /** Its journal. */
@@ -52,6 +71,8 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
   const viewOf = (name: string) => ({
     votes: { visible: NAMES, total: 3, majority: 2, quorum: true },
     tieBreaker: null,
+    witness: servers.get(name)?.stamping && {},
+    leaving: servers.get(name)?.leaving,
     servers: NAMES.map((name) => ({ name, status: servers.get(name)?.away ? "offline" : "online", votes: [name] })),
     groups: servers.get(name)?.groups ?? [],
   } as unknown as View);
@@ -63,44 +84,51 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
       await Deno.writeTextFile(path, fileWith(1), { mode: 0o644 });
       let running = await load(path, fileWith(1));
       const journal: Reason[] = [];
-      const applying: Applying = await Applying.open({
-        server: name,
-        running: () => running,
-        load: ({ text }) => load(path, text!),
-        startup: { committed: { text: fileWith(1), dropIns: {} }, origin: "stored" },
-        view: () => viewOf(name),
-        record: (reasons) => void journal.push(...reasons),
-        ask: async (server, { name: asking, answered }, asked, signal) => {
-          await pause();
-          const handler = servers.get(server)!.applying.handlers.find((one) => one.name === asking)!;
-          const answer = await handler.answer(JSON.parse(JSON.stringify(asked)), { server: name, signal });
-          return answered.parse(JSON.parse(JSON.stringify(answer)));
-        },
-        apply: () => Promise.resolve(),
-        swap: () => Promise.resolve(),
-        move: () => undefined,
-        restart: () => {},
-        handle: () => {},
-        edition: () => undefined,
-        keepsPrepared: (gone) => {
-          const { generation, plan: { asked: [from] } = { asked: [name] } } = applying.versions.prepared;
-          const isSilent = servers.get(from).away && !gone.includes(from);
-          return isSilent ? { kind: "later-file", generation, servers: [from] } : undefined;
-        },
-        expect: () => {},
-        renewDropIns: () => Promise.resolve(),
-      });
-      const takeUp = async () => void (running = await load(path, applying.versions.committed.text));
-      servers.set(name, {
-        name,
-        path,
-        applying,
-        coordinator: new Coordinator(applying, () => ({ decide })),
-        takeUp,
-        away: false,
-        journal,
-        groups: [],
-      });
+      const takeUp = async () => void (running = await load(path, server.applying.versions.committed.text));
+      const restart = async () => {
+        await server.applying?.close();
+        const local = { me: name, spec: { servers: NAMES }, durable: {}, nowMs: 0, remember() {}, say() {} };
+        const peers = { mutual: (peer: string) => !servers.get(peer)!.away };
+        const editions = server.editions = new Editions(newEditions(), local, {}, peers, { rise: () => true });
+        const proposals = new Proposals(local, {}, editions);
+        server.applying = await Applying.open({
+          server: name,
+          running: () => running,
+          load: ({ text }) => load(path, text!),
+          startup: { committed: { text: fileWith(1), dropIns: {} }, origin: "stored" },
+          view: () => viewOf(name),
+          record: (reasons) => void journal.push(...reasons),
+          ask: async (server, { name: asking, answered }, asked, signal) => {
+            await pause();
+            const handler = servers.get(server)!.applying.handlers.find((one) => one.name === asking)!;
+            const answer = await handler.answer(JSON.parse(JSON.stringify(asked)), { server: name, signal });
+            return answered.parse(JSON.parse(JSON.stringify(answer)));
+          },
+          apply: () => Promise.resolve(),
+          swap: () => Promise.resolve(),
+          move: () => undefined,
+          restart: () => {},
+          handle: (event) => void (event.type === "generation" && editions.told(event)),
+          edition: () => undefined,
+          preparedFate: () => proposals.preparedFate,
+          keepsPrepared: (gone) => proposals.keepsPrepared(gone),
+          expect: () => {},
+          renewDropIns: () => Promise.resolve(),
+        });
+        server.applying.start();
+        server.coordinator = new Coordinator(
+          server.applying,
+          () => ({
+            decide: server.stamping ? decideOn(name) : decide,
+            get stamping() {
+              return server.stamping!();
+            },
+          }),
+        );
+      };
+      const server = { name, path, takeUp, restart, away: false, journal, groups: [] } as FileServer;
+      servers.set(name, server);
+      await restart();
     }
     await work([...servers.values()]);
   } finally {

@@ -1,0 +1,124 @@
+/** An apply is interrupted between the preparation and the commit. */
+import assert from "node:assert/strict";
+import { digestOf } from "../../../../core/base/synced_files.ts";
+import { NO_EDITION } from "../../../../core/cluster/files/edition.ts";
+import { eventually } from "../../../unit/agent/helpers.ts";
+import { type FileServer, fileWith, withServers } from "./servers.ts";
+
+const request = (interval: number, more = {}) => ({
+  text: fileWith(interval),
+  without: [],
+  mayMove: false,
+  by: "test",
+  ...more,
+});
+const soon = () => AbortSignal.timeout(20_000);
+const servers = ["server1", "server2", "server3"];
+
+/** Prepares `fileWith(2)` on a server, for server1. */
+async function prepare({ applying }: FileServer) {
+  const text = fileWith(2), digest = await digestOf(text);
+  const edition = { ...NO_EDITION.edition, generation: 1, digest, servers };
+  const plan = { asked: servers, strict: false, after: 0 };
+  const applied = { generation: 1, digest, order: [], mayMove: false, by: "test", plan, edition };
+  await applying.prepare("server1", { applied, text });
+  return applied;
+}
+
+Deno.test("a prepared file outlasts other files while its coordinator is silent, unless that never returns", () =>
+  withServers(async ([one, two, three]) => {
+    const { digest } = await prepare(three);
+    one.away = true;
+    const next = request(3, { without: ["server1"] });
+    const { now } = performance;
+    performance.now = () => now.call(performance) + 60_000;
+    try {
+      for (const { coordinator } of [three, two, three]) {
+        await assert.rejects(coordinator.apply(next, soon()), /server1 may have generation 1 .* --gone server1/);
+        assert.equal(three.applying.versions.prepared.digest, digest);
+      }
+      await two.coordinator.apply({ ...next, gone: ["server1"] }, soon());
+    } finally {
+      performance.now = now;
+    }
+    for (const { path } of [two, three]) assert.equal(await Deno.readTextFile(path), fileWith(3));
+  }));
+
+Deno.test("a server that restarts during an apply keeps the prepared file for its coordinator", () =>
+  withServers(async ([, two, three]) => {
+    const applied = await prepare(three);
+    await three.restart();
+    await assert.rejects(three.coordinator.apply(request(3, { dryRun: true }), soon()), /server1 .*appl/);
+    await assert.rejects(two.coordinator.apply(request(3), soon()), /server3: server1 .*appl/);
+    await three.applying.commit(applied);
+    assert.equal(await Deno.readTextFile(three.path), fileWith(2));
+  }));
+
+Deno.test("the abort of an apply reaches a server that has restarted", () =>
+  withServers(async ([, two, three]) => {
+    const { digest } = await prepare(three);
+    await three.restart();
+    await three.applying.abort(digest);
+    assert.equal(three.applying.versions.prepared, undefined);
+    await two.coordinator.apply(request(3), soon());
+  }));
+
+Deno.test("a server that has missed the commit fetches the file from any peer at once", () =>
+  withServers(async ([, two, three]) => {
+    await prepare(three);
+    await two.applying.commit(await prepare(two));
+    await three.restart();
+    three.applying.board.receive("server2", two.applying.news);
+    three.applying.look();
+    await eventually("a line in the journal", () => three.journal.length > 0).finally(() => three.applying.close());
+    assert.equal(await Deno.readTextFile(three.path), fileWith(2));
+  }));
+
+/** The agent of `server` begins to stop while it stamps. */
+function stopsWhileStamping(server: FileServer, stamping: "done" | "waits"): void {
+  server.stamping = () => {
+    server.leaving = true;
+    return stamping;
+  };
+}
+
+/** The next agent of `server` reads the stamp of its own apply. Resolves when it has committed the file. */
+async function readsItsStamp(server: FileServer): Promise<void> {
+  server.leaving = false;
+  await server.restart();
+  server.editions.seen({ generation: 1, changed: 1, servers, asked: servers });
+  server.applying.look();
+  await eventually("the commit", () => server.journal.length > 0).finally(() => server.applying.close());
+  assert.equal(await Deno.readTextFile(server.path), fileWith(2));
+}
+
+Deno.test("a coordinator that can't commit a stamped file lets the others commit it, and follows later", () =>
+  withServers(async ([one, ...others]) => {
+    stopsWhileStamping(one, "done");
+    const { late } = await one.coordinator.apply(request(2), soon());
+    assert.deepEqual(late, [{ server: "server1", why: "the agent of server1 is stopping" }]);
+    for (const { path } of others) assert.equal(await Deno.readTextFile(path), fileWith(2));
+    assert.equal(await Deno.readTextFile(one.path), fileWith(1));
+    await readsItsStamp(one);
+  }));
+
+Deno.test("all servers keep a file whose stamp may have arrived, and the operator is told so", () =>
+  withServers(async (all) => {
+    const [one] = all;
+    stopsWhileStamping(one, "waits");
+    await assert.rejects(one.coordinator.apply(request(2), soon()), /is stopping; it may still take effect/);
+    for (const { path, applying } of all) {
+      assert.equal(await Deno.readTextFile(path), fileWith(1));
+      assert.equal(applying.versions.prepared.generation, 1);
+    }
+    for (const server of all) await readsItsStamp(server);
+  }));
+
+Deno.test("a coordinator that can't commit a file without some server aborts the apply", () =>
+  withServers(async ([one, two, three]) => {
+    three.away = true;
+    stopsWhileStamping(one, "done");
+    await assert.rejects(one.coordinator.apply(request(2, { without: ["server3"] }), soon()), /is stopping/);
+    assert.equal(two.applying.versions.prepared, undefined);
+    for (const { path } of [one, two]) assert.equal(await Deno.readTextFile(path), fileWith(1));
+  }));

@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import { Editions, newEditions } from "../../../core/cluster/files/editions.ts";
+
+const ALL = ["server1", "server2", "server3"];
+
+/** Returns the fate of a file that removes server3 and that server2 has prepared, after it has read these stamps. */
+function fateAfter(...stamps: { asked: string[]; generation?: number }[]) {
+  const local = { me: "server2", spec: { servers: ALL, witness: true }, durable: {}, nowMs: 0, say() {} };
+  const editions = new Editions(newEditions(), local);
+  editions.told({ has: 0, runs: 0, prepared: { generation: 1, asked: ALL, strict: false } });
+  for (const stamp of stamps) editions.seen({ generation: 1, changed: 1, servers: ["server1", "server2"], ...stamp });
+  return editions.preparedFate;
+}
+
+Deno.test("editions: the coordinator's stamp commits a prepared file, and that of another file supersedes it", () => {
+  assert.equal(fateAfter(), undefined);
+  assert.equal(fateAfter({ asked: ALL }), "counts");
+  assert.equal(fateAfter({ asked: ["server3", "server1"] }), "superseded");
+  assert.equal(fateAfter({ asked: ["server1", "server2"], generation: 2 }), "superseded");
+});
+
+Deno.test("editions: a stamp that a server has added after its commit decides nothing, in any order", () => {
+  const added = { asked: ["server1", "server2"] };
+  assert.equal(fateAfter(added), undefined);
+  assert.equal(fateAfter(added, { asked: ALL }), "counts");
+  assert.equal(fateAfter({ asked: ALL }, added), "counts");
+});
