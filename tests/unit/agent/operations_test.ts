@@ -16,8 +16,12 @@ function cluster() {
   world.run(12_000);
   const all = new Map<string, Operations>();
   const silent = new Set<string>();
+  const received: PassedRequest[] = [];
   for (const machine of world.machines) {
-    const here = (request: PassedRequest) => machine.deliver({ type: "operator", request })?.refused;
+    const here = (request: PassedRequest) => {
+      received.push(request);
+      return machine.deliver({ type: "operator", request })?.refused;
+    };
     const ask: Ask = async (server, question, asked, signal) => {
       if (silent.has(server)) throw new Error("nobody listens there");
       const handler = all.get(server)!.handlers.find(({ name }) => name === question.name)!;
@@ -33,7 +37,7 @@ function cluster() {
       }, { recheck: () => Promise.resolve() }),
     );
   }
-  return { world, silent, at: (server: string) => all.get(server)! };
+  return { world, silent, received, at: (server: string) => all.get(server)! };
 }
 
 const fail = { op: "fail-monitor", monitor: "service1", by: "alice" } as const;
@@ -68,6 +72,18 @@ Deno.test("operations: an operator names the server, which may refuse or not exi
     at("server1").carryOut(drain, "server2"),
     /^Error: no answer from server2: nobody listens there$/,
   );
+});
+
+Deno.test("operations: another server gets the suspension of a group whole, and a refused request once", async () => {
+  const { world, at, received } = cluster();
+  const suspend = { op: "suspend", monitor: "failover1", forMs: 60_000, by: "alice" } as const;
+  const asked = at("server1").carryOut(suspend, "server2");
+  await new Promise((resolve) => setTimeout(resolve, 10));
+  world.run(20);
+  assert.deepEqual(await asked, { on: "server2" });
+  const drain = { op: "drain", server: "server9", force: false, by: "alice" } as const;
+  await at("server1").carryOut(drain, "server2");
+  assert.deepEqual(received, [suspend, drain]);
 });
 
 Deno.test("operations: a rehearsal says what would come of a request, and changes nothing", async () => {

@@ -123,3 +123,8 @@ Deno.test("without a fault each usual question has its result", async () => {
   assert.match(text, /^server1 loses power \[1\]\n {2}outage: 9\.\d s; two carriers: never; afterwards: server2\n/);
   assert.match(text, /^zone ap-northeast-1b loses power\n {2}outage: none; two carriers: never; afterwards: server1$/m);
 });
+
+Deno.test("the wait after the death of an agent is explained only if an agent is killed", async () => {
+  assert.match((await simulate(["--kill", "server1"])).text, /For a killed agent/);
+  assert.doesNotMatch((await simulate(["--crash", "server1"])).text, /For a killed agent/);
+});

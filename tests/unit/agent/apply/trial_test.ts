@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Trial } from "../../../../core/features/apply/trial.ts";
-import { inFolder } from "../helpers.ts";
+import { inFolder, sleep } from "../helpers.ts";
 
 const DIGEST = "d".repeat(64);
 
@@ -30,5 +30,14 @@ Deno.test("trial: none without a record, for another configuration, or with a to
     await Trial.announce(folder, DIGEST);
     assert.equal(await Trial.open(folder, "another"), null);
     await Deno.writeTextFile(join(folder, "trial.json"), "{");
+    assert.equal(await Trial.open(folder, DIGEST), null);
+  }));
+
+Deno.test("trial: its record is gone when it has passed, so the next start does not count", () =>
+  inFolder(async (folder) => {
+    await Trial.announce(folder, DIGEST);
+    const { remove } = Deno;
+    Deno.remove = (path) => sleep(20).then(() => remove(path));
+    await Trial.pass(folder).finally(() => Deno.remove = remove);
     assert.equal(await Trial.open(folder, DIGEST), null);
   }));
