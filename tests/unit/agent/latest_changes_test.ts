@@ -106,3 +106,27 @@ Deno.test("latest changes: a frozen group whose agent is away has not gone down"
   const back = await look();
   assert.deepEqual([back.latest?.to, back.latest?.from, back.outages], ["server1", null, 0]);
 });
+
+Deno.test("latest changes: a settled group is read again only after news from another server", async () => {
+  let [nowMs, reads] = [0, 0];
+  const changes = new LatestChanges({
+    server: "server1",
+    nowMs: () => nowMs,
+    wallMs: () => BEGIN_MS + nowMs,
+    view: () => ({ servers: [], groups: [{ name: "web", known: true }] }),
+    changes: () => {
+      reads += 1;
+      return Promise.resolve([]);
+    },
+  });
+  const readsAfter = async (ms: number) => {
+    [nowMs, reads] = [nowMs + ms, 0];
+    await changes.look();
+    return reads;
+  };
+  await readsAfter(1_000);
+  await readsAfter(60_000);
+  assert.equal(await readsAfter(60_000), 0);
+  changes.changed("web");
+  assert.notEqual(await readsAfter(1_000), 0);
+});
