@@ -75,3 +75,13 @@ Deno.test("command: it gets JSON and text, and its last words explain a failure"
     const fails = send({ kind: "command", command: ["sh", "-c", "echo no credit >&2; exit 3"] });
     await assert.rejects(fails, /sh has ended with status 3: no credit/);
   }));
+
+Deno.test("mail: a missing password file is named, instead of a failed login", () =>
+  inFolder(async (dir) => {
+    await using listener = serve(() => new Response());
+    const server = { host: "127.0.0.1", port: listener.addr.port };
+    const login = { user: "baton", password: { file: join(dir, "password") } };
+    await assert.rejects(send({ kind: "smtp", server, from: "a@b", to: ["c@d"], tls: "none", login }), {
+      message: `the secret ${login.password.file} does not exist`,
+    });
+  }));
