@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { isToken, newToken } from "../../../core/http/tokens.ts";
+import { hashesPath, isToken, newToken, readHashes } from "../../../core/http/tokens.ts";
 import { MAX_WRONG, WrongTokens } from "../../../core/http/access.ts";
+import { inFolder } from "../agent/helpers.ts";
 
 Deno.test("tokens: a token names its own right", () => {
   const texts = [newToken("view"), newToken("operate"), "baton-view-1"];
@@ -12,3 +13,10 @@ Deno.test("tokens: clients of IPv4 at a socket of IPv6 don't block each other", 
   for (let count = 0; count <= MAX_WRONG; count++) wrong.add("::ffff:10.0.0.1", 0);
   assert.deepEqual([wrong.blocks("::ffff:10.0.0.1", 1), wrong.blocks("::ffff:10.0.0.2", 1)], [true, false]);
 });
+
+Deno.test("tokens: there are none without their file, but an unreadable file is an error", () =>
+  inFolder(async (folder) => {
+    assert.deepEqual(await readHashes(folder), {});
+    await Deno.mkdir(hashesPath(folder));
+    await assert.rejects(readHashes(folder));
+  }));
