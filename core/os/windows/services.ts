@@ -67,7 +67,7 @@ type Status = Struct<keyof typeof SERVICE_STATUS_PROCESS.fields>;
 /** When the processes of each watched service were last looked at. */
 const lookedMs = new Map<string, number>();
 
-/** Connections open one at a time. Under Wine, two first ones at once get handles that later calls reject. */
+/** Connections open one at a time. Under Wine, concurrent ones were seen to get handles that later calls reject. */
 let connecting: Promise<unknown> = Promise.resolve();
 
 /** Returns what `work` makes of the service manager. */
