@@ -17,7 +17,8 @@ type Config = Pick<ClusterConfig, "groups" | "monitors">;
  * of a whole group covers all but the addresses.
  */
 export function coveredBy(monitor: MonitorConfig, { groups }: Pick<Config, "groups">): ResourceConfig[] {
-  const named = groups.flatMap(({ resources }) => resources).filter((resource) => watchesUnit(monitor, resource));
+  const units = monitor.type === "service" ? groups.flatMap(({ resources }) => resources) : [];
+  const named = units.filter((resource) => watchesUnit(monitor, resource));
   if (named.length > 0) return named;
   const { target } = monitor.recovery;
   const resources = groups.find(({ name }) => "group" in target && name === target.group)?.resources ?? [];
@@ -47,6 +48,6 @@ function resourceOf({ companionOf, checks, recovery: { target } }: MonitorConfig
 }
 
 function watchesUnit(monitor: MonitorConfig, resource: ResourceConfig): boolean {
-  return monitor.type === "service" && resource.type === "service" &&
+  return resource.type === "service" &&
     [...resource.options].some(([server, { service }]) => monitor.options.get(server)?.service === service);
 }

@@ -15,7 +15,7 @@ import type { ClusterConfig, GroupConfig, ResourceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
 import { survivesLoss } from "./longest_outage.ts";
-import { toSpec } from "./spec.ts";
+import { clusterPart } from "./spec.ts";
 import { STOP_COMMAND_MS } from "./stop_load.ts";
 
 export const STOP_TIME_SHAPE = {
@@ -148,7 +148,7 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   const head = `group ${group.name}: if its agent dies, another server`;
   const wait = duration(groupTiming(config, group).detectionMs);
   if (group.mirrored) return `${head} waits ${wait}, because its data is mirrored`;
-  if (!isReleasedBySwitch(toSpec(config), group)) {
+  if (!isReleasedBySwitch(clusterPart(config), group)) {
     return `${head} waits ${wait}; with a witness or a third server, and no wait for a fence, it need not`;
   }
   const cloud = having(group.resources, ({ needsAgent }) => needsAgent)[0] ??

@@ -10,6 +10,15 @@ import { unseenIn } from "./lookers.ts";
  * so that a key of the engine is declared only once.
  */
 export function toSpec(config: ClusterConfig): ClusterSpec {
+  return {
+    ...clusterPart(config),
+    groups: config.groups.map((group) => groupSpec(group, config)),
+    monitors: config.monitors.map((monitor) => ({ ...without(monitor, OF_MONITOR), ...coverageOf(monitor, config) })),
+  };
+}
+
+/** Returns the part of the spec whose cost does not grow with the number of groups. */
+export function clusterPart(config: ClusterConfig): Omit<ClusterSpec, "groups" | "monitors"> {
   const { timing, exclusions, lastServer, fence, killStopMs } = config;
   return {
     servers: config.servers.map(({ name }) => name),
@@ -19,8 +28,6 @@ export function toSpec(config: ClusterConfig): ClusterSpec {
     exclusions,
     ...declaredIn(CLUSTER_KEYS, config),
     ...defined({ killStopMs, lastServer, fence: fence && { wait: fence.wait } }),
-    groups: config.groups.map((group) => groupSpec(group, config)),
-    monitors: config.monitors.map((monitor) => ({ ...without(monitor, OF_MONITOR), ...coverageOf(monitor, config) })),
   };
 }
 
