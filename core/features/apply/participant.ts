@@ -424,7 +424,7 @@ export class Applying {
     if (await digestOf(sent.text) !== sent.applied.digest) {
       throw new Error(`the file of ${server} was damaged on its way`);
     }
-    // The apply of that generation is over, whoever has coordinated it.
+    // The apply of that generation is over, even if another server has coordinated it.
     const { prepared } = versions;
     if (prepared && prepared.generation <= sent.applied.generation) this.#hold.release(prepared.digest);
     const held = this.#hold.acquire(server, sent.applied.digest);

@@ -36,7 +36,7 @@ export interface FileServer {
   takeUp(): Promise<void>;
   /** Replaces its agent by a new one with the same folder. */
   restart(): Promise<void>;
-  /** What its engine knows of files and stamps. */
+  /** The files and stamps that its engine knows. */
   editions: Editions;
   /** If set, files have editions, and the coordinator asks this how far their stamps are. */
   stamping?: () => Stamping;
