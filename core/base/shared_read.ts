@@ -5,8 +5,11 @@
  */
 import { atMost, until } from "./deadline.ts";
 
-/** The longest wait for an earlier reading, which may hang. In milliseconds. */
-const WAIT_MS = 10;
+/**
+ * The longest wait for an earlier reading, which may hang, in milliseconds. It grows with each one that is still open:
+ * on an overloaded machine they are only slow, and every further one would slow them down more.
+ */
+const WAIT_MS = [10, 100, 1_000] as const;
 
 interface Reading<T> {
   result: Promise<T>;
@@ -21,15 +24,18 @@ interface Reading<T> {
 export function sharedRead<T>(read: (signal: AbortSignal) => Promise<T>): (signal: AbortSignal) => Promise<T> {
   let inFlight: Promise<unknown> | undefined;
   let next: Reading<T> | undefined;
+  let open = 0;
 
   async function afterFormer(signal: AbortSignal): Promise<T> {
-    await (inFlight && atMost(WAIT_MS, inFlight));
+    await (inFlight && atMost(WAIT_MS[Math.min(open, WAIT_MS.length) - 1]!, inFlight));
     signal.throwIfAborted();
     next = undefined;
     const own = inFlight = read(signal);
+    open += 1;
     try {
       return await own;
     } finally {
+      open -= 1;
       if (inFlight === own) inFlight = undefined;
     }
   }

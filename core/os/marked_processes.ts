@@ -45,8 +45,8 @@ export function loginLabel(env: Readonly<Record<string, string>> = {}): Record<s
   return { [LOGIN_VARIABLE]: LOGIN_PREFIX + resourceMark(env[MARK_VARIABLE]!, env[RESOURCE_VARIABLE]!) };
 }
 
-/** Files that are read at the same time: a machine has thousands of processes. */
-const AT_ONCE = 64;
+/** Files that are read at the same time. Each takes a thread, which has the priority of the agent. */
+const AT_ONCE = 8;
 /** Rounds of killing; a process may have started a child meanwhile. */
 const MAX_ROUNDS = 100;
 /** The time between two rounds, in milliseconds. */
@@ -127,7 +127,7 @@ export const CGROUPS: Cgroups = {
     const rows = belonging(await processes(mark, "/proc"), Deno.pid);
     const all = rows.map(called);
     if (cgroupOf(mark) === undefined) return { all, outside: undefined };
-    const inside = await inCgroup(mark);
+    const inside = inCgroup(mark);
     const missing = rows.filter(({ pid }) => !inside.includes(pid));
     // One that has ended since is in no cgroup either.
     const outside = await Promise.all(missing.map(({ pid }) => row(pid, "/proc")));
@@ -137,7 +137,7 @@ export const CGROUPS: Cgroups = {
   async terminate(mark) {
     for (const { pid } of belonging(await processes(mark, "/proc"), Deno.pid)) kill(pid, "SIGTERM");
   },
-  logins: () => logins(),
+  logins: () => Promise.resolve(logins()),
   removeEmpty: removeEmptyCgroups,
 };
 
@@ -154,7 +154,7 @@ const NEVER = new AbortController().signal;
 async function processes(mark: string, proc: string): Promise<ProcessRow[]> {
   const rows = await (proc === "/proc" ? readOwn(NEVER) : readAll(proc));
   // Last, so that it has the child of a daemon that forked and ended while the list of processes was read.
-  const inside = new Set(await inCgroup(mark));
+  const inside = new Set(inCgroup(mark));
   const known = new Set(rows.map(({ pid }) => pid));
   const young = [...inside].filter((pid) => !known.has(pid)).map(async (pid) =>
     await row(pid, proc) ?? { pid, name: "a program", parent: 0, session: 0, marks: [] }

@@ -26,7 +26,9 @@ export async function programFinding(
 ): Promise<Finding> {
   const [program = "", ...args] = command;
   const places = await placesOf(program);
-  const states = await Promise.all(places.map(stateOf));
+  const states: Awaited<ReturnType<typeof stateOf>>[] = [];
+  // One at a time, because each look takes a thread.
+  for (const place of places) if (!states.includes("executable")) states.push(await stateOf(place));
   if (!states.includes("executable")) {
     const there = states.includes("file");
     const finding = broken(

@@ -82,7 +82,7 @@ Deno.test(
       await plugin.activate(activateContext(context, "start", 1));
       const daemon = Number(await Deno.readTextFile(`${file}.pid`));
       try {
-        assert.equal((await inCgroup(mark)).includes(daemon), cgroupOf(mark) !== undefined, "it is a member");
+        assert.equal(inCgroup(mark).includes(daemon), cgroupOf(mark) !== undefined, "it is a member");
         // Resolves when the process is gone, and all that ends with it.
         await agent.dropIns.close();
         await Deno.writeTextFile(file, "");

@@ -22,6 +22,7 @@ import { messageOf, saidOf } from "../fault_text.ts";
 import type { Watchdog } from "../power/watchdog.ts";
 import { GroupSwitch, type SwitchExtras } from "./dead_mans_switch.ts";
 import type { FrozenDefinitions } from "./frozen_definitions.ts";
+import { Gathering } from "./gathering.ts";
 import { GroupFences } from "./group_fences.ts";
 import { GroupStops } from "./group_stops.ts";
 import { InFlight, RunningStops } from "./in_flight.ts";
@@ -57,6 +58,8 @@ export interface GroupOrdersExtras extends SwitchExtras {
   hasStandby?(): boolean;
   /** Returns how many resources stay up during the present restart. */
   staysUp?(): number;
+  /** The sweeps of all groups. */
+  sweeps?: Gathering;
 }
 
 /** Carries out the orders of one group. */
@@ -189,7 +192,9 @@ export class GroupOrders {
   async sweep(signal: AbortSignal, mayBeUp = true): Promise<Unswept | undefined> {
     if (!this.#mayCarry) return undefined;
     const resources = this.#plan().map((one) => ({ ...one, timeoutMs: Math.min(one.timeoutMs, SWEEP_TIMEOUT_MS) }));
-    const left = await this.#stops.run({ mode: "sweep", reason: "sweep", resources }, signal);
+    const { sweeps = new Gathering() } = this.extras;
+    const order = { mode: "sweep", reason: "sweep", resources, together: () => sweeps.arrive() } as const;
+    const left = await sweeps.during(() => this.#stops.run(order, signal));
     const unswept = await judgeSweep(left, {
       resources: this.group.resources,
       server: this.contexts.server,

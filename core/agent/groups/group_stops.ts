@@ -5,7 +5,7 @@
  * @module
  */
 import { later, onAbort } from "../../base/callbacks.ts";
-import { bounded, pause, remainingMs } from "../../base/deadline.ts";
+import { bounded, pause, remainingMs, until } from "../../base/deadline.ts";
 import {
   runStop,
   type StopFailure,
@@ -58,6 +58,8 @@ export interface StopOrder extends StopRequest {
   report?(progress: StopProgress): void;
   /** Is called when the stop of a resource has succeeded. */
   stopped?(resource: string): void;
+  /** Waits for other groups before each search for members. */
+  together?(): Promise<void>;
 }
 
 export class GroupStops {
@@ -113,6 +115,8 @@ export class GroupStops {
   ): Promise<void> {
     const { members, fences } = this.parts;
     const within = <T>(work: (signal: AbortSignal) => Promise<T>) => bounded(signal, timeoutMs, work, graceMs);
+    const searches = step.do === "await-members" || step.do === "end-members";
+    if (searches && order.together) await until(order.together(), signal);
     switch (step.do) {
       case "stop":
         await within((own) => this.#stop(this.#resource(step.resource), order, own));
@@ -190,7 +194,7 @@ export class GroupStops {
   }
 
   async #emptied(signal: AbortSignal): Promise<void> {
-    while ((await inCgroup(this.parts.mark!)).length > 0) await pause(EXIT_POLL_MS, signal);
+    while (inCgroup(this.parts.mark!).length > 0) await pause(EXIT_POLL_MS, signal);
   }
 
   /** Returns the processes that have been sent SIGKILL and have not exited yet. */

@@ -15,6 +15,7 @@ import type { Background } from "../background.ts";
 import type { Contexts } from "../contexts.ts";
 import { hasBooted, inspect, startUpGroup } from "./group_startup.ts";
 import { FrozenDefinitions } from "./frozen_definitions.ts";
+import { Gathering } from "./gathering.ts";
 import { GroupOrders } from "./group_orders.ts";
 import { markOf } from "./leftover_processes.ts";
 import { SwitchPidFiles } from "./switch_pid_files.ts";
@@ -84,6 +85,7 @@ export class Groups {
   readonly #waiting = new Map<string, InheritedSwitch>();
   /** The groups that are swept only when the engine orders it, until their start-up. */
   readonly #deferred: Set<string>;
+  readonly #sweeps = new Gathering();
   #booted: Promise<boolean> | undefined;
 
   constructor(private readonly parts: GroupsParts) {
@@ -118,6 +120,7 @@ export class Groups {
         hasRecoveryScripts: () => this.parts.config.monitors.some(({ scripts }) => scripts),
         staysUp: () => this.parts.staysUp(group.name),
         hasStandby: () => this.parts.hasStandby(group.name),
+        sweeps: this.#sweeps,
         mayEndMachine: !this.parts.noPower,
         report: (happening) => record([(isRoutine(happening) ? info : warning)(happening)]),
         ...(watchdog === undefined ? {} : { watchdog }),

@@ -70,7 +70,9 @@ export class NewResources {
 
   /** Notes the resources that are online now. Returns whether one of them was new. */
   observe(seen: Seen): boolean {
-    const online = this.#new.filter((resource) => this.#isOnline(resource, seen));
+    if (this.#new.length === 0) return false;
+    const groups = new Map(seen.groups.map((group) => [group.name, group]));
+    const online = this.#new.filter((resource) => this.#isOnline(resource, groups.get(resource.group), seen));
     for (const resource of online) this.online.add(keyOf(resource));
     if (online.length > 0) this.change(this.config);
     return online.length > 0;
@@ -81,9 +83,8 @@ export class NewResources {
     await atMost(DISK_MS, this.#saving);
   }
 
-  #isOnline(resource: ResourceConfig, { groups, peers }: Seen): boolean {
+  #isOnline(resource: ResourceConfig, here: Seen["groups"][number] | undefined, { peers }: Seen): boolean {
     const { group, name } = resource;
-    const here = groups.find((one) => one.name === group);
     if (here?.phase === "online") {
       const index = this.config.groups.find((one) => one.name === group)!.resources.indexOf(resource);
       return here.awaited === null && index < here.raised && !here.failures.starts.has(name);

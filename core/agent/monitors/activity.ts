@@ -109,7 +109,7 @@ export async function sampleService(
     } else if (programs) {
       hasPrograms = true;
       const mark = resourceMark(markOf(resource.group), resource.name);
-      const inside = await inCgroup(mark);
+      const inside = inCgroup(mark);
       pids.push(...inside.length > 0 ? inside : pidsIn(await os.marked(mark, signal)));
     }
   }

@@ -32,7 +32,7 @@ export class CrashWatch {
 
   constructor(
     private readonly retries: number,
-    private readonly members: () => Promise<readonly number[]>,
+    private readonly members: () => readonly number[],
     /** The watches of this server that want a check now. */
     private readonly rationed: Set<CrashWatch>,
   ) {}
@@ -41,7 +41,7 @@ export class CrashWatch {
   async due(untilMs: number, signal: AbortSignal): Promise<boolean> {
     while (performance.now() + LOOK_MS < untilMs && await elapsed(LOOK_MS, signal)) {
       const before = this.#members;
-      const members = this.#members = await this.members();
+      const members = this.#members = this.members();
       const known = new Set(members);
       this.#hasLost ||= before.some((pid) => !known.has(pid));
       if (this.#left > 0 && (this.#isFailing || (before.length > 0 && members.length === 0))) return true;
@@ -57,8 +57,8 @@ export class CrashWatch {
   }
 
   /** Notes that a check begins. It can't speak for a member that ends from now on. */
-  async begins(): Promise<void> {
-    this.#members = await this.members();
+  begins(): void {
+    this.#members = this.members();
     this.#hasLost = false;
   }
 

@@ -13,6 +13,7 @@ import { type Reason, warning } from "../../cluster/reasons.ts";
 import { GRACE_PAUSE } from "../../cluster/recovery/grace.ts";
 import type { MonitorConfig } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
+import { startingFor } from "../../os/programs.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { soundVerdict, thrownCheckVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
 import { LOOK_MS } from "../../plugin/look.ts";
@@ -58,6 +59,8 @@ export class MonitorRunner {
     private readonly leftovers?: CheckLeftovers,
     private readonly newWatch?: () => CrashWatch | undefined,
     private readonly newActivity?: () => ActivityWatch | undefined,
+    /** The mark of its group, whose dead man's switch alone has to know the programs of its checks. */
+    private readonly groupMark?: string,
   ) {
     const { name, options, recovery: { target } } = config;
     this.#subject = { name, options, ...("group" in target ? { group: target.group } : {}) };
@@ -127,7 +130,7 @@ export class MonitorRunner {
       const verdict = await bounded(
         signal,
         Math.min(timeoutMs, this.lookMs),
-        (within) => plugin.look!(this.contexts.of(this.#subject, within)),
+        (within) => startingFor(this.groupMark, () => plugin.look!(this.contexts.of(this.#subject, within))),
       ).then((said) => soundVerdict(this.config.type, said)).catch(unknownVerdict);
       if (signal.aborted) return;
       if (verdict.status === "error") this.#report(verdict, false, performance.now() - startedMs);
@@ -139,7 +142,7 @@ export class MonitorRunner {
 
   /** Resolves with whether the result was reported. */
   async #check(signal: AbortSignal, watch?: CrashWatch, isEarly = false): Promise<boolean> {
-    if (watch) await watch.begins();
+    watch?.begins();
     const startedMs = performance.now();
     const look = this.#activity?.beside(this.config.timeoutMs, signal);
     let verdict: Verdict;
@@ -148,7 +151,7 @@ export class MonitorRunner {
       const said: unknown = await bounded(
         signal,
         this.config.timeoutMs,
-        (within) => this.config.plugin.check(this.#context(within)),
+        (within) => startingFor(this.groupMark, () => this.config.plugin.check(this.#context(within))),
       );
       verdict = soundVerdict(this.config.type, said);
     } catch (error) {

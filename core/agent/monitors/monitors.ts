@@ -25,10 +25,11 @@ export class Monitors {
     /** Returns the object that looks for the leftovers of a monitor's checks. If absent, nobody looks. */
     private readonly leftoversOf?: (monitor: string) => CheckLeftovers,
     /** Returns the processes of a resource, cheaply. None if they can't be seen so. */
-    private readonly membersOf: (group: string, resource: string) => Promise<number[]> = () => Promise.resolve([]),
+    private readonly membersOf: (group: string, resource: string) => number[] = () => [],
     private readonly repairs?: RepairParts,
     /** Samples the processes of a monitor's service. If absent, nobody looks. */
     private readonly sample?: (monitor: MonitorConfig, signal: AbortSignal) => Promise<Sample>,
+    private readonly markOf?: (group: string) => string,
   ) {
     for (const config of configs) this.#runners.set(config.name, this.#runner(config));
   }
@@ -77,7 +78,7 @@ export class Monitors {
   }
 
   #runner(config: MonitorConfig): MonitorRunner {
-    const { watches, retries } = config;
+    const { watches, retries, recovery: { target } } = config;
     return new MonitorRunner(
       this.repairs ? withRepair(config, this.repairs) : config,
       this.contexts,
@@ -86,6 +87,7 @@ export class Monitors {
       this.leftoversOf?.(config.name),
       () => watches && new CrashWatch(retries, () => this.membersOf(watches.group, watches.resource), this.#rationed),
       () => config.adaptive && this.sample && new ActivityWatch((signal) => this.sample!(config, signal)),
+      "group" in target ? this.markOf?.(target.group) : undefined,
     );
   }
 }

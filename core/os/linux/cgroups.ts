@@ -48,17 +48,16 @@ function loginsOf(mark: string): string[] {
 }
 
 /** Returns the processes in the cgroup of a mark, in its login sessions, and below them. */
-export async function inCgroup(mark: string): Promise<number[]> {
+export function inCgroup(mark: string): number[] {
   const cgroup = cgroupOf(mark);
   if (cgroup === undefined) return [];
   // The sessions come last, so that a process that PAM moves meanwhile is not missed.
-  const own = await processesIn(cgroup);
-  return [...own, ...(await Promise.all(loginsOf(mark).map(processesIn))).flat()];
+  return [...processesIn(cgroup), ...loginsOf(mark).flatMap(processesIn)];
 }
 
-async function processesIn(cgroup: string): Promise<number[]> {
-  const listed = await Deno.readTextFile(join(cgroup, "cgroup.procs")).catch(() => "");
-  const below = await Promise.all((await childrenOf(cgroup)).map(processesIn));
+function processesIn(cgroup: string): number[] {
+  const listed = read(join(cgroup, "cgroup.procs"));
+  const below = childrenOf(cgroup).map(processesIn);
   return [...listed.split("\n").map(Number).filter((pid) => pid > 0), ...below.flat()];
 }
 
@@ -84,37 +83,39 @@ function killAll(cgroup: string): boolean {
 export async function removeEmptyCgroups(mark?: string): Promise<void> {
   const mount = mountPoint();
   if (mount === undefined) return;
-  const cgroups = mark === undefined ? await childrenOf(join(mount, TOP)) : [cgroupOf(mark) ?? []].flat();
+  const cgroups = mark === undefined ? childrenOf(join(mount, TOP)) : [cgroupOf(mark) ?? []].flat();
   for (const cgroup of cgroups) {
     // A service that runs may keep empty cgroups of its own below that of its resource.
-    for (const resource of await childrenOf(cgroup)) if (!await isPopulated(resource)) await remove(resource);
+    for (const resource of childrenOf(cgroup)) if (!isPopulated(resource)) await remove(resource);
     await Deno.remove(cgroup).catch(() => {});
   }
 }
 
 async function remove(cgroup: string): Promise<void> {
-  for (const child of await childrenOf(cgroup)) await remove(child);
+  for (const child of childrenOf(cgroup)) await remove(child);
   await Deno.remove(cgroup).catch(() => {});
 }
 
 /** Returns the names of the logins in which something runs, except those that a resource is known to have opened. */
-export async function logins(mount = mountPoint()): Promise<string[]> {
+export function logins(mount = mountPoint()): string[] {
   if (mount === undefined) return [];
-  const scopes = (await Promise.all((await childrenOf(join(mount, "user.slice"))).map(childrenOf))).flat();
-  const names = await Promise.all(scopes.map(async (scope) => {
-    const name = /\/(session-\w+\.scope)$/.exec(scope)?.[1];
-    return name !== undefined && await isPopulated(scope) ? [name] : [];
-  }));
+  const scopes = childrenOf(join(mount, "user.slice")).flatMap(childrenOf);
+  const names = scopes.filter((scope) => /\/session-\w+\.scope$/.test(scope) && isPopulated(scope));
   const owned = markedLogins().map(({ scope }) => basename(scope));
-  return names.flat().filter((name) => !owned.includes(name));
+  return names.map((scope) => basename(scope)).filter((name) => !owned.includes(name));
 }
 
-async function isPopulated(cgroup: string): Promise<boolean> {
-  return (await Deno.readTextFile(join(cgroup, "cgroup.events")).catch(() => "")).includes("populated 1");
+function isPopulated(cgroup: string): boolean {
+  return read(join(cgroup, "cgroup.events")).includes("populated 1");
 }
 
-async function childrenOf(cgroup: string): Promise<string[]> {
-  const entries = await Array.fromAsync(Deno.readDir(cgroup)).catch(() => []);
+/** These files are in memory, so reading them never waits. A thread would cost many times as much. */
+function read(path: string): string {
+  return attempt(() => Deno.readTextFileSync(path)) ?? "";
+}
+
+function childrenOf(cgroup: string): string[] {
+  const entries = attempt(() => [...Deno.readDirSync(cgroup)]) ?? [];
   return entries.filter(({ isDirectory }) => isDirectory).map(({ name }) => join(cgroup, name));
 }
 

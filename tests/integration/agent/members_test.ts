@@ -175,5 +175,5 @@ Deno.test("members: only the logins in which something runs count", () =>
       await Deno.mkdir(folder, { recursive: true });
       await Deno.writeTextFile(join(folder, "cgroup.events"), `populated ${populated}\nfrozen 0\n`);
     }
-    assert.deepEqual(await logins(dir), ["session-c1.scope"]);
+    assert.deepEqual(logins(dir), ["session-c1.scope"]);
   }));

@@ -3,6 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
+import { programBegun, watchPrograms } from "../../../core/os/programs.ts";
 import type { MonitorConfig } from "../../../core/config/config.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
 import { contextsOn, eventually, FakeOs, monitor, sleep } from "../../unit/agent/helpers.ts";
@@ -132,4 +133,23 @@ timerTest("a monitor whose change is in flight at the end is not checked after i
     await sleep(20);
     assert.deepEqual(told, []);
   });
+});
+
+timerTest("the programs of a check concern only the dead man's switch of the monitor's group", async () => {
+  const told = [];
+  const ends = [":web:", ":db:"].map((mark) => watchPrograms({ mark, begun: () => told.push(mark), ended() {} }));
+  const config = monitor(() => {
+    programBegun(1)();
+    return Promise.resolve(normal("fine"));
+  });
+  config.recovery = { ...config.recovery, target: { group: "web" } };
+  const contexts = contextsOn(new FakeOs());
+  const unused = Array(4).fill(undefined);
+  const monitors = new Monitors([config], contexts, () => {}, ...unused, (group) => `:${group}:`);
+  monitors.run("m", true);
+  await eventually("a check", () => told.length > 0);
+  await monitors.close();
+  contexts.close();
+  for (const end of ends) end();
+  assert.deepEqual(new Set(told), new Set([":web:"]));
 });

@@ -33,7 +33,7 @@ async function reported(forMs: number, { runs, members, checkMs = 0, resources =
     contexts,
     (event) => void (event.type === "verdict" && said.push(`${nowMs()} ${event.verdict.status}`)),
     undefined,
-    () => Promise.resolve(members?.(nowMs()) ?? []),
+    () => members?.(nowMs()) ?? [],
   );
   for (const { name } of configs) monitors.run(name, true);
   await sleep(forMs);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { sharedRead } from "../../../core/base/shared_read.ts";
+import { timerTest } from "../fake_clock.ts";
 
 const NEVER = new AbortController().signal;
 const turn = () => new Promise((resolve) => setTimeout(resolve));
@@ -57,4 +58,16 @@ Deno.test("shared read: a caller does not join a reading that was called off", a
   while (readings.length < 2) await turn();
   readings[1]!.resolve(2);
   assert.deepEqual(await Promise.all([hanging, later, given]), [1, 2, undefined]);
+});
+
+timerTest("shared read: slow readings are joined by few further ones", async () => {
+  const { read, readings } = reader();
+  const all = [];
+  for (let ms = 0; ms < 1_000; ms += 5) {
+    all.push(read(NEVER));
+    await new Promise((resolve) => setTimeout(resolve, 5));
+  }
+  assert.equal(readings.length, 3);
+  for (let ended = 0; ended < readings.length; await turn()) readings[ended++]!.resolve(ended);
+  await Promise.all(all);
 });
