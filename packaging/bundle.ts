@@ -10,6 +10,7 @@ import { brotliCompressSync, constants } from "node:zlib";
 import { BuildError } from "./build_error.ts";
 import { compact } from "./compact.ts";
 import { lastWords, run } from "./program.ts";
+import { withoutUnusedData } from "./unused_data.ts";
 
 /** A bundle. */
 export interface Bundle {
@@ -32,6 +33,8 @@ const THREADS = ["core/drop_ins/worker", "core/features/history/store_thread"];
 const AGENT = /^\s*\/\/ core\/(?:cli\/run|features\/(?!setup)\w+\/(?:extension|launch|\w*routes?))\.ts$/m;
 /** Matches the folder of a package in the cache of Deno, in the comment that the bundler writes above each module. */
 const PACKAGE = /(?<=^\/\/ ).*\/npm\/.*?\/\d+\.\d+\.\d+[^/\n]*(?=\/.*\.[cm]?js$)/gm;
+/** Marks the files with the description of an AWS service. */
+const SDK = /^\/\/ .*\/@aws-sdk\/client-.*\/schemas_0\.js$/m;
 /** Matches a static import or re-export in the output of the bundler. */
 const STATIC = /(?:^|[;\n])\s*(?:import|export)\b[^;"'()]*?["'](\.\/[^"']+\.js)["']/g;
 
@@ -58,7 +61,7 @@ export async function bundle(root: string, folder: string, env: Record<string, s
   const eager = eagerFiles(texts);
   const packages = [...new Set([...texts.values()].join("\n").match(PACKAGE))].map((path) => resolve(root, path))
     .sort();
-  for (const [name, text] of texts) texts.set(name, compact(text));
+  for (const [name, text] of texts) texts.set(name, compact(SDK.test(text) ? withoutUnusedData(text) : text));
   for (const [name, text] of texts) await Deno.writeTextFile(join(folder, name), text);
   const bytes = (names: Iterable<string>) => [...names].reduce((sum, name) => sum + texts.get(name)!.length, 0);
   return {

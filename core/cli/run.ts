@@ -29,6 +29,7 @@ import type { PluginLog } from "../plugin/contract.ts";
 import type { Endpoint } from "../plugin/options.ts";
 import { layoutOf } from "../status/layout.ts";
 import { type Command, printMessage, UsageError } from "./command.ts";
+import { later } from "../base/callbacks.ts";
 import { configPath, inspectConfig, openConfig, warningLines } from "./config_file.ts";
 import { journalText, startLogging } from "./logging.ts";
 import { CONFIG_HELP, type Options, readOptions } from "./options.ts";
@@ -36,10 +37,14 @@ import { printLog } from "./output_queue.ts";
 import { asWindowsService, inForeground } from "./service.ts";
 import { trustDropIn, trustFile } from "./trust.ts";
 import { VERSION } from "./version.ts";
+import { returnFreeMemory } from "../os/linux/free_memory.ts";
 import { keepCodeResident } from "../os/linux/resident.ts";
 
 /** The time limit for finding out which server this is, in milliseconds. */
 const IDENTIFY_MS = 10_000;
+
+/** By then an agent has loaded the history, the preflight and its plugins. In milliseconds. */
+const LOADED_MS = 20_000;
 
 /** The command. */
 export const run: Command = {
@@ -86,6 +91,7 @@ again (RestartPreventExitStatus=3 in the systemd unit).`,
     keepCodeResident();
     await startLogging({ verbose: options.boolean("verbose"), json: options.boolean("json") });
     const unwatch = onUncaught((thrown) => stop.broken(thrown));
+    const trimming = later("the return of free memory", LOADED_MS, () => void returnFreeMemory());
     let status = 1;
     try {
       let path = options.string("config");
@@ -100,6 +106,7 @@ again (RestartPreventExitStatus=3 in the systemd unit).`,
     } finally {
       await letGoOfOwnProgram();
       await manager.ended(status);
+      clearTimeout(trimming);
       unwatch();
     }
   },
