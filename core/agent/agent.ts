@@ -39,7 +39,6 @@ import { Groups } from "./groups/groups.ts";
 import { markOf } from "./groups/leftover_processes.ts";
 import { NewResources } from "./groups/new_resources.ts";
 import { findPreexisting } from "./groups/preexisting.ts";
-import { Inbox } from "./interconnect/inbox.ts";
 import { Interconnect, interconnectOf } from "./interconnect/interconnect.ts";
 import { Isolation } from "./interconnect/isolation.ts";
 import { Journal } from "./journal.ts";
@@ -111,7 +110,6 @@ export class Agent {
   /** Passes requests of operators on to other servers. */
   readonly operations: Operations;
   #interconnect: Interconnect | null = null;
-  #inbox: Inbox | null = null;
   #again = false;
   /** True if the file does not have this server any more, so that its agent must stay down. */
   #retired = false;
@@ -153,6 +151,7 @@ export class Agent {
         for (const one of this.#extensions) one.stepped?.();
       },
       dueMs: () => watchdog?.dueMs() ?? Infinity,
+      leaseLeftMs: () => Math.min(...this.#groups.orders.keys().map(leaseLeftMs).filter((ms) => ms > 0)),
       onDiskFailure: (thrown) => this.#diskFailed(thrown),
     });
     const handle = (event: Event) => void this.#driver.handle(event);
@@ -221,15 +220,26 @@ export class Agent {
     };
     const membersOf = (group: string, resource: string) =>
       inCgroup(resourceMark(markOf(config.stateDir, server, group), resource));
-    this.#monitors = new Monitors(config.monitors, this.#contexts, checked, leftoversOf, membersOf, {
-      epoch: (group) => {
-        const { phase, frozen, epoch } = stateOf(group) ?? {};
-        return phase === "online" && !frozen && engine.queries.intent(group)?.frozen === undefined ? epoch : undefined;
+    this.#monitors = new Monitors(
+      config.monitors,
+      this.#contexts,
+      checked,
+      leftoversOf,
+      membersOf,
+      {
+        epoch: (group) => {
+          const { phase, frozen, epoch } = stateOf(group) ?? {};
+          return phase === "online" && !frozen && engine.queries.intent(group)?.frozen === undefined
+            ? epoch
+            : undefined;
+        },
+        repair: async (group, resource, timeoutMs) =>
+          await this.#groups.orders.get(group)?.repair(resource, timeoutMs) ?? false,
+        record,
       },
-      repair: async (group, resource, timeoutMs) =>
-        await this.#groups.orders.get(group)?.repair(resource, timeoutMs) ?? false,
-      record,
-    }, sample);
+      sample,
+      (group) => markOf(config.stateDir, server, group),
+    );
     this.#probe = new StandbyProbe({
       ...watching,
       contexts: this.#contexts,
@@ -255,6 +265,7 @@ export class Agent {
       marks: core.marks,
       timing: () => engine.timingInUse,
       lastHeard,
+      isOverloaded: () => this.#driver.inbox.isOverloaded,
       handle,
       record,
     });
@@ -381,12 +392,13 @@ export class Agent {
     await this.parts.beforeJoin?.(this);
     await this.#groups.findInherited(this.parts.succeeds);
     const extensions = this.#extensions;
-    const inbox = this.#inbox = new Inbox((event) => void this.#driver.handle(event), config.timing.intervalMs / 4);
     this.#interconnect = await Interconnect.open({
       ...await this.#addresses(),
       keys,
-      onHeartbeat: (heartbeat) => {
-        if (inbox.put(heartbeat)) this.onChange();
+      onHeartbeat: (heartbeat, readMs) => {
+        this.#driver.inbox.worked(readMs);
+        if (this.#driver.inbox.hasNews(heartbeat)) this.onChange();
+        this.#driver.handle({ type: "heartbeat", heartbeat });
         for (const one of extensions) one.receive?.(heartbeat);
         this.core.marks.keep(heartbeat.marks);
       },
@@ -394,8 +406,8 @@ export class Agent {
       instance: () => this.#arbiters.instances?.own,
       handlers: [...this.operations.handlers, ...extensions.flatMap(({ handlers = [] }) => handlers)],
       intervalMs: config.timing.intervalMs,
-      onUnclear: (event) => inbox.pass(event),
-      onRelease: (release) => inbox.pass({ type: "release", release }),
+      onUnclear: (event) => void this.#driver.handle(event),
+      onRelease: (release) => void this.#driver.handle({ type: "release", release }),
       onTrouble: this.journal.warn,
       isolated: this.#isolation.now,
     });
@@ -454,6 +466,7 @@ export class Agent {
       handle: (event) => void this.#driver.handle(event),
       request: (request) => this.request(request),
       view: () => this.view(),
+      calm: this.#driver.inbox.calm,
       reconfigure: (config) => {
         parts.config = config;
         this.#interconnect?.setPeers(interconnectOf(config, parts.server).peers);
@@ -481,7 +494,7 @@ export class Agent {
   #followTiming(cloudCalls: CloudCalls): void {
     const { intervalMs, detectionMs } = this.engine.timingInUse;
     cloudCalls.detectionMs = detectionMs;
-    if (this.#inbox) this.#inbox.decideMs = intervalMs / 4;
+    this.#driver.inbox.intervalMs = intervalMs;
     this.#interconnect?.followInterval(intervalMs);
   }
 

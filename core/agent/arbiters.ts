@@ -29,6 +29,7 @@ interface OutsidePorts {
   /** Returns the timing that the cluster uses now. */
   timing(): Timing;
   lastHeard(server: string): LastHeard | undefined;
+  isOverloaded(): boolean;
   handle(event: Event): void;
   record(reasons: readonly Reason[]): void;
 }
@@ -45,7 +46,7 @@ export class Arbiters {
 
   constructor(
     parts: { config: ClusterConfig; server: string; noPower?: boolean },
-    { contexts, clock, isolation, marks, timing, lastHeard, handle, record }: OutsidePorts,
+    { contexts, clock, isolation, marks, timing, lastHeard, isOverloaded, handle, record }: OutsidePorts,
   ) {
     const { config, server, noPower } = parts;
     const servers = config.servers.map(({ name }) => name);
@@ -66,7 +67,7 @@ export class Arbiters {
       () => timing().intervalMs,
     );
     this.witness = config.witness &&
-      new WitnessRunner(config.witness, config.cluster, servers, contexts, handle, isolation.now, marks);
+      new WitnessRunner(config.witness, config.cluster, servers, contexts, handle, isolation.now, marks, isOverloaded);
     const { witness } = this;
     this.writeProbe = witness && new WriteProbe({
       config: () => parts.config,

@@ -7,24 +7,26 @@
  * a disk is slow go into the next write together. A disk that hangs keeps this server from voting, but not from being
  * heard, from carrying its groups, or from an emergency stop.
  *
- * The progress of self-fencing is gathered into one step. With a step for each group, the first steps would use
- * up the time of the last groups, and a machine on which everything is fenced would be reset.
+ * Events that come together go into one step (`inbox.ts`). So does the progress of self-fencing: with a step for each
+ * group, the first steps would use up the time of the last groups, and a machine on which everything is fenced would be
+ * reset.
  *
  * @module
  */
 import type { Engine } from "../cluster/engine.ts";
-import { type Command, type Event, type FencingProgress, isFencingProgress, type Output } from "../cluster/events.ts";
+import { canWait, type Command, type Event, isFencingProgress, type Output } from "../cluster/events.ts";
 import type { DurableState, Write } from "../cluster/votes/durable.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { later, soon } from "../base/callbacks.ts";
 import type { Clock } from "./clock.ts";
+import { Inbox } from "./inbox.ts";
 import { Histogram, type HistogramView, type LateBy, Lateness } from "./lateness.ts";
 
 /** Is told of each step with its event and its commands. */
 export interface StepRecorder {
-  stepping(event: Event): void;
+  stepping(event: Event, earlier: readonly Event[]): void;
   ordered(command: Command): void;
   stepped(): void;
 }
@@ -49,6 +51,8 @@ export interface DriverPorts {
    * time.
    */
   dueMs?(): number;
+  /** Returns the time that is left of the lease that ends first, in milliseconds. */
+  leaseLeftMs?(): number;
   /** Called if the disk does not take the state: this server can't vote any more. */
   onDiskFailure(error: unknown): void;
 }
@@ -75,7 +79,10 @@ export class Driver {
   #failed = false;
 
   #recorderFailed = false;
-  readonly #progress: FencingProgress[] = [];
+  readonly inbox: Inbox = new Inbox(() => {
+    const earlier = this.inbox.take(), event = earlier.pop();
+    if (event !== undefined && !this.#stopped) this.#step(event, earlier);
+  }, () => this.ports.leaseLeftMs?.() ?? Infinity);
 
   constructor(private readonly engine: Engine, private readonly ports: DriverPorts) {}
 
@@ -87,27 +94,28 @@ export class Driver {
   /** Hands an event to the engine. Returns why the engine refused an operator's request, or undefined. */
   handle(event: Event): Why | undefined {
     if (this.#stopped) return { kind: "agent-stopping" };
-    if (isFencingProgress(event)) {
-      this.#progress.push(event);
-      soon("the progress of self-fencing", () => {
-        if (this.#progress.length > 0) this.handle({ type: "tick" });
-      });
-      return undefined;
-    }
-    const { clock } = this.ports;
+    if (canWait(event)) return void this.inbox.put(event);
+    return this.#step(event, this.inbox.take());
+  }
+
+  #step(event: Event, earlier: Event[]): Why | undefined {
+    const { clock } = this.ports, startedMs = performance.now();
     // If the loop was held up, something else may have come before the timer.
     const lateMs = clock.nowMs() - this.#dueMs;
     if (lateMs >= 0) this.lateness.add(lateMs);
     // This holds until the step gives a time, because a step that fails must not be the last.
     let wakeMs = clock.nowMs() + AGAIN_MS;
     try {
-      this.#recordStep((recorder) => recorder.stepping(event));
+      this.#recordStep((recorder) => recorder.stepping(event, earlier));
       const forMs = clock.suspendedMs();
       if (forMs > 0) {
         const suspended = { type: "suspended", forMs, ...(clock.wentBack ? { atLeast: true as const } : {}) } as const;
-        this.#put(this.engine.step(suspended, clock.nowMs(), this.#progress.splice(0)));
+        // Nothing that was heard may count before the engine knows of the suspension, but what is fenced stays so.
+        this.#put(this.engine.step(suspended, clock.nowMs(), [...earlier, event].filter(isFencingProgress)));
+        earlier = earlier.filter((one) => !isFencingProgress(one));
+        if (isFencingProgress(event)) event = { type: "tick" };
       }
-      const output = this.engine.step(event, clock.nowMs(), this.#progress.splice(0));
+      const output = this.engine.step(event, clock.nowMs(), earlier);
       wakeMs = output.wakeMs;
       this.#put(output);
       this.ports.stepped();
@@ -115,6 +123,7 @@ export class Driver {
     } finally {
       this.#recordStep((recorder) => recorder.stepped());
       this.#wakeAt(wakeMs);
+      this.inbox.worked(performance.now() - startedMs);
     }
   }
 
@@ -122,6 +131,7 @@ export class Driver {
   async stop(): Promise<void> {
     this.#stopped = true;
     clearTimeout(this.#timer);
+    this.inbox.take();
     await this.#write;
   }
 

@@ -20,6 +20,7 @@ import type { Clock } from "./clock.ts";
 import type { Contexts } from "./contexts.ts";
 import type { StepRecorder } from "./driver.ts";
 import type { Groups } from "./groups/groups.ts";
+import type { Calm } from "./inbox.ts";
 import type { Interconnect } from "./interconnect/interconnect.ts";
 import type { Isolation } from "./interconnect/isolation.ts";
 import type { Journal, JournalListener } from "./journal.ts";
@@ -57,6 +58,8 @@ export interface ExtensionHost {
   /** Hands an operator's request to the engine. Returns why it is refused. */
   request(request: OperatorRequest): Why | undefined;
   view(): AgentView;
+  /** For work that no failover needs. */
+  calm: Calm;
   /** Makes `config` the file that runs. */
   reconfigure(config: ClusterConfig): void;
   /** Leaves gracefully. Then the agent starts again with the committed configuration, or stays down for good. */

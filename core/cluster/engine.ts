@@ -9,12 +9,13 @@
  *
  * Every step, whatever the event, first checks whether a lease has ended while nothing ran here.
  *
- * A heartbeat that is `unchanged` renews leases, and nothing is decided after it unless it has changed something else
- * here. That is as safe as an engine that is slow to think, and the step that is due anyway makes up for it.
+ * A step may take in several heartbeats and answers, and decide once. A heartbeat that is `unchanged` renews leases, and
+ * nothing is decided after it unless it has changed something else here. Both are as safe as an engine that is slow to
+ * think, and the step that is due anyway makes up for the second.
  *
  * @module
  */
-import type { Event, FencingProgress, OperatorRequest, Output } from "./events.ts";
+import type { Event, OperatorRequest, Output } from "./events.ts";
 import { adoptable, rebuilt, specInUse } from "./files/adopt.ts";
 import { type EditionRecord, NO_EDITION } from "./files/edition.ts";
 import type { Proposals } from "./files/proposals.ts";
@@ -92,22 +93,27 @@ export class Engine {
     return this.#parts.local.spec.timing;
   }
 
+  /** True while this server sees a majority of the votes. */
+  get hasQuorum(): boolean {
+    return this.#parts.votes.visible().length >= this.#parts.local.majority;
+  }
+
   /** Returns whether the machine of another server is proven gone. */
   isGone(server: string): boolean {
     return this.#parts.replacements.isGone(server);
   }
 
-  /** Handles one event, after the `progress` that has come before it. `nowMs` never goes back. */
-  step(event: Event, nowMs: number, progress: readonly FencingProgress[] = []): Output {
+  /** Handles one event, after the `earlier` ones that have waited for it. `nowMs` never goes back. */
+  step(event: Event, nowMs: number, earlier: readonly Event[] = []): Output {
     const { local } = this.#state;
     local.nowMs = Math.max(local.nowMs, nowMs);
     const { resumeCheck, starts } = this.#parts;
-    const mayRest = event.type === "heartbeat" && event.unchanged && this.#parts.peers.mutual(event.heartbeat.from);
+    const mayRest = this.#isRoutine(event) && earlier.every((one) => this.#isRoutine(one));
     const sleptMs = resumeCheck.step(event);
     starts.stepped();
-    this.#watchLeases(event, progress);
+    this.#watchLeases(event, earlier);
     if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);
-    for (const answer of progress) this.#answered(answer);
+    for (const one of earlier) this.#handle(one);
     this.#handle(event);
     if (mayRest && this.#isAtRest()) return { commands: [], reasons: [], wakeMs: this.#state.starts.dueMs };
     this.#parts.editions.watch();
@@ -337,6 +343,7 @@ export class Engine {
     if (!run) return;
     switch (event.type) {
       case "witness": {
+        if (event.strained) this.#parts.starts.strained();
         const news = witness.answered(event, run.lease);
         if (news) voter.read(event.group, news);
         return;
@@ -410,6 +417,10 @@ export class Engine {
     dualActive.receive(heartbeat);
   }
 
+  #isRoutine(event: Event): boolean {
+    return event.type === "heartbeat" && event.unchanged === true && this.#parts.peers.mutual(event.heartbeat.from);
+  }
+
   /** Returns whether nothing is due, waits for a vote, or has to be said, written or done. */
   #isAtRest(): boolean {
     const { local, starts } = this.#state;
@@ -418,11 +429,11 @@ export class Engine {
       this.#parts.groups.every(({ phase }) => phase === "online" || phase === "offline");
   }
 
-  #watchLeases(event: Event, progress: readonly FencingProgress[]): void {
+  #watchLeases(event: Event, earlier: readonly Event[]): void {
     const { local, groups, leases, leaseReport, lateness, finalActions } = this.#parts;
     for (const run of groups) {
       // A power action could not fence the group any sooner than this answer says it is.
-      const isFenced = provesFenced(event, run) || progress.some((answer) => provesFenced(answer, run));
+      const isFenced = provesFenced(event, run) || earlier.some((answer) => provesFenced(answer, run));
       if (!isFenced) run.watchEmergencyStop(finalActions);
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;
       const untilMs = run.lease ? leases.count(run.lease) : -Infinity;

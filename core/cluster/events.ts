@@ -83,6 +83,13 @@ export function isFencingProgress(event: Event): event is FencingProgress {
   return event.type === "self-fenced" || event.type === "paused" || event.type === "pause-failed";
 }
 
+const WAITING: readonly Event["type"][] = ["heartbeat", "witness", "activated", "deactivated", "new-resources"];
+
+/** Returns whether an event may wait, and share a step with others. Its sender must not count on an immediate effect. */
+export function canWait(event: Event): boolean {
+  return WAITING.includes(event.type) || isFencingProgress(event) || (event.type === "swept" && !event.failure);
+}
+
 /** Something that happened. */
 export type Event =
   | { type: "tick" }
@@ -140,8 +147,8 @@ export type Event =
    * `self-fenced` means that the clean-up has used up its normal timeouts.
    */
   | { type: "emergency-stopped"; group: string; epoch: number; failure?: Failure }
-  /** The answer to the latest `witness-read` or `witness-write` of the group. */
-  | { type: "witness"; group: string; request: number; outcome: WitnessOutcome }
+  /** The answer to the latest `witness-read` or `witness-write` of the group. `strained`: a slow write of an overloaded server. */
+  | { type: "witness"; group: string; request: number; outcome: WitnessOutcome; strained?: true }
   /** The answer to `fence`: the server is certainly off, or nobody could make certain. */
   | { type: "fenced"; server: string; request: number; stopped: boolean } & Said
   /** EC2 says that the instance is terminated on which this incarnation of the server ran. It may say so late. */

@@ -110,7 +110,8 @@ const CLAUSES: Wording<Whys> = {
   "starts-after": ({ group, on }) => `it starts after ${group}, which ${comingText(on)}`,
   "awaits-monitors": ({ monitors }) => `it has started, and ${list(monitors)} must pass before it is online`,
   "stops-after": ({ groups }) => `it stops after ${list(groups)}`,
-  "starts-at-once": ({ server, limit }) => `${server} starts no more than ${limit} groups at a time`,
+  "starts-at-once": ({ server, limit }) =>
+    `${server} starts no more than ${limit === 1 ? "one group" : `${limit} groups`} at a time`,
   "late": ({ server, byMs, leftMs }) => `${server} was late by ${measured(byMs)}, ${noFurther(server, leftMs)}`,
   "lease-late": ({ server, group, leftMs }) =>
     `the lease of ${group} on ${server} is confirmed late, ${noFurther(server, leftMs)}`,

@@ -113,7 +113,7 @@ export class Machine implements Server {
     this.#work = new Work(this, world, world.streams(`work ${name}`));
     this.#disks = world.streams(`disk ${name}`);
     this.#powerActions = new PowerActions(this, world);
-    this.#processor = new SlowProcessor(this, (event) => this.#step(event));
+    this.#processor = new SlowProcessor(this, world.gathers, (event, earlier) => this.#step(event, earlier));
   }
 
   /** Changes when the process starts and when it ends, so that answers to an earlier process reach nobody. */
@@ -372,13 +372,14 @@ export class Machine implements Server {
     return this.#processor.busy ? this.#processor.take(event) : this.#step(event);
   }
 
-  #step(happened: Event): Output | undefined {
+  #step(happened: Event, earlier: readonly Event[] = []): Output | undefined {
     if (!this.engine) return undefined;
     const event = this.isPrevious ? previousEvent(happened) : happened;
+    for (const one of earlier) this.world.observe(this, one, { commands: [], reasons: [], wakeMs: this.clockMs });
     const output = isFencingProgress(event) && !this.isPrevious
-      ? this.engine.step({ type: "tick" }, this.clockMs, [event])
-      : this.engine.step(event, this.clockMs);
-    if (event.type === "swept" && !event.failure) this.preexisting.delete(event.group);
+      ? this.engine.step({ type: "tick" }, this.clockMs, [...earlier, event])
+      : this.engine.step(event, this.clockMs, earlier);
+    for (const one of [...earlier, event]) if (one.type === "swept" && !one.failure) this.preexisting.delete(one.group);
     for (const command of output.commands) if (command.do === "activate") this.#takeOver(command.group);
     this.#spinCheck.stepped(this.name, output, this.clockMs);
     this.world.observe(this, event, output);

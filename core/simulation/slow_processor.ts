@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Event } from "../cluster/events.ts";
+import { canWait, type Event } from "../cluster/events.ts";
 import { type Heartbeat, ofOneLife } from "../cluster/protocol/message.ts";
 import type { Server } from "./scene.ts";
 
@@ -15,7 +15,11 @@ export class SlowProcessor {
   #row: Event[] = [];
   #turning = false;
 
-  constructor(private readonly machine: Server, private readonly step: (event: Event) => void) {}
+  constructor(
+    private readonly machine: Server,
+    private readonly gathers: boolean,
+    private readonly step: (event: Event, earlier: Event[]) => void,
+  ) {}
 
   /** True if events have to wait. */
   get busy(): boolean {
@@ -35,7 +39,7 @@ export class SlowProcessor {
     return undefined;
   }
 
-  /** Of the waiting heartbeats, the agent takes the latest of each incarnation (`core/agent/interconnect/inbox.ts`). */
+  /** Of the waiting heartbeats, the agent takes the latest of each incarnation (`core/agent/inbox.ts`). */
   #known(heartbeat: Heartbeat): boolean {
     const same = this.#row.findIndex((event) => event.type === "heartbeat" && ofOneLife(event.heartbeat, heartbeat));
     const waiting = this.#row[same];
@@ -67,14 +71,23 @@ export class SlowProcessor {
     this.machine.after(this.stepMs, () => this.#next(life));
   }
 
+  /** Removes the events of one step: those that can wait, answers first, and the next one that can't. */
+  #gathered(): Event[] {
+    const end = this.#row.findIndex((event) => !canWait(event));
+    const waiting = this.#row.splice(0, end === -1 ? Infinity : end);
+    const rank = ({ type }: Event) => Number(type === "heartbeat");
+    return [...waiting.sort((a, b) => rank(a) - rank(b)), ...this.#row.splice(0, 1)];
+  }
+
   #next(life: number): void {
     const { machine } = this;
     if (life !== machine.life) return;
     if (machine.paused) return machine.after(machine.pausedForMs + this.stepMs, () => this.#next(life));
     this.#turning = false;
-    const event = this.#row.shift();
+    const earlier = this.gathers && !machine.isPrevious ? this.#gathered() : this.#row.splice(0, 1);
+    const event = earlier.pop();
     if (!event) return;
-    this.step(event);
+    this.step(event, earlier);
     if (life === machine.life && this.#row.length > 0) this.#turn();
   }
 }

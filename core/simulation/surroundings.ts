@@ -17,6 +17,8 @@ export interface Surroundings extends WorkScene {
   readonly tearing: number;
   /** The time from a reboot until the agent runs again. Null: as after any other way down. */
   readonly rebootMs: number | null;
+  /** True if events that wait for a slow processor share a step. */
+  readonly gathers: boolean;
   /** Returns the seed for the engine of one life. */
   seedFor(life: string): number;
   broadcast(from: Server, heartbeat: Heartbeat): void;

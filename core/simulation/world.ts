@@ -134,6 +134,11 @@ export class World implements Surroundings {
     return machine;
   }
 
+  /** True if events that wait share a step. Agents do anything between the extremes, so half of the seeds have each. */
+  get gathers(): boolean {
+    return seedOf(this.seed, "queue") % 2 === 1;
+  }
+
   /** Returns the seed for the engine of one life. Seeds differ even in a world where nothing else is random. */
   seedFor(life: string): number {
     return seedOf(this.seed, `engine ${life}`);

@@ -74,9 +74,10 @@ export const MUTANTS: readonly Mutant[] = [
     name: "the end of a lease is looked at after the event instead of before",
     within: 3_000,
     file: "engine.ts",
-    from: "    this.#watchLeases(event, progress);\n    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);\n" +
-      "    for (const answer of progress) this.#answered(answer);\n    this.#handle(event);",
-    to: "    this.#handle(event);\n    this.#watchLeases(event, progress);\n" +
+    from: "    this.#watchLeases(event, earlier);\n    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);\n" +
+      "    for (const one of earlier) this.#handle(one);\n    this.#handle(event);",
+    to:
+      "    for (const one of earlier) this.#handle(one);\n    this.#handle(event);\n    this.#watchLeases(event, earlier);\n" +
       "    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);",
   },
   {
@@ -189,7 +190,7 @@ export const MUTANTS: readonly Mutant[] = [
     within: 100,
     pauses: true,
     file: "engine.ts",
-    from: "for (const answer of progress) this.#answered(answer);",
+    from: "for (const one of earlier) this.#handle(one);",
     to: "",
   },
   {

@@ -34,7 +34,8 @@ export interface InterconnectSettings {
   own: readonly Endpoint[];
   /** The addresses at which the others listen. Paths of the same rank belong together. */
   peers: ReadonlyMap<string, readonly Endpoint[]>;
-  onHeartbeat(heartbeat: Heartbeat): void;
+  /** `readMs`: the time that its packet took to read. */
+  onHeartbeat(heartbeat: Heartbeat, readMs: number): void;
   /** Gets everything that came from the address of a server, or in its name, and was not understood. */
   onUnclear(event: Unclear): void;
   /** Gets the releases of dead man's switches. If absent, they are dropped. */
@@ -319,7 +320,8 @@ export class Interconnect {
   #receive(packet: Uint8Array, origin: Origin): void {
     if (this.settings.isolated?.()) return;
     const { host: address, path } = origin;
-    const guest = this.#door.look(packet, path, performance.now());
+    const cameMs = performance.now();
+    const guest = this.#door.look(packet, path, cameMs);
     if (typeof guest === "string") {
       if (guest === "key") this.#signs.unread("key", "", origin);
       else if (isOfOtherVersion(packet)) this.#signs.otherVersion(packet, origin);
@@ -354,9 +356,10 @@ export class Interconnect {
       return this.#refuse({ kind: "second-sender", peer: heartbeat.from }, address);
     }
     // The engine refuses this heartbeat, and only acknowledges that it came. Here it proves nothing about its sender.
-    if (this.#fromTheFuture(heartbeat)) return this.settings.onHeartbeat(heartbeat);
+    if (this.#fromTheFuture(heartbeat)) return this.settings.onHeartbeat(heartbeat, 0);
     this.#signs.heard(heartbeat, origin, this.#sent?.incarnation);
     this.#accept(heartbeat, guest);
+    this.settings.onHeartbeat(heartbeat, performance.now() - cameMs);
   }
 
   #released({ key, body, from }: Guest): void {
@@ -383,7 +386,6 @@ export class Interconnect {
     }
     this.#editions.heard(heartbeat.from, ack?.taken ? acknowledgedMs : -Infinity);
     this.#heard.set(`${heartbeat.from} ${guest.path}`, nowMs);
-    this.settings.onHeartbeat(heartbeat);
   }
 
   #keepNews(server: string, { life, number }: Guest): void {

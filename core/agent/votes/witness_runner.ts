@@ -42,6 +42,8 @@ const PREPARE_MS = 15_000;
 const MAX_WAITING = 4;
 /** An overdue request is given up after this many time limits. By default that is the time of a lease. */
 const PATIENCE = 4;
+/** A write that takes more than this share of its time limit is slow. */
+const SLOW_SHARE = 0.5;
 
 interface Queue {
   waiting: number;
@@ -70,6 +72,7 @@ export class WitnessRunner {
     private readonly isolated: () => boolean = () => false,
     /** Absent: records get no mark, and any mark counts as that of this cluster. */
     private readonly marks?: Pick<ClusterMark, "isOwn" | "keep" | "forWriting">,
+    private readonly isOverloaded: () => boolean = () => false,
   ) {
     this.state = {
       name: config.name,
@@ -120,8 +123,10 @@ export class WitnessRunner {
       this.state.reached = outcome.kind !== "unreached";
       this.state.message = outcome.kind === "unreached" ? outcome.message : "answered";
       this.state.failure = outcome.kind === "unreached" ? outcome.failure ?? null : null;
-      if (this.state.reached) this.state.latencyMs = Math.round(performance.now() - startedMs);
-      this.#answer(command, outcome);
+      const tookMs = performance.now() - startedMs;
+      if (this.state.reached) this.state.latencyMs = Math.round(tookMs);
+      const isSlow = command.do === "witness-write" && tookMs > SLOW_SHARE * this.config.timeoutMs;
+      this.#answer(command, outcome, isSlow && this.isOverloaded());
     });
   }
 
@@ -137,17 +142,20 @@ export class WitnessRunner {
     const { timeoutMs } = this.config;
     const request = this.#carryOut(command, PATIENCE * timeoutMs);
     if (await atMost(timeoutMs, request)) return await request;
+    // The delay is probably this server's own. A second request beside each slow one would double its load.
+    const isExtended = this.isOverloaded();
+    if (isExtended && await atMost(timeoutMs, request)) return await request;
     const late: Promise<void> = request.then((outcome) => {
       this.#overdue.delete(late);
       if (outcome.kind !== "unreached") this.#answer(command, outcome);
     });
     this.#overdue.add(late);
-    return unreached(saidOf(timeoutError(timeoutMs)));
+    return unreached(saidOf(timeoutError(isExtended ? 2 * timeoutMs : timeoutMs)));
   }
 
-  #answer({ group, request }: WitnessCommand, outcome: WitnessOutcome): void {
+  #answer({ group, request }: WitnessCommand, outcome: WitnessOutcome, isStrained = false): void {
     if (this.#stop.signal.aborted) return;
-    this.report({ type: "witness", group, request, outcome });
+    this.report({ type: "witness", group, request, outcome, ...isStrained && { strained: true } });
   }
 
   async #carryOut(command: WitnessCommand, timeoutMs: number): Promise<WitnessOutcome> {

@@ -14,7 +14,7 @@ import { QUIET_MS } from "../waiting.ts";
 import { type GroupRequest, type Progress, progressOf } from "./progress.ts";
 
 /** The time between two checks of the outcome, in milliseconds. */
-const POLL_MS = 100;
+const [POLL_MS, MAX_POLL_MS] = [100, 1_000];
 /** A state that may be temporary counts as the outcome after this many checks in a row. */
 const LOOKS = 5;
 
@@ -66,7 +66,10 @@ export async function awaitGoals(
     results.push({ about, state, text, afterMs: Math.round(passedMs()) });
   let left = goals.map((goal) => ({ goal, text: "the operation was requested", told: "", looks: 0 }));
   while (left.length > 0 && passedMs() < waitMs) {
+    const askedMs = passedMs();
     const { view } = await client.status();
+    // An agent that answers slowly needs its processor for the operation.
+    const pauseMs = Math.min(MAX_POLL_MS, Math.max(POLL_MS, 4 * (passedMs() - askedMs)));
     left = left.filter((one) => {
       const { about } = one.goal;
       const fate = one.goal.fate(view, Date.now());
@@ -81,7 +84,7 @@ export async function awaitGoals(
       return !fate.final && one.looks < LOOKS;
     });
     if (passedMs() >= QUIET_MS) left.forEach((one) => showProgress(one, passedMs()));
-    if (left.length > 0) await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    if (left.length > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
   for (const { goal: { about, missing }, text } of left) {
     if (waitMs > 0) end(about, "unfinished", `${missing} after ${duration(waitMs)}: ${text}`);

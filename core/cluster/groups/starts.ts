@@ -4,10 +4,13 @@
  * that it already carries, stop them all, and hand twice the load on.
  *
  * So only a few groups may be on their way up at a time, and one more for each that has just come up. The number
- * doubles with each round that goes well, like the slow start of TCP (RFC 5681, section 3.1). While this server is late (with its own steps, or with the
- * confirmations of what it carries), no further group begins. Both waits end: a group that does not come up counts for
- * at most the detection time, and a server that stays late begins one group in each detection time. The first group
- * never waits, because there is nothing yet that it could bring down.
+ * doubles with each round that goes well, like the slow start of TCP (RFC 5681, section 3.1). While this server is late
+ * (with its own steps, or with the confirmations of what it carries), no further group begins. Both waits end: a group
+ * that does not come up counts for at most the detection time, and a server that stays late begins one group in each
+ * detection time. The first group never waits, because there is nothing yet that it could bring down.
+ *
+ * A lease that rests on the witness costs requests for each group, which share the processor with the starts. While an
+ * overloaded server is slow with them, it starts one group at a time.
  *
  * @module
  */
@@ -33,11 +36,13 @@ export interface StartsState {
   lateByMs: number;
   /** When the latest group was claimed. */
   latestMs: number;
+  /** When a write to the witness was last slow because this server is overloaded. */
+  strainedMs: number;
 }
 
 /** Returns the state before the first step. */
 export function newStarts(): StartsState {
-  return { dueMs: Infinity, lateMs: -Infinity, lateByMs: 0, latestMs: -Infinity };
+  return { dueMs: Infinity, lateMs: -Infinity, lateByMs: 0, latestMs: -Infinity, strainedMs: -Infinity };
 }
 
 /** The starts of groups on one server. */
@@ -68,6 +73,11 @@ export class Starts {
     return this.local.nowMs - this.state.lateMs < this.local.spec.timing.leaseMs;
   }
 
+  /** Notes that overload has slowed down a write to the witness. */
+  strained(): void {
+    this.state.strainedMs = this.local.nowMs;
+  }
+
   /** Notes that a group is claimed now. */
   begun(): void {
     this.state.latestMs = this.local.nowMs;
@@ -85,9 +95,10 @@ export class Starts {
   }
 
   get #limit(): number {
-    const { nowMs, spec: { timing: { detectionMs } } } = this.local;
+    const { nowMs, spec: { timing: { detectionMs, leaseMs } } } = this.local;
+    if (nowMs - this.state.strainedMs < leaseMs) return 1;
     // A step that was late ends the growth.
-    const fromMs = Math.max(nowMs - detectionMs, this.state.lateMs);
+    const fromMs = Math.max(nowMs - detectionMs, this.state.lateMs, this.state.strainedMs + leaseMs);
     return STARTS_AT_ONCE + this.groups.filter(({ phase, sinceMs }) => phase === "online" && sinceMs > fromMs).length;
   }
 

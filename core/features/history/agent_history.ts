@@ -19,6 +19,7 @@ import { HistoryFile } from "./history_file.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import { LatestChanges, type LatestChangesParts } from "./latest_changes.ts";
 import { historyQuestion, inTimeOf, MOST_RECORDS, stayQuestion } from "./questions.ts";
+import type { Calm } from "../../agent/inbox.ts";
 import { recordsIn } from "./record_schema.ts";
 import { Recorder, type RecorderParts } from "./recorder.ts";
 import type { HistoryQuery } from "./store.ts";
@@ -127,12 +128,12 @@ export class AgentHistory {
   }
 
   /** Notices the ends of the other agents, and from now on asks them over `interconnect`. */
-  async watch(interconnect: Pick<Interconnect, "ask" | "hold">, signal: AbortSignal): Promise<void> {
+  async watch(interconnect: Pick<Interconnect, "ask" | "hold">, signal: AbortSignal, calm?: Calm): Promise<void> {
     this.#ask = interconnect.ask;
     this.#signal = signal;
     await Promise.all([
       this.#live(signal),
-      this.changes.watch(signal),
+      this.changes.watch(signal, calm),
       this.watchEnds(interconnect, signal),
     ]);
   }

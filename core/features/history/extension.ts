@@ -2,13 +2,14 @@ import type { Extension, ExtensionHost } from "../../agent/extension.ts";
 import { historyOf } from "./agent_history.ts";
 
 /** Lets an agent write its history, and answer for it. */
-export function extend({ parts, engine, journal, clock, background, interconnect, signal }: ExtensionHost): Extension {
+export function extend(host: ExtensionHost): Extension {
+  const { parts, engine, journal, clock, background, interconnect, signal, calm } = host;
   const history = historyOf(parts, engine, journal, clock);
   return {
     api: { history },
     handlers: history.handlers,
     recorder: history.recorder,
-    start: () => void background.spawn(history.watch(interconnect()!, signal)),
+    start: () => void background.spawn(history.watch(interconnect()!, signal, calm)),
     view: () => ({ changes: history.changes.view(), history: history.problem }),
     reconfigured: () => void background.spawn(history.watchEnds(interconnect()!, signal)),
     flush: () => history.close(),

@@ -8,6 +8,7 @@
  *
  * @module
  */
+import type { Calm } from "../../agent/inbox.ts";
 import type { GroupChanges, LatestChange } from "../../agent/reports.ts";
 import { elapsed } from "../../base/deadline.ts";
 import type { View } from "../../cluster/view.ts";
@@ -30,6 +31,8 @@ export interface LatestChangesParts {
 /** The pause between two looks, and that after a look that has failed. In milliseconds. */
 const PAUSE_MS = 2_000;
 const AGAIN_MS = 30_000;
+/** A look begins no further group after this time, so that a busy cluster gets few questions. In milliseconds. */
+const LOOK_MS = 100;
 /** An agent that starts needs its processor and its disk for other things. In milliseconds. */
 const FIRST_MS = 6_000;
 /** By then the servers have written down and measured what they know of something. In milliseconds. */
@@ -110,8 +113,10 @@ export class LatestChanges {
   }
 
   /** Looks again and again until `signal` aborts. */
-  async watch(signal: AbortSignal): Promise<void> {
+  async watch(signal: AbortSignal, calm?: Calm): Promise<void> {
     for (let pauseMs = FIRST_MS; await elapsed(pauseMs, signal);) {
+      await calm?.(signal);
+      if (signal.aborted) return;
       // Without its file the history knows nothing; the list of problems says so.
       pauseMs = await this.look() ? PAUSE_MS : AGAIN_MS;
     }
@@ -126,7 +131,13 @@ export class LatestChanges {
     const names = groups.map(({ name }) => name);
     for (const group of this.#groups.keys()) if (!names.includes(group)) this.#groups.delete(group);
     const online = servers.filter(({ status }) => status === "online").map(({ name }) => name);
-    for (const { name, known } of groups) {
+    const untilMs = this.parts.nowMs() + LOOK_MS;
+    const lookedMs = ({ name }: { name: string }) => this.#groups.get(name)?.lookedMs ?? -Infinity;
+    for (const { name, known } of groups.toSorted((a, b) => lookedMs(a) - lookedMs(b) || 0)) {
+      if (this.parts.nowMs() >= untilMs) {
+        this.#hasLooked = false;
+        break;
+      }
       // A server that can't know where the group is has nothing new to tell.
       if (known && this.#isDue(this.#of(name)) && !await this.#lookAt(name, online)) return false;
     }

@@ -34,6 +34,15 @@ export interface RecorderParts {
   servingChanged?(group: string): void;
 }
 
+/** A step of the engine, with its cause and the latest record about each group in it. */
+interface Step {
+  event: Event;
+  earlier: readonly Event[];
+  subject?: CheckSubject | undefined;
+  cause?: number;
+  latest: Map<string | undefined, number>;
+}
+
 interface OpenOrder {
   number: number;
   startedMs: number;
@@ -67,35 +76,43 @@ export class Recorder {
   readonly #silent = new Set<string>();
   readonly #pages = new Map<string, Page>();
   #number = 0;
-  /** The cause of the present step, and the latest record about each group in it. */
-  #step:
-    | { event: Event; subject?: CheckSubject | undefined; cause?: number; latest: Map<string | undefined, number> }
-    | undefined;
+  #step: Step | undefined;
 
   constructor(private readonly parts: RecorderParts) {
     this.#clocks = new PeerClocks((peer, clock) => void this.#add({ type: "clock", peer, ...clock }));
   }
 
-  /** Notes the event that the engine is about to handle. */
-  stepping(event: Event): void {
-    this.#step = { event, latest: new Map() };
+  /** Notes the event that the engine is about to handle, after the `earlier` ones. */
+  stepping(event: Event, earlier: readonly Event[] = []): void {
+    this.#step = { event, earlier, latest: new Map() };
+    for (const one of earlier) {
+      const outcome = this.#answered(one);
+      if (outcome !== undefined && "group" in one) this.#step.latest.set(one.group, outcome);
+    }
     if (event.type === "verdict") {
       // After the step, a recovery may have taken the group down.
       if (event.verdict.status !== "normal") this.#step.subject = this.parts.subjectOf?.(event.monitor);
       this.#evidence.checked(event.monitor, event.verdict, this.parts.nowMs());
     }
-    const answers = event.type === "activated" || event.type === "deactivated" || event.type === "emergency-stopped";
-    if (event.type === "witness") this.#witnessed(event.group, event.outcome);
-    const cause = answers ? this.#ended(event) : undefined;
+    const cause = this.#answered(event);
     if (cause !== undefined) this.#step.cause = cause;
   }
 
-  /** Notes the end of the step, and the heartbeat that the engine has admitted in it. */
+  /** Returns the number of the outcome, if the event ends an order. */
+  #answered(event: Event): number | undefined {
+    if (event.type === "witness") this.#witnessed(event.group, event.outcome);
+    const ends = event.type === "activated" || event.type === "deactivated" || event.type === "emergency-stopped";
+    return ends ? this.#ended(event) : undefined;
+  }
+
+  /** Notes the end of the step, and the heartbeats that the engine has admitted in it. */
   stepped(): void {
-    const { event } = this.#step ?? {};
+    const events = this.#step ? [...this.#step.earlier, this.#step.event] : [];
     this.#step = undefined;
-    const heartbeat = event?.type === "heartbeat" ? this.parts.heartbeat(event.heartbeat.from) : null;
-    if (heartbeat !== null) this.#heartbeat(heartbeat);
+    for (const event of events) {
+      const heartbeat = event.type === "heartbeat" ? this.parts.heartbeat(event.heartbeat.from) : null;
+      if (heartbeat !== null) this.#heartbeat(heartbeat);
+    }
   }
 
   /** Records a line of the journal. */
@@ -232,6 +249,7 @@ export class Recorder {
     const before = known?.incarnation === incarnation ? known.groups : {};
     // After a silence they are told again, because others may take the server for down.
     const anew = this.#silent.delete(peer);
+    if (groups === before && !anew) return;
     for (const [group, news] of Object.entries(groups)) {
       const { status } = news;
       if (status === (before[group]?.status ?? "offline") && (!anew || status === "offline")) continue;

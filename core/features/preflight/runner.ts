@@ -19,6 +19,7 @@ import { obstaclesOf, withWriteFailure } from "./obstacles.ts";
 import type { HeardPath, PeerAnswer, PeerNews } from "./peers.ts";
 import { readinessOf, readyNow } from "./report.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
+import type { Calm } from "../../agent/inbox.ts";
 import type { Contexts } from "../../agent/contexts.ts";
 import { type Handler, handler } from "../../agent/channel/question.ts";
 import { pathDownMs } from "../../agent/interconnect/interconnect.ts";
@@ -44,6 +45,7 @@ export interface PreflightRunnerParts {
   /** Returns the cluster as the engine of this server sees it. */
   view(): View;
   isOnline(group: string): boolean;
+  calm?: Calm;
   /** Tests that the witness accepts writes. Never rejects. */
   probeWitness(): Promise<readonly Obstacle[]>;
   /** Shares the obstacles with the other servers at once. */
@@ -183,6 +185,8 @@ export class PreflightRunner {
     if (intervalMs === 0) return;
     if (!await elapsed(Math.min(FIRST_MS, intervalMs) * (1 + Math.random() * JITTER), signal)) return;
     for (let nextMs = performance.now(); !signal.aborted;) {
+      await this.parts.calm?.(signal);
+      if (signal.aborted) return;
       // A fix, or a mistake in a new configuration, should show soon.
       if (performance.now() >= nextMs || this.#isInDoubt) {
         await this.#run(false);

@@ -109,9 +109,9 @@ export class SimulatedHistory {
     });
     this.recorders.set(machine.name, recorder);
     const step = engine.step.bind(engine);
-    engine.step = (event, ...rest) => {
-      recorder.stepping(event);
-      const output = step(event, ...rest);
+    engine.step = (event, nowMs, earlier) => {
+      recorder.stepping(event, earlier);
+      const output = step(event, nowMs, earlier);
       output.reasons.forEach(recorder.reason);
       for (const command of output.commands) {
         recorder.ordered(command);

@@ -384,8 +384,8 @@ timerTest("an error of the history keeps nothing from the engine, and no command
 
 timerTest("the progress of self-fencing of all groups reaches the engine in one step", async () => {
   const steps = [];
-  const step = (event, nowMs, progress) => {
-    steps.push([...progress.map(({ group }) => group), event.type].join(" "));
+  const step = (event, nowMs, earlier) => {
+    steps.push([...earlier, event].map(({ group, type }) => group ?? type).join(" "));
     return { commands: [], reasons: [], wakeMs: nowMs + 60_000 };
   };
   const driver = new Driver({ step }, ports().own);
@@ -394,6 +394,23 @@ timerTest("the progress of self-fencing of all groups reaches the engine in one 
   driver.handle({ type: "paused", group: "a", epoch: 1 });
   driver.handle({ type: "written", number: 1 });
   await settle();
-  assert.deepEqual(steps, ["a b tick", "a written"]);
+  assert.deepEqual(steps, ["a b", "a written"]);
   await driver.stop();
+});
+
+timerTest("a step takes along what waits, but heartbeats count only after a suspension is known", async () => {
+  const steps = [];
+  const step = (event, nowMs, earlier) => {
+    steps.push([...earlier, event].map(({ type }) => type).join(" "));
+    return { commands: [], reasons: [], wakeMs: nowMs + 60_000 };
+  };
+  let suspendedMs = 0;
+  const driver = new Driver({ step }, ports({ clock: { nowMs: () => 0, suspendedMs: () => suspendedMs } }).own);
+  for (suspendedMs of [0, 5_000]) {
+    driver.handle({ type: "heartbeat", heartbeat: heartbeatOf("s", 1) });
+    driver.handle({ type: "self-fenced", group: "a", epoch: 1 });
+    driver.handle(tick);
+  }
+  await driver.stop();
+  assert.deepEqual(steps, ["self-fenced heartbeat tick", "self-fenced suspended", "heartbeat tick"]);
 });

@@ -1,46 +1,105 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import { Inbox } from "../../../core/agent/interconnect/inbox.ts";
+import { Inbox } from "../../../core/agent/inbox.ts";
 import { Interconnect } from "../../../core/agent/interconnect/interconnect.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import { eventually, freePorts, heartbeatOf } from "../../unit/agent/helpers.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 
 const keys = new KeyRing([new TextEncoder().encode("k".repeat(64))]);
+const HOUR_MS = 3_600_000;
+const ANSWER: Event = { type: "swept", group: "web" };
+
+/** Returns an inbox that passes each batch to `step`. */
+function inboxOf(step: (events: Event[]) => void): Inbox {
+  const box = new Inbox(() => step(box.take()));
+  return box;
+}
+
+const nameOf = (event: Event) =>
+  event.type === "heartbeat"
+    ? `${event.heartbeat.from} ${event.heartbeat.incarnation} ${event.heartbeat.sequence}`
+    : event.type;
+const heard = (...said: Parameters<typeof heartbeatOf>): Event => ({
+  type: "heartbeat",
+  heartbeat: heartbeatOf(...said),
+});
 
 function inbox(): { box: Inbox; taken: string[] } {
   const taken: string[] = [];
-  const handle = (event: Event) => {
-    if (event.type !== "heartbeat") return taken.push(event.type);
-    const { from, incarnation, sequence } = event.heartbeat;
-    return taken.push(`${from} ${incarnation} ${sequence}`);
-  };
-  return { box: new Inbox(handle), taken };
+  return { box: inboxOf((events) => taken.push(...events.map(nameOf))), taken };
 }
 
 Deno.test("inbox: of the heartbeats that wait the latest of each life is handed over, in the place of the first", async () => {
   const { box, taken } = inbox();
   const life = (incarnation: string) => ({ incarnation });
-  box.put(heartbeatOf("server2", 1, life("a")));
-  box.put(heartbeatOf("server3", 7, life("b")));
-  box.put(heartbeatOf("server2", 3, life("a")));
-  box.put(heartbeatOf("server2", 2, life("a")));
-  box.put(heartbeatOf("server2", 1, life("c")));
+  box.put(heard("server2", 1, life("a")));
+  box.put(heard("server3", 7, life("b")));
+  box.put(heard("server2", 3, life("a")));
+  box.put(heard("server2", 2, life("a")));
+  box.put(heard("server2", 1, life("c")));
   assert.deepEqual(taken, []);
   await setImmediate();
   assert.deepEqual(taken, ["server2 a 3", "server3 b 7", "server2 c 1"]);
-  box.put(heartbeatOf("server2", 4, life("a")));
+  box.put(heard("server2", 4, life("a")));
   await setImmediate();
   assert.deepEqual(taken.slice(3), ["server2 a 4"]);
 });
 
-Deno.test("inbox: what waits goes before something that came later, and is not handed over again", async () => {
+Deno.test("inbox: another step takes what waits, answers first, and it is not handed over again", async () => {
   const { box, taken } = inbox();
-  box.put(heartbeatOf("server2", 1, { incarnation: "a" }));
-  box.pass({ type: "tick" });
-  assert.deepEqual(taken, ["server2 a 1", "tick"]);
+  box.put(heard("server2", 1, { incarnation: "a" }));
+  box.put(ANSWER);
+  assert.deepEqual(box.take().map(nameOf), ["swept", "server2 a 1"]);
   await setImmediate();
-  assert.equal(taken.length, 2);
+  assert.deepEqual(taken, []);
+});
+
+/** Returns an inbox after a step that has taken `events` along and has lasted `ms`. */
+function afterStep(events: number, ms: number, { intervalMs = HOUR_MS, leaseLeftMs = Infinity } = {}) {
+  const taken: string[] = [];
+  const box = new Inbox(() => taken.push(...box.take().map(nameOf)), () => leaseLeftMs);
+  box.intervalMs = intervalMs;
+  for (let count = 0; count < events; count++) box.put(ANSWER);
+  box.take();
+  box.worked(ms);
+  return { box, taken };
+}
+
+Deno.test("inbox: events wait only after a burst of work with many events, and self-fencing never does", async () => {
+  for (const [events, ms, waits] of [[20, 50, false], [1, 60_000, false], [20, 60_000, true]]) {
+    const { box, taken } = afterStep(events, ms);
+    assert.equal(box.isOverloaded, ms > 100);
+    box.put(ANSWER);
+    await setImmediate();
+    await setImmediate();
+    assert.deepEqual(taken, waits ? [] : ["swept"]);
+    box.put({ type: "self-fenced", group: "web", epoch: 1 });
+    await Promise.resolve();
+    assert.deepEqual(taken, ["swept", "self-fenced"]);
+  }
+});
+
+Deno.test("inbox: the interval and the leases limit a wait, however long a step has taken", async () => {
+  for (const limits of [{ intervalMs: 10 }, { leaseLeftMs: 40 }]) {
+    const { box, taken } = afterStep(20, HOUR_MS, limits);
+    box.put(ANSWER);
+    await eventually("the event", () => taken.length > 0);
+  }
+});
+
+timerTest("inbox: other work waits for the end of an overload, but not for ever", async () => {
+  const { signal } = new AbortController();
+  for (const [overloadMs, fromMs, toMs] of [[0, 0, 0], [10_000, 10_000, 14_000], [HOUR_MS, 60_000, 62_000]]) {
+    const { box } = afterStep(0, overloadMs > 0 ? 500 : 0, { intervalMs: 1_000 });
+    const startedMs = performance.now();
+    const load = setInterval(() => performance.now() - startedMs <= overloadMs && box.worked(500), 1_000);
+    await box.calm(signal);
+    clearInterval(load);
+    const waitedMs = performance.now() - startedMs;
+    assert.ok(waitedMs >= fromMs && waitedMs <= toMs, `${waitedMs} ms in an overload of ${overloadMs} ms`);
+  }
 });
 
 Deno.test("inbox: of the heartbeats that pile up at the socket a slow server takes the latest", async () => {
@@ -54,18 +113,18 @@ Deno.test("inbox: of the heartbeats that pile up at the socket a slow server tak
     onHeartbeat: () => {},
   });
   const taken: number[] = [];
-  const slowStep = (event: Event) => {
+  const slowStep = (events: Event[]) => {
     const untilMs = performance.now() + 10;
     while (performance.now() < untilMs);
-    if (event.type === "heartbeat") taken.push(event.heartbeat.sequence);
+    for (const event of events) if (event.type === "heartbeat") taken.push(event.heartbeat.sequence);
   };
-  const box = new Inbox(slowStep);
+  const box = inboxOf(slowStep);
   const receiver = await Interconnect.open({
     ...common,
     me: "server2",
     own: [two!],
     peers: new Map([["server1", [one!]]]),
-    onHeartbeat: (heartbeat) => box.put(heartbeat),
+    onHeartbeat: (heartbeat) => box.put({ type: "heartbeat", heartbeat }),
   });
   try {
     const heartbeats = 40;
@@ -84,12 +143,13 @@ Deno.test("inbox: of the heartbeats that pile up at the socket a slow server tak
 Deno.test("inbox: a heartbeat is unchanged if its news is that of the last one, and the engine has just decided", async () => {
   for (const decideMs of [0, 60_000]) {
     const flags: boolean[] = [];
-    const box = new Inbox((event) => flags.push(event.type === "heartbeat" && event.unchanged === true), decideMs);
+    const box = inboxOf(([event]) => flags.push(event.type === "heartbeat" && event.unchanged === true));
+    box.intervalMs = 4 * decideMs;
     const [same, other] = [{}, {}];
     const signs = { server1: { incarnation: "x", sentMs: 1 } };
     const all = [{}, {}, { groups: other }, {}, {}, { signs }, { incarnation: "b" }];
     for (const [index, more] of all.entries()) {
-      box.put(heartbeatOf("server2", index, { incarnation: "a", groups: same, ...more }));
+      box.put(heard("server2", index, { incarnation: "a", groups: same, ...more }));
       await setImmediate();
     }
     assert.deepEqual(flags.flatMap((flag, index) => flag ? [index] : []), decideMs === 0 ? [] : [1, 4]);

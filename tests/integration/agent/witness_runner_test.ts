@@ -34,7 +34,11 @@ interface Bench {
   next(): Promise<WitnessOutcome>;
 }
 
-async function on(plugin: Partial<WitnessPlugin>, work: (bench: Bench) => Promise<void>): Promise<void> {
+async function on(
+  plugin: Partial<WitnessPlugin>,
+  work: (bench: Bench) => Promise<void>,
+  isOverloaded = false,
+): Promise<void> {
   const contexts = contextsOn(new FakeOs());
   const config: WitnessConfig = {
     name: "votes",
@@ -52,7 +56,8 @@ async function on(plugin: Partial<WitnessPlugin>, work: (bench: Bench) => Promis
     timeoutMs: TIMEOUT_MS,
   };
   const answers: Bench["answers"] = [];
-  const runner = new WitnessRunner(config, "cluster", ["server1", "server2"], contexts, (event) => answers.push(event));
+  const rest = [(event) => answers.push(event), undefined, undefined, () => isOverloaded];
+  const runner = new WitnessRunner(config, "cluster", ["server1", "server2"], contexts, ...rest);
   let request = 0;
   let taken = 0;
   try {
@@ -375,4 +380,19 @@ timerTest("what could not be prepared is told, and calls work all the same", asy
     assert.equal(await runner.prepare(), undefined);
   });
   await on({}, async ({ runner }) => assert.equal(await runner.prepare(), undefined));
+});
+
+timerTest("an overloaded server waits twice as long for the witness, and says when its writes are slow", async () => {
+  const cases = [[false, 0.8, "written"], [false, 1.5, "unreached"], [true, 0.2, "written"], [
+    true,
+    1.5,
+    "written strained",
+  ], [true, 2.5, "unreached strained"]];
+  for (const [isOverloaded, limits, expected] of cases) {
+    const slowly = () => new Promise((resolve) => setTimeout(resolve, limits * TIMEOUT_MS, { version: "2" }));
+    await on({ write: slowly }, async ({ write, next, answers }) => {
+      write("1");
+      assert.equal(`${(await next()).kind}${answers[0].strained ? " strained" : ""}`, expected);
+    }, isOverloaded);
+  }
 });
