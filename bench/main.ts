@@ -18,6 +18,7 @@ import { type Figure, tableOf } from "./report/figure.ts";
 import { addresses } from "./scale/addresses.ts";
 import { groups, heap, scale } from "./scale/part.ts";
 import { agents } from "./scale/real_agents.ts";
+import { starved } from "./scale/starved.ts";
 
 const PARTS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   peers,
@@ -25,6 +26,7 @@ const PARTS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   groups,
   addresses,
   agents,
+  starved,
   scale,
   heap,
   load,
@@ -42,21 +44,22 @@ and root; installs Debian packages. Run nothing else meanwhile.
                    subsecond  at 1 s and 500 ms (6 min)
                    groups     100 groups start and fail over (2 min)
                    addresses  round trips for 50 tables, and an EIP (1 min)
-                   agents     the cost of 2, 3 and 16 real agents (4 min)
+                   agents     the cost of 2, 3 and 16 real agents (8 min)
+                   starved    two servers with a tenth of a core (3 min)
                    scale      up to 32 servers and 500 monitors (10 min)
                    heap       who owns the heap of an agent (2 min)
                    load       short detection times on a busy machine (1 h)
                    soak       does anything grow? (2 h)
   --runs N       losses of power for each contender; default 30
   --minutes N    how long load and soak last; at least 6
-  --before FILE  an earlier executable, for peers, groups and agents
+  --before FILE  an earlier executable, for peers, groups, agents and starved
   --out FOLDER   write the figures as JSON there, and the pictures
 
 BATON_EXECUTABLE names the executable; without it one is built.
 Exit status: 0 all was measured, 1 not all, 2 usage error.`;
 
 const options = taskOptions(USAGE, {
-  only: { type: "string", default: "peers,subsecond,groups,addresses,agents,scale,heap" },
+  only: { type: "string", default: "peers,subsecond,groups,addresses,agents,starved,scale,heap" },
   runs: { type: "string", default: "30" },
   minutes: { type: "string" },
   before: { type: "string" },
@@ -90,7 +93,7 @@ async function outside(): Promise<number> {
   if (options.out !== undefined) await Deno.mkdir(options.out, { recursive: true });
   // In the namespace nothing can be downloaded.
   if (parts.includes("peers")) await pythonEnv();
-  await ensureTools(parts.includes("peers") ? PEER_TOOLS : undefined);
+  await ensureTools(parts.includes("peers") || parts.includes("subsecond") ? PEER_TOOLS : undefined);
   await using stack = new AsyncDisposableStack();
   const built = stack.adopt(await buildExecutable(), (built) => built.remove());
   const folder = stack.adopt(

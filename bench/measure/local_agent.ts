@@ -19,13 +19,16 @@ const WAIT_MS = 120_000;
 export interface Line {
   atMs: number;
   kind: string;
+  code: string;
+  level: string;
+  group?: string;
   text: string;
 }
 
 /** A running agent. */
 export class LocalAgent implements AsyncDisposable {
   readonly #ended: Promise<unknown>;
-  #hasEnded = false;
+  #status: Deno.CommandStatus | undefined;
 
   private constructor(
     private readonly child: Deno.ChildProcess,
@@ -33,7 +36,7 @@ export class LocalAgent implements AsyncDisposable {
     private readonly port: number,
     private readonly executable: string,
   ) {
-    this.#ended = child.status.then(() => this.#hasEnded = true);
+    this.#ended = child.status.then((status) => this.#status = status);
   }
 
   /** Starts it. `yaml` is `cluster.yaml` without the name of the cluster, the key and the state. */
@@ -61,6 +64,15 @@ export class LocalAgent implements AsyncDisposable {
     return askDirectly(`http://127.0.0.1:${this.port}/api/v1/status`, 10_000) as Promise<AgentView>;
   }
 
+  /** Returns why it has ended or does not answer, with the end of its log; undefined if it answers. */
+  async failure(): Promise<string | undefined> {
+    const silence = await this.status().then(() => undefined, (error: Error) => `no answer: ${error.message}`);
+    if (silence === undefined) return undefined;
+    const why = this.#status ? `ended with ${this.#status.signal ?? `status ${this.#status.code}`}` : silence;
+    const log = await Deno.readTextFile(join(this.folder, "agent.log"));
+    return [why, ...log.trimEnd().split("\n").slice(-3).map((line) => line.slice(0, 200))].join("\n    ");
+  }
+
   /** Types a command on its server. Throws if that fails. */
   async type(...args: string[]): Promise<void> {
     await run([
@@ -81,7 +93,7 @@ export class LocalAgent implements AsyncDisposable {
   /** Waits until the journal has `count` lines of a kind, and returns the last one. Throws if that takes too long. */
   async logged(kind: string, count = 1): Promise<Line> {
     const lines = () => this.journal().filter((line) => line.kind === kind);
-    await until(WAIT_MS, () => this.#hasEnded || lines().length >= count, 250);
+    await until(WAIT_MS, () => this.#status !== undefined || lines().length >= count, 250);
     if (lines().length >= count) return lines()[count - 1]!;
     const log = await Deno.readTextFile(join(this.folder, "agent.log"));
     throw new Error(`the agent has logged ${lines().length} of ${count} lines "${kind}":\n${log.slice(-2_000)}`);
@@ -105,5 +117,13 @@ export function journalIn(state: string): Line[] {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
   return text.split("\n").slice(0, -1).map((line) => JSON.parse(line))
-    .map(({ time, kind, text }) => ({ atMs: Date.parse(time), kind, text }));
+    .map(({ time, kind, code, level, group, text }) => ({ atMs: Date.parse(time), kind, code, level, group, text }));
+}
+
+/** Returns when each group that is online on a server has come up. */
+export function onlineSince(journal: readonly Line[]): number[] {
+  const latest = new Map(
+    journal.filter(({ kind }) => ["online", "lease-lost", "released"].includes(kind)).map((line) => [line.group, line]),
+  );
+  return [...latest.values()].filter(({ kind }) => kind === "online").map(({ atMs }) => atMs);
 }

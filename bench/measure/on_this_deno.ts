@@ -1,12 +1,12 @@
 /**
- * Runs the bundle of the executable on the Deno that runs the benchmarks. A release has this runtime; an executable
- * that is built from the registries has an older one.
+ * Runs the bundle of the executable on the Deno that runs the benchmarks. The package of npm runs it the same way. An
+ * executable that is built from the registries has an older runtime.
  *
  * @module
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { RUNTIME_FLAGS } from "../../core/base/own_command.ts";
+import { PACKAGE_FLAGS } from "../../core/base/own_command.ts";
 import { bundle } from "../../packaging/bundle.ts";
 
 /** On this signal the program writes `agent.heapsnapshot` into its working folder. */
@@ -25,12 +25,9 @@ export async function onThisDeno(stack: AsyncDisposableStack): Promise<string> {
   await bundle(fileURLToPath(new URL("../..", import.meta.url)), folder, {});
   const [preload, program] = [join(folder, "preload.js"), join(folder, "baton")];
   await Deno.writeTextFile(preload, PRELOAD);
-  // Outside of an executable, the agent looks for the thread of its history here.
-  await Deno.writeTextFile(join(folder, "store_thread.ts"), `import "./core/agent/history/store_thread.js";\n`);
   await Deno.symlink(Deno.execPath(), join(folder, "deno"));
-  const flags = ["--allow-all", "--no-config", ...RUNTIME_FLAGS].join(" ");
-  const script =
-    `#!/bin/sh\nexec "\${0%/*}/deno" run ${flags} --preload "\${0%/*}/preload.js" "\${0%/*}/main.js" "$@"\n`;
+  const flags = PACKAGE_FLAGS.join(" ");
+  const script = `#!/bin/sh\nexec "\${0%/*}/deno" ${flags} --preload "\${0%/*}/preload.js" "\${0%/*}/main.js" "$@"\n`;
   await Deno.writeTextFile(program, script, { mode: 0o700 });
   return program;
 }

@@ -5,12 +5,17 @@
  */
 import { join } from "node:path";
 import type { AgentView } from "../../core/agent/view.ts";
+import { timingFor } from "../../core/cluster/timing.ts";
+import { run } from "../../tests/lab/commands.ts";
 import { KEY } from "../measure/local_agent.ts";
 import type { Contender } from "./contender.ts";
 import { type Ground, SERVERS, TOPOLOGY } from "./ground.ts";
 
 /** The name of the cluster of an earlier executable. */
 export const BEFORE = "Baton before, aws-vip";
+
+/** A move on a starved server takes many seconds. */
+const COMMAND_MS = 120_000;
 
 /** The agents of one cluster. */
 export class Agents {
@@ -57,7 +62,8 @@ export class Agents {
   /** Types a command on a server. */
   async type(server: string, ...args: string[]): Promise<void> {
     const file = join(this.ground.folderOf(server), "cluster.yaml");
-    await this.ground.network.run(server, [this.executable, ...args, "-c", file]);
+    const enter = ["ip", "netns", "exec", this.ground.network.namespace(server)];
+    await run([...enter, this.executable, ...args, "-c", file], undefined, COMMAND_MS);
   }
 }
 
@@ -66,7 +72,7 @@ export function batonOnSegment(ground: Ground, executable: string, detectionMs: 
   const vip = "10.0.50.2";
   const resource = `{ type: floating-ip, ip: ${vip}, probe: 50ms }`;
   const agents = new Agents(ground, executable, SERVERS.baton, fileOf(detectionMs, resource));
-  return { name: "Baton, floating-ip", vip, isRouted: false, ...handsOf(agents) };
+  return { name: "Baton, floating-ip", vip, isRouted: false, ...handsOf(agents, detectionMs) };
 }
 
 /** Returns a cluster with `aws-vip`. That of an earlier executable has servers and an address of its own. */
@@ -77,15 +83,16 @@ export function batonOnEc2(ground: Ground, executable: string, detectionMs: numb
   const enis = others.map(({ name, eniId }) => `${name}: { eni: ${eniId} }`).join(", ");
   const resource = `{ type: aws-vip, ip: ${vip}, vpc: vpc-1234abcd, eni: ${first!.eniId}, individually: { ${enis} } }`;
   const agents = new Agents(ground, executable, servers, fileOf(detectionMs, resource));
-  return { name: isEarlier ? BEFORE : "Baton, aws-vip", vip, isRouted: true, ...handsOf(agents) };
+  return { name: isEarlier ? BEFORE : "Baton, aws-vip", vip, isRouted: true, ...handsOf(agents, detectionMs) };
 }
 
 function fileOf(detectionMs: number, resource: string): string {
   return `timing: { detection: ${detectionMs}ms }\ngroups: { web: { resources: { vip: ${resource} } } }\n`;
 }
 
-function handsOf(agents: Agents): Pick<Contender, "servers" | "start" | "isReady" | "move"> {
+function handsOf(agents: Agents, detectionMs: number): Omit<Contender, "name" | "vip" | "isRouted"> {
   return {
+    intervalMs: timingFor(detectionMs).intervalMs,
     servers: agents.servers,
     start: (server) => agents.start(server),
     isReady: () => agents.isReady(),

@@ -19,6 +19,10 @@ export class Keepalived implements Contender {
 
   constructor(private readonly ground: Ground, private readonly detectionMs: number) {}
 
+  get intervalMs(): number {
+    return Math.round(this.detectionMs / 30) * 10;
+  }
+
   async start(server: string): Promise<number> {
     const file = (name: string) => join(this.ground.folderOf(server), name);
     await Deno.writeTextFile(
@@ -31,7 +35,7 @@ vrrp_instance bench {
   nopreempt
   interface eth0
   virtual_router_id 51
-  advert_int ${(this.detectionMs / 3_000).toFixed(2)}
+  advert_int ${(this.intervalMs / 1_000).toFixed(2)}
   virtual_ipaddress {
     ${this.vip}/32 dev eth0
   }

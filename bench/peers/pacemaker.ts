@@ -34,6 +34,11 @@ export class Pacemaker implements Contender {
     ground.route(this.vip);
   }
 
+  /** An estimate: its token has no fixed interval. */
+  get intervalMs(): number {
+    return this.detectionMs / 3;
+  }
+
   async start(server: string): Promise<number> {
     const { network, sandbox } = this.ground;
     const file = (name: string) => join(this.ground.folderOf(server), name);

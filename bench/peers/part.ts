@@ -21,13 +21,14 @@ export const PEER_TOOLS: Tools = {
   ip: "iproute2",
   nft: "nftables",
   curl: "curl",
+  tcpdump: "tcpdump",
   keepalived: "keepalived",
   corosync: "corosync",
   pacemakerd: "pacemaker",
   crm_mon: "pacemaker-cli-utils",
 };
 
-const IDLE_MS = 30_000;
+const IDLE_MS = 60_000;
 
 /** Compares all four at a detection time of 3 s. */
 export async function peers(bench: Bench): Promise<void> {
@@ -35,7 +36,7 @@ export async function peers(bench: Bench): Promise<void> {
   const detectionMs = 3_000;
   const awsCli = join((await pythonEnv()).folder, "bin", "aws");
   await using stack = new AsyncDisposableStack();
-  const all = await begin(stack, bench, detectionMs, [
+  const all = await begin(stack, bench, [
     batonOnSegment(ground, executable, detectionMs),
     new Keepalived(ground, detectionMs),
     batonOnEc2(ground, executable, detectionMs),
@@ -47,9 +48,7 @@ export async function peers(bench: Bench): Promise<void> {
   for (const fault of FAULTS) {
     // Pacemaker takes ten times as long for a run, and is not close enough for more runs to matter.
     const runsOf = ({ contender }: Trials) =>
-      Math.ceil(
-        runs / (contender instanceof Pacemaker || contender.name === BEFORE ? 10 : fault === "power loss" ? 1 : 3),
-      );
+      Math.ceil(runs / (contender instanceof Pacemaker ? 10 : fault === "power loss" ? 1 : 3));
     outages.push(...await byTurns(all, fault, detectionMs, runsOf));
   }
   outages.forEach(report.add);
@@ -70,14 +69,14 @@ export async function subsecond(bench: Bench): Promise<void> {
   for (const detectionMs of [1_000, 500]) {
     await using stack = new AsyncDisposableStack();
     const contenders = [batonOnSegment(ground, executable, detectionMs), new Keepalived(ground, detectionMs)];
-    const all = await begin(stack, bench, detectionMs, contenders);
+    const all = await begin(stack, bench, contenders);
     (await byTurns(all, "power loss", detectionMs, () => runs)).forEach(report.add);
   }
 }
 
-async function begin(stack: AsyncDisposableStack, { ground }: Bench, detectionMs: number, contenders: Contender[]) {
+async function begin(stack: AsyncDisposableStack, { ground }: Bench, contenders: Contender[]) {
   const all: Trials[] = [];
-  for (const contender of contenders) all.push(stack.use(await Trials.begin(ground, contender, detectionMs)));
+  for (const contender of contenders) all.push(stack.use(await Trials.begin(ground, contender)));
   return all;
 }
 
@@ -89,7 +88,8 @@ async function byTurns(all: Trials[], fault: Fault, detectionMs: number, runsOf:
   });
   for (let run = 0; run < Math.max(...all.map(runsOf)); run++) {
     for (const [index, trials] of all.entries()) {
-      if (run < runsOf(trials)) figures[index]!.values.push(await trials.strike(fault));
+      // Evenly spread, because with random moments the median of a few runs is mostly chance.
+      if (run < runsOf(trials)) figures[index]!.values.push(await trials.strike(fault, (run + 0.5) / runsOf(trials)));
     }
   }
   return figures;

@@ -18,30 +18,31 @@ export type Fault = typeof FAULTS[number];
 
 /** No contender needs this long for anything, in milliseconds. */
 const WAIT_MS = 120_000;
+/** The IP protocol of keepalived. */
+const VRRP = 112;
 
 /** The trials of one contender. */
 export class Trials implements AsyncDisposable {
   readonly #pids = new Map<string, number>();
   readonly #mirror: RouteMirror | undefined;
 
-  private constructor(
-    private readonly ground: Ground,
-    readonly contender: Contender,
-    private readonly detectionMs: number,
-  ) {
+  private constructor(private readonly ground: Ground, readonly contender: Contender) {
     if (contender.isRouted) this.#mirror = new RouteMirror(ground.network, ground.sandbox, TOPOLOGY, contender.vip);
   }
 
   /** Starts the contender on blank servers. */
-  static async begin(ground: Ground, contender: Contender, detectionMs: number): Promise<Trials> {
-    const trials = new Trials(ground, contender, detectionMs);
+  static async begin(ground: Ground, contender: Contender): Promise<Trials> {
+    const trials = new Trials(ground, contender);
     for (const server of contender.servers) await ground.wipe(server);
     for (const server of contender.servers) await trials.#boot(server);
     return trials;
   }
 
-  /** Returns the outage in milliseconds. The server that was struck starts anew while the next contender has its turn. */
-  async strike(fault: Fault): Promise<number> {
+  /**
+   * Returns the outage in milliseconds. The fault comes after the share `phase` of a heartbeat interval. The server that
+   * was struck restarts while the next contender has its turn.
+   */
+  async strike(fault: Fault, phase: number): Promise<number> {
     const { contender, ground: { network } } = this;
     await this.#await("is ready", () => contender.isReady(), 250);
     const client = new Client(network, APP_PORT);
@@ -49,8 +50,9 @@ export class Trials implements AsyncDisposable {
     try {
       await this.#await("answers", () => client.latest(nowMs(), 100) !== undefined);
       const carrier = client.latest(nowMs(), WAIT_MS)!;
-      // The fault falls at a drawn moment between two heartbeats.
-      await sleep(100 + Math.random() * this.detectionMs / 3);
+      const { intervalMs } = contender;
+      const sentMs = await this.#nextHeartbeatMs(carrier);
+      await sleep((2 + phase) * intervalMs - (Date.now() - sentMs) % intervalMs);
       const startMs = nowMs();
       if (fault === "power loss") await network.powerOff(carrier);
       else if (fault === "kill -9") signalTo(this.#pids.get(carrier)!, "SIGKILL");
@@ -81,6 +83,13 @@ export class Trials implements AsyncDisposable {
     }));
     const most = (of: "cpuPercent" | "residentMb") => Math.max(...all.map((usage) => usage[of]));
     return { cpuPercent: most("cpuPercent"), residentMb: most("residentMb") };
+  }
+
+  /** Waits until a server sends a heartbeat, and returns that moment on the wall clock. */
+  async #nextHeartbeatMs(server: string): Promise<number> {
+    const filter = `ip proto ${VRRP} or (udp and not port ${APP_PORT})`;
+    const options = ["--interface=eth0", "--direction=out", "--immediate-mode", "-n", "-tt", "-c1"];
+    return 1_000 * parseFloat(await this.ground.network.run(server, ["tcpdump", ...options, filter]));
   }
 
   async #boot(server: string): Promise<void> {

@@ -4,45 +4,71 @@
  *
  * @module
  */
+import { defined } from "../../core/base/defined.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
 import { sleep } from "../../tests/lab/commands.ts";
-import { LocalAgent } from "../measure/local_agent.ts";
+import { LocalAgent, onlineSince } from "../measure/local_agent.ts";
+import { onThisDeno } from "../measure/on_this_deno.ts";
 import { usageDuring } from "../measure/usage.ts";
 import type { Bench } from "../part.ts";
+import type { Ground } from "../peers/ground.ts";
+import type { Figure } from "../report/figure.ts";
 
-/** A cluster without AWS and without monitors. */
+/** A cluster. */
 interface Shape {
   servers: number;
   groups: number;
   timing: "standard" | "fast";
+  /** It has a monitor that asks EC2. */
+  aws?: true;
 }
 
 const SMALL: readonly Shape[] = [
   { servers: 2, groups: 1, timing: "standard" },
+  { servers: 2, groups: 1, timing: "standard", aws: true },
   { servers: 3, groups: 1, timing: "fast" },
 ];
 const LARGE: Shape = { servers: 16, groups: 100, timing: "standard" };
+
+const LARGE_RUNS = 3;
 
 /** The time for the start, and the time in which the agents are watched afterwards. In milliseconds. */
 const WARM_MS = 60_000;
 const WATCH_MS = 30_000;
 
-/** Reports what each agent uses, and whether the clusters carry their groups. */
-export async function agents({ executable, before, report }: Bench): Promise<void> {
-  const programs = Object.entries({ now: executable, ...before === undefined ? {} : { before } });
-  const runs = (shapes: readonly Shape[]) =>
-    shapes.flatMap((shape) => programs.map(([when, program]) => () => measure(program, shape, when)));
+type Result = Awaited<ReturnType<typeof measure>>;
+
+/** The figures of a cluster. */
+const FIGURES: readonly [what: string, unit: Figure["unit"], of: (result: Result) => number[]][] = [
+  ["one core", "%", ({ cpu }) => cpu],
+  ["memory", "MB", ({ memory }) => memory],
+  ["all online after", "ms", ({ onlineMs }) => onlineMs === undefined ? [] : [onlineMs]],
+  ["groups online after a minute", "", ({ online }) => [online]],
+  ["agents that fail", "", ({ failed }) => [failed]],
+  ["leases lost", "", ({ lost }) => [lost]],
+];
+
+/** Reports what each agent uses, and whether the clusters run their groups. */
+export async function agents({ executable, before, ground, report }: Bench): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const official = await onThisDeno(stack);
+  const programs = Object.entries({ now: executable, [`Deno ${Deno.version.deno}`]: official, ...defined({ before }) });
   // The small ones leave the machine idle, so they run side by side.
-  const results = await Promise.all(runs(SMALL).map((run) => run()));
-  for (const run of runs([LARGE])) results.push(await run());
-  for (const { who, cpu } of results) report.add({ what: "one core", who, unit: "%", values: cpu });
-  for (const { who, memory } of results) report.add({ what: "memory", who, unit: "MB", values: memory });
-  for (const { who, online } of results) report.add({ what: "groups online", who, unit: "", values: [online] });
-  for (const { who, silent } of results) report.add({ what: "agents that fail", who, unit: "", values: [silent] });
-  for (const { who, lost } of results) report.add({ what: "leases lost", who, unit: "", values: [lost] });
+  const small = SMALL.flatMap((shape) => programs.map(([when, program]) => measure(ground, program, shape, when)));
+  const results = await Promise.all(small);
+  for (const [when, program] of programs) {
+    const runs = program === executable ? LARGE_RUNS : 1;
+    for (let run = 0; run < runs; run++) results.push(await measure(ground, program, LARGE, when));
+  }
+  for (const [what, unit, of] of FIGURES) {
+    for (const [who, runs] of Map.groupBy(results, ({ who }) => who)) {
+      const values = runs.flatMap(of);
+      if (values.length > 0) report.add({ what, who, unit, values });
+    }
+  }
 }
 
-async function measure(executable: string, { servers, groups, timing }: Shape, when: string) {
+async function measure({ sandbox }: Ground, executable: string, { servers, groups, timing, aws }: Shape, when: string) {
   const names = Array.from({ length: servers }, (_, index) => `server${index + 1}`);
   let yaml = `timing: ${timing}\nservers:\n`;
   for (const name of names) yaml += `  ${name}: { interconnect: "127.0.0.1:${freePort()}" }\n`;
@@ -50,27 +76,31 @@ async function measure(executable: string, { servers, groups, timing }: Shape, w
   for (let n = 0; n < groups; n++) {
     yaml += `  group${n}: { resources: { app${n}: { type: script, start: ["true"], stop: ["true"] } } }\n`;
   }
+  if (aws) yaml += "monitors: { zone: { type: aws-az } }\n";
   await using stack = new AsyncDisposableStack();
   // They end together: one after the other, each would hand its groups to the next.
   const all = stack.adopt([] as LocalAgent[], async (all) => {
     await Promise.all(all.map((agent) => agent[Symbol.asyncDispose]()));
   });
-  for (const name of names) all.push(await LocalAgent.start(executable, name, yaml));
-  await sleep(WARM_MS);
+  const who = `${servers} servers, ${groups === 1 ? "1 group" : `${groups} groups`}, ${timing}${
+    aws ? ", AWS" : ""
+  }, ${when}`;
+  const startedMs = Date.now();
+  for (const name of names) all.push(await LocalAgent.start(executable, name, yaml, aws && sandbox.env(name)));
+  await sleep(startedMs + WARM_MS - Date.now());
+  const since = all.flatMap((agent) => onlineSince(agent.journal()));
   // In a cluster that is too much for the machine, agents end or don't answer. That is a result too.
-  const looks = await Promise.allSettled(all.map(async (agent, index) => {
-    const used = await usageDuring([agent.pid], WATCH_MS);
-    const own = (await agent.status()).view.groups.flatMap(({ servers }) => servers)
-      .filter(({ name, status }) => name === names[index] && status === "online");
-    return { ...used, online: own.length };
-  }));
+  const looks = await Promise.allSettled(all.map(({ pid }) => usageDuring([pid], WATCH_MS)));
   const used = looks.flatMap((look) => look.status === "fulfilled" ? [look.value] : []);
+  const failures = await Promise.all(all.map((agent) => agent.failure()));
+  for (const [index, why] of failures.entries()) if (why) console.log(`${who}: ${names[index]}: ${why}`);
   return {
-    who: `${servers} servers, ${groups === 1 ? "1 group" : `${groups} groups`}, ${timing}, ${when}`,
+    who,
     cpu: used.map(({ cpuPercent }) => cpuPercent),
     memory: used.map(({ residentMb }) => residentMb),
-    online: used.reduce((sum, { online }) => sum + online, 0),
-    silent: servers - used.length,
+    online: since.length,
+    onlineMs: since.length === groups ? Math.max(...since) - startedMs : undefined,
+    failed: failures.filter(Boolean).length,
     lost: all.flatMap((agent) => agent.journal()).filter(({ kind }) => kind === "lease-lost").length,
   };
 }

@@ -8,7 +8,7 @@ import { handler } from "../../core/agent/channel/question.ts";
 import { stay } from "../../core/features/history/agent_history.ts";
 import { stayQuestion } from "../../core/features/history/questions.ts";
 import { type PreflightAnswer, preflightQuestion } from "../../core/features/preflight/question.ts";
-import { Inbox } from "../../core/agent/interconnect/inbox.ts";
+import { Inbox } from "../../core/agent/inbox.ts";
 import { Interconnect } from "../../core/agent/interconnect/interconnect.ts";
 import { KeyRing } from "../../core/agent/keys/key_ring.ts";
 import type { GroupNews, Heartbeat } from "../../core/cluster/protocol/message.ts";
@@ -44,7 +44,9 @@ export class StandIn implements AsyncDisposable {
     const { cluster, key, name, at, agent, intervalMs } = parts;
     const standIn = new StandIn(parts);
     // All stand-ins share one thread. Answers to each heartbeat of a burst would hold it up for seconds.
-    const inbox = new Inbox((event) => event.type === "heartbeat" && standIn.#receive(event.heartbeat));
+    const inbox: Inbox = new Inbox(() => {
+      for (const event of inbox.take()) if (event.type === "heartbeat") standIn.#receive(event.heartbeat);
+    });
     standIn.#interconnect = await Interconnect.open({
       cluster,
       me: name,
@@ -53,7 +55,7 @@ export class StandIn implements AsyncDisposable {
       peers: new Map([[agent.name, [agent.at]]]),
       intervalMs,
       handlers: [handler(stayQuestion, stay), handler(preflightQuestion, () => standIn.#preflight())],
-      onHeartbeat: (heartbeat) => inbox.put(heartbeat),
+      onHeartbeat: (heartbeat) => inbox.put({ type: "heartbeat", heartbeat }),
       onUnclear: () => {},
       onTrouble: () => {},
     });
