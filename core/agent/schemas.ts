@@ -46,7 +46,14 @@ export function reasonSchema<Reason extends { kind: string }>(): z.ZodMiniType<R
 
 /** Returns the same reason with its texts, numbers, lists and depth within bounds. */
 export function cutToSize<Reason>(reason: Reason): Reason {
-  return cut(reason, 0) as Reason;
+  return fits(reason, 0) ? reason : cut(reason, 0) as Reason;
+}
+
+/** Nearly all reasons fit, and need no copy. */
+function fits(value: unknown, depth: number): boolean {
+  if (typeof value !== "object" || value === null) return cut(value, depth) === value;
+  const parts = Object.values(value);
+  return depth < MAX_DEPTH && parts.length <= MAX_FACTS && parts.every((part) => fits(part, depth + 1));
 }
 
 function cut(value: unknown, depth: number): unknown {
@@ -174,7 +181,8 @@ const machine = z.array(text(128)).check(z.maxLength(64));
 const machines = z.exactOptional(
   byServer(z.object({ number: count, names: machine, gone: z.exactOptional(z.literal(true)) })),
 );
-const condition = reasonSchema<Condition>();
+/** The condition of a server. */
+export const condition: z.ZodMiniType<Condition> = reasonSchema<Condition>();
 const trouble: z.ZodMiniType<Trouble> = z.object({
   kind: z.enum(TROUBLE_KINDS),
   group: name,

@@ -64,5 +64,5 @@ export function answeredWithin<T>(
 ): Promise<T> {
   if (signal.aborted) return Promise.reject(signal.reason);
   // Rounded down, because a lease may end at the same time.
-  return bounded(signal, Math.floor(ms), work, 0, new DeadlineExceeded(Math.max(0, Math.round(ms))));
+  return bounded(signal, Math.floor(ms), work, 0, () => new DeadlineExceeded(Math.max(0, Math.round(ms))));
 }

@@ -44,7 +44,7 @@ export async function withDeadline<T>(
 }
 
 /**
- * Runs `work` with a signal that aborts with `signal`, or with `timeout` after `ms` milliseconds. Always settles: work
+ * Runs `work` with a signal that aborts with `signal`, or with the error of `timeout` after `ms` milliseconds. Always settles: work
  * that ignores its signal is abandoned after another `graceMs`, and its late result is dropped.
  */
 export async function bounded<T>(
@@ -52,7 +52,7 @@ export async function bounded<T>(
   ms: number,
   work: (signal: AbortSignal) => Promise<T>,
   graceMs = GRACE_MS,
-  timeout: Error = timeoutError(ms),
+  timeout: (ms: number) => Error = timeoutError,
 ): Promise<T> {
   const deadline = new AbortController();
   let graceTimer: ReturnType<typeof setTimeout> | undefined;
@@ -64,7 +64,7 @@ export async function bounded<T>(
     if (graceMs <= 0) return leave(deadline.signal.reason);
     graceTimer ??= later("the grace after a deadline", graceMs, () => leave(deadline.signal.reason));
   });
-  const timer = later("a deadline", Math.max(0, Math.ceil(ms)), () => deadline.abort(timeout));
+  const timer = later("a deadline", Math.max(0, Math.ceil(ms)), () => deadline.abort(timeout(ms)));
   const off = onAbort("the end of what has a deadline", signal, passOn);
   if (signal.aborted) passOn();
   try {
@@ -99,11 +99,12 @@ export async function until<T>(work: Promise<T>, signal: AbortSignal): Promise<T
 
 /** Waits for `work` for at most `ms`. Never rejects. Returns true when the work has ended. */
 export async function atMost(ms: number, work: Promise<unknown>): Promise<boolean> {
-  const patience = new AbortController();
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  const timer = later("a wait", Math.max(0, Math.ceil(ms)), () => resolve(false));
   try {
-    return await Promise.race([work.then(() => true, () => true), elapsed(ms, patience.signal).then(() => false)]);
+    return await Promise.race([work.then(() => true, () => true), promise]);
   } finally {
-    patience.abort();
+    clearTimeout(timer);
   }
 }
 

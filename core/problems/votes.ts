@@ -6,8 +6,16 @@ import { awayServers } from "./away.ts";
 import { type MissingVotes, type Problem, problem } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 
+/** Without a quorum every group asks, and the answer depends on all groups. */
+const answers = new WeakMap<Seen, MissingVotes>();
+
 /** Returns the votes that the viewing server sees, and what keeps it from seeing more. */
 export function missingVotes(seen: Seen): MissingVotes {
+  if (!answers.has(seen)) answers.set(seen, findMissingVotes(seen));
+  return answers.get(seen)!;
+}
+
+function findMissingVotes(seen: Seen): MissingVotes {
   const { me, votes: { held, visible, total, majority }, servers, groups, witness, tieBreaker, fence } = seen.view;
   const away = awayServers(seen);
   const missing = servers.filter(({ name, status }) => name !== me && status === "online" && !visible.includes(name));

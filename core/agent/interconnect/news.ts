@@ -8,8 +8,9 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { deflateSync, inflateSync } from "node:zlib";
+import { without } from "../../base/defined.ts";
 import type { GroupNews, Heartbeat, Pulse } from "../../cluster/protocol/message.ts";
-import { cutToSize, firstProblem, groupLineSchema, serverNewsSchema } from "../schemas.ts";
+import { condition, cutToSize, firstProblem, groupLineSchema, name, serverNewsSchema } from "../schemas.ts";
 
 /** The longest news as JSON, in both directions, in bytes. A longer one is not deflated, and so is too large. */
 export const MAX_NEWS_BYTES = 256 * 1024;
@@ -19,6 +20,9 @@ export const FRAME_BYTES = 1_000;
 
 /** The first byte of deflated data in the zlib format; JSON never begins with it. */
 const DEFLATED = 0x78;
+
+/** The parts of a group's news that are for people. They may contain times, and then change with every heartbeat. */
+const REASONS = ["why", "crowded", "unwell", "slow"] as const;
 
 /** A heartbeat without its pulse. */
 export type News = Omit<Heartbeat, keyof Pulse>;
@@ -34,7 +38,7 @@ export interface WrittenNews {
 export function writeNews(heartbeat: Heartbeat, before?: WrittenNews): WrittenNews {
   const { from: _f, incarnation: _i, sequence: _n, sentMs: _t, acks: _a, signs: _s, groups, ...server } = heartbeat;
   const lines = [JSON.stringify(server)];
-  for (const [name, news] of Object.entries(groups)) lines.push(JSON.stringify([name, shortened(news)]));
+  for (const [group, news] of Object.entries(groups)) lines.push(JSON.stringify([group, shortened(news)]));
   const text = lines.join("\n");
   if (text === before?.text) return before;
   const plain = Buffer.from(text);
@@ -49,7 +53,7 @@ export function writeNews(heartbeat: Heartbeat, before?: WrittenNews): WrittenNe
  */
 function shortened(news: GroupNews): GroupNews {
   let short = news;
-  for (const key of ["why", "crowded", "unwell", "slow"] as const) {
+  for (const key of REASONS) {
     const reason = news[key];
     if (reason !== undefined) short = { ...short, [key]: cutToSize(reason) };
   }
@@ -87,17 +91,43 @@ export class NewsReader {
     const server = serverNewsSchema.safeParse(JSON.parse(first));
     if (!server.success) return firstProblem(server.error);
     const lines: ReadNews["lines"] = new Map();
+    const facts = new Map<string, GroupNews>();
     for (const line of others) {
-      let group = this.#kept?.lines.get(line);
-      if (group === undefined) {
-        const parsed = groupLineSchema.safeParse(JSON.parse(line));
-        if (!parsed.success) return `group ${lines.size + 1}: ${firstProblem(parsed.error).replace(/^1\./, "")}`;
-        group = parsed.data;
-      }
+      const group = this.#kept?.lines.get(line) ?? readGroup(line, facts);
+      if (typeof group === "string") return `group ${lines.size + 1}: ${group}`;
       lines.set(line, group);
     }
     return { digest, news: { ...server.data, groups: Object.fromEntries(lines.values()) }, lines };
   }
+}
+
+/**
+ * Returns the group of a line, or why it is none. Many groups differ only in their names and reasons, so the other
+ * facts are checked once, and kept in `known`.
+ */
+function readGroup(line: string, known: Map<string, GroupNews>): [string, GroupNews] | string {
+  const value = JSON.parse(line);
+  const { why: _w, crowded: _c, unwell: _u, slow: _s, ...rest } = value?.[1] ?? {};
+  const text = JSON.stringify(rest), facts = known.get(text);
+  const alike = facts && Array.isArray(value) && value.length === 2 && name.safeParse(value[0]).success &&
+    withReasons(facts, value[1]);
+  if (alike) return [value[0], alike];
+  const parsed = groupLineSchema.safeParse(value);
+  if (!parsed.success) return firstProblem(parsed.error).replace(/^1\./, "");
+  known.set(text, without(parsed.data[1], REASONS));
+  return parsed.data;
+}
+
+/** Returns the facts with the reasons in `said`; undefined if one of these is invalid. */
+function withReasons(facts: GroupNews, said: Record<string, unknown>): GroupNews | undefined {
+  const news = { ...facts };
+  for (const key of REASONS) {
+    if (said[key] === undefined) continue;
+    const reason = condition.safeParse(said[key]);
+    if (!reason.success) return undefined;
+    news[key] = reason.data;
+  }
+  return news;
 }
 
 // Decides which servers get only the digest of the news: those that have just acknowledged a heartbeat with

@@ -24,7 +24,7 @@ export interface FileChangesParts
   extends Pick<ApplyingHost, "load" | "handle" | "renewDropIns" | "expect" | "retire" | "startup" | "inherits"> {
   config: ClusterConfig;
   server: string;
-  engine: Pick<Engine, "proposals" | "isGone" | "state">;
+  engine: Pick<Engine, "proposals" | "isGone" | "state" | "hasQuorum">;
   view(): View;
   record(reasons: readonly Reason[]): void;
   ask: Ask;
@@ -58,6 +58,7 @@ export class FileChanges {
       running: () => running,
       load: parts.load,
       view: parts.view,
+      hasQuorum: () => parts.engine.hasQuorum,
       edition: () => parts.engine.state().durable.editions?.edition,
       handle: parts.handle,
       renewDropIns: parts.renewDropIns,

@@ -42,6 +42,8 @@ import { Versions, type VersionsHost } from "./versions.ts";
 export interface ApplyingHost extends TakeUpHost, VersionsHost, PresenterHost {
   /** Returns the edition that the engine knows. */
   edition(): Edition | undefined;
+  /** Costs less than a view. */
+  hasQuorum(): boolean;
   preparedFate(): Proposals["preparedFate"];
   keepsPrepared: Proposals["keepsPrepared"];
   handle(event: Event): void;
@@ -385,7 +387,7 @@ export class Applying {
     const isIdle = () => versions.committed === committed && !this.#hold.commitComes;
     if (!isIdle()) return;
     // A first file that never reaches a quorum must stay easy to correct.
-    if (!versions.isStored && (this.host.startup.origin !== "first" || this.host.view().votes.quorum)) {
+    if (!versions.isStored && (this.host.startup.origin !== "first" || this.host.hasQuorum())) {
       return await versions.keep();
     }
     const found = await this.#files.look(committed);

@@ -201,3 +201,17 @@ Deno.test("a holder of the key that sends no heartbeat is refused", () => {
     assert.equal(typeof unpack(KEY, "c", "server2", signed(body)), "string", body);
   }
 });
+
+Deno.test("a group that is like an earlier one keeps its own reasons, and they are checked", () => {
+  const { groups: { g7: news } } = LONG;
+  const why = { kind: "sweeping", group: "b" };
+  const read = (...second) => {
+    const [first] = writeNews({ ...LONG, groups: {} }).text.split("\n");
+    const lines = [["a", { ...news, slow: { kind: "not-ready" } }], second].map((line) => JSON.stringify(line));
+    return new NewsReader().read("digest", Buffer.from([first, ...lines].join("\n")));
+  };
+  assert.deepEqual(read("b", { ...news, why }).groups.b, { ...news, why });
+  for (const wrong of [["b", { ...news, why: 1 }], ["b", { ...news, slow: null }], [1, news], ["b", news, 1], ["b"]]) {
+    assert.match(read(...wrong), /^group 2: /);
+  }
+});
