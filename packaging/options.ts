@@ -26,7 +26,7 @@ Bundles Baton and compiles it into FOLDER (default: dist), one executable for ea
                  registry: an older one out of npm and PyPI, for trying out
   --out FOLDER   where the executables go
   --release      also make archives and packages, with licences, a bill of materials and checksums
-  --telemetry    agents also send their log to OpenTelemetry (docs/logs.md)`;
+  --telemetry    agents also send their log to OpenTelemetry (docs/history.md)`;
 
 /** Parses the arguments. Returns undefined when help was requested. Throws a {@linkcode BuildError}. */
 export function readBuildOptions(args: string[]): BuildOptions | undefined {

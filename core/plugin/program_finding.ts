@@ -87,7 +87,7 @@ export async function programFinding(
       subject,
       FAULT_CODES.internal,
       `${option}: ${script ?? started} calls ${calls.join(", ")}, which only EXPRESSCLUSTER has`,
-      "remove or replace these calls; docs/from-expresscluster.md says how",
+      "remove or replace these calls; docs/migrating.md says how",
     );
   }
   return fine(subject, `${option}: ${program} exists`);

@@ -10,7 +10,7 @@ import { ROOT } from "../unit/docs_pages.ts";
 import { type ApplyCluster, until, withCluster } from "./apply_cluster.ts";
 import { BATON } from "../baton.ts";
 
-const PAGES = ["operating", "upgrading", "clients", "from-pacemaker", "from-expresscluster"];
+const PAGES = ["operating", "upgrading", "clients", "migrating"];
 
 /** The placeholders and names of the pages, with their values here. */
 const MEANT: readonly [RegExp, string][] = [

@@ -1,10 +1,10 @@
-/** The translation of docs/from-keepalived.md, on two real agents. */
+/** The translation of docs/migrating.md, on two real agents. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { Pair } from "./pair.ts";
 import { until } from "./waiting.ts";
 
-const PAGE = await Deno.readTextFile(new URL("../../docs/from-keepalived.md", import.meta.url));
+const PAGE = await Deno.readTextFile(new URL("../../docs/migrating.md", import.meta.url));
 const GROUPS = /^groups:[^`]*/m.exec(PAGE)![0];
 
 Deno.test("from keepalived: the address follows the tracked script and returns, and notify is told", async () => {

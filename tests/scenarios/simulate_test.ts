@@ -1,5 +1,5 @@
 /**
- * `baton simulate` on the examples, as it is printed in docs/simulate.md: each block that begins with `$ baton
+ * `baton simulate` on the examples, as it is printed in docs/testing.md: each block that begins with `$ baton
  * simulate` is run and compared. After a change of behaviour: `UPDATE=1 deno test -A tests/scenarios`, then read the
  * diff.
  */
@@ -12,7 +12,7 @@ const update = Deno.env.get("UPDATE") === "1";
 
 /** Files with such blocks: the page, and what would be too long for it. */
 const FILES = [
-  "docs/simulate.md",
+  "docs/testing.md",
   ...["vip", "eip", "witness", "faults"].map((name) => `tests/scenarios/simulate/${name}.txt`),
 ];
 const BLOCK = /^(```console\n\$ baton simulate (.*)\n)[^]*?^```$/gm;

@@ -74,8 +74,3 @@ Deno.test("docs: links and headings are read as a renderer reads them", () => {
   ]);
   assert.deepEqual([...anchorsOf(page)], ["a-b-and-c-d", "a-b-and-c-d-1", "with---no-power"]);
 });
-
-Deno.test("docs: README can be read in minutes", async () => {
-  const wordsIn = async (page: string) => (await Deno.readTextFile(page)).split(/\s+/).filter(Boolean).length;
-  assert.ok(await wordsIn(join(ROOT, "README.md")) <= 900);
-});

@@ -43,10 +43,10 @@ Deno.test("house: every dependency has its reason, one exact version, and somebo
   const { imports } = JSON.parse(await Deno.readTextFile(join(ROOT, "deno.json"))) as {
     imports: Record<string, string>;
   };
-  const page = await Deno.readTextFile(join(ROOT, "docs/dependencies.md"));
-  const [, used = ""] = /\n## Used\n(.*?)\n## /s.exec(page) ?? [];
+  const page = await Deno.readTextFile(join(ROOT, "docs/decisions.md"));
+  const [, used = ""] = /\n### Used\n(.*?)\n### /s.exec(page) ?? [];
   const reasons = [...used.matchAll(/^\| `([^`]+)`/gm)].map((row) => row[1] ?? "");
-  assert.deepEqual(reasons.toSorted(), Object.keys(imports).toSorted(), "docs/dependencies.md does not say why");
+  assert.deepEqual(reasons.toSorted(), Object.keys(imports).toSorted(), "docs/decisions.md does not say why");
   for (const [name, target] of Object.entries(imports)) {
     assert.match(target, /^(?:npm:\/?(?:@[\w-]+\/)?[\w-]+@\d+\.\d+\.\d+(?:\/\w*)?$|\.\/)/, `${name} is not pinned`);
   }

@@ -1,5 +1,5 @@
 /**
- * `baton restart`: the steps of docs/maintenance.md as one command, for people and for packages.
+ * `baton restart`: the steps of docs/operating.md as one command, for people and for packages.
  *
  * @module
  */

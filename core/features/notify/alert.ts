@@ -1,5 +1,5 @@
 /**
- * The content of notifications. docs/notifications.md has it as JSON, so fields keep their meaning.
+ * The content of notifications. docs/history.md has it as JSON, so fields keep their meaning.
  *
  * @module
  */
