@@ -73,6 +73,7 @@ const CHANGING: readonly (readonly [string, ...(keyof typeof NEEDS)[]])[] = [
   ["baton fail awsazw1 --clear"],
   ["baton apply new.yaml", "a new file"],
   ["baton freeze failover1"],
+  ['baton freeze failover1 --for 2h --reason "a reason"'],
   ["baton thaw failover1"],
   ["baton freeze --all"],
   ['baton freeze --all --reason "a reason"'],
