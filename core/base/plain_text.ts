@@ -1,7 +1,7 @@
 /**
  * Makes text from outside safe to print: output of programs and plugins, answers of AWS and its SDK, messages of
  * servers on the network. In a terminal, a log or the journal, raw text could move the cursor, change the colours, ring
- * the bell, or forge a line. docs/architecture.md lists the places that call this module.
+ * the bell, or forge a line. core/agent/README.md lists the places that call this module.
  *
  * @module
  */

@@ -432,5 +432,5 @@ export interface FencePlugin<Options = Record<string, unknown>> extends Prefligh
 // deno-lint-ignore no-explicit-any -- a registry holds plugins of every option type; each is only called with its own.
 export type Plugin = ResourcePlugin<any> | MonitorPlugin<any> | QuorumPlugin<any> | FencePlugin<any>;
 
-/** The kinds of plugins; `plugins/` has one folder for each. */
+/** The kinds of plugins. */
 export type PluginKind = Plugin["kind"];
