@@ -77,6 +77,8 @@ export class LatestChanges {
   readonly #groups = new Map<string, Known>();
   readonly #startedMs: number;
   #hasLooked = false;
+  /** True if the latest look has run out of time. */
+  #isBehind = false;
 
   constructor(private readonly parts: LatestChangesParts) {
     this.#startedMs = parts.nowMs();
@@ -115,7 +117,8 @@ export class LatestChanges {
   /** Looks again and again until `signal` aborts. */
   async watch(signal: AbortSignal, calm?: Calm): Promise<void> {
     for (let pauseMs = FIRST_MS; await elapsed(pauseMs, signal);) {
-      await calm?.(signal);
+      // Otherwise a server that stays overloaded would summarize only a few groups in each minute.
+      if (!this.#isBehind) await calm?.(signal);
       if (signal.aborted) return;
       // Without its file the history knows nothing; the list of problems says so.
       pauseMs = await this.look() ? PAUSE_MS : AGAIN_MS;
@@ -125,7 +128,8 @@ export class LatestChanges {
   /** Looks at each group to which something has happened. Returns false if the history can't be read. */
   async look(): Promise<boolean> {
     // The view of a large cluster is dear. A group that is new to the file brings records.
-    if (this.#hasLooked && ![...this.#groups.values()].some((known) => this.#isDue(known))) return true;
+    const isComplete = this.#hasLooked && !this.#isBehind;
+    if (isComplete && ![...this.#groups.values()].some((known) => this.#isDue(known))) return true;
     const { groups, servers } = this.parts.view();
     this.#hasLooked = true;
     const names = groups.map(({ name }) => name);
@@ -134,10 +138,8 @@ export class LatestChanges {
     const untilMs = this.parts.nowMs() + LOOK_MS;
     const lookedMs = ({ name }: { name: string }) => this.#groups.get(name)?.lookedMs ?? -Infinity;
     for (const { name, known } of groups.toSorted((a, b) => lookedMs(a) - lookedMs(b) || 0)) {
-      if (this.parts.nowMs() >= untilMs) {
-        this.#hasLooked = false;
-        break;
-      }
+      this.#isBehind = this.parts.nowMs() >= untilMs;
+      if (this.#isBehind) break;
       // A server that can't know where the group is has nothing new to tell.
       if (known && this.#isDue(this.#of(name)) && !await this.#lookAt(name, online)) return false;
     }

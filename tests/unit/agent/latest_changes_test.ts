@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { LatestChanges } from "../../../core/features/history/latest_changes.ts";
 import { isLasting } from "../../../core/features/history/story/record.ts";
 import { changesOf, tellStory } from "../../../core/features/history/story/story.ts";
+import { sleep } from "./helpers.ts";
+import { timerTest } from "../fake_clock.ts";
 import { APART_MS, BEGIN_MS, Recorded } from "../history/recorded.ts";
 
 const FILE = ["cluster servers=server1,server2,server3", "group failover1", "start all", "run 15s"];
@@ -129,4 +131,26 @@ Deno.test("latest changes: a settled group is read again only after news from an
   assert.equal(await readsAfter(60_000), 0);
   changes.changed("web");
   assert.notEqual(await readsAfter(1_000), 0);
+});
+
+timerTest("latest changes: a server that stays overloaded waits once, and then reads all groups in turn", async () => {
+  const groups = Array.from({ length: 10 }, (_, index) => ({ name: `group${index}`, known: true }));
+  const [startedMs, firstMs, stop] = [performance.now(), new Map(), new AbortController()];
+  const changes = new LatestChanges({
+    server: "server1",
+    nowMs: () => performance.now(),
+    wallMs: () => Date.now(),
+    view: () => ({ servers: [], groups }),
+    async changes(group) {
+      if (!firstMs.has(group)) firstMs.set(group, performance.now() - startedMs);
+      if (firstMs.size === groups.length) stop.abort();
+      // The first group never settles.
+      changes.changed("group0");
+      await sleep(150);
+      return [];
+    },
+  });
+  await changes.watch(stop.signal, () => sleep(60_000));
+  const times = [...firstMs.values()];
+  assert.ok(times[0] >= 60_000 && times[1] - times[0] >= 2_000 && times.at(-1) < 100_000, times.join());
 });
