@@ -10,7 +10,7 @@ import { waitsForServers } from "../../core/cluster/files/take_up.ts";
 import type { View } from "../../core/cluster/view.ts";
 import { EDITIONS_VERSION } from "../../core/cluster/votes/durable.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
-import { type Act, Params } from "../../core/simulation/runner.ts";
+import { type Act, Params } from "./runner.ts";
 import type { Random } from "../../core/simulation/random.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";

@@ -1,6 +1,6 @@
 /** Without faults, a change that leaves the resources of a group alone does not stop it. */
 import assert from "node:assert/strict";
-import { parsePlan } from "../../core/simulation/plan.ts";
+import { parsePlan } from "./plan.ts";
 import { play } from "./history.ts";
 import { KINDS, serversOf } from "./kinds.ts";
 

@@ -2,7 +2,7 @@
  * Faults with an intention. Some rules of the engine only matter when three or four things go wrong in one order within
  * a second, which blind chance takes too long to find. Each campaign sets the stage for one such rule and leaves the
  * exact moments to the seed. For three or five servers without a tie-breaker; all within what the engine promises to
- * survive. Who plays which part is known when the history has come so far: see `core/simulation/runner.ts`.
+ * survive. Who plays which part is known when the history has come so far: see `tests/sim/runner.ts`.
  */
 import type { Timing } from "../../core/cluster/timing.ts";
 import type { Random } from "../../core/simulation/random.ts";

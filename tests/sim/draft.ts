@@ -1,5 +1,5 @@
 /** A plan while it is being drawn up: a cursor in time, and the words of actions. */
-import { type Action, type Plan, tenths, type Value } from "../../core/simulation/plan.ts";
+import { type Action, type Plan, tenths, type Value } from "./plan.ts";
 import type { Random } from "../../core/simulation/random.ts";
 
 /** Parameters; what is undefined is left out. */

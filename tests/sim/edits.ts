@@ -3,8 +3,8 @@ import type { Outline } from "../../core/cluster/files/difference.ts";
 import type { ClusterSpec, GroupSpec, MonitorSpec, ResourceSpec } from "../../core/cluster/spec.ts";
 import { TIMING_PRESETS, timingFor } from "../../core/cluster/timing.ts";
 import { voterSetOf } from "../../core/cluster/votes/voter_set.ts";
-import type { Params } from "../../core/simulation/runner.ts";
-import { withServers } from "../../core/simulation/rolling.ts";
+import type { Params } from "./runner.ts";
+import { withServers } from "../../core/simulation/with_servers.ts";
 
 /** A file, and the place of its witness. */
 export interface File {

@@ -5,7 +5,7 @@
  */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { CLOCK_DRIFT, MIN_DETECTION_MS, type Timing } from "../../core/cluster/timing.ts";
-import type { Plan } from "../../core/simulation/plan.ts";
+import type { Plan } from "./plan.ts";
 import { Random } from "../../core/simulation/random.ts";
 import { drawAgentRestarts } from "./agent_restarts.ts";
 import { CAMPAIGN_MS, Campaigns, FIRST_CAMPAIGN_MS } from "./campaigns.ts";

@@ -3,8 +3,8 @@
  * and liveness asserted after a bound computed from the timing.
  */
 import type { Engine } from "../../core/cluster/engine.ts";
-import { Runner } from "../../core/simulation/runner.ts";
-import type { Action, Plan } from "../../core/simulation/plan.ts";
+import { Runner } from "./runner.ts";
+import type { Action, Plan } from "./plan.ts";
 import { World } from "../../core/simulation/world.ts";
 import { Applies } from "./applies.ts";
 import { withDatabases } from "./edits.ts";

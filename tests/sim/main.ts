@@ -3,7 +3,7 @@
  * exactly.
  */
 import { folded } from "../../core/base/style.ts";
-import { formatPlan, parsePlan, type Plan } from "../../core/simulation/plan.ts";
+import { formatPlan, parsePlan, type Plan } from "./plan.ts";
 import type { Figures } from "./batch.ts";
 import { planOf } from "./faults.ts";
 import { play } from "./history.ts";

@@ -1,6 +1,6 @@
 /** The faults of mirrored data, drawn beside everything else that happens in a history. */
 import { Random } from "../../core/simulation/random.ts";
-import type { Plan } from "../../core/simulation/plan.ts";
+import type { Plan } from "./plan.ts";
 import type { Draft } from "./draft.ts";
 
 /** Share of the histories with mirrored data. */

@@ -1,5 +1,5 @@
 /** New resources that neither start nor stop, so that their group is blocked. */
-import type { Plan } from "../../core/simulation/plan.ts";
+import type { Plan } from "./plan.ts";
 import { Random } from "../../core/simulation/random.ts";
 
 /** Share of the histories without pauses and changes that have such a resource. */

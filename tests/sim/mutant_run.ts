@@ -3,7 +3,7 @@
  * `services`, `changes`, `combined`, `pauses` or `recovery`, how many seeds, the kind of cluster or `any`, and the seed to begin with; or `plan` and one.
  * Then `shrink` to make the history short. Prints one line of JSON.
  */
-import { formatPlan, parsePlan } from "../../core/simulation/plan.ts";
+import { formatPlan, parsePlan } from "./plan.ts";
 import { history, type HistoryResult, play } from "./history.ts";
 import { isKind } from "./kinds.ts";
 import { shrink } from "./shrink.ts";

@@ -1,6 +1,6 @@
 /** Groups that pause, outages that make them, and what goes wrong meanwhile. Drawn from random numbers of their own. */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
-import type { Plan } from "../../core/simulation/plan.ts";
+import type { Plan } from "./plan.ts";
 import { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
 import { NetworkFaults } from "./network_faults.ts";

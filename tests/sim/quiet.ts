@@ -9,7 +9,7 @@ import { clause } from "../../core/sentences/why.ts";
 import { CLEAR } from "../../core/simulation/network.ts";
 import { PUNCTUAL } from "../../core/simulation/cloud.ts";
 import { SURE } from "../../core/simulation/fence.ts";
-import { settled, takeFile } from "../../core/simulation/rolling.ts";
+import { settled, takeFile } from "./rolling.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import { PROMPT } from "../../core/simulation/witness_store.ts";
 import { CALM } from "../../core/simulation/conditions.ts";

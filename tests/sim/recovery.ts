@@ -11,7 +11,7 @@ import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { recoveryBound } from "../../core/config/recovery_times.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
-import type { Plan } from "../../core/simulation/plan.ts";
+import type { Plan } from "./plan.ts";
 import { Random } from "../../core/simulation/random.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";

@@ -3,7 +3,7 @@
  * A step is kept when a violation of the same kind still happens. The seed stays, so all that is drawn while it runs is
  * drawn as before.
  */
-import { type Action, type Plan, tenths, type Value } from "../../core/simulation/plan.ts";
+import { type Action, type Plan, tenths, type Value } from "./plan.ts";
 import { kindOf, play } from "./history.ts";
 import { isKind, serversOf } from "./kinds.ts";
 

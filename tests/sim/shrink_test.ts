@@ -1,6 +1,6 @@
 /** Plans are made short, and what is drawn does not depend on what is not there. */
 import { strict as assert } from "node:assert";
-import type { Plan } from "../../core/simulation/plan.ts";
+import type { Plan } from "./plan.ts";
 import { type Line, textOf } from "../../core/simulation/trace.ts";
 import { planOf } from "./faults.ts";
 import { kindOf, play } from "./history.ts";

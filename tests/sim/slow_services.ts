@@ -3,7 +3,7 @@
  * has none of it is what it was before.
  */
 import type { ClusterSpec, GroupSpec, MonitorSpec, RecoveryTarget } from "../../core/cluster/spec.ts";
-import type { Plan } from "../../core/simulation/plan.ts";
+import type { Plan } from "./plan.ts";
 import { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
 

@@ -8,7 +8,8 @@ import assert from "node:assert/strict";
 import { voterSetOf } from "../../../core/cluster/votes/voter_set.ts";
 import type { ClusterSpec } from "../../../core/cluster/spec.ts";
 import { Random } from "../../../core/simulation/random.ts";
-import { addGroup, takeFile, withServers } from "../../../core/simulation/rolling.ts";
+import { addGroup, takeFile } from "../../sim/rolling.ts";
+import { withServers } from "../../../core/simulation/with_servers.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf, type Kind } from "../../sim/kinds.ts";
 

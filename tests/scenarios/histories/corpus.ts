@@ -11,7 +11,7 @@
  *
  * After `----` come the lines of the story that matter, without their times.
  */
-import { parsePlan, type Plan } from "../../../core/simulation/plan.ts";
+import { parsePlan, type Plan } from "../../sim/plan.ts";
 import { type Line, textOf } from "../../../core/simulation/trace.ts";
 
 /** The result that a history must have. */

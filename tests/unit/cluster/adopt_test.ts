@@ -5,7 +5,7 @@ import { Engine } from "../../../core/cluster/engine.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import type { ClusterSpec, GroupSpec, MonitorSpec } from "../../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
-import { addGroup, takeFile } from "../../../core/simulation/rolling.ts";
+import { addGroup, takeFile } from "../../sim/rolling.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { step } from "./quick_disk.ts";

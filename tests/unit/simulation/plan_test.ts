@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
-import { type Action, formatPlan, parsePlan, type Plan, tenths } from "../../../core/simulation/plan.ts";
+import { type Action, formatPlan, parsePlan, type Plan, tenths } from "../../sim/plan.ts";
 import { planOf } from "../../sim/faults.ts";
 
 const word = fc.stringMatching(/^[a-z@][a-z0-9>,-]{0,12}$/);

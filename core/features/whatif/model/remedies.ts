@@ -5,7 +5,7 @@
  */
 import type { ClusterSpec, GroupSpec, MonitorSpec } from "../../../cluster/spec.ts";
 import { type Timing, TIMING_PRESETS } from "../../../cluster/timing.ts";
-import { withServers } from "../../../simulation/rolling.ts";
+import { withServers } from "../../../simulation/with_servers.ts";
 import type { Question } from "./question.ts";
 
 /** A change, and its name: `with a witness`. */

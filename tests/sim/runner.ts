@@ -7,20 +7,20 @@
  *
  * @module
  */
-import type { OperatorRequest } from "../cluster/events.ts";
-import { timingFor } from "../cluster/timing.ts";
-import { NEWEST_VERSION } from "../cluster/votes/durable.ts";
-import { OPERATIONS } from "../operations/table.ts";
-import { PUNCTUAL } from "./cloud.ts";
-import { CALM, SIGHTS } from "./conditions.ts";
-import { SURE } from "./fence.ts";
-import type { Machine } from "./machine.ts";
-import { CLEAR } from "./network.ts";
+import type { OperatorRequest } from "../../core/cluster/events.ts";
+import { timingFor } from "../../core/cluster/timing.ts";
+import { NEWEST_VERSION } from "../../core/cluster/votes/durable.ts";
+import { OPERATIONS } from "../../core/operations/table.ts";
+import { PUNCTUAL } from "../../core/simulation/cloud.ts";
+import { CALM, SIGHTS } from "../../core/simulation/conditions.ts";
+import { SURE } from "../../core/simulation/fence.ts";
+import type { Machine } from "../../core/simulation/machine.ts";
+import { CLEAR } from "../../core/simulation/network.ts";
 import { type Action, formatAction } from "./plan.ts";
 import { addGroup, grow, shrink, takeFile } from "./rolling.ts";
-import { failService } from "./services.ts";
-import { PROMPT } from "./witness_store.ts";
-import type { World } from "./world.ts";
+import { failService } from "../../core/simulation/services.ts";
+import { PROMPT } from "../../core/simulation/witness_store.ts";
+import type { World } from "../../core/simulation/world.ts";
 
 /** The surroundings of an action. */
 export interface Scene {

@@ -5,23 +5,10 @@
  *
  * @module
  */
-import { adoptable } from "../cluster/files/adopt.ts";
-import type { ClusterSpec } from "../cluster/spec.ts";
-import type { Machine } from "./machine.ts";
-import type { World } from "./world.ts";
-
-/** Returns the file with other servers. The new servers carry the groups that all servers carry. */
-export function withServers(file: ClusterSpec, servers: readonly string[]): ClusterSpec {
-  const added = servers.filter((server) => !file.servers.includes(server));
-  return {
-    ...file,
-    servers,
-    groups: file.groups.map((group) => ({
-      ...group,
-      servers: [...group.servers.filter((server) => servers.includes(server)), ...added],
-    })),
-  };
-}
+import { adoptable } from "../../core/cluster/files/adopt.ts";
+import type { Machine } from "../../core/simulation/machine.ts";
+import { withServers } from "../../core/simulation/with_servers.ts";
+import type { World } from "../../core/simulation/world.ts";
 
 /** Returns whether all servers run, and with the latest file. */
 export function settled(world: World): boolean {
