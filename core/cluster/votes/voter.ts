@@ -45,7 +45,7 @@ import { assert } from "../assert.ts";
 import { markOf, NO_EDITION } from "../files/edition.ts";
 import { isOn } from "../freeze/pin.ts";
 import type { Local } from "../local.ts";
-import { type AdmittedHeartbeat, decided, type GroupNews } from "../protocol/message.ts";
+import { type AdmittedHeartbeat, decided, type GroupNews, type Heartbeat } from "../protocol/message.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { FencingState } from "../stopping/fence_target.ts";
 import type { Peers } from "../protocol/peers.ts";
@@ -305,3 +305,6 @@ export class Voter {
     return !this.#knows && vouchFor(server, this.local, this.state.listened);
   }
 }
+
+// Fails to compile if the voter accepts a heartbeat that `Peers.admit` has not checked.
+true satisfies Heartbeat extends Parameters<Voter["learn"]>[0] ? false : true;

@@ -7,7 +7,6 @@ import { heartbeatOf } from "../../../core/cluster/protocol/heartbeat.ts";
 import { newState } from "../../../core/cluster/state.ts";
 import { stateText } from "../../../core/cluster/state_text.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
-import type { Voter } from "../../../core/cluster/votes/voter.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { history } from "../../sim/history.ts";
 import { clusterOf, type Kind, KINDS } from "../../sim/kinds.ts";
@@ -117,9 +116,6 @@ Deno.test("a part of the engine takes in a heartbeat that was admitted, and no o
   const states = [me, peer].map((name) => newState({ ...start, me: name!, incarnation: name! }));
   const [mine, theirs] = states.map((state) => partsOf(start.spec, state));
   const received = heartbeatOf(theirs!, 1);
-  // @ts-expect-error It was only received: `.ci/labs types` fails where this is no error any more.
-  const unchecked: Parameters<Voter["learn"]>[0] = received;
-  assert.equal(unchecked, received);
   assert.equal(mine!.peers.admit(received), undefined, "it acknowledges nothing that was sent");
   states[0]!.local.sentMs = 5;
   const acks = { [me!]: { incarnation: me!, sentMs: 5, taken: false } };

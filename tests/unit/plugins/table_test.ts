@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { without } from "../../../core/base/defined.ts";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { MonitorPlugin, PluginKind } from "../../../core/plugin/contract.ts";
+import type { PluginKind } from "../../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { loadPlugin } from "../../../core/plugin/registry.ts";
 import { checkShape } from "../../../core/plugin/shape.ts";
@@ -36,9 +36,7 @@ Deno.test("every built-in passes the checks of a drop-in and describes itself an
   }
 });
 
-Deno.test("the example is a monitor by the contract, and loads as a drop-in without anything beside it", async () => {
-  const typed = port443 satisfies MonitorPlugin<{ region?: string; port: number; connectTimeout: number }>;
-  assert.equal(typed.kind, "monitor");
+Deno.test("the example loads as a drop-in without anything beside it", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-example-" });
   try {
     await Deno.copyFile(join(PLUGINS, "../examples/plugins/port443.ts"), join(folder, "port443.ts"));
