@@ -16,6 +16,6 @@ if (import.meta.main) {
   const { FEATURES } = await import("./core/features/registry.ts");
   const hidden = first?.startsWith("__") && FEATURES.map(({ hidden }) => hidden?.[first]).find(Boolean);
   if (hidden) Deno.exit(await hidden(rest));
-  const { main } = await import("./core/cli/main.ts");
+  const { main } = await import("./core/app/main.ts");
   Deno.exit(await main(Deno.args));
 }

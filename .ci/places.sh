@@ -57,12 +57,12 @@ labs_for() {
     core/cluster/*) echo simulator explorer integration agents disk mirror namespaces demo services ;;
     core/@(simulation|features/whatif/model)/* | tests/@(sim|explore|scenarios)/*) echo simulator explorer integration ;;
     core/console/* | core/http/console/* | tests/console/*) echo console ;;
-    core/os/windows/* | tests/windows/*) echo integration windows ;;
+    core/@(os/windows|win32)/* | tests/windows/*) echo integration windows ;;
     core/@(aws|features/notify)/*) echo mutants integration environment agents independent demo ;;
     core/@(http|status)/*) echo mutants integration agents independent console flood ;;
     core/@(drop_ins|plugin)/*) echo mutants integration environment agents build ocf protocols windows services ;;
     core/features/history/story/*) echo mutants integration environment agents build independent console demo services ;;
-    core/@(cli|compat|config|explain|operations|problems|sentences)/* | \
+    core/@(app|cli|compat|config|explain|operations|problems|sentences)/* | \
       core/features/@(cloudformation|plugin_kit|preflight|report|setup|whatif)/*)
       echo mutants integration environment agents build independent console demo
       ;;

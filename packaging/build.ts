@@ -5,7 +5,7 @@
  */
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { TASKS } from "../core/cli/commands.ts";
+import { TASKS } from "../core/app/commands.ts";
 import { VERSION } from "../core/cli/version.ts";
 import { BuildError } from "./build_error.ts";
 import { bundle } from "./bundle.ts";

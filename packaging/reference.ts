@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { TASKS } from "../core/cli/commands.ts";
+import { TASKS } from "../core/app/commands.ts";
 import { CLUSTER_SHAPE } from "../core/config/cluster.ts";
 import { isValueShape, type Shape } from "../core/config/shape/shape.ts";
 import { CODES } from "../core/explain/codes.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import { dirname, join, resolve } from "node:path";
-import { rightsOf } from "../os/windows/win32/security.ts";
+import { rightsOf } from "../win32/security.ts";
 import { type Place, writerIn } from "./windows_rights.ts";
 
 /** Write permission for others than the owner and the group. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { resolve } from "node:path";
-import { restrict, rightsOf } from "../os/windows/win32/security.ts";
+import { restrict, rightsOf } from "../win32/security.ts";
 import { whenFree } from "./held_files.ts";
 import { readerIn } from "./windows_rights.ts";
 

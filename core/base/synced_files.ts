@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import { rename } from "./held_files.ts";
-import { copyRights } from "../os/windows/win32/security.ts";
+import { copyRights } from "../win32/security.ts";
 import { writePrivate } from "./private_files.ts";
 
 /** Returns the SHA-256 of a text in hex, as in `ClusterConfig.digest`. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isTrusted, type Rights } from "../os/windows/win32/security.ts";
+import { isTrusted, type Rights } from "../win32/security.ts";
 import { powerShellWord } from "./powershell.ts";
 
 /** GENERIC_ALL, WRITE_OWNER and WRITE_DAC, which give all other rights. */

@@ -1,66 +1,79 @@
 /**
- * `baton check`: checks the file, and shows what it promises.
+ * `baton check`: validates the configuration, and shows how the cluster responds to failures.
  *
  * @module
  */
+import { folded, styleFor } from "../base/style.ts";
 import type { ClusterConfig, GroupConfig } from "../config/config.ts";
 import { describeTiming } from "../config/describe_timing.ts";
-import { longestOutage, survivesLoss, waitsForFence } from "../config/longest_outage.ts";
-import { type Command, UsageError } from "./command.ts";
-import { openConfig, warningLines } from "./config_file.ts";
-import { runFlag } from "./flags.ts";
-import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "./options.ts";
-import { printResult } from "./result.ts";
-import { folded, styleFor } from "../base/style.ts";
+import { failureSummaries } from "../config/failure_summary.ts";
 import { stopTimeWarnings } from "../config/group_times.ts";
+import { longestOutage, survivesLoss, waitsForFence } from "../config/longest_outage.ts";
+import { type Command, type OptionNames, UsageError } from "./command.ts";
+import { openConfig, warningLines } from "./config_file.ts";
+import { CONFIG_HELP, JSON_HELP, type Options, readOptions, type RunFlag } from "./options.ts";
+import { printResult } from "./result.ts";
 
-/** The command. */
-export const check: Command = {
-  help: `baton check [-c FILE] [FILE] [--json]
+const HELP = `baton check [-c FILE] [FILE] [--verbose] [--json]
 baton check --here [-c FILE] [--server NAME] [--json]
 baton check --all [-c FILE] [--json]
 
-Without an option: checks the file. Each problem begins with file, line, column
-and key, then says what is wrong, and what would be right. For a correct file it
-prints the times that follow from it, with their formulas, and warnings.
+Validates cluster.yaml. Each error names its file, line, column and key, and
+says how to fix it. For a valid configuration, the command prints any warnings,
+and how each group responds to a crash, a power loss and a network outage.
 
---here also checks whether this server could do what the file says: ids, routes,
-permissions (by dry runs), security groups, scripts, services, tie-breakers,
-witness, fence and files. It says which detection time the machine bears. --all
-asks the agents of all servers for the same checks, compares clocks, versions
-and files, and looks for silent paths. Nothing is changed. Each finding says:
-ok, warning, unknown or error; its subject; its number for \`baton explain\`;
-what was found; and what to do.
+--here also runs preflight checks on this server: AWS IDs, routes, permissions
+(as dry runs), security groups, scripts, services, tie-breakers, the witness,
+the fence and files. It also reports the shortest detection time that this
+machine can sustain. --all runs the preflight checks on every server, compares
+their clocks, versions and configurations, and looks for broken heartbeat paths.
+Neither changes anything. Each finding has a result (ok, warning, unknown or
+error), a code for \`baton explain\`, and a remedy.
 
 ${CONFIG_HELP}
-  --here             check this server; its agent may run, but need not
-  --all              check all servers; the agent of this one must run
-  --server NAME      the name of this server in cluster.yaml; default: the one
-                     with the host name or an address of this machine
+  --verbose          also show every timeout and worst case, with its formula
+  --here             check this server; its agent need not be running
+  --all              check all servers; the local agent must be running
+  --server NAME      this server's name in cluster.yaml; default: the server
+                     that matches this machine's host name or an address
 ${JSON_HELP}
 
-Exit status: 0 the file is correct, 2 it is not. With --here or --all: 0 all is
-well; 1 warnings or unknowns, or no agent answered; 2 errors.`,
-  options: {
-    string: ["config", "server"],
-    boolean: ["here", "all"],
-    args: ["FILE?"],
-  },
+Exit status: 0 the configuration is valid, 2 it is invalid. With --here or
+--all: 0 all checks passed; 1 warnings, unknown results, or no agent responded;
+2 errors.`;
 
-  async run(argv) {
-    const options = readOptions("check", argv, check.options);
-    const path = options.args[0] ?? options.string("config");
-    const [here, all] = [options.boolean("here"), options.boolean("all")];
-    if (here && all) throw new UsageError("baton check takes --here or --all, not both");
-    if (!here && !all && options.string("server") !== undefined) {
-      throw new UsageError("baton check takes --server only with --here or --all");
-    }
-    if (here || all) return await runFlag(here ? "check --here" : "check --all", options);
-    const config = await openConfig(path);
-    describe(options, config, await Deno.readTextFile(config.path));
-    return 0;
-  },
+const OPTIONS: OptionNames = {
+  string: ["config", "server"],
+  boolean: ["here", "all", "verbose"],
+  args: ["FILE?"],
 };
+
+/** The column in which a group's response to a failure begins. */
+const COLUMN = 18;
+/** The most groups that a heading names. */
+const MAX_NAMED = 5;
+
+/** Creates the command. */
+export function checkCommand(runFlag: RunFlag): Command {
+  return {
+    help: HELP,
+    options: OPTIONS,
+
+    async run(argv) {
+      const options = readOptions("check", argv, OPTIONS);
+      const path = options.args[0] ?? options.string("config");
+      const [here, all] = [options.boolean("here"), options.boolean("all")];
+      if (here && all) throw new UsageError("baton check takes --here or --all, not both");
+      if (!here && !all && options.string("server") !== undefined) {
+        throw new UsageError("baton check takes --server only with --here or --all");
+      }
+      if (here || all) return await runFlag(here ? "check --here" : "check --all", options);
+      const config = await openConfig(path);
+      describe(options, config, await Deno.readTextFile(config.path));
+      return 0;
+    },
+  };
+}
 
 /** `text` is the content of the file. */
 function describe(options: Options, config: ClusterConfig, text: string): void {
@@ -91,11 +104,30 @@ function describe(options: Options, config: ClusterConfig, text: string): void {
       count(resources, "resource"),
       count(monitors.length, "monitor"),
     ];
+    const verbose = options.boolean("verbose");
     return [
       folded(`${style.good("ok")} ${path}: ${sizes.join(", ")}`),
-      ...[...warnings.map((line) => `${style.warn("warning:")} ${line}`), ...facts].map((line) => folded(line)),
-      ...soundVote(config),
+      ...warnings.map((line) => folded(`${style.warn("warning:")} ${line}`)),
+      ...describeFailures(config),
+      ...(verbose ? ["", ...facts] : describeVote(config)).map((line) => folded(line)),
+      ...suggestWitness(config),
+      ...verbose ? [] : ["Times exclude the service's own stop and start. For details, add --verbose."],
     ].join("\n");
+  });
+}
+
+/** Describes the responses to failures, once for all groups that respond alike. */
+function describeFailures(config: ClusterConfig): string[] {
+  const alike = Map.groupBy(
+    failureSummaries(config),
+    ([, { crash, powerLoss, networkOutage }]) =>
+      Object.entries({ "service crash": crash, "power loss": powerLoss, "network outage": networkOutage })
+        .map(([failure, response]) => folded(`  ${failure}`.padEnd(COLUMN) + response, COLUMN)).join("\n"),
+  );
+  return [...alike].flatMap(([rows, groups]) => {
+    const names = groups.slice(0, MAX_NAMED).map(([name]) => name).join(", ");
+    const more = groups.length > MAX_NAMED ? ` and ${groups.length - MAX_NAMED} more` : "";
+    return [folded(`${groups.length === 1 ? "Group" : "Groups"} ${names}${more}, if the active server has a:`), rows];
   });
 }
 
@@ -106,33 +138,28 @@ function promised(config: ClusterConfig, group: GroupConfig): { moveMs: number |
   return { moveMs: others ? moveMs : null, lossMs: others && survivesLoss(config, group) ? lossMs : null };
 }
 
-/**
- * Returns the command that adds a sound vote, when both sides of a partition could carry, or when half of the servers
- * would have no majority.
- */
-function soundVote({ path, servers, quorum, witness, fence }: ClusterConfig): string[] {
+/** Suggests a witness if a partition could cause split brain, or if half of the servers would have no quorum. */
+function suggestWitness({ path, servers, quorum, witness, fence }: ClusterConfig): string[] {
   if (witness !== undefined || fence !== undefined || servers.length % 2 === 1) return [];
   const what = quorum.length > 0
-    ? "For a sound vote instead, which only one side of a partition can have, type:"
-    : "For one more vote, so that the other half keeps a majority, type:";
+    ? "To rule out split brain, replace it with a witness:"
+    : "To keep quorum when half of the servers fail, add a witness:";
   return [what, `  baton witness -c ${path}`];
 }
 
 /** Describes the vote besides those of the servers. */
 function describeVote({ quorum, tieBreaker, witness, fence }: ClusterConfig): string[] {
-  if (witness !== undefined) {
-    return [`The witness ${witness.name} is a sound vote: at most one side of a partition can have it.`];
-  }
+  if (witness !== undefined) return ["The witness prevents split brain: only one side of a partition gets its vote."];
   if (quorum.length === 0) return [];
   const together = quorum.length === 1
     ? []
-    : [`The tie-breaker is ${tieBreaker} of ${quorum.map(({ name }) => name).join(", ")}.`];
+    : [`The tie-breaker's vote requires ${tieBreaker} of ${quorum.map(({ name }) => name).join(", ")}.`];
   return [
     ...together,
     fence !== undefined
-      ? "The tie-breaker is a weak vote: both sides of a partition can have it, so every failover waits for the fence."
-      : "The tie-breaker is a weak vote: as long as at most one side of a partition reaches it, there is one " +
-        "carrier; when both do, both may carry until they hear each other again.",
+      ? "The tie-breaker is a weak vote: both sides of a partition can get it, so every failover waits for the fence."
+      : "The tie-breaker is a weak vote: if both sides of a partition can reach it, both may run a group until they " +
+        "reconnect.",
   ];
 }
 
@@ -142,8 +169,7 @@ function describeFence(config: ClusterConfig): string[] {
   if (fence === undefined || servers.length === 1) return [];
   return [
     waitsForFence(config)
-      ? `The fence ${fence.type}: a server takes over only after the fence has confirmed that the silent server is off.`
-      : `The fence ${fence.type}: the votes are enough for a failover, which does not wait for the fence to stop ` +
-        "the silent server.",
+      ? `Fence ${fence.type}: a standby takes over only after the fence confirms that the unreachable server is off.`
+      : `Fence ${fence.type}: quorum alone makes a failover safe, so a standby does not wait for the fence.`,
   ];
 }

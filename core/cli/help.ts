@@ -10,20 +10,29 @@ import { typeHelp, typeNames } from "./help_type.ts";
 import { CONFIG_HELP, JSON_HELP, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
 
-/** Returns the list of all commands. */
+/** The commands that a new user needs, in the order of a first day. */
+const FIRST_STEPS = ["init", "check", "install", "status", "move", "why"];
+
+/** Returns the list of all commands, after those for a first day. */
 export function overview(tasks: readonly Task[]): string {
+  const all = tasks.flatMap(({ commands }) => commands);
+  const first = FIRST_STEPS.flatMap((step) => all.filter(({ name }) => name === step));
+  const others = tasks.map(({ title, commands }) => ({
+    title,
+    commands: commands.filter((one) => !first.includes(one)),
+  }));
   return [
     "baton: high availability for services on EC2",
-    ...tasks.flatMap(({ title, commands }) => [
+    ...[{ title: "Get started", commands: first }, ...others].flatMap(({ title, commands }) => [
       "",
       `${title}:`,
       ...commands.map(({ name, summary }) => `  baton ${name.padEnd(15)} ${summary}`),
     ]),
     "",
-    "baton help COMMAND explains a command, baton help TYPE a type of cluster.yaml",
-    "such as aws-vip. With --json, every command prints its result as JSON, and a",
-    "failure too. Exit status, unless a command says otherwise: 0 success,",
-    "1 failure, 2 usage error.",
+    "Run baton help COMMAND for a command's options, or baton help TYPE for a type",
+    "in cluster.yaml, such as aws-vip. With --json, every command prints its result",
+    "or error as JSON. Exit status, unless a command's help says otherwise:",
+    "0 success, 1 failure, 2 usage error.",
   ].join("\n");
 }
 
@@ -33,8 +42,9 @@ export function helpCommand(tasks: readonly Task[]): Command {
   return {
     help: `baton help [COMMAND | TYPE] [-c FILE] [--json]
 
-Explains a command, or a type of cluster.yaml with its options and defaults. A
-file plugins/NAME.ts beside cluster.yaml is a type too.
+Shows help for a command, or the options and defaults of a resource, monitor,
+quorum or fence type. This includes drop-in types: the files plugins/NAME.ts
+next to cluster.yaml.
 
 ${CONFIG_HELP}
 ${JSON_HELP}`,
@@ -58,7 +68,7 @@ ${JSON_HELP}`,
         const meant = nearest(name, [...commands.map((each) => each.name), ...typeNames()]);
         throw new UsageError(
           `there is no command or type ${name}${meant ? `; did you mean ${meant}?` : ""} (see baton help; the ` +
-            `types are ${typeNames().join(", ")}, and the files in plugins/)`,
+            `types are ${typeNames().join(", ")}, and the drop-ins in plugins/)`,
         );
       }
       printResult(given, { name, help: text }, () => text);

@@ -98,3 +98,6 @@ export function durationOf(option: string, text: string, maxMs = DAY_MS): number
   if (parsed.ok && typeof parsed.value === "number") return parsed.value;
   throw new UsageError(`--${option} ${text}: ${parsed.ok ? "is no time" : parsed.problem}`);
 }
+
+/** Runs the feature that a flag such as `check --here` belongs to. Returns the exit status. */
+export type RunFlag = (flag: string, options: Options) => Promise<number>;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { previewStatus } from "../compat/status.ts";
+import { previewStatus } from "../status/compat/status.ts";
 import { AgentClient } from "./agent_client.ts";
 import { type Command, print, UsageError } from "./command.ts";
 import { orLastWords } from "./last_words.ts";

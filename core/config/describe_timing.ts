@@ -25,7 +25,7 @@ import { describeStopLoad } from "./stop_load.ts";
 import { describeWatchdog } from "./watchdog.ts";
 
 /**
- * Returns the lines that `check` prints: every derived time with its formula. The inequalities are explained in
+ * Returns the lines that `check --verbose` prints: every derived time with its formula. The inequalities are explained in
  * docs/safety.md.
  */
 export function describeTiming(config: ClusterConfig): string[] {
@@ -33,10 +33,10 @@ export function describeTiming(config: ClusterConfig): string[] {
   const holder = `lease ${duration(leaseMs)} + pause ${duration(pauseMs)} + stop ${duration(stopMs)}`;
   return [
     `heartbeat interval: ${duration(intervalMs)}`,
-    `lease: ${duration(leaseMs)} after a heartbeat that a majority confirmed`,
-    `detection: ${duration(detectionMs)} of silence, then another server may take over`,
-    `emergency stop: ${holder} = ${duration(leaseMs + pauseMs + stopMs)} after the last confirmed heartbeat, then ` +
-    `${config.emergencyStop} if something still runs`,
+    `lease: ${duration(leaseMs)} from the last heartbeat that a majority acknowledged`,
+    `detection: ${duration(detectionMs)} without heartbeats, then a standby may take over`,
+    `self-fencing: ${holder} = ${duration(leaseMs + pauseMs + stopMs)} after the last acknowledged heartbeat, then ` +
+    `${config.emergencyStop} if a resource is still running`,
     `safety: (${holder}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} = ${duration(safeDetectionMs(config.timing))} <= ` +
     `detection ${duration(detectionMs)}`,
     `liveness: interval ${duration(intervalMs)} * (2 + ${LOST_HEARTBEATS} lost) + round trip ${
@@ -64,9 +64,9 @@ function describeWitness({ witness, timing: { leaseMs } }: ClusterConfig): strin
   if (witness === undefined) return [];
   const { name, timeoutMs } = witness;
   return [
-    `witness ${name}: a read and a write 2 * timeout ${duration(timeoutMs)} = ${duration(2 * timeoutMs)} < lease ${
-      duration(leaseMs)
-    }`,
+    `witness "${name}": one read and one write take at most 2 * timeout ${duration(timeoutMs)} = ${
+      duration(2 * timeoutMs)
+    } < lease ${duration(leaseMs)}`,
   ];
 }
 
@@ -75,10 +75,12 @@ function describeEmergencyStop({ timing: { stopMs }, emergencyStop: action }: Cl
   const wholeMs = emergencyStopMs(Math.floor(stopMs * EMERGENCY_STOP_SHARE), action);
   const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(wholeMs);
   const rest = action === "stop-service"
-    ? `end of the agent ${noMore(endMs(stopMs))}, dead man's switch ${noMore(switchMs(stopMs, action))}`
+    ? `agent exit ${noMore(endMs(stopMs))}, dead man's switch ${noMore(switchMs(stopMs, action))}`
     : `${action} ${noMore(powerMs(stopMs))}`;
-  return `stop ${duration(stopMs)}: emergency stop ${noMore(wholeMs)} (addresses ${noMore(addressesMs)}, stop ` +
-    `scripts and services together ${noMore(stopsMs)}, kill ${noMore(killMs)}, once more ` +
+  return `stop time ${duration(stopMs)}: self-fencing gets ${noMore(wholeMs)} (remove addresses ${
+    noMore(addressesMs)
+  }, ` +
+    `stop scripts and services ${noMore(stopsMs)}, kill ${noMore(killMs)}, retry ` +
     `${noMore(againMs)}), then ${rest}`;
 }
 
@@ -87,18 +89,18 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
     config,
     group,
   );
-  const grace = graceMs === 0 ? "" : ` + grace ${noLess(graceMs)}`;
-  const start = `votes ${noLess(votesMs)} + activation ${noLess(activationMs)}${grace}`;
+  const grace = graceMs === 0 ? "" : ` + wait for checks ${noLess(graceMs)}`;
+  const start = `voting ${noLess(votesMs)} + start ${noLess(activationMs)}${grace}`;
   const others = group.servers.length > 1;
   const fence = fenceMs === 0 ? "" : ` + fence ${noLess(fenceMs)}`;
   return [
     describeGroupTimes(config, group),
     ...[describeRelease(config, group) ?? []].flat(),
-    `group ${group.name}: activation at most ${sumOfAttempts(activationOf(group))}`,
-    `group ${group.name}: deactivation at most ${sumOfAttempts(deactivationOf(group))}`,
+    `group ${group.name}: a start takes at most ${sumOfAttempts(activationOf(group))}`,
+    `group ${group.name}: a stop takes at most ${sumOfAttempts(deactivationOf(group))}`,
     ...(others
       ? [
-        `group ${group.name}: clients wait at most ${noLess(moveMs)} for a move: deactivation ${
+        `group ${group.name}: clients wait at most ${noLess(moveMs)} in a switchover: stop ${
           noLess(deactivationMs)
         } + ${start}`,
       ]
@@ -108,7 +110,7 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
     ),
     ...(others && survivesLoss(config, group)
       ? [
-        `group ${group.name}: clients wait at most ${noLess(lossMs)} if its server is lost: detection ${
+        `group ${group.name}: clients wait at most ${noLess(lossMs)} if the active server fails: detection ${
           noLess(silenceMs)
         }${fence} + ${start}`,
       ]
@@ -129,9 +131,9 @@ function attempts({ timeoutMs, retries }: Attempts): string {
 function describeMonitor({ name, plugin, intervalMs, timeoutMs, retries, startDelayMs }: MonitorConfig): string {
   const longest = duration((intervalMs + timeoutMs) * (retries + 1));
   const often = plugin.look !== undefined && intervalMs > LOOK_MS;
-  const look = often ? `; one on this machine after at most ${duration(2 * LOOK_MS * (retries + 1))}` : "";
-  const start = startDelayMs === 0 ? "" : `, the first check after ${duration(startDelayMs)}`;
-  return `monitor ${name}: an error is known after at most (interval ${duration(intervalMs)} + timeout ${
+  const look = often ? `; a local failure within ${duration(2 * LOOK_MS * (retries + 1))}` : "";
+  const start = startDelayMs === 0 ? "" : `, with a start delay of ${duration(startDelayMs)}`;
+  return `monitor ${name}: detects a failure within (interval ${duration(intervalMs)} + timeout ${
     duration(timeoutMs)
   }) * (1 + ${retries} retries) = ${longest}${start}${look}`;
 }
@@ -150,7 +152,7 @@ export function describeRouteLoad({ groups }: Pick<ClusterConfig, "groups">): st
   }).length;
   if (changes <= AT_ONCE) return [];
   return [
-    `routes: a failover of all groups changes at least ${changes}; EC2 takes ${AT_ONCE} at once and ${A_SECOND} a ` +
+    `routes: a failover of all groups changes at least ${changes} routes; EC2 accepts ${AT_ONCE} at once and ${A_SECOND} per ` +
     `second after that, so the last one waits ${duration(1_000 * (changes - AT_ONCE) / A_SECOND)}`,
   ];
 }

@@ -173,7 +173,7 @@ function gain(config: ClusterConfig, now: Timing): string {
 }
 
 /** Returns the longest time without any vote that ends no lease, in milliseconds. */
-function blipMs(times: Timing & { killsFirst?: boolean }): number {
+export function blipMs(times: Timing & { killsFirst?: boolean }): number {
   // The latest confirmation may be two intervals old. Afterwards heartbeats go at their usual pace, or hurry.
   const afterMs = times.killsFirst ? times.intervalMs / HURRY : times.intervalMs;
   return Math.max(0, Math.floor(times.leaseMs - 2 * times.intervalMs - afterMs - ROUND_TRIP_MS));

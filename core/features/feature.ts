@@ -10,10 +10,10 @@ import type { ListedCommand, TaskName } from "../cli/command.ts";
 import type { Options } from "../cli/options.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import type { ConfigSource } from "../config/load.ts";
-import type { Call, Route } from "../http/route.ts";
+import type { HttpFeature } from "../http/feature.ts";
 
 /** A feature: the default export of `NAME/feature.ts`, with one line in `mod.ts`. */
-export interface Feature {
+export interface Feature extends HttpFeature {
   /** `before`: the command that follows it in `baton help`; left out, it comes last in its task. */
   commands?: readonly (ListedCommand & { task: TaskName; before?: string })[];
   /** Flags with which a command of the frame becomes this feature's, such as `check --here`. */
@@ -24,16 +24,7 @@ export interface Feature {
   agent?: Extend;
   /** Returns its part in `baton run`, for all agents of one process. Only one feature can have it. */
   launcher?(): Promise<Launch>;
-  routes?(): Promise<readonly Route[]>;
-  /** The answers to `GET /console/NAME`, for its panels. */
-  queries?: Readonly<Record<string, ConsoleQuery>>;
 }
-
-/** Answers a panel of the console, whose user may read. Throws a `Refused`. */
-export type ConsoleQuery = (
-  call: Pick<Call<never, never, never>, "agent" | "caller" | "looks">,
-  query: Readonly<Record<string, string | undefined>>,
-) => Promise<unknown>;
 
 /** Lets `run` run an agent for the file at `path`, perhaps at a later attempt. `stop` aborts with a signal. */
 export type Launch = <Result>(

@@ -13,6 +13,7 @@ import { audited, authorOf } from "./audit.ts";
 import { consoleRoutes } from "./console/routes.ts";
 import { Sessions } from "./console/sessions.ts";
 import type { EventFeed } from "./event_feed.ts";
+import type { HttpFeature } from "./feature.ts";
 import { addPreviewRoutes } from "./preview_routes.ts";
 import { refusal, Refused } from "./refusal.ts";
 import { type Answers, bodyOf, type Fields, type Reply, type Route, type ValuesOf } from "./route.ts";
@@ -36,17 +37,18 @@ export async function createApp(
   agent: StatusSource,
   version: string,
   events: EventFeed,
+  features: readonly HttpFeature[],
   sessions = new Sessions(),
 ): Promise<Hono<{ Bindings: Caller }>> {
   const app = new Hono<{ Bindings: Caller }>();
   const own = {
-    routes: await allRoutes(),
+    routes: await allRoutes(features),
     agent,
     version,
     events,
     looks: new TokenBucket(LOOKS.perSecond, LOOKS.atOnce),
   };
-  app.route("/", consoleRoutes({ ...own, sessions }));
+  app.route("/", consoleRoutes({ ...own, sessions, features }));
   addPreviewRoutes(app, agent, version);
   const denials = new Denials(agent.journal);
   const allowed = new Map<string, string[]>();

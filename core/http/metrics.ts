@@ -5,7 +5,7 @@
  */
 import type { AgentView } from "../agent/agent.ts";
 import type { HistogramView } from "../agent/lateness.ts";
-import { previewMeasurement, previewMetrics } from "../compat/metrics.ts";
+import { previewMeasurement, previewMetrics } from "../status/compat/metrics.ts";
 import { SEVERITIES } from "../problems/problem.ts";
 import { problemsOf } from "../problems/problems.ts";
 import { serves } from "../problems/troubles.ts";

@@ -7,7 +7,7 @@
 import type { Hono } from "hono";
 import { plainValue } from "../base/plain_text.ts";
 import { OPERATIONS } from "../compat/routes.ts";
-import { previewHealth, previewStatus } from "../compat/status.ts";
+import { previewHealth, previewStatus } from "../status/compat/status.ts";
 import { problemsOf, verdictOf } from "../problems/problems.ts";
 import { type Caller, may } from "./access.ts";
 import { Refused } from "./refusal.ts";

@@ -14,6 +14,7 @@ import { exchange, type Exchanger, hostNames } from "./exchange.ts";
 import { createApp } from "./app.ts";
 import { Sessions } from "./console/sessions.ts";
 import { EventFeed } from "./event_feed.ts";
+import type { HttpFeature } from "./feature.ts";
 import { StatusError } from "./refusal.ts";
 import type { StatusSource } from "./source.ts";
 import { readHashes } from "./tokens.ts";
@@ -39,6 +40,7 @@ export interface StatusParts {
   at: Endpoint;
   https?: Secured | undefined;
   agent: StatusSource;
+  features: readonly HttpFeature[];
   /** The operator's token. */
   token: string;
   /** True when reading needs a token on this machine too. */
@@ -100,7 +102,7 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
       events.endAll();
     });
     const sessions = new Sessions();
-    const app = await createApp(parts.agent, parts.version, events, sessions);
+    const app = await createApp(parts.agent, parts.version, events, parts.features, sessions);
     let hasJoined = false;
     const joined = Promise.resolve(parts.joined).then(() => hasJoined = true);
     const open = async (key: "status" | "https", at: Endpoint, callerOf: CallerOf, own?: Certificate) => {

@@ -18,7 +18,7 @@ import { startError, startInSession } from "./session.ts";
 import { turnToStart } from "./spawn_pacing.ts";
 import { isBuiltIn, runBuiltIn } from "./windows/built_in.ts";
 import { type Child, spawn as spawnOnWindows } from "./windows/spawn.ts";
-import { consoleText } from "./windows/win32/texts.ts";
+import { consoleText } from "../win32/texts.ts";
 
 /** A program and its arguments. */
 export type CommandLine = readonly [string, ...string[]];

@@ -10,7 +10,7 @@ import { defined } from "../base/defined.ts";
 import { parseMounts } from "./linux/mount_table.ts";
 import type { MachineFacts } from "./os.ts";
 import type { Mount } from "./volumes.ts";
-import { kernel32 } from "./windows/win32/kernel32.ts";
+import { kernel32 } from "../win32/kernel32.ts";
 
 /** The file with the id of an EC2 instance; Nitro instances only, readable by everybody. */
 const ASSET_TAG = "sys/class/dmi/id/board_asset_tag";

@@ -8,7 +8,7 @@ import { FAULT_CODES } from "../base/fault.ts";
 import { type InterpreterProblem, interpreterProblem } from "../base/interpreter.ts";
 import { exposed } from "../base/ownership.ts";
 import { broken, doubtful, type Finding, fine } from "./finding.ts";
-import { commandLine, findProgram } from "../os/windows/win32/command_line.ts";
+import { commandLine, findProgram } from "../win32/command_line.ts";
 
 /** Programs that run the file in their first argument that is not an option. */
 const INTERPRETER = /^(?:sh|bash|dash|ash|zsh|ksh|perl|ruby|node|python[\d.]*)$/;

@@ -2,6 +2,7 @@
 import { findStory } from "../../core/features/history/find_story.ts";
 import { foresee } from "../../core/features/whatif/hidden_command.ts";
 import { tellStory } from "../../core/features/history/story/story.ts";
+import { FEATURES } from "../../core/features/registry.ts";
 import { serveStatus } from "../../core/http/serve.ts";
 import type { StatusSource } from "../../core/http/source.ts";
 import { type ToldView, toldView } from "../../core/sentences/view.ts";
@@ -77,6 +78,7 @@ export async function serveSimulated(
   });
   const at = { host: "127.0.0.1", port: 0 };
   const server = await serveStatus({
+    features: FEATURES,
     at,
     agent,
     token: TOKEN,

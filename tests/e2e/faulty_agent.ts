@@ -1,5 +1,5 @@
 /** `baton` with a fault of its own: it throws from nowhere once there is a file named as the first argument says. */
-import { main } from "../../core/cli/main.ts";
+import { main } from "../../core/app/main.ts";
 
 const [trigger = "", how = "", ...args] = Deno.args;
 const timer = setInterval(() => {

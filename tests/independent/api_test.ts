@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { FEATURES } from "../../core/features/registry.ts";
 import { serveStatus } from "../../core/http/serve.ts";
 import { viewOf } from "../unit/http/agent_view.ts";
 import { toldOf } from "../unit/http/told.ts";
@@ -73,7 +74,15 @@ Deno.test("the endpoint answers as the document says, whatever schemathesis make
       preflight: () => Promise.resolve({ own: null, peers: {}, readiness: [] }),
     });
     const at = { host: "127.0.0.1", port: 0 };
-    const server = await serveStatus({ at, agent, token: TOKEN, stateDir: dir, version: "1", names: [] });
+    const server = await serveStatus({
+      features: FEATURES,
+      at,
+      agent,
+      token: TOKEN,
+      stateDir: dir,
+      version: "1",
+      names: [],
+    });
     try {
       const { folder } = await pythonEnv();
       // Events have no end.

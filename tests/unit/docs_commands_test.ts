@@ -1,7 +1,7 @@
 /** The commands on the pages are right: commands of `baton`, their options and their arguments. */
 import assert from "node:assert/strict";
 import { relative } from "node:path";
-import { COMMANDS } from "../../core/cli/commands.ts";
+import { COMMANDS } from "../../core/app/commands.ts";
 import { readOptions } from "../../core/cli/options.ts";
 import { type Call, callsIn } from "./docs_calls.ts";
 import { pages, ROOT } from "./docs_pages.ts";

@@ -1,16 +1,18 @@
-/** Files that import each other, also by a detour and also for types alone. */
+/** Finds files or packages that import each other, even indirectly or only for types. */
 import { posix } from "node:path";
 import { importsOf } from "./house_source.ts";
 
 /**
- * The circles among `sources` (path -> text), each as its files in order. Strongly connected parts, after Tarjan
- * (1972).
+ * Returns the import cycles among `sources` (path -> text), each as a sorted list of its members. `unitOf` names the
+ * member that a file belongs to: by default, the file itself. Strongly connected components, after Tarjan (1972).
  */
-export function circles(sources: ReadonlyMap<string, string>): string[][] {
-  const arrows = new Map([...sources].map(([path, source]) => {
+export function circles(sources: ReadonlyMap<string, string>, unitOf = (path: string) => path): string[][] {
+  const arrows = new Map<string, string[]>();
+  for (const [path, source] of sources) {
     const targets = importsOf(source).map(({ specifier }) => posix.join(posix.dirname(path), specifier));
-    return [path, targets.filter((target) => sources.has(target))] as const;
-  }));
+    const units = targets.filter((target) => sources.has(target)).map(unitOf);
+    arrows.set(unitOf(path), [...new Set([...arrows.get(unitOf(path)) ?? [], ...units])]);
+  }
   const found: string[][] = [];
   const order = new Map<string, number>();
   const stack: string[] = [];

@@ -9,15 +9,14 @@ import { bareCode, type Import, importsOf, lineAt } from "./house_source.ts";
 /** The imports that a room may have from another. */
 type Access = "all" | "types" | readonly string[];
 
-const WIN32 = "core/os/windows/win32";
 const STORY = "core/features/history/story";
 const MODEL = "core/features/whatif/model";
 
 /** The rooms around the features. */
 const CORE = [
   ...["base", "compat", "cluster", "operations", "problems", "sentences", "simulation", "os", "aws", "plugin"],
-  ...["config", "drop_ins", "agent", "status", "http", "explain", "cli", "features"],
-].map((name) => `core/${name}`).concat(WIN32);
+  ...["config", "drop_ins", "agent", "status", "http", "explain", "cli", "features", "win32"],
+].map((name) => `core/${name}`);
 const all = (rooms: readonly string[]) => Object.fromEntries(rooms.map((room) => [room, "all" as const]));
 
 /** The features that build on others. Any other one can be deleted with its folder and its line. */
@@ -32,7 +31,7 @@ const NEEDS: Readonly<Record<string, readonly string[]>> = {
   setup: ["apply", "preflight"],
   whatif: ["history"],
 };
-/** The only way from a frame to the features. */
+/** The only way from the program to the features. */
 const REGISTRY = ["core/features/registry.ts", "core/features/feature.ts"];
 
 /** The modules of `core/base` that pure rooms may use: modules without imports that are pure themselves. */
@@ -53,22 +52,22 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/simulation": all(["core/cluster", "core/sentences", "core/operations"]),
   [STORY]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/sentences"]) },
   [MODEL]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/sentences", "core/simulation"]) },
-  "core/os/windows/win32": {},
-  "core/base": { "core/os/windows/win32": "all" },
+  "core/win32": {},
+  "core/base": { "core/win32": "all" },
   // Only the edges use it, so that no word of an earlier release gets into the engine.
-  "core/compat": { "core/base": "all", "core/cluster": "all", "core/agent": "types" },
+  "core/compat": { "core/base": "all", "core/cluster": "all" },
   "core/os": {
     // The dead man's switch runs the stop plan.
     "core/cluster": ["executor", "stop_budget", "stop_plan"].map((name) => `core/cluster/stopping/${name}.ts`),
     "core/base": "all",
     "core/compat": "all",
-    "core/os/windows/win32": "all",
+    "core/win32": "all",
   },
   "core/aws": { "core/base": "all" },
   "core/plugin": {
     "core/base": "all",
     "core/compat": "all",
-    "core/os/windows/win32": "all",
+    "core/win32": "all",
     "core/os": "types",
     "core/aws": "types",
     "core/cluster": ["core/cluster/stopping/stop_plan.ts"],
@@ -92,7 +91,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   },
   "core/agent": {
     "core/compat": "all",
-    "core/os/windows/win32": "all",
+    "core/win32": "all",
     "core/base": "all",
     "core/cluster": "all",
     "core/problems": "all",
@@ -105,9 +104,9 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/drop_ins": "types",
   },
   "core/status": {
-    ...all(["core/base", "core/problems", "core/sentences", "core/config"]),
+    ...all(["core/base", "core/problems", "core/sentences", "core/config", "core/compat"]),
     "core/agent": "types",
-    "core/cluster": ["core/cluster/numbers.ts", "core/cluster/view.ts"],
+    "core/cluster": ["core/cluster/numbers.ts", "core/cluster/view.ts", "core/cluster/votes/vote_record.ts"],
   },
   "core/explain": {
     "core/base": "all",
@@ -119,7 +118,6 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/http": {
     "core/compat": "all",
     "core/agent": "types",
-    "core/features": REGISTRY,
     "core/operations": "all",
     "core/status": "all",
     "core/cluster": "types",
@@ -139,7 +137,8 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
       ["history", "history/story", "setup", "whatif"].map((one) => [`core/features/${one}`, "types"]),
     ),
   },
-  "core/cli": { ...all(CORE), "core/features": REGISTRY, plugins: "all" },
+  "core/cli": { ...all(CORE.filter((room) => room !== "core/features")), plugins: "all" },
+  "core/app": { ...all(CORE), "core/features": REGISTRY, plugins: "all" },
   "core/features": Object.fromEntries(CORE.map((room) => [room, "types"])),
   plugins: { "core/base": "all", "core/plugin": "all", "core/aws": "all", "core/os": "types" },
   // What stands in for AWS in our tests shares nothing with what it tests.
@@ -156,7 +155,10 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/base": ["core/base/own_command.ts"],
     "core/config": ["core/config/cluster.ts", "core/config/shape/shape.ts"],
     "core/explain": ["core/explain/codes.ts"],
-    "core/cli": ["core/cli/command.ts", "core/cli/commands.ts", "core/cli/version.ts"],
+    "core/cli": ["core/cli/command.ts", "core/cli/version.ts"],
+    "core/app": ["core/app/commands.ts"],
+    "core/plugin": "types",
+    examples: ["examples/plugins/port443.ts"],
   },
 };
 
@@ -175,7 +177,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "@aws-sdk/client-kms": ["core/aws"],
   "@aws-sdk/client-sns": ["core/aws"],
   "@aws-sdk/client-sts": ["core/aws"],
-  "@logtape/logtape": ["core/agent", "core/cli"],
+  "@logtape/logtape": ["core/agent", "core/cli", "core/app"],
   "@rgrove/parse-xml": ["plugins"],
   acorn: ["packaging"],
   amaro: ["core/plugin"],
@@ -222,7 +224,7 @@ const POWER_FILES = [
   "core/os/power.ts",
   "core/os/linux/power.ts",
   "core/os/windows/power.ts",
-  "core/os/windows/win32/ntdll.ts",
+  "core/win32/ntdll.ts",
 ];
 /** The files that may ask it, so that what is suppressed, counted and observed has one place. */
 const POWER_CALLERS = ["core/agent/power/machine_end.ts"];
@@ -239,7 +241,7 @@ const HTTP_REQUEST =
   /\bimport\s*\{[^}]*\b(?:request|get)\b[^}]*\}\s*from\s*["']node:https?["']|\bimport\s+(?:\*\s+as\s+)?\w+\s+from\s*["']node:https?["']|\bimport\s*\(\s*["']node:https?["']/g;
 /** Webhooks are on the internet, and decide nothing. */
 const WEBHOOKS = "core/features/notify/senders/webhook.ts";
-const DIRECT_FILES = ["core/base/direct_request.ts", "core/base/direct_request.ts", "sandbox/demo/ask_directly.ts"];
+const DIRECT_FILES = ["core/base/direct_request.ts", "sandbox/demo/ask_directly.ts"];
 
 /** Where a callback that throws must be told with its name: all that runs in the process that renews leases. */
 const GUARDED_ROOMS = [
@@ -303,7 +305,7 @@ const FEATURE = /^core\/features\/(\w+)(?=\/)/;
 
 /** The room a file lies in: `core/agent`, `plugins`, ... */
 export function roomOf(path: string): string {
-  const inner = [WIN32, STORY, MODEL].find((room) => path.startsWith(`${room}/`)) ?? FEATURE.exec(path)?.[0];
+  const inner = [STORY, MODEL].find((room) => path.startsWith(`${room}/`)) ?? FEATURE.exec(path)?.[0];
   if (inner !== undefined) return inner;
   const [first = "", second = ""] = path.split("/");
   return first === "core" ? `core/${second}` : first;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { circles } from "./house_circles.ts";
 import { deadExports } from "./house_exports.ts";
@@ -7,6 +7,8 @@ import { FOLDERS, roomOf, violations } from "./house_rules.ts";
 import { bareCode, importsOf } from "./house_source.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
+
+const packageOf = (path: string) => roomOf(path).split("/", 2).join("/");
 
 async function sources(folder: string): Promise<string[]> {
   const found: string[] = [];
@@ -63,7 +65,7 @@ Deno.test("house: every dependency has its reason, one exact version, and somebo
 Deno.test("house: docs/architecture.md has a row for every room, and names files that exist", async () => {
   const page = await Deno.readTextFile(join(ROOT, "docs/architecture.md"));
   const paths = await allSources();
-  const rooms = new Set(paths.filter((path) => path !== "main.ts").map((path) => roomOf(path).split("/", 2).join("/")));
+  const rooms = new Set(paths.filter((path) => path !== "main.ts").map(packageOf));
   const rows = [...page.matchAll(/^\| `([\w/]+)`/gm)].map((row) => row[1] ?? "");
   assert.deepEqual(rows.toSorted(), [...rooms].toSorted());
   const named = [...page.matchAll(/`([\w./-]+\.ts)`/g)].map((file) => file[1] ?? "");
@@ -82,6 +84,48 @@ Deno.test("house: no two files import each other, not even for types", async () 
   const sources = new Map<string, string>();
   for (const path of await allSources()) sources.set(path, await Deno.readTextFile(join(ROOT, path)));
   assert.deepEqual(circles(sources), []);
+});
+
+Deno.test("house: no two packages import each other, and no two features", async () => {
+  const sources = new Map<string, string>();
+  for (const path of await allSources()) {
+    if (!/^(?:tests|bench)\//.test(path)) sources.set(path, await Deno.readTextFile(join(ROOT, path)));
+  }
+  assert.deepEqual(circles(sources, packageOf), []);
+  const features = [...sources].filter(([path]) => /^core\/features\/\w+\//.test(path));
+  assert.deepEqual(circles(new Map(features), (path) => path.split("/")[2]!), []);
+});
+
+Deno.test("house: each package imports only from the layers that docs/architecture.md draws below it", async () => {
+  const page = await Deno.readTextFile(join(ROOT, "docs/architecture.md"));
+  const rows = /layers below it:\n\n```text\n(.*?)\n```/s.exec(page)[1].split("\n");
+  const depth = new Map(
+    rows.flatMap((row, index) =>
+      row.slice(0, 40).replace(/\(.*\)/, "").trim().split(/ +/).map((name) => [`core/${name}`, index])
+    ),
+  );
+  const wrong = new Set();
+  for (const path of await allSources()) {
+    const from = packageOf(path);
+    if (!from.startsWith("core/") || from === "core/console") continue;
+    for (const { specifier } of importsOf(await Deno.readTextFile(join(ROOT, path)))) {
+      const to = packageOf(posix.join(posix.dirname(path), specifier));
+      if (!specifier.startsWith(".") || to === from || !to.startsWith("core/")) continue;
+      if (!(depth.get(to) > depth.get(from))) wrong.add(`${from} -> ${to}`);
+    }
+  }
+  assert.deepEqual([...wrong], []);
+});
+
+Deno.test("house: a cycle between packages is found although no files form one", () => {
+  const sources = new Map(Object.entries({
+    "core/os/a.ts": `import { b } from "../base/b.ts";`,
+    "core/base/b.ts": "",
+    "core/base/c.ts": `import type { D } from "../os/windows/d.ts";`,
+    "core/os/windows/d.ts": "",
+  }));
+  assert.deepEqual(circles(sources), []);
+  assert.deepEqual(circles(sources, packageOf), [["core/base", "core/os"]]);
 });
 
 Deno.test("house: a circle is found, also by a detour and for types", () => {
@@ -128,7 +172,9 @@ const BROKEN: readonly (readonly [path: string, source: string, rule: RegExp])[]
   ["core/os/a.ts", `import { loadPlugin } from "../plugin/registry.ts";`, /may not import/],
   ["core/plugin/a.ts", `import { Linux } from "../os/linux.ts";`, /only types of core\/os/],
   ["core/config/a.ts", `import { x } from "../../plugins/mod.ts";`, /may not import plugins/],
-  ["core/agent/a.ts", `const x = await import("../cli/run.ts");`, /may not import core\/cli/],
+  ["core/agent/a.ts", `const x = await import("../cli/check.ts");`, /may not import core\/cli/],
+  ["core/cli/a.ts", `import { FEATURES } from "../features/registry.ts";`, /may not import core\/features/],
+  ["core/http/a.ts", `import { FEATURES } from "../features/registry.ts";`, /may not import core\/features/],
   ["core/agent/a.ts", `import type { x } from "../features/drill/drills.ts";`, /may not import core\/features/],
   ["core/cli/a.ts", `const x = await import("../features/drill/command.ts");`, /may not import core\/features/],
   ["core/features/notify/a.ts", `import { x } from "../drill/drills.ts";`, /may not import core\/features\/drill/],

@@ -1,7 +1,7 @@
-/** A C compiler for Windows checks what `core/os/windows/win32` declares against the headers of MinGW. */
+/** A C compiler for Windows checks what `core/win32` declares against the headers of MinGW. */
 import assert from "node:assert/strict";
-import type { Layout } from "../../core/os/windows/win32/struct.ts";
-import * as structures from "../../core/os/windows/win32/structures.ts";
+import type { Layout } from "../../core/win32/struct.ts";
+import * as structures from "../../core/win32/structures.ts";
 import { VOLUME_CONTROLS } from "../../core/os/windows/unmount.ts";
 import { run } from "../lab/commands.ts";
 import { CC, SLOW_MS } from "./lab/windows.ts";

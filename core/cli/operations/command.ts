@@ -12,8 +12,7 @@ import type { ToldView } from "../../sentences/view.ts";
 import { list } from "../../sentences/words.ts";
 import { AgentClient } from "../agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../command.ts";
-import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, URL_HELP } from "../options.ts";
-import { runFlag } from "../flags.ts";
+import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, type RunFlag, URL_HELP } from "../options.ts";
 import { withLastWords } from "../last_words.ts";
 import { printDone, type Result } from "../result.ts";
 import { type Goal, groupGoal, reach, waitOf } from "./goals.ts";
@@ -30,7 +29,7 @@ const COLUMN = 21;
 type Option = readonly [typed: string, help: string];
 
 /** Returns the command of the operation with this name. */
-export function commandOf(name: string): Command {
+export function commandOf(name: string, runFlag: RunFlag): Command {
   const operation = OPERATIONS[name]!;
   const words = operation.command!;
   const args = Object.values(operation.fields).flatMap((field) => field.kind === "name" ? [field.arg] : []);
@@ -45,7 +44,7 @@ export function commandOf(name: string): Command {
   return {
     help: helpOf(name, words, args, own),
     options,
-    run: async (argv) => await run(name, readOptions(name, argv, options)),
+    run: async (argv) => await run(name, readOptions(name, argv, options), runFlag),
   };
 }
 
@@ -113,7 +112,7 @@ function valuesOf(fields: Fields, options: Options): Values {
   );
 }
 
-async function run(name: string, options: Options): Promise<number> {
+async function run(name: string, options: Options, runFlag: RunFlag): Promise<number> {
   const { fields, command } = OPERATIONS[name]!;
   const { all, consent, opposite, waitsFor, accepted } = command!;
   if (all && options.boolean("all") === (options.args.length > 0)) {

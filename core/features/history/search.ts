@@ -5,7 +5,7 @@
  */
 import { may } from "../../http/access.ts";
 import { Refused } from "../../http/refusal.ts";
-import type { ConsoleQuery } from "../feature.ts";
+import type { ConsoleQuery } from "../../http/feature.ts";
 import type { JoinedHistory } from "./joined_history.ts";
 import { sentenceOf } from "../../sentences/reason.ts";
 

@@ -12,7 +12,7 @@ import { readIfThere } from "../../os/machine_files.ts";
 import { MARK_VARIABLE, RESOURCE_VARIABLE } from "../../os/marked_processes.ts";
 import { SANDBOX_VARIABLE } from "../../os/mod.ts";
 import type { Os } from "../../os/os.ts";
-import { commandLine } from "../../os/windows/win32/command_line.ts";
+import { commandLine } from "../../win32/command_line.ts";
 import { bornMs, measurePace } from "../preflight/pace.ts";
 
 /** The things that all trials share. `name` is unique. */

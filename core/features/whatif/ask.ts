@@ -13,7 +13,7 @@ import type { ClusterConfig } from "../../config/config.ts";
 import { toSpec } from "../../config/spec.ts";
 import { ownProgram } from "../../drop_ins/own_program.ts";
 import { may } from "../../http/access.ts";
-import type { ConsoleQuery } from "../feature.ts";
+import type { ConsoleQuery } from "../../http/feature.ts";
 import { faultsIn, type Foreseen, type WhatIf } from "./question.ts";
 import { Refused } from "../../http/refusal.ts";
 import { exec } from "../../os/exec.ts";

@@ -7,8 +7,8 @@
 import { Hono } from "hono";
 import type { TokenBucket } from "../../base/token_bucket.ts";
 import { plainValue } from "../../base/plain_text.ts";
-import { FEATURES } from "../../features/registry.ts";
 import { type Caller, may } from "../access.ts";
+import type { HttpFeature } from "../feature.ts";
 import { Refused } from "../refusal.ts";
 import type { StatusSource } from "../source.ts";
 import type { Sessions } from "./sessions.ts";
@@ -23,10 +23,11 @@ export interface ConsoleParts {
   version: string;
   sessions: Sessions;
   looks: TokenBucket;
+  features: readonly HttpFeature[];
 }
 
 /** Returns the routes. They load their modules, so an agent that nobody looks at never has those in its memory. */
-export function consoleRoutes({ agent, version, sessions, looks }: ConsoleParts): Hono<{ Bindings: Caller }> {
+export function consoleRoutes({ agent, version, sessions, looks, features }: ConsoleParts): Hono<{ Bindings: Caller }> {
   const app = new Hono<{ Bindings: Caller }>();
   let shared = { text: "", untilMs: 0 };
 
@@ -41,7 +42,7 @@ export function consoleRoutes({ agent, version, sessions, looks }: ConsoleParts)
     return json(shared.text, { "Baton-Token": caller.token });
   });
 
-  for (const [name, answer] of FEATURES.flatMap(({ queries = {} }) => Object.entries(queries))) {
+  for (const [name, answer] of features.flatMap(({ queries = {} }) => Object.entries(queries))) {
     app.get(`/console/${name}`, async ({ req, env: caller }) => {
       if (!may(caller, "view")) throw caller.denial();
       return json(JSON.stringify(plainValue(await answer({ agent, caller, looks }, req.query()))));

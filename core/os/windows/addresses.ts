@@ -8,9 +8,9 @@ import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { canonicalIp, ipBytes } from "../../base/ip_address.ts";
 import type { Nic } from "../machine_state.ts";
 import { ERROR, windowsFault } from "./fault.ts";
-import { iphlpapi } from "./win32/iphlpapi.ts";
-import { bytesAt, fromWide, INVALID_HANDLE } from "./win32/library.ts";
-import { type Layout, Struct } from "./win32/struct.ts";
+import { iphlpapi } from "../../win32/iphlpapi.ts";
+import { bytesAt, fromWide, INVALID_HANDLE } from "../../win32/library.ts";
+import { type Layout, Struct } from "../../win32/struct.ts";
 import {
   ICMP_ECHO_REPLY,
   ICMPV6_ECHO_REPLY,
@@ -18,7 +18,7 @@ import {
   MIB_IPNET_ROW2,
   MIB_UNICASTIPADDRESS_ROW,
   SOCKADDR_INET,
-} from "./win32/structures.ts";
+} from "../../win32/structures.ts";
 
 /** NL_DAD_STATE: the progress of duplicate address detection. */
 const DAD = { tentative: 1, duplicate: 2, preferred: 4 } as const;

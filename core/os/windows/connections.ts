@@ -8,9 +8,9 @@ import { cidrContains } from "../../base/ip_address.ts";
 import { SSH_PORT } from "../connections.ts";
 import { nics } from "./addresses.ts";
 import { ERROR, windowsFault } from "./fault.ts";
-import { iphlpapi } from "./win32/iphlpapi.ts";
-import { Struct } from "./win32/struct.ts";
-import { MIB_TCPROW } from "./win32/structures.ts";
+import { iphlpapi } from "../../win32/iphlpapi.ts";
+import { Struct } from "../../win32/struct.ts";
+import { MIB_TCPROW } from "../../win32/structures.ts";
 
 type Row = Struct<keyof typeof MIB_TCPROW.fields>;
 

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { advapi32 } from "./win32/advapi32.ts";
-import { type Handle, wide } from "./win32/library.ts";
-import { removeKey, writeValue } from "./win32/registry.ts";
-import { Struct } from "./win32/struct.ts";
+import { advapi32 } from "../../win32/advapi32.ts";
+import { type Handle, wide } from "../../win32/library.ts";
+import { removeKey, writeValue } from "../../win32/registry.ts";
+import { Struct } from "../../win32/struct.ts";
 import { windowsFault } from "./fault.ts";
 import { SERVICES_KEY } from "./services.ts";
 

@@ -1,5 +1,5 @@
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { errorText } from "./win32/texts.ts";
+import { errorText } from "../../win32/texts.ts";
 
 /** Errors of Windows, from winerror.h. */
 export const ERROR = { denied: 5, unsupported: 50, notFound: 1_168, exists: 5_010 } as const;

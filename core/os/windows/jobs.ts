@@ -6,11 +6,11 @@
  * @module
  */
 import { elapsed } from "../../base/deadline.ts";
-import { kernel32 } from "./win32/kernel32.ts";
-import { type Handle, wide } from "./win32/library.ts";
-import { isTrusted, ownerOf, shareWithAdministrators } from "./win32/security.ts";
-import { Struct } from "./win32/struct.ts";
-import { JOBOBJECT_BASIC_PROCESS_ID_LIST, JOBOBJECT_EXTENDED_LIMIT_INFORMATION } from "./win32/structures.ts";
+import { kernel32 } from "../../win32/kernel32.ts";
+import { type Handle, wide } from "../../win32/library.ts";
+import { isTrusted, ownerOf, shareWithAdministrators } from "../../win32/security.ts";
+import { Struct } from "../../win32/struct.ts";
+import { JOBOBJECT_BASIC_PROCESS_ID_LIST, JOBOBJECT_EXTENDED_LIMIT_INFORMATION } from "../../win32/structures.ts";
 import { KILLED, MAY, programOf, withProcess } from "./processes.ts";
 
 /** JOBOBJECTINFOCLASS. */

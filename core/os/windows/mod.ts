@@ -20,12 +20,12 @@ import {
 } from "./services.ts";
 import { armSwitch, prepareSwitches } from "./switch_start.ts";
 import { WindowsVolumes } from "./volumes.ts";
-import { kernel32 } from "./win32/kernel32.ts";
-import { fromWide, INVALID_HANDLE, longPath, wide } from "./win32/library.ts";
-import { ntdll } from "./win32/ntdll.ts";
-import { readValue } from "./win32/registry.ts";
-import { Struct } from "./win32/struct.ts";
-import { STORAGE_DEVICE_DESCRIPTOR } from "./win32/structures.ts";
+import { kernel32 } from "../../win32/kernel32.ts";
+import { fromWide, INVALID_HANDLE, longPath, wide } from "../../win32/library.ts";
+import { ntdll } from "../../win32/ntdll.ts";
+import { readValue } from "../../win32/registry.ts";
+import { Struct } from "../../win32/struct.ts";
+import { STORAGE_DEVICE_DESCRIPTOR } from "../../win32/structures.ts";
 import { closeAddress, resetClients } from "./connections.ts";
 
 /** The time limit for reading the facts of this machine while it starts, in milliseconds. */

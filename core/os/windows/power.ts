@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { ntdll } from "./win32/ntdll.ts";
+import { ntdll } from "../../win32/ntdll.ts";
 import type { PowerStep } from "../power.ts";
 
 const SE_SHUTDOWN_PRIVILEGE = 19;

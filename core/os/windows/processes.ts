@@ -4,10 +4,10 @@
  * @module
  */
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { kernel32 } from "./win32/kernel32.ts";
-import { fromWide, type Handle, INVALID_HANDLE } from "./win32/library.ts";
-import { Struct } from "./win32/struct.ts";
-import { PROCESS_MEMORY_COUNTERS, PROCESSENTRY32W } from "./win32/structures.ts";
+import { kernel32 } from "../../win32/kernel32.ts";
+import { fromWide, type Handle, INVALID_HANDLE } from "../../win32/library.ts";
+import { Struct } from "../../win32/struct.ts";
+import { PROCESS_MEMORY_COUNTERS, PROCESSENTRY32W } from "../../win32/structures.ts";
 
 /** The rights to a process: to end it, to look at it and wait for it, to give it a handle. */
 export const MAY = { end: 0x1, look: 0x10_1000, give: 0x40 } as const;

@@ -4,9 +4,9 @@
  * @module
  */
 import { windowsFault } from "./fault.ts";
-import { wide } from "./win32/library.ts";
-import { readUnexpanded, writeValue } from "./win32/registry.ts";
-import { user32 } from "./win32/user32.ts";
+import { wide } from "../../win32/library.ts";
+import { readUnexpanded, writeValue } from "../../win32/registry.ts";
+import { user32 } from "../../win32/user32.ts";
 
 /** The key of the machine's variables in the registry. */
 export const ENVIRONMENT_KEY = "SYSTEM\\CurrentControlSet\\Control\\Session Manager\\Environment";

@@ -5,10 +5,10 @@
  */
 import { every, runNamed } from "../../base/callbacks.ts";
 import { atMost } from "../../base/deadline.ts";
-import { advapi32 } from "./win32/advapi32.ts";
-import { wide } from "./win32/library.ts";
-import { Struct } from "./win32/struct.ts";
-import { SERVICE_STATUS_PROCESS, SERVICE_TABLE_ENTRYW } from "./win32/structures.ts";
+import { advapi32 } from "../../win32/advapi32.ts";
+import { wide } from "../../win32/library.ts";
+import { Struct } from "../../win32/struct.ts";
+import { SERVICE_STATUS_PROCESS, SERVICE_TABLE_ENTRYW } from "../../win32/structures.ts";
 import { SERVICE_NAME, type ServiceManager } from "../service_manager.ts";
 import { OWN_PROCESS, STATE } from "./services.ts";
 

@@ -5,12 +5,12 @@
  */
 import { until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { advapi32 } from "./win32/advapi32.ts";
-import { commandLine } from "./win32/command_line.ts";
-import { type Handle, wide } from "./win32/library.ts";
-import { readTexts, removeKey, writeValue } from "./win32/registry.ts";
-import { Struct } from "./win32/struct.ts";
-import { SC_ACTION, SERVICE_DESCRIPTIONW, SERVICE_FAILURE_ACTIONSW } from "./win32/structures.ts";
+import { advapi32 } from "../../win32/advapi32.ts";
+import { commandLine } from "../../win32/command_line.ts";
+import { type Handle, wide } from "../../win32/library.ts";
+import { readTexts, removeKey, writeValue } from "../../win32/registry.ts";
+import { Struct } from "../../win32/struct.ts";
+import { SC_ACTION, SERVICE_DESCRIPTIONW, SERVICE_FAILURE_ACTIONSW } from "../../win32/structures.ts";
 import { SERVICE_NAME, SERVICE_RESTART_MS, SERVICE_STOP_MS, type ServiceInstaller } from "../service_manager.ts";
 import { registerEventSource, removeEventSource } from "./event_log.ts";
 import { windowsFault } from "./fault.ts";

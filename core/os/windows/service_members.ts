@@ -8,9 +8,9 @@
  *
  * @module
  */
-import { kernel32 } from "./win32/kernel32.ts";
-import { fromWide, type Handle } from "./win32/library.ts";
-import { readValue, writeValue } from "./win32/registry.ts";
+import { kernel32 } from "../../win32/kernel32.ts";
+import { fromWide, type Handle } from "../../win32/library.ts";
+import { readValue, writeValue } from "../../win32/registry.ts";
 import { birthOf, hasEnded, MAY, processParents } from "./processes.ts";
 
 /** The key in the registry that has a value for each service. */

@@ -6,17 +6,17 @@
 import { pause, remainingMs, until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { manualStartCommand } from "../../base/windows_commands.ts";
-import { advapi32 } from "./win32/advapi32.ts";
-import { fromWide, type Handle, wide } from "./win32/library.ts";
-import { readValue } from "./win32/registry.ts";
-import { Struct } from "./win32/struct.ts";
+import { advapi32 } from "../../win32/advapi32.ts";
+import { fromWide, type Handle, wide } from "../../win32/library.ts";
+import { readValue } from "../../win32/registry.ts";
+import { Struct } from "../../win32/struct.ts";
 import {
   ENUM_SERVICE_STATUSW,
   SC_ACTION,
   SERVICE_FAILURE_ACTIONSW,
   SERVICE_STATUS_PROCESS,
-} from "./win32/structures.ts";
-import { errorText } from "./win32/texts.ts";
+} from "../../win32/structures.ts";
+import { errorText } from "../../win32/texts.ts";
 import { healthByState, type SelfStarts, type ServiceHealth, type ServiceState } from "../machine_state.ts";
 import type { StopOptions } from "../service_control.ts";
 import { SERVICE_NAME } from "../service_manager.ts";

@@ -7,11 +7,11 @@
 import { elapsed } from "../../base/deadline.ts";
 import { Job, jobOfMark } from "./jobs.ts";
 import { hasEnded } from "./processes.ts";
-import { commandLine, findProgram } from "./win32/command_line.ts";
-import { kernel32 } from "./win32/kernel32.ts";
-import { type Handle, longPath, systemFile, wide } from "./win32/library.ts";
-import { Struct } from "./win32/struct.ts";
-import { PROCESS_INFORMATION, STARTUPINFOEXW } from "./win32/structures.ts";
+import { commandLine, findProgram } from "../../win32/command_line.ts";
+import { kernel32 } from "../../win32/kernel32.ts";
+import { type Handle, longPath, systemFile, wide } from "../../win32/library.ts";
+import { Struct } from "../../win32/struct.ts";
+import { PROCESS_INFORMATION, STARTUPINFOEXW } from "../../win32/structures.ts";
 
 /** How to start a program. */
 export interface SpawnOptions {

@@ -6,7 +6,7 @@
  */
 import { atMost } from "../../base/deadline.ts";
 import { ownCommand, SWITCH_COMMAND, SWITCH_LAUNCH } from "../../base/own_command.ts";
-import { kernel32 } from "./win32/kernel32.ts";
+import { kernel32 } from "../../win32/kernel32.ts";
 import { exec } from "../exec.ts";
 import type { SwitchPlan } from "../os.ts";
 import { goAhead } from "../priority.ts";

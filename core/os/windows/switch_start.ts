@@ -14,7 +14,7 @@ import { until, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { defined } from "../../base/defined.ts";
 import { ownCommand, SWITCH_COMMAND, SWITCH_LAUNCH } from "../../base/own_command.ts";
-import { systemFile } from "./win32/library.ts";
+import { systemFile } from "../../win32/library.ts";
 import { ArmedSwitch, reportedPid } from "../dead_mans_switch.ts";
 import { childEnvironment } from "../environment.ts";
 import type { DeadMansSwitch, SwitchPlan } from "../os.ts";

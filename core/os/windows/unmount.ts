@@ -5,8 +5,8 @@
  * @module
  */
 import { until } from "../../base/deadline.ts";
-import { kernel32 } from "./win32/kernel32.ts";
-import { fromWide, INVALID_HANDLE, wide } from "./win32/library.ts";
+import { kernel32 } from "../../win32/kernel32.ts";
+import { fromWide, INVALID_HANDLE, wide } from "../../win32/library.ts";
 
 /** The control codes, by their names in winioctl.h. */
 export const VOLUME_CONTROLS = {

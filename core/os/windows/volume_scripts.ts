@@ -9,8 +9,8 @@ import { commonEnvironment } from "../environment.ts";
 import { killProgram } from "./jobs.ts";
 import { linesOf } from "./lines.ts";
 import { type Child, spawn } from "./spawn.ts";
-import { INTERPRETERS } from "./win32/command_line.ts";
-import { systemFile } from "./win32/library.ts";
+import { INTERPRETERS } from "../../win32/command_line.ts";
+import { systemFile } from "../../win32/library.ts";
 
 /** Puts out the drive letters and folders, with the volumes that are mounted there. */
 export const LIST_MOUNTS = `foreach ($partition in Get-Partition) {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { main } from "../../../core/cli/main.ts";
+import { main } from "../../../core/app/main.ts";
 import { lacks, succeeds } from "../../needs.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { COMMANDS } from "../../../core/cli/commands.ts";
-import { main } from "../../../core/cli/main.ts";
+import { COMMANDS } from "../../../core/app/commands.ts";
+import { main } from "../../../core/app/main.ts";
 import { typeNames } from "../../../core/cli/help_type.ts";
 import { CODES } from "../../../core/explain/codes.ts";
 import { REASONS } from "../../../core/explain/reasons.ts";

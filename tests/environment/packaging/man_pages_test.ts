@@ -1,7 +1,7 @@
 /** The manual pages, as the formatter of manual pages reads them. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { COMMANDS, TASKS } from "../../../core/cli/commands.ts";
+import { COMMANDS, TASKS } from "../../../core/app/commands.ts";
 import { writeManPages } from "../../../packaging/man_pages.ts";
 import { lacks, succeeds } from "../../needs.ts";
 

@@ -1,7 +1,8 @@
 /** `baton token`, and commands that use its tokens. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { main } from "../../../core/cli/main.ts";
+import { main } from "../../../core/app/main.ts";
+import { FEATURES } from "../../../core/features/registry.ts";
 import { hashesPath, hashOf, writeToken } from "../../../core/http/tokens.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { viewOf } from "../../unit/http/agent_view.ts";
@@ -71,7 +72,16 @@ Deno.test("status: where reading needs a token, the command uses that of the age
     const at = { host: "127.0.0.1", port: 0 };
     const agent = agentOf({ view: () => viewOf() });
     const token = await writeToken(stateDir);
-    const server = await serveStatus({ at, agent, token, needsToken: true, stateDir, version: "1", names: [] });
+    const server = await serveStatus({
+      features: FEATURES,
+      at,
+      agent,
+      token,
+      needsToken: true,
+      stateDir,
+      version: "1",
+      names: [],
+    });
     try {
       const port = Number(new URL(server.url).port);
       const refused = await baton("status", "--url", server.url);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { ApplyOutcome } from "../../../core/features/apply/coordinator.ts";
-import { main } from "../../../core/cli/main.ts";
+import { main } from "../../../core/app/main.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
 
 const EXAMPLE = await Deno.readTextFile(fileURLToPath(new URL("../../../examples/vip.yaml", import.meta.url)));

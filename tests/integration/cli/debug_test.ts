@@ -1,7 +1,7 @@
 /** `baton debug state` against the endpoint of an agent. */
 import assert from "node:assert/strict";
 import { stateNow } from "../../../core/cluster/state_text.ts";
-import { main } from "../../../core/cli/main.ts";
+import { main } from "../../../core/app/main.ts";
 import { endpointOf } from "../../unit/http/endpoint.ts";
 import { measuredView } from "../../unit/http/measured_view.ts";
 import { writeToken } from "../../../core/http/tokens.ts";

@@ -1,6 +1,7 @@
 import type { Why } from "../../../core/cluster/reasons/why.ts";
 import assert from "node:assert/strict";
 import type { FenceTarget } from "../../../core/agent/power/fence_runner.ts";
+import { runFlag } from "../../../core/app/flags.ts";
 import { commandOf } from "../../../core/cli/operations/command.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { UsageError, WorkError } from "../../../core/cli/command.ts";
@@ -114,24 +115,24 @@ groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
 Deno.test("confirm-stopped: without --yes it says what it would mean, and asks nobody", () =>
   withAgent(undefined, async (config, asked) => {
     await assert.rejects(
-      commandOf("confirm-stopped").run(["server2", "-c", config]),
+      commandOf("confirm-stopped", runFlag).run(["server2", "-c", config]),
       (error) =>
         error instanceof UsageError && /if server2 still runs.*two servers at once.*--yes/s.test(error.message),
     );
-    await assert.rejects(commandOf("confirm-stopped").run(["--yes", "-c", config]), /needs SERVER/);
+    await assert.rejects(commandOf("confirm-stopped", runFlag).run(["--yes", "-c", config]), /needs SERVER/);
     assert.deepEqual(asked, []);
   }));
 
 Deno.test("confirm-stopped: with --yes it reaches the agent, and a refusal is told", async () => {
   await withAgent(undefined, async (config, asked) => {
-    assert.equal(await commandOf("confirm-stopped").run(["server2", "--yes", "-c", config]), 0);
+    assert.equal(await commandOf("confirm-stopped", runFlag).run(["server2", "--yes", "-c", config]), 0);
     const [{ op, server, by }] = asked as [{ op: string; server: string; by: string }];
     assert.deepEqual([op, server], ["confirm-stopped", "server2"]);
     assert.ok(by.length > 0);
   });
   await withAgent({ kind: "not-off", server: "server2", heardAgoMs: 12 }, async (config) => {
     await assert.rejects(
-      commandOf("confirm-stopped").run(["server2", "--yes", "-c", config]),
+      commandOf("confirm-stopped", runFlag).run(["server2", "--yes", "-c", config]),
       (error) => error instanceof WorkError && /heard 12 ms ago/.test(error.message),
     );
   });

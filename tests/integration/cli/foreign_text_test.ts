@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Agent } from "../../../core/agent/agent.ts";
 import { Journal, type JournalLine } from "../../../core/agent/journal.ts";
-import { main } from "../../../core/cli/main.ts";
+import { main } from "../../../core/app/main.ts";
 import { warning } from "../../../core/cluster/reasons.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { COMMANDS } from "../../../core/cli/commands.ts";
+import { COMMANDS } from "../../../core/app/commands.ts";
 import type { Result } from "../../../core/cli/result.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { startSandbox, vipTopology } from "../../../sandbox/mod.ts";

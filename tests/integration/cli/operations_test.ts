@@ -1,7 +1,7 @@
 /** Operations against an endpoint that answers what an agent would. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { main } from "../../../core/cli/main.ts";
+import { main } from "../../../core/app/main.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
 
 async function baton(...args: string[]): Promise<{ status: number; out: string; err: string }> {

@@ -1,7 +1,8 @@
 /** The output of commands for people fits a terminal of 80 columns, whatever the file or the agent says. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { check } from "../../../core/cli/check.ts";
+import { runFlag } from "../../../core/app/flags.ts";
+import { checkCommand } from "../../../core/cli/check.ts";
 import type { Command } from "../../../core/cli/command.ts";
 import { diff } from "../../../core/features/apply/command.ts";
 import { explain } from "../../../core/cli/explain.ts";
@@ -63,7 +64,7 @@ Deno.test("check: its lines fit, for many files", async () => {
   const wide: string[] = [];
   let said = "";
   const count = await eachFile(async (path) => {
-    const text = await printed(check, [path]);
+    const text = await printed(checkCommand(runFlag), [path, "--verbose"]);
     said += text;
     wide.push(...tooWide(text));
   });

@@ -1,7 +1,8 @@
 /** A command in this process, and an agent that accepts all that it asks for. */
 import { join } from "node:path";
 import { defined } from "../../../core/base/defined.ts";
-import { main } from "../../../core/cli/main.ts";
+import { main } from "../../../core/app/main.ts";
+import { FEATURES } from "../../../core/features/registry.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
@@ -85,7 +86,7 @@ export async function withAgent(work: (file: string, dir: string) => Promise<voi
   });
   const token = await writeToken(stateDir);
   const at = { host: "127.0.0.1", port: 0 };
-  const server = await serveStatus({ at, agent, token, stateDir, version: "1", names: [] });
+  const server = await serveStatus({ features: FEATURES, at, agent, token, stateDir, version: "1", names: [] });
   try {
     await Deno.writeTextFile(
       file,

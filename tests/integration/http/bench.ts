@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/agent.ts";
 import type { OperatorRequest } from "../../../core/cluster/events.ts";
 import type { HttpLimits } from "../../../core/base/http_server.ts";
+import { FEATURES } from "../../../core/features/registry.ts";
 import { serveStatus, type StatusServer } from "../../../core/http/serve.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { RawClient } from "./raw_client.ts";
@@ -43,6 +44,7 @@ export async function onServer(
     },
   });
   const server = await serveStatus({
+    features: FEATURES,
     at: AT,
     agent,
     token: TOKEN,

@@ -3,6 +3,7 @@ import { Stopwatch } from "../../unit/stopwatch.ts";
 import assert from "node:assert/strict";
 import { info } from "../../../core/cluster/reasons.ts";
 import { Journal } from "../../../core/agent/journal.ts";
+import { FEATURES } from "../../../core/features/registry.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { hashesPath, hashOf, newToken } from "../../../core/http/tokens.ts";
 import { viewOf } from "../../unit/http/agent_view.ts";
@@ -26,7 +27,16 @@ async function onServer(work: (bench: Bench) => Promise<void>, connections = 1_2
   const agent = agentOf({ journal, view: () => viewOf() });
   const limits = { connections, sendMs: 1_000, perSecond: 5_000, atOnce: 5_000 };
   const at = { host: "127.0.0.1", port: 0 };
-  const { url, close } = await serveStatus({ at, agent, token: "t", stateDir: dir, version: "1", names: [], limits });
+  const { url, close } = await serveStatus({
+    features: FEATURES,
+    at,
+    agent,
+    token: "t",
+    stateDir: dir,
+    version: "1",
+    names: [],
+    limits,
+  });
   const clients: RawClient[] = [];
   const subscribe = async (more = "") => {
     const client = await RawClient.open(url);

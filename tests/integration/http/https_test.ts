@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { directRequest } from "../../../core/base/direct_request.ts";
+import { FEATURES } from "../../../core/features/registry.ts";
 import { StatusError } from "../../../core/http/refusal.ts";
 import { serveStatus, type StatusParts, type StatusServer } from "../../../core/http/serve.ts";
 import { hashesPath, hashOf, newToken } from "../../../core/http/tokens.ts";
@@ -29,7 +30,16 @@ async function onHttps(
   const reasons: Reason[] = [];
   const agent = agentOf({ view: () => viewOf(), journal: journalOf((told) => void reasons.push(...told)) });
   const https = { at: { host: "localhost", port: 0 }, certificate: `${dir}/server.pem`, key: `${dir}/server.key` };
-  const server = await serveStatus({ at: AT, https, agent, token: "t", stateDir: dir, version: "1", names: [] });
+  const server = await serveStatus({
+    features: FEATURES,
+    at: AT,
+    https,
+    agent,
+    token: "t",
+    stateDir: dir,
+    version: "1",
+    names: [],
+  });
   const ask = (ca: string, token?: string) =>
     new Promise<number | undefined>((resolve) => {
       const headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };
@@ -109,7 +119,16 @@ Deno.test("https: without a certificate that can be used there is no endpoint, a
     await certificates(dir);
     const open = (certificate: string) => {
       const https: StatusParts["https"] = { at: AT, certificate: `${dir}/${certificate}`, key: `${dir}/server.key` };
-      return serveStatus({ at: AT, https, agent: agentOf({}), token: "t", stateDir: dir, version: "1", names: [] });
+      return serveStatus({
+        features: FEATURES,
+        at: AT,
+        https,
+        agent: agentOf({}),
+        token: "t",
+        stateDir: dir,
+        version: "1",
+        names: [],
+      });
     };
     for (
       const [file, said] of [["none.pem", /none\.pem, which `https`.* can't be read/], [
@@ -131,7 +150,16 @@ Deno.test("https: a private key that others may read or change is refused, with 
     const key = `${dir}/server.key`;
     const https: StatusParts["https"] = { at: AT, certificate: `${dir}/server.pem`, key };
     const open = () =>
-      serveStatus({ at: AT, https, agent: agentOf({}), token: "t", stateDir: dir, version: "1", names: [] });
+      serveStatus({
+        features: FEATURES,
+        at: AT,
+        https,
+        agent: agentOf({}),
+        token: "t",
+        stateDir: dir,
+        version: "1",
+        names: [],
+      });
     for (const [mode, remedy] of [[0o644, "chmod o-r"], [0o602, "chmod go-w"]] as const) {
       await Deno.chmod(key, mode);
       await assert.rejects(open(), (error: Error) => {

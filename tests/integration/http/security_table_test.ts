@@ -1,6 +1,7 @@
 /** The rights of callers: every request of the API, with every kind of credentials, on this machine and from others. */
 import assert from "node:assert/strict";
 import { directRequest } from "../../../core/base/direct_request.ts";
+import { FEATURES } from "../../../core/features/registry.ts";
 import type { Right } from "../../../core/http/access.ts";
 import { MAX_BODY_BYTES } from "../../../core/http/exchange.ts";
 import type { Route } from "../../../core/http/route.ts";
@@ -12,7 +13,7 @@ import { toldOf } from "../../unit/http/told.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { certificates } from "../plugins/certificates.ts";
 
-const ROUTES = await allRoutes();
+const ROUTES = await allRoutes(FEATURES);
 
 const OWN = "0".repeat(64);
 const [VIEW, OPERATE] = [newToken("view"), newToken("operate")];
@@ -105,7 +106,16 @@ Deno.test("the security table: every request of the API with every kind of crede
     certificate: `${stateDir}/server.pem`,
     key: `${stateDir}/server.key`,
   };
-  const server = await serveStatus({ at, https, agent, token: OWN, stateDir, version: "1", names: [] });
+  const server = await serveStatus({
+    features: FEATURES,
+    at,
+    https,
+    agent,
+    token: OWN,
+    stateDir,
+    version: "1",
+    names: [],
+  });
   let asked = 0;
   const ask = (url: string, route: Route, kind: Kind) =>
     new Promise<number>((resolve, reject) => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
+import { FEATURES } from "../../../core/features/registry.ts";
 import { MAX_BODY_BYTES } from "../../../core/http/exchange.ts";
 import { StatusError } from "../../../core/http/refusal.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
@@ -19,6 +20,7 @@ Deno.test("it serves, says where, and refuses an address that is taken", () =>
     const agent = agentOf({});
     await assert.rejects(
       serveStatus({
+        features: FEATURES,
         at: { host: "127.0.0.1", port },
         agent,
         token: TOKEN,
@@ -210,6 +212,7 @@ Deno.test("an operator who waits keeps the place while others come", async () =>
   const agent = agentOf({ preflight: () => waits.then(() => ({ own: null, peers: {}, readiness: [] })) });
   const limits = { connections: 4, sendMs: 100 };
   const server = await serveStatus({
+    features: FEATURES,
     at: AT,
     agent,
     token: TOKEN,
@@ -264,7 +267,15 @@ Deno.test("thousands of requests at once keep nothing else in this process from 
   };
   turn();
   const agent = agentOf({ view: () => ({ ...viewOf(), asked: ++inTurn }) });
-  const server = await serveStatus({ at: AT, agent, token: TOKEN, stateDir: "/nowhere", version: "1", names: [] });
+  const server = await serveStatus({
+    features: FEATURES,
+    at: AT,
+    agent,
+    token: TOKEN,
+    stateDir: "/nowhere",
+    version: "1",
+    names: [],
+  });
   const clients = await Promise.all(Array.from({ length: 10 }, () => RawClient.open(server.url)));
   try {
     await Promise.all(

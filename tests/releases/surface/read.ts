@@ -177,7 +177,8 @@ async function addCommands(): Promise<void> {
 async function addRoutes(): Promise<void> {
   const { createApp } = await load("core/http/app.ts");
   const agent = { apply: () => {}, preflight: () => {}, journal: {} };
-  for (const { method, path } of (await createApp(agent, "", "")).routes) {
+  const features = has("core/http/feature.ts") ? [(await load("core/features/registry.ts")).FEATURES] : [];
+  for (const { method, path } of (await createApp(agent, "", "", ...features)).routes) {
     const [, before = path, words = ""] = /^(.*):\w+\{([\w|]+)\}$/.exec(path) ?? [];
     if (method === "ALL" || path.startsWith("/console")) continue;
     for (const word of words.split("|")) surface.add(`route ${method} ${before.replace(/:\w+/g, "*")}${word}`, "route");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { print, printToStderr } from "../../../core/cli/command.ts";
-import { main } from "../../../core/cli/main.ts";
+import { main } from "../../../core/app/main.ts";
 
 /** Runs `work` where standard output and standard error throw; resolves with what was told. */
 async function withBroken<T>(thrown: Error, work: () => T | Promise<T>): Promise<{ value: T; told: string[] }> {

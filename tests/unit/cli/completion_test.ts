@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { candidates } from "../../../core/cli/completion/answer.ts";
-import { COMMANDS } from "../../../core/cli/commands.ts";
+import { COMMANDS } from "../../../core/app/commands.ts";
 
 const NAMES = { GROUP: ["orders"], SERVER: ["server1", "server2"], MONITOR: ["web"], RESOURCE: ["db"] };
 const MOVE = { string: ["config", "on"], boolean: ["dry-run"], args: ["GROUP", "SERVER"] };

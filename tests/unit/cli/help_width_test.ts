@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { overview } from "../../../core/cli/help.ts";
 import { typeHelp, typeNames } from "../../../core/cli/help_type.ts";
-import { COMMANDS, TASKS } from "../../../core/cli/commands.ts";
+import { COMMANDS, TASKS } from "../../../core/app/commands.ts";
 
 Deno.test("help: every text fits a terminal of 80 columns", async () => {
   const texts = [overview(TASKS)];

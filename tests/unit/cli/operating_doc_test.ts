@@ -1,6 +1,6 @@
 /** The page for operators names only commands and options that there are. */
 import assert from "node:assert/strict";
-import { COMMANDS } from "../../../core/cli/commands.ts";
+import { COMMANDS } from "../../../core/app/commands.ts";
 import { readOptions } from "../../../core/cli/options.ts";
 
 const PAGE = new URL("../../../docs/operating.md", import.meta.url);

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import type { PreflightReport } from "../../../core/agent/reports.ts";
 import { localTime } from "../../../core/base/local_time.ts";
-import { check } from "../../../core/cli/check.ts";
+import { runFlag } from "../../../core/app/flags.ts";
+import { checkCommand } from "../../../core/cli/check.ts";
 import { UsageError } from "../../../core/cli/command.ts";
 import { renderReadiness } from "../../../core/cli/status/details.ts";
 import { iamPolicyCommand } from "../../../core/features/cloudformation/policy_command.ts";
@@ -62,7 +63,7 @@ Deno.test("status: who is ready, who would fail, of whom nothing is known", () =
 
 Deno.test("check and iam-policy: options that make no sense are refused before a file is read", async () => {
   for (const argv of [["--here", "--all"], ["--json"], ["--server", "server1"], ["--her"]]) {
-    await assert.rejects(check.run(argv), UsageError, argv.join(" "));
+    await assert.rejects(checkCommand(runFlag).run(argv), UsageError, argv.join(" "));
   }
   await assert.rejects(iamPolicyCommand.run(["--account", "12"]), UsageError);
 });

@@ -1,6 +1,7 @@
 /** The routes and metrics of the preview answer as they did. */
 import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/agent.ts";
+import { FEATURES } from "../../../core/features/registry.ts";
 import { Access } from "../../../core/http/access.ts";
 import { createApp } from "../../../core/http/app.ts";
 import { EventFeed } from "../../../core/http/event_feed.ts";
@@ -114,7 +115,7 @@ Deno.test("preview: the old metrics stand beside the new ones", async () => {
 
 Deno.test("preview: without TLS another machine reads what it could read, and does nothing else", async () => {
   const agent = agentOf({ view: viewOf });
-  const app = await createApp(agent, "1", new EventFeed(agent.journal));
+  const app = await createApp(agent, "1", new EventFeed(agent.journal), FEATURES);
   for (const open of [true, false]) {
     const access = new Access({ token: TOKEN, open, record: () => {} });
     const statusOf = async (request: Request) =>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
-import { COMMANDS } from "../../../core/cli/commands.ts";
+import { COMMANDS } from "../../../core/app/commands.ts";
 import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
 import { GUIDE_ROWS } from "../../../core/explain/entry.ts";
 import { builtIns } from "../../../plugins/mod.ts";

@@ -1,6 +1,6 @@
 /** docs/guide.md: every numbered step has its row, and what a row names exists. */
 import assert from "node:assert/strict";
-import { COMMANDS } from "../../../core/cli/commands.ts";
+import { COMMANDS } from "../../../core/app/commands.ts";
 import { jsonSchema } from "../../../core/config/json_schema.ts";
 import { meaningOf } from "../../../core/explain/codes.ts";
 import { GUIDE_ROWS } from "../../../core/explain/entry.ts";

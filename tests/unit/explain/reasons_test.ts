@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { COMMANDS } from "../../../core/cli/commands.ts";
+import { COMMANDS } from "../../../core/app/commands.ts";
 import { meaningOf } from "../../../core/explain/codes.ts";
 import { reasonOf, REASONS } from "../../../core/explain/reasons.ts";
 

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import type { Why } from "../../../core/cluster/reasons/why.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
+import { FEATURES } from "../../../core/features/registry.ts";
 import { Access } from "../../../core/http/access.ts";
 import { createApp } from "../../../core/http/app.ts";
 import { EventFeed } from "../../../core/http/event_feed.ts";
@@ -52,7 +53,7 @@ export function agentOf(agent: Partial<StatusSource>): StatusSource {
 /** Answers requests of this machine. */
 export function endpointOf(agent: Partial<StatusSource>, token = TOKEN): (request: Request) => Promise<Response> {
   const source = agentOf(agent);
-  const app = createApp(source, "1.2.3", new EventFeed(source.journal));
+  const app = createApp(source, "1.2.3", new EventFeed(source.journal), FEATURES);
   const { local } = new Access({ token, open: true, record: (_: readonly Reason[]) => {} });
   return async (request) =>
     await (await app).fetch(request, local(request.headers.get("Authorization") ?? undefined, "127.0.0.1"));

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import type * as z from "zod/mini";
 import type { AgentView } from "../../../core/agent/agent.ts";
+import { FEATURES } from "../../../core/features/registry.ts";
 import { openApi } from "../../../core/http/openapi.ts";
 import { allRoutes } from "../../../core/http/routes.ts";
 import type { STATUS } from "../../../core/http/schemas/status.ts";
 
-const ROUTES = await allRoutes();
+const ROUTES = await allRoutes(FEATURES);
 
 const committed = () => Deno.readTextFile(new URL("../../../docs/openapi.json", import.meta.url));
 

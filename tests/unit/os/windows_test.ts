@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { readerIn, writerIn } from "../../../core/base/windows_rights.ts";
 import { ipIn, newAddressRow, socketAddress } from "../../../core/os/windows/addresses.ts";
 import { uuidIn } from "../../../core/os/windows/mod.ts";
-import { commandLine } from "../../../core/os/windows/win32/command_line.ts";
-import { parseRights, type Rights } from "../../../core/os/windows/win32/security.ts";
+import { commandLine } from "../../../core/win32/command_line.ts";
+import { parseRights, type Rights } from "../../../core/win32/security.ts";
 
 const hex = (text: string) => Uint8Array.fromHex(text.replace(/\s/g, ""));
 

@@ -1,7 +1,7 @@
 /** The unmount of Windows, with the kernel's functions played. Wine has no volumes to dismount. */
 import assert from "node:assert/strict";
 import { unmountVolume, VOLUME_CONTROLS } from "../../../core/os/windows/unmount.ts";
-import { fromWide, wide } from "../../../core/os/windows/win32/library.ts";
+import { fromWide, wide } from "../../../core/win32/library.ts";
 
 const { signal } = new AbortController();
 

@@ -5,7 +5,7 @@ import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
 import { MEMBERS_KEY, serviceMembers } from "../../../core/os/windows/service_members.ts";
 import { SERVICES_KEY } from "../../../core/os/windows/services.ts";
 import { ENVIRONMENT_KEY, setInPath } from "../../../core/os/windows/search_path.ts";
-import { readTexts, readUnexpanded, writeValue } from "../../../core/os/windows/win32/registry.ts";
+import { readTexts, readUnexpanded, writeValue } from "../../../core/win32/registry.ts";
 import { eventually, os, signal, test, wineTest } from "./on_windows.ts";
 import { connectTcp } from "../../../core/base/connect.ts";
 import { connectionsIn, readTable } from "../../../core/os/windows/connections.ts";

@@ -6,7 +6,7 @@ import { uptimeMs } from "../../../core/os/machine_facts.ts";
 import { startHost } from "../../../core/drop_ins/host_pipe.ts";
 import { Job, killProgram } from "../../../core/os/windows/jobs.ts";
 import { withProcess } from "../../../core/os/windows/processes.ts";
-import { library, wide } from "../../../core/os/windows/win32/library.ts";
+import { library, wide } from "../../../core/win32/library.ts";
 import { programFinding } from "../../../core/plugin/program_finding.ts";
 import { planned, stops } from "../../integration/os/plan.ts";
 import { checkTemplate } from "../../integration/plugins/drop_in_script.ts";

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { writePrivate } from "../../../core/base/private_files.ts";
-import { readUnexpanded } from "../../../core/os/windows/win32/registry.ts";
+import { readUnexpanded } from "../../../core/win32/registry.ts";
 import { ENVIRONMENT_KEY } from "../../../core/os/windows/search_path.ts";
 import { serviceMembers } from "../../../core/os/windows/service_members.ts";
 import { killProcess } from "../../../core/os/windows/processes.ts";

@@ -6,32 +6,33 @@
  */
 import { FEATURES } from "../features/registry.ts";
 import { OPERATIONS } from "../operations/table.ts";
-import type { ListedCommand, Task, TaskName } from "./command.ts";
+import type { ListedCommand, Task, TaskName } from "../cli/command.ts";
+import { runFlag } from "./flags.ts";
 
-/** The commands of the frame itself. */
+/** The commands that belong to no feature. */
 const OWN: Readonly<Record<TaskName, Task>> = {
   "see": {
-    title: "See how the cluster is, and why",
+    title: "Inspect the cluster",
     commands: [
       {
         name: "status",
-        summary: "show how the cluster is, and what to do",
-        load: async () => (await import("./status.ts")).status,
+        summary: "show the cluster's status, problems and remedies",
+        load: async () => (await import("../cli/status.ts")).status,
       },
       {
         name: "health",
-        summary: "say in one line how the cluster is, for monitoring",
-        load: async () => (await import("./health.ts")).health,
+        summary: "print a one-line health check for monitoring",
+        load: async () => (await import("../cli/health.ts")).health,
       },
       {
         name: "explain",
-        summary: "explain a message or a group, and what to do",
-        load: async () => (await import("./explain.ts")).explain,
+        summary: "explain an error code, or the state of a group",
+        load: async () => (await import("../cli/explain.ts")).explain,
       },
       {
         name: "debug",
-        summary: "show all that the agent on this server decides by",
-        load: async () => (await import("./debug.ts")).debug,
+        summary: "dump the internal state of the local agent",
+        load: async () => (await import("../cli/debug.ts")).debug,
       },
     ],
   },
@@ -41,32 +42,32 @@ const OWN: Readonly<Record<TaskName, Task>> = {
       command === undefined ? [] : {
         name,
         summary: command.summary ?? summary,
-        load: async () => (await import("./operations/command.ts")).commandOf(name),
+        load: async () => (await import("../cli/operations/command.ts")).commandOf(name, runFlag),
       }
     ),
   },
   "set up": {
-    title: "Set up and change a cluster",
+    title: "Set up and reconfigure a cluster",
     commands: [
       {
         name: "run",
-        summary: "run the agent of this server in the foreground",
+        summary: "run this server's agent in the foreground",
         load: async () => (await import("./run.ts")).run,
       },
       {
         name: "check",
-        summary: "check cluster.yaml, this server, or all servers",
-        load: async () => (await import("./check.ts")).check,
+        summary: "validate cluster.yaml, or run preflight checks",
+        load: async () => (await import("../cli/check.ts")).checkCommand(runFlag),
       },
       {
         name: "key",
-        summary: "create the key of the cluster, or replace it",
-        load: async () => (await import("./key.ts")).key,
+        summary: "create or rotate the cluster key",
+        load: async () => (await import("../cli/key.ts")).key,
       },
       {
         name: "token",
-        summary: "create or replace a token for the API",
-        load: async () => (await import("./token.ts")).token,
+        summary: "create or rotate an API token",
+        load: async () => (await import("../cli/token.ts")).token,
       },
     ],
   },
@@ -75,23 +76,23 @@ const OWN: Readonly<Record<TaskName, Task>> = {
     commands: [
       {
         name: "schema",
-        summary: "print the JSON Schema of cluster.yaml, or the API",
+        summary: "print the schema of cluster.yaml or of the HTTP API",
         load: async () => (await import("./schema.ts")).schema,
       },
       {
         name: "completion",
-        summary: "let your shell complete commands, groups and servers",
-        load: async () => (await import("./completion/completion.ts")).completion,
+        summary: "print a shell completion script",
+        load: async () => (await import("../cli/completion/completion.ts")).completion,
       },
       {
         name: "version",
         summary: "print the version",
-        load: async () => (await import("./version.ts")).version,
+        load: async () => (await import("../cli/version.ts")).version,
       },
       {
         name: "help",
-        summary: "explain a command or a type of cluster.yaml",
-        load: async () => (await import("./help.ts")).helpCommand(TASKS),
+        summary: "show help for a command or a resource or monitor type",
+        load: async () => (await import("../cli/help.ts")).helpCommand(TASKS),
       },
     ],
   },

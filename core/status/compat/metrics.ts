@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { AgentView } from "../agent/view.ts";
+import type { AgentView } from "../../agent/view.ts";
 
 type Sample = readonly [labels: Record<string, string>, value: number | boolean | null];
 

@@ -5,11 +5,11 @@
  */
 import { nearest } from "../base/nearest.ts";
 import { plainLines } from "../base/plain_text.ts";
-import { type ListedCommand, print, printMessage, printToStderr, UsageError } from "./command.ts";
+import { type ListedCommand, print, printMessage, printToStderr, UsageError } from "../cli/command.ts";
 import { COMMANDS, TASKS } from "./commands.ts";
-import { COMPLETE } from "./completion/protocol.ts";
-import { asksJson } from "./options.ts";
-import { outputWritten } from "./output_queue.ts";
+import { COMPLETE } from "../cli/completion/protocol.ts";
+import { asksJson } from "../cli/options.ts";
+import { outputWritten } from "../cli/output_queue.ts";
 import { styleFor } from "../base/style.ts";
 
 /** Runs `baton` with `argv`. Returns the exit status. */
@@ -17,11 +17,11 @@ export async function main(argv: string[]): Promise<number> {
   const [first, ...rest] = argv;
   try {
     if (first === undefined || first === "--help" || first === "-h") {
-      const { overview } = await import("./help.ts");
+      const { overview } = await import("../cli/help.ts");
       (first === undefined ? printToStderr : print)(overview(TASKS));
       return first === undefined ? 2 : 0;
     }
-    if (first === COMPLETE) return await (await import("./completion/answer.ts")).answer(COMMANDS, rest);
+    if (first === COMPLETE) return await (await import("../cli/completion/answer.ts")).answer(COMMANDS, rest);
     const command = await find(first === "--version" ? "version" : first).load();
     if (rest.includes("--help") || rest.includes("-h")) {
       print(command.help);
@@ -44,7 +44,7 @@ function find(name: string): ListedCommand {
 
 async function tellError(error: unknown, json: boolean): Promise<number> {
   // It knows the errors of every room, so it is loaded only for one.
-  const { failureOf, describeFailure } = await import("./failure.ts");
+  const { failureOf, describeFailure } = await import("../cli/failure.ts");
   const told = describeFailure(error);
   const { status, located } = told;
   const text = plainLines(told.text);

@@ -1,9 +1,10 @@
 import { builtIns } from "../../plugins/mod.ts";
 import { jsonSchema } from "../config/json_schema.ts";
+import { FEATURES } from "../features/registry.ts";
 import { openApi } from "../http/openapi.ts";
 import { allRoutes } from "../http/routes.ts";
-import { type Command, print } from "./command.ts";
-import { readOptions } from "./options.ts";
+import { type Command, print } from "../cli/command.ts";
+import { readOptions } from "../cli/options.ts";
 
 /** `baton schema`. */
 export const schema: Command = {
@@ -22,7 +23,11 @@ the top of cluster.yaml, your editor completes and explains every key:
   async run(argv) {
     const options = readOptions("schema", argv, schema.options);
     print(
-      JSON.stringify(options.boolean("api") ? await openApi(await allRoutes()) : await jsonSchema(builtIns), null, 2),
+      JSON.stringify(
+        options.boolean("api") ? await openApi(await allRoutes(FEATURES)) : await jsonSchema(builtIns),
+        null,
+        2,
+      ),
     );
     return 0;
   },

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { AgentView } from "../agent/view.ts";
-import type { VoteRecord } from "../cluster/votes/vote_record.ts";
-import { type PreviewLine, previewLine } from "./journal.ts";
+import type { AgentView } from "../../agent/view.ts";
+import type { VoteRecord } from "../../cluster/votes/vote_record.ts";
+import { type PreviewLine, previewLine } from "../../compat/journal.ts";
 
 type Group = AgentView["view"]["groups"][number];
 

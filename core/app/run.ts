@@ -28,15 +28,15 @@ import type { ServiceManager } from "../os/service_manager.ts";
 import type { PluginLog } from "../plugin/contract.ts";
 import type { Endpoint } from "../plugin/options.ts";
 import { layoutOf } from "../status/layout.ts";
-import { type Command, printMessage, UsageError } from "./command.ts";
+import { type Command, printMessage, UsageError } from "../cli/command.ts";
 import { later } from "../base/callbacks.ts";
-import { configPath, inspectConfig, openConfig, warningLines } from "./config_file.ts";
-import { journalText, startLogging } from "./logging.ts";
-import { CONFIG_HELP, type Options, readOptions } from "./options.ts";
-import { printLog } from "./output_queue.ts";
-import { asWindowsService, inForeground } from "./service.ts";
-import { trustDropIn, trustFile } from "./trust.ts";
-import { VERSION } from "./version.ts";
+import { configPath, inspectConfig, openConfig, warningLines } from "../cli/config_file.ts";
+import { journalText, startLogging } from "../cli/logging.ts";
+import { CONFIG_HELP, type Options, readOptions } from "../cli/options.ts";
+import { printLog } from "../cli/output_queue.ts";
+import { asWindowsService, inForeground } from "../cli/service.ts";
+import { trustDropIn, trustFile } from "../cli/trust.ts";
+import { VERSION } from "../cli/version.ts";
 import { returnFreeMemory } from "../os/linux/free_memory.ts";
 import { keepCodeResident } from "../os/linux/resident.ts";
 
@@ -271,6 +271,7 @@ async function openStatus(
     at,
     https,
     agent: source,
+    features: FEATURES,
     token,
     needsToken,
     stateDir,

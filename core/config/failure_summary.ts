@@ -1,0 +1,81 @@
+/**
+ * The short answer of `baton check`: how a group responds to the common failures, and how soon. The times leave out
+ * the group's own stop and start, which the configuration does not determine.
+ *
+ * @module
+ */
+import { duration, noLess, noMore } from "../base/durations.ts";
+import { groupTiming } from "../cluster/timing.ts";
+import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
+import { blipMs } from "./group_times.ts";
+import { survivesLoss, waitsForFence } from "./longest_outage.ts";
+import { recoveryBound } from "./recovery_times.ts";
+
+/** The response of a group to each kind of failure, as a clause. */
+export interface FailureSummary {
+  crash: string;
+  powerLoss: string;
+  networkOutage: string;
+}
+
+/** Returns the summary of each group, by its name. */
+export function failureSummaries(
+  config: ClusterConfig,
+  isWindows: boolean = Deno.build.os === "windows",
+): Map<string, FailureSummary> {
+  const monitors = Map.groupBy(config.monitors, ({ recovery: { target } }) => "group" in target ? target.group : null);
+  return new Map(config.groups.map((group) => [group.name, {
+    crash: onCrash(group, monitors.get(group.name) ?? []),
+    powerLoss: onPowerLoss(config, group),
+    networkOutage: onNetworkOutage(config, group, isWindows),
+  }]));
+}
+
+/** `own`: the monitors that recover this group. */
+function onCrash(group: GroupConfig, own: readonly MonitorConfig[]): string {
+  const infrastructure = group.resources.filter(({ address, plugin }) => address || plugin.mirrored !== undefined);
+  const ofService = own.filter(({ companionOf }) => !infrastructure.some(({ name }) => name === companionOf));
+  const written = ofService.filter(({ companion }) => !companion);
+  const bounds = (written.length > 0 ? written : ofService).map((monitor) => ({
+    monitor,
+    crash: recoveryBound({ ...monitor, timeoutMs: 0 }, 0),
+    hang: recoveryBound(monitor, 0),
+  }));
+  // Any of them may be the only one that notices the failure, so the slowest one is the honest answer.
+  const [slowest] = bounds.sort((a, b) => b.hang.totalMs - a.hang.totalMs);
+  if (slowest === undefined) return "not detected by this group's monitors; add a check";
+  const { monitor, crash, hang } = slowest;
+  const canFailOver = group.servers.length > 1 && group.failover === "auto" && monitor.recovery.maxFailovers > 0;
+  const restarts = crash.restarts === 1 ? "a restart" : `up to ${crash.restarts} restarts`;
+  if (monitor.adaptive && canFailOver) {
+    const within = `failover within ${noLess(crash.totalMs)} (${noLess(hang.totalMs)} for a hang)`;
+    return crash.restarts > 0 ? `${restarts}, then ${within}` : within;
+  }
+  const steps = [...crash.restarts > 0 ? [restarts] : [], ...canFailOver ? ["failover"] : []];
+  const action = steps.length > 0 ? steps.join(", then ") : "no restart and no failover";
+  return `detected within ${noLess(crash.errorMs)} by ${monitor.name}; ${action}`;
+}
+
+function onPowerLoss(config: ClusterConfig, group: GroupConfig): string {
+  if (group.servers.length < 2) return "down until its only server returns";
+  if (group.failover !== "auto") return "down until an operator starts it (failover: manual)";
+  if (!survivesLoss(config, group)) return "no failover, because the standby has no quorum";
+  const fenced = waitsForFence(config) ? ", once the fence has stopped the server" : "";
+  return `failover after ${duration(groupTiming(config, group).detectionMs)}${fenced}`;
+}
+
+function onNetworkOutage(config: ClusterConfig, group: GroupConfig, isWindows: boolean): string {
+  if (config.servers.length < 2) return "keeps running, because a single server always has quorum";
+  const times = groupTiming(config, group);
+  const fencing = times.stopTimeMs > 0
+    ? `gets ${duration(times.stopTimeMs)} to stop`
+    : group.maxPauseMs !== undefined && !isWindows
+    ? `pauses for up to ${duration(group.maxPauseMs)}`
+    : times.killsFirst
+    ? "is killed"
+    : "is stopped";
+  const failover = group.servers.length > 1 && survivesLoss(config, group)
+    ? `; a standby with quorum takes over after ${duration(times.detectionMs)}`
+    : "";
+  return `runs for ${noMore(blipMs(times))} without quorum, then ${fencing}${failover}`;
+}
