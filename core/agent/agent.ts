@@ -81,7 +81,7 @@ export class Agent {
   readonly #stop = new AbortController();
   readonly #breakdown = new Breakdown({
     record: (reasons) => this.journal.record(reasons),
-    leave: () => void this.request({ op: "leave", by: "an error of its own" }),
+    leave: () => void this.request({ op: "leave", by: "an internal error" }),
     abandon: (reason) => this.abandon(reason),
   });
   /** Reports an error that nobody in this process caught. The agent then leaves in order and ends. */
@@ -547,7 +547,7 @@ export class Agent {
   #diskFailed(thrown: unknown): void {
     const text = thrown instanceof Error ? thrown.message : String(thrown);
     this.journal.record([error({ kind: "state-lost", message: text })]);
-    this.#finish({ status: EXIT_STATUS.forced, reason: `the state can't be written: ${text}` });
+    this.#finish({ status: EXIT_STATUS.forced, reason: `the agent can't persist its state: ${text}` });
   }
 
   /** Ends the agent within a deadline, because the dead man's switches do nothing as long as the process lives. */
@@ -568,7 +568,7 @@ export class Agent {
   /** Ends everything. Groups that are neither down nor frozen keep their dead man's switch, which fires afterwards. */
   async #windUp(): Promise<void> {
     const out = this.#driver.stop();
-    this.#stop.abort(new DOMException("the agent stops", "AbortError"));
+    this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     const unguarded = unguardedGroups(this.engine);
     this.#scripts.close();
     await Promise.all([

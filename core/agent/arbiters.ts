@@ -58,7 +58,7 @@ export class Arbiters {
         answer(startedMs, reached, message) {
           // An answer to a question from that time would not have come.
           const cut = isolation.since(startedMs);
-          const said = cut ? "a drill isolates this server" : message;
+          const said = cut ? "this server is isolated by a drill" : message;
           handle({ type: "tie-breaker", startedMs, reached: reached && !cut, message: said });
         },
         record,
@@ -113,7 +113,7 @@ export class Arbiters {
 
   /** Ends all questions. Resolves when they have ended. */
   async close(): Promise<void> {
-    this.#stop.abort(new DOMException("the agent stops", "AbortError"));
+    this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     await Promise.all([this.tieBreakers.close(), this.witness?.close(), this.fencing.close(), this.#watching]);
   }
 }

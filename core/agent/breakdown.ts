@@ -33,18 +33,18 @@ export class Breakdown {
 
   /** Reports an error that nobody handled. Throws nothing itself. */
   report(thrown: unknown): void {
-    const what = `something in the agent failed that must not: ${wordsOf(thrown)}`;
+    const what = `internal error in the agent: ${wordsOf(thrown)}`;
     const again = this.reason !== undefined;
     this.reason ??= what;
     try {
       this.ports.record([error({ kind: "broken", message: what, again })]);
       if (again) return this.ports.abandon(what);
       this.#timer = later("the end of a broken agent", this.leaveMs, () => {
-        this.ports.abandon(`${what}; it could not leave within ${measured(this.leaveMs)}`);
+        this.ports.abandon(`${what}; a graceful exit did not complete within ${measured(this.leaveMs)}`);
       });
       this.ports.leave();
     } catch (second) {
-      this.ports.abandon(`${what}; it could not leave: ${wordsOf(second)}`);
+      this.ports.abandon(`${what}; a graceful exit failed: ${wordsOf(second)}`);
     }
   }
 

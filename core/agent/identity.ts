@@ -22,7 +22,7 @@ export function identify(servers: readonly ServerConfig[], machine: Machine, ask
   const names = servers.map(({ name }) => name).join(", ");
   if (asked !== undefined) {
     if (servers.some(({ name }) => name === asked)) return asked;
-    throw new IdentityError(`--server ${asked}: cluster.yaml has no such server; it has ${names}`);
+    throw new IdentityError(`--server ${asked}: cluster.yaml has no such server; its servers are ${names}`);
   }
   const short = (name: string) => name.split(".")[0]!.toLowerCase();
   const byName = servers.filter((server) => {
@@ -35,10 +35,10 @@ export function identify(servers: readonly ServerConfig[], machine: Machine, ask
   );
   if (byAddress.length === 1) return byAddress[0]!.name;
   const found = byAddress.length === 0
-    ? `its host name is ${machine.hostname} and its addresses are ${machine.addresses.join(", ") || "none"}`
+    ? `its host name is ${machine.hostname} and its addresses are: ${machine.addresses.join(", ") || "none"}`
     : `it has the interconnect addresses of ${byAddress.map(({ name }) => name).join(" and ")}`;
   throw new IdentityError(
-    `this machine is none of the servers ${names} for certain: ${found}; ` +
-      "name it with --server, or set `hostname` of a server in cluster.yaml",
+    `can't determine which of the servers ${names} this machine is: ${found}; ` +
+      "specify the server with --server, or set the server's `hostname` in cluster.yaml",
   );
 }

@@ -383,7 +383,7 @@ export function isOfNumbers({ issues }: z.core.$ZodError): boolean {
 export function firstProblem(error: z.core.$ZodError): string {
   const [issue] = error.issues;
   if (issue?.code === "unrecognized_keys") {
-    return `${issue.path.join(".") || "it"}: this version does not know ${issue.keys.join(", ")}`;
+    return `${issue.path.join(".") || "top level"}: this version does not recognize ${issue.keys.join(", ")}`;
   }
-  return issue ? `${issue.path.join(".") || "it"}: ${issue.message}` : "it has another shape";
+  return issue ? `${issue.path.join(".") || "top level"}: ${issue.message}` : "the data has an unexpected structure";
 }

@@ -61,11 +61,11 @@ function limited(body: Readable, most: number): Readable {
 function tooLong(most: number): Fault {
   const fault = new Fault(
     FAULT_CODES.requestFailed,
-    `the answer is longer than ${most / 1024 / 1024} MiB, and AWS sends none that long`,
+    `the response exceeds ${most / 1024 / 1024} MiB, which is more than AWS ever sends`,
     {
       symptom: "answer-strange",
       uncertain: true,
-      remedy: "check that the endpoint is that of AWS, and whether a proxy on the way answers instead",
+      remedy: "check that the endpoint belongs to AWS, and that no proxy is responding in its place",
     },
   );
   return plain(fault);

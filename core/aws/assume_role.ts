@@ -71,7 +71,7 @@ export function assumeCall(roleArn: string, region: string): AwsCall {
     action: "AssumeRole",
     subject: roleArn,
     endpoint: `the STS endpoint of ${region}`,
-    allow: `sts:AssumeRole on ${roleArn} (whose trust policy must name this server's role)`,
+    allow: `sts:AssumeRole on ${roleArn} (whose trust policy must allow this server's role)`,
   };
 }
 
@@ -96,7 +96,7 @@ async function assume(
     const command = new sdk.AssumeRoleCommand({ RoleArn: roleArn, RoleSessionName: SESSION_NAME });
     const { Credentials: found } = await client.send(command, { abortSignal });
     if (!found?.AccessKeyId || !found.SecretAccessKey || !found.SessionToken || !found.Expiration) {
-      throw new Error("the answer has no credentials");
+      throw new Error("the response contains no credentials");
     }
     return {
       accessKeyId: found.AccessKeyId,

@@ -48,7 +48,7 @@ export function serviceOf(call: AwsCall): AwsService {
 export class DeadlineExceeded extends Error {
   override name = "DeadlineExceeded";
   constructor(readonly afterMs: number) {
-    super(`no answer within ${duration(afterMs)}`);
+    super(`no response within ${duration(afterMs)}`);
   }
 }
 

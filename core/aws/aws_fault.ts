@@ -35,8 +35,8 @@ export function abandonedFault(reason: unknown, call: AwsCall): Fault {
   return new Fault(
     FAULT_CODES.timeout,
     timedOut
-      ? `${call.action} of ${call.subject} timed out: the caller's deadline passed before an answer came`
-      : `${call.action} of ${call.subject} was abandoned before an answer came: ${why}`,
+      ? `${call.action} of ${call.subject} timed out: no response arrived before the operation's deadline`
+      : `${call.action} of ${call.subject} was aborted before a response arrived: ${why}`,
     { symptom: "endpoint-silent", uncertain: true, cause: reason, ...(timedOut ? { remedy: reachability(call) } : {}) },
   );
 }
@@ -56,7 +56,7 @@ const MISSING = {
 export function missingFault(what: keyof typeof MISSING, call: AwsCall): Fault {
   return new Fault(
     FAULT_CODES.requestFailed,
-    `The ${what} '${call.subject}' does not exist (${call.action} answered without it)`,
+    `The ${what} '${call.subject}' does not exist (${call.action} did not return it)`,
     { symptom: MISSING[what], remedy: notFoundRemedy(call), uncertain: false },
   );
 }
@@ -78,24 +78,24 @@ function describe(failure: AwsFailure, call: AwsCall): string {
     case "denied":
       return `${call.action} of ${call.subject} was denied: ${said} (${failure.code}${request})`;
     case "credentials":
-      return `${call.action} of ${call.subject} was not accepted with these credentials: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} failed authentication: ${said} (${failure.code}${request})`;
     case "passing":
-      return `${call.action} of ${call.subject} came too early: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} hit a temporary conflict: ${said} (${failure.code}${request})`;
     case "tls":
       return `${call.action} of ${call.subject} was not sent: the certificate of ${endpointOf(call)} is not trusted: ` +
         `${said} (${failure.code})`;
     case "proxy":
-      return `${call.action} of ${call.subject} did not get through the proxy: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} failed at the proxy: ${said} (${failure.code}${request})`;
     case "throttled":
       return `${call.action} of ${call.subject} was throttled by AWS: ${said} (${failure.code}${request})`;
     case "timeout":
       return `${call.action} of ${call.subject} timed out: ${said} (${failure.code})`;
     case "aborted":
-      return `${call.action} of ${call.subject} was abandoned before an answer came (${failure.code})`;
+      return `${call.action} of ${call.subject} was aborted before a response arrived (${failure.code})`;
     case "unreachable":
       return `${call.action} of ${call.subject} did not reach ${endpointOf(call)}: ${said} (${failure.code})`;
     case "server":
-      return `${call.action} of ${call.subject} failed inside AWS: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} failed with an AWS server error: ${said} (${failure.code}${request})`;
     case "other":
       return `${call.action} of ${call.subject} failed: ${said} (${failure.code}${request})`;
   }

@@ -66,7 +66,7 @@ async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promi
         symptom: "no-credentials",
         uncertain: true,
         cause: error,
-        remedy: "correct the source that the message names (a profile, a token file, a sign-on), or remove it and " +
+        remedy: "fix the credential source in the message (a profile, token file or SSO login), or remove it and " +
           "attach an IAM role",
       },
     );
@@ -80,12 +80,12 @@ async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promi
     return { fault: silentFault(silence, error) };
   }
   if (role !== null) {
-    const attached = role === undefined ? "" : `: the role ${role} is attached, but provides none`;
+    const attached = role === undefined ? "" : `: the role ${role} is attached, but provides no credentials`;
     const fault = new Fault(FAULT_CODES.requestFailed, `${NONE}${attached}`, {
       symptom: "no-credentials",
       uncertain: true,
       cause: error,
-      remedy: `check that the IAM role ${role ?? "of the instance"} exists and that its trust policy names ` +
+      remedy: `check that the IAM role ${role ?? "of the instance"} exists and that its trust policy allows ` +
         "ec2.amazonaws.com, or provide credentials in the environment or in the shared AWS files",
     });
     return { fault, ...defined({ role }) };
@@ -98,8 +98,7 @@ async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promi
       uncertain: true,
       // Has no error code of AWS, so that nobody retries: this does not pass by itself.
       cause: Object.assign(new Error("no role", { cause: error }), { Code: "NoCredentials" }),
-      remedy:
-        "attach an IAM role to the instance (that works while it runs), or provide credentials in the environment " +
+      remedy: "attach an IAM role to the instance (no restart is needed), or provide credentials in the environment " +
         "or in the shared AWS files",
     },
   );
@@ -111,19 +110,19 @@ function silentFault(silence: unknown, error: unknown): Fault {
   const why = silence instanceof Error ? silence.message : String(silence);
   const remedy = silence instanceof Fault && silence.remedy !== ""
     ? silence.remedy
-    : "check that the metadata service of the instance is enabled, that nothing on this server filters its " +
-      "address, and in a container that its hop limit is 2 (aws ec2 modify-instance-metadata-options --instance-id " +
+    : "check that the instance metadata service is enabled, that no firewall on this server blocks its address, " +
+      "and, in a container, that its hop limit is 2 (aws ec2 modify-instance-metadata-options --instance-id " +
       "ID --http-put-response-hop-limit 2)";
   return new Fault(
     FAULT_CODES.requestFailed,
-    `${NONE}: neither the environment nor the shared AWS files have keys, and the metadata service, which has ` +
-      `those of the instance's IAM role, does not say: ${why}`,
+    `${NONE}: neither the environment nor the shared AWS files have keys, and the metadata service did not ` +
+      `return credentials for the instance's IAM role: ${why}`,
     {
       symptom: "metadata-silent",
       uncertain: true,
       cause: error,
-      remedy:
-        `${remedy}; if the instance has none, attach an IAM role, or provide keys in the environment or in the shared AWS files`,
+      remedy: `${remedy}; if the instance has no IAM role, attach one, or provide keys in the environment or in the ` +
+        "shared AWS files",
     },
   );
 }

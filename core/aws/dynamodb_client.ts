@@ -61,10 +61,14 @@ export class DynamoItems {
       if (answer.Item === undefined) return null;
       const [version, text] = [answer.Item[VERSION]?.S, answer.Item[RECORD]?.S];
       if (version === undefined || text === undefined) {
-        throw new Fault(FAULT_CODES.requestFailed, `${call.subject} has no text in ${VERSION} and ${RECORD}`, {
-          symptom: "not-a-record",
-          remedy: "give Baton a table of its own, or remove the item",
-        });
+        throw new Fault(
+          FAULT_CODES.requestFailed,
+          `${call.subject} lacks the string attribute ${VERSION} or ${RECORD}`,
+          {
+            symptom: "not-a-record",
+            remedy: "use a dedicated table for Baton, or remove the item",
+          },
+        );
       }
       return { version, text };
     });

@@ -231,7 +231,7 @@ class BoundEc2 implements Ec2 {
       ({ client, commands }, abortSignal, leaseCheck) =>
         client.send(withLastLook(new commands.AssociateAddressCommand(input), leaseCheck), { abortSignal }),
     );
-    if (!answer.AssociationId) throw awsFault(new Error("the answer has no association id"), call);
+    if (!answer.AssociationId) throw awsFault(new Error("the response contains no association ID"), call);
     return answer.AssociationId;
   }
 
@@ -327,7 +327,7 @@ class BoundEc2 implements Ec2 {
           }),
       );
       const type = answer.SpotInstanceRequests?.[0]?.Type;
-      if (type === undefined) return { unknown: `EC2 does not say what ${id} is` };
+      if (type === undefined) return { unknown: `EC2 did not return the type of ${id}` };
       this.sdk.spotKinds.set(id, type);
       return { type };
     } catch (error) {

@@ -87,7 +87,7 @@ class ImdsClient {
   #endpoint(): string {
     if (this.settings.endpoint) return this.settings.endpoint.replace(/\/+$/, "");
     if (Deno.env.get("AWS_EC2_METADATA_DISABLED")?.toLowerCase() === "true") {
-      throw new Fault(FAULT_CODES.requestFailed, "the metadata service is switched off by AWS_EC2_METADATA_DISABLED", {
+      throw new Fault(FAULT_CODES.requestFailed, "the metadata service is disabled by AWS_EC2_METADATA_DISABLED", {
         symptom: "metadata-silent",
         uncertain: true,
         remedy: "unset AWS_EC2_METADATA_DISABLED",
@@ -147,8 +147,8 @@ function defaultEndpoint(): string {
   if (mode === "IPv6") return ENDPOINT_IPV6;
   throw new Fault(
     FAULT_CODES.requestFailed,
-    `AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE is ${mode}, so the address of the metadata service is not known`,
-    { symptom: "metadata-silent", uncertain: true, remedy: "set it to IPv4 or IPv6, in exactly this spelling" },
+    `AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE is ${mode}, so the address of the metadata service is unknown`,
+    { symptom: "metadata-silent", uncertain: true, remedy: "set it to IPv4 or IPv6 (case-sensitive)" },
   );
 }
 
@@ -158,7 +158,7 @@ function imdsFault(error: unknown, endpoint: string, path: string, met: boolean)
   const answered = error instanceof ImdsStatus;
   return new Fault(
     answered ? FAULT_CODES.requestFailed : FAULT_CODES.timeout,
-    `the instance metadata service (${endpoint}) ${timedOut ? "did not answer" : "failed"} for ${path}: ` +
+    `the instance metadata service (${endpoint}) ${timedOut ? "did not respond" : "failed"} for ${path}: ` +
       `${error instanceof Error ? error.message : String(error)}`,
     {
       symptom: "metadata-silent",
@@ -167,10 +167,9 @@ function imdsFault(error: unknown, endpoint: string, path: string, met: boolean)
       remedy: answered
         ? "check that this is an EC2 instance whose metadata service is enabled (IMDSv2)"
         : timedOut && met
-        ? "it accepts connections, but its answers do not arrive: in a container they need a hop limit of 2 (aws " +
-          "ec2 modify-instance-metadata-options --instance-id ID --http-put-response-hop-limit 2)"
-        : "check that the metadata service of the instance is enabled and that nothing on this server filters its " +
-          "address",
+        ? "the service accepts connections, but its responses do not arrive: a container needs a hop limit of 2 " +
+          "(aws ec2 modify-instance-metadata-options --instance-id ID --http-put-response-hop-limit 2)"
+        : "check that the instance metadata service is enabled and that no firewall on this server blocks its address",
     },
   );
 }
@@ -215,7 +214,7 @@ export function askImds(
         text += part;
         if (text.length <= MAX_VALUE_LENGTH) return;
         request.destroy();
-        reject(new Error(`${path} has more than ${MAX_VALUE_LENGTH} characters, which no metadata value has`));
+        reject(new Error(`${path} returned more than ${MAX_VALUE_LENGTH} characters, too many for a metadata value`));
       });
       response.on("end", () => resolve(text));
     });

@@ -153,7 +153,7 @@ class Inspection implements Ec2Inspection {
     }
     throw new Fault(
       FAULT_CODES.requestFailed,
-      `the EC2 endpoint carried out ${trial.action}, although it was a dry run`,
+      `the EC2 endpoint executed ${trial.action}, although the request was a dry run`,
       {
         symptom: "answer-strange",
         uncertain: true,
@@ -195,7 +195,7 @@ async function destinationOfCalls({ client, commands }: LoadedSdk): Promise<Dest
     if (error !== seen || found === undefined) throw error;
     return found;
   }
-  throw new Error("the call was sent instead of abandoned");
+  throw new Error("internal error: the request for the endpoint lookup was sent instead of aborted");
 }
 
 function sendDry({ client, commands }: LoadedSdk, trial: TrialCall, abortSignal: AbortSignal): Promise<unknown> {

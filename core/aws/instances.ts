@@ -34,24 +34,23 @@ export type SpotKind = { type: string } | { unknown: string };
 /** Returns why EC2 can't stop an instance. A dry run tests only the permission. */
 function stoppable(instance: Instance, spot: SpotKind | undefined): Pick<InstanceState, "unstoppable" | "doubt"> {
   if (instance.RootDeviceType === "instance-store") {
-    return { unstoppable: "its root device is an instance store, which can't be stopped, only terminated" };
+    return { unstoppable: "the instance has an instance store root device, so it can only be terminated, not stopped" };
   }
   if (spot === undefined) return {};
   if ("unknown" in spot) {
     return {
-      doubt:
-        `it is a Spot instance, and it could not be found out whether its request is a one-time one: ${spot.unknown}`,
+      doubt: `the target is a Spot instance, and its request type (one-time or persistent) is unknown: ${spot.unknown}`,
     };
   }
   if (spot.type === "persistent") return {};
-  return { unstoppable: `it is a Spot instance of a ${spot.type} request, which EC2 can't stop, only terminate` };
+  return { unstoppable: `a Spot instance with a ${spot.type} request can only be terminated, not stopped` };
 }
 
 /** Returns the states that EC2 reports for an accepted stop. Throws when the answer does not contain the instance. */
 export function stopAccepted(instanceId: string, changes: InstanceStateChange[] | undefined): StopAnswer {
   const change = changes?.find(({ InstanceId }) => InstanceId === instanceId);
   if (change === undefined) {
-    throw new Fault(FAULT_CODES.requestFailed, `StopInstances of ${instanceId} was answered without it`, {
+    throw new Fault(FAULT_CODES.requestFailed, `the response to StopInstances does not list ${instanceId}`, {
       symptom: "answer-strange",
       uncertain: true,
     });

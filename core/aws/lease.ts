@@ -19,10 +19,10 @@ export function requireFence(call: AwsCall, fence: boolean): void {
   if (fence) return;
   throw new Fault(
     FAULT_CODES.internal,
-    `${call.action} of ${call.subject} was not sent: only a fence stops instances`,
+    `${call.action} of ${call.subject} was not sent: only a fence may stop instances`,
     {
       symptom: "baton-failed",
-      remedy: "stop the server with a type of kind fence, or by hand",
+      remedy: "stop the server with a fence plugin, or manually",
     },
   );
 }
@@ -36,15 +36,15 @@ export function requireLease(call: AwsCall, leaseRemainingMs: (() => number) | u
   const leftMs = leaseRemainingMs();
   // Written so that NaN is refused too.
   if (leftMs >= MIN_LEASE_MS) return leftMs;
-  const left = leftMs > 0 ? `this server's lease ends in ${measured(leftMs)}` : "this server has no lease";
+  const left = leftMs > 0 ? `this server's lease expires in ${measured(leftMs)}` : "this server has no lease";
   throw new Fault(
     FAULT_CODES.requestFailed,
-    `${call.action} of ${call.subject} was not sent: ${left}, and a late call could undo what another server has ` +
-      `done (it needs at least ${duration(MIN_LEASE_MS)})`,
+    `${call.action} of ${call.subject} was not sent: ${left}, and a late call could undo another server's changes ` +
+      `(at least ${duration(MIN_LEASE_MS)} of the lease must remain)`,
     {
       symptom: "no-lease",
       uncertain: true,
-      remedy: "find out why this server lost contact with the majority; it tries again with its next lease",
+      remedy: "find out why this server lost quorum; Baton retries when the server has a lease again",
     },
   );
 }

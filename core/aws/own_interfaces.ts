@@ -58,8 +58,8 @@ export function withIds(options: Options, all: readonly OwnInterface[], addresse
     const listed = choices.map((one) => `${one[key]} (${one.privateIps[0]})`).join(" or ");
     throw new Fault(
       FAULT_CODES.requestFailed,
-      `${option} is not in the file, and ${listed ? `can be ${listed}` : "this machine has no interface of EC2"}`,
-      { symptom: "interface-elsewhere", remedy: `give ${option} of this server under individually` },
+      `${option} is not set in cluster.yaml, and ${listed ? `could be ${listed}` : "no EC2 interface was found"}`,
+      { symptom: "interface-elsewhere", remedy: `set ${option} for this server under \`individually\`` },
     );
   };
   return {

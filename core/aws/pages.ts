@@ -36,5 +36,5 @@ export async function readPages<Answer extends object>(
     ({ NextToken } = answer as { NextToken?: string });
     if (!NextToken) return answers;
   }
-  throw awsFault(new Error(`the list does not end after ${MAX_PAGES} pages`), call);
+  throw awsFault(new Error(`the result has more than ${MAX_PAGES} pages`), call);
 }

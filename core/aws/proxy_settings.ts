@@ -90,14 +90,14 @@ export function proxyProblem(text: string): string | undefined {
   if (text === "none") return undefined;
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol) || url.hostname === "") {
-    return "is not the URL of a proxy, such as http://proxy.example.com:3128, and not none";
+    return "must be a proxy URL, such as http://proxy.example.com:3128, or `none`";
   }
-  if (url.pathname !== "/" || url.search !== "") return "has a path, which the URL of a proxy can't have";
+  if (url.pathname !== "/" || url.search !== "") return "must not contain a path or query string";
   try {
     decodeURIComponent(url.username + url.password);
     return undefined;
   } catch {
-    return "has a % in its user or password that is not an escape: write it as %25";
+    return "has an unescaped % in the user name or password: write it as %25";
   }
 }
 
@@ -136,10 +136,10 @@ function proxyUrl(text: string, source: string): URL {
   const url = /^[a-z]+:\/\//i.test(text) ? text : `http://${text}`;
   const problem = url === "none" ? "is not a URL" : proxyProblem(url);
   if (problem === undefined) return new URL(url);
-  throw new Fault(FAULT_CODES.requestFailed, `the proxy that ${source} names ${problem}`, {
+  throw new Fault(FAULT_CODES.requestFailed, `the proxy in ${source} ${problem}`, {
     symptom: "proxy-refuses",
     uncertain: true,
-    remedy: `correct ${source}: http://HOST:PORT`,
+    remedy: `set ${source} to a URL of the form http://HOST:PORT`,
   });
 }
 
@@ -155,15 +155,15 @@ function certificatesIn(file: string, source: string): string[] {
         symptom: "certificate-untrusted",
         uncertain: true,
         cause: error,
-        remedy: `correct ${source}, or put the file there`,
+        remedy: `correct ${source}, or create the file`,
       },
     );
   }
   const found = text.match(/-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g) ?? [];
   if (found.length > 0) return found;
-  throw new Fault(FAULT_CODES.requestFailed, `${file}, which ${source} names, holds no certificate in PEM`, {
+  throw new Fault(FAULT_CODES.requestFailed, `${file} (set in ${source}) contains no PEM certificate`, {
     symptom: "certificate-untrusted",
     uncertain: true,
-    remedy: "put the certificates of the CA there, each from BEGIN CERTIFICATE to END CERTIFICATE",
+    remedy: "put the CA certificates in that file, each from BEGIN CERTIFICATE to END CERTIFICATE",
   });
 }

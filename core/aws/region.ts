@@ -32,8 +32,8 @@ export async function findRegion(
   } catch (error) {
     throw new Fault(
       FAULT_CODES.requestFailed,
-      `the AWS region is not known: neither the configuration nor AWS_REGION names it, and the metadata service did ` +
-        `not say (${error instanceof Error ? error.message : String(error)})`,
+      `the AWS region is unknown: neither the configuration nor AWS_REGION sets it, and the metadata service did ` +
+        `not return it (${error instanceof Error ? error.message : String(error)})`,
       {
         symptom: "region-unknown",
         uncertain: true,

@@ -10,8 +10,8 @@ import type { AwsFailure } from "./failure.ts";
 export function remedyOf(failure: AwsFailure, call: AwsCall): string {
   // The call itself is allowed then, and its own remedy would mislead.
   if (/^KMS/.test(failure.code) || /\bkms:[A-Z]|\bKMS\b/.test(failure.message)) {
-    return "name the key in aws.kmsKeys, and give the role what baton iam-policy prints then; see also that the key " +
-      "is enabled, and that its own policy admits the role";
+    return "add the KMS key to aws.kmsKeys, then grant the role the policy that `baton iam-policy` prints; also " +
+      "check that the key is enabled and that its key policy allows the role";
   }
   switch (failure.kind) {
     case "notFound":
@@ -22,7 +22,7 @@ export function remedyOf(failure: AwsFailure, call: AwsCall): string {
       }
       if (failure.code === "RouteAlreadyExists") return "replace the existing route instead of creating one";
       return /no route defined/i.test(failure.message)
-        ? "create this route once by hand, or set createRoute: true"
+        ? "create this route manually once, or set createRoute: true"
         : `correct ${call.subject} in the configuration`;
     case "refused":
       return refusedRemedy(failure, call);
@@ -31,23 +31,21 @@ export function remedyOf(failure: AwsFailure, call: AwsCall): string {
     case "taken":
       return takenRemedy(failure, call);
     case "foreign":
-      return `find out who holds ${call.subject} (a NAT gateway, a load balancer or another account keeps what it has): ` +
-        "take it from there first, or name another one in cluster.yaml";
+      return `find out what owns ${call.subject} (such as a NAT gateway, a load balancer or another account) and ` +
+        "release it there first, or specify a different one in cluster.yaml";
     case "detached":
       return failure.code === "Gateway.NotAttached"
-        ? "attach an internet gateway to the VPC of the network interface: without one no Elastic IP leads there"
-        : `attach what ${call.subject} needs, as the message says`;
+        ? "attach an internet gateway to the VPC of the network interface: an Elastic IP requires one"
+        : `create the attachment that AWS reports as missing for ${call.subject}`;
     case "passing":
-      return `wait: Baton retries until the time limit; if the failure stays, check the state of ${call.subject}`;
+      return `Baton retries until the timeout; if the failure persists, check the state of ${call.subject}`;
     case "denied":
       return `allow the action ${allowed(call)} in the IAM policy of this server's role or user`;
     case "credentials":
       return credentialsRemedy(failure, call);
     case "throttled":
-      return `the account's quota of ${
-        serviceOf(call).name
-      } calls in this region is used up: lengthen the intervals of ` +
-        `monitors, or ask AWS for a higher rate of ${call.action}`;
+      return `the account has exceeded its ${serviceOf(call).name} request rate in this region: increase the monitor ` +
+        `intervals, or ask AWS for a higher rate limit for ${call.action}`;
     case "timeout":
     case "unreachable":
       return reachability(call);
@@ -55,11 +53,11 @@ export function remedyOf(failure: AwsFailure, call: AwsCall): string {
       return tlsRemedy(failure, call);
     case "proxy":
       return "correct aws.proxy in cluster.yaml (or HTTPS_PROXY in the environment of the agent), check that the proxy " +
-        `allows this server to connect to ${endpointOf(call)}, or name the endpoint in NO_PROXY`;
+        `allows this server to connect to ${endpointOf(call)}, or add the endpoint to NO_PROXY`;
     case "aborted":
       return "";
     case "server":
-      return "wait: Baton retries the call; if the failure stays, look at the AWS health dashboard of the region";
+      return "Baton retries the call; if the failure persists, check the AWS Health Dashboard for the region";
     case "other":
       return `look up ${failure.code} in the list of ${serviceOf(call).name}'s error codes`;
   }
@@ -68,24 +66,22 @@ export function remedyOf(failure: AwsFailure, call: AwsCall): string {
 /** Returns the remedy for an id that does not exist. */
 export function notFoundRemedy(call: AwsCall): string {
   const wrong = call.configured ?? `'${call.subject}'`;
-  return `correct ${wrong} in cluster.yaml, or the region if it is in another one`;
+  return `correct ${wrong} in cluster.yaml, or check that the region is correct`;
 }
 
 /** Returns the remedy for an endpoint that does not answer. */
 export function reachability(call: AwsCall): string {
-  return `check that this server can reach ${
-    endpointOf(call)
-  } by HTTPS: the NAT or the VPC endpoint and the route to ` +
-    "it, a public address if there is no NAT, and outbound port 443 in security groups and network ACLs";
+  return `check that this server can reach ${endpointOf(call)} over HTTPS: it needs a route to a NAT device or ` +
+    "VPC endpoint (or a public address), and outbound port 443 must be open in security groups and network ACLs";
 }
 
 function refusedRemedy({ code, message }: AwsFailure, call: AwsCall): string {
   if (/disableApiStop/i.test(message)) {
-    return `switch off the stop protection of ${call.subject} (its attribute disableApiStop)`;
+    return `disable stop protection on ${call.subject} (the attribute disableApiStop)`;
   }
   if (code === "UnsupportedOperation" || code === "Unsupported") {
-    return `${call.subject} does not support ${call.action}: use another type of resource or of instance, as AWS's ` +
-      "message says";
+    return `${call.subject} does not support ${call.action}: use another resource type or instance type (see the ` +
+      "AWS error message)";
   }
   return `find out why ${call.subject} does not allow ${call.action} in its current state`;
 }
@@ -94,52 +90,50 @@ function limitRemedy({ code }: AwsFailure, call: AwsCall): string {
   if (code === "RouteLimitExceeded") {
     return "remove unused routes from the table, or ask AWS for a higher quota of routes per route table";
   }
-  if (code === "InsufficientFreeAddressesInSubnet") return "free addresses of the subnet, or use a larger subnet";
+  if (code === "InsufficientFreeAddressesInSubnet") return "free up addresses in the subnet, or use a larger subnet";
   if (code === "PrivateIpAddressLimitExceeded") {
     return "remove addresses from the network interface, or use an instance type that supports more of them";
   }
-  return `remove what is no longer needed, or ask AWS for a higher quota (Service Quotas, ${code}); ${call.action} ` +
-    "works after that";
+  return `remove unused AWS resources, or ask AWS for a higher quota (Service Quotas, ${code}), so that ` +
+    `${call.action} can succeed`;
 }
 
 function takenRemedy({ code }: AwsFailure, call: AwsCall): string {
   if (code === "InvalidAddress.Locked") return "ask AWS to unlock the Elastic IP, or use another one";
   if (/AlreadyAssociated$/.test(code)) {
-    return `find out what uses ${call.subject}: the private address has another Elastic IP, or the address is in use; ` +
-      "set privateIp for each aws-eip, so that no two want the same one";
+    return `find out what uses ${call.subject}: the private address has another Elastic IP, or the Elastic IP is ` +
+      "in use; set a different privateIp for each aws-eip resource";
   }
-  return `find out what uses ${call.subject} now, and take it from there or name another one in cluster.yaml`;
+  return `find out what uses ${call.subject} and release it there, or specify a different one in cluster.yaml`;
 }
 
 function credentialsRemedy({ code }: AwsFailure, call: AwsCall): string {
   switch (code) {
     case "CredentialsProviderError":
     case "TokenProviderError":
-      return "attach an IAM role to the instance (and check that the metadata service answers), or provide credentials " +
-        "in the environment or in the shared AWS files";
+      return "attach an IAM role to the instance (and check that the metadata service responds), or provide " +
+        "credentials in the environment or in the shared AWS files";
     case "RequestExpired":
     case "ExpiredToken":
     case "ExpiredTokenException":
     case "RequestTimeTooSkewed":
-      return "set the clock of this server (NTP), and check that the credentials are renewed";
+      return "synchronize this server's clock (NTP), and check that the credentials are being renewed";
     default:
-      return "use valid credentials: AWS does not know the access key, or the secret key does not match it, or the " +
-        `clock of this server is wrong; the role then needs the action ${allowed(call)}`;
+      return "use valid credentials: the access key is unknown to AWS, the secret key does not match it, or this " +
+        `server's clock is wrong; the role also needs the action ${allowed(call)}`;
   }
 }
 
 function tlsRemedy({ code }: AwsFailure, call: AwsCall): string {
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID") {
-    return `see who answers for ${
-      endpointOf(call)
-    }: the certificate is for another name (a wrong endpoint, a captive ` +
-      "portal, or a proxy that opens TLS)";
+    return `find out what is responding for ${endpointOf(call)}: the certificate is for another host name (a wrong ` +
+      "endpoint, a captive portal, or a proxy that intercepts TLS)";
   }
   if (/EXPIRED|NOT_YET_VALID/.test(code)) {
     return "check the clock of this server; if it is right, renew the certificate";
   }
-  return `a proxy on the way intercepts TLS, or ${endpointOf(call)} has a certificate of a private CA: give ` +
-    "that CA to the agent with aws.caBundle in cluster.yaml (AWS_CA_BUNDLE and NODE_EXTRA_CA_CERTS count too)";
+  return `a proxy intercepts TLS, or ${endpointOf(call)} has a certificate from a private CA: add that CA with ` +
+    "aws.caBundle in cluster.yaml (or with AWS_CA_BUNDLE or NODE_EXTRA_CA_CERTS)";
 }
 
 function allowed(call: AwsCall): string {

@@ -88,7 +88,7 @@ export class Route53Records {
     });
     const id = answer.ChangeInfo?.Id;
     if (!id) {
-      const message = `${call.action} of ${call.subject} was answered without an id`;
+      const message = `the response to ${call.action} of ${call.subject} contains no change ID`;
       throw new Fault(FAULT_CODES.requestFailed, message, { symptom: "answer-strange" });
     }
     return id;

@@ -20,7 +20,7 @@ export async function routeServer(calls: Ec2Calls, id: string, signal: AbortSign
   );
   const server = servers.flatMap(({ RouteServers = [] }) => RouteServers).find((one) => one.RouteServerId === id);
   if (server === undefined) {
-    throw new Fault(FAULT_CODES.bgp, `EC2 knows no route server ${id} in this region`, {
+    throw new Fault(FAULT_CODES.bgp, `the route server ${id} does not exist in this region`, {
       symptom: "route-server",
       remedy: "correct routeServer or aws.region in cluster.yaml",
     });

@@ -132,7 +132,7 @@ export class StoreSdk<Sdk, Client extends StoreClient> {
       }));
     // A signal of its own, because the calls that wait for the region may come and go.
     const region = this.settings.region ?? instead?.region ??
-      await findRegion(create(undefined), imds, AbortSignal.timeout(CALL_MS), "region beside the type");
+      await findRegion(create(undefined), imds, AbortSignal.timeout(CALL_MS), "`region` next to `type`");
     const own = `the ${this.parts.service.name} endpoint${this.parts.global ? "" : ` of ${region}`}`;
     const endpoint = this.settings.endpoint ?? own;
     return { sdk, client: withCredentialReload(create(region)), endpoint };
@@ -149,7 +149,7 @@ function refusedForItsDate(error: unknown): boolean {
 
 /** Returns the fault of an answer that lacks a required field. The call may have been carried out. */
 export function strangeAnswer(call: AwsCall, missing: string): Fault {
-  return new Fault(FAULT_CODES.requestFailed, `the answer to ${call.action} of ${call.subject} has no ${missing}`, {
+  return new Fault(FAULT_CODES.requestFailed, `the response to ${call.action} of ${call.subject} has no ${missing}`, {
     symptom: "answer-strange",
     uncertain: true,
     remedy: "check that the endpoint is a store of the configured type, and that no proxy removes headers",

@@ -199,17 +199,17 @@ function openTunnel(
   const onData = (part: Uint8Array) => {
     head += new TextDecoder("latin1").decode(part);
     const length = head.indexOf("\r\n\r\n");
-    if (length < 0) return head.length > MAX_HEAD ? end("sends an answer without an end") : undefined;
+    if (length < 0) return head.length > MAX_HEAD ? end("sent response headers that are too long") : undefined;
     const line = head.slice(0, head.indexOf("\r\n"));
     if (!/^HTTP\/1\.\d 2\d\d\b/.test(line)) {
-      return end(`does not connect to ${host}:${port}: ${line.replace(/[^ -~]/g, "?").slice(0, 200)}`);
+      return end(`did not open a tunnel to ${host}:${port}: ${line.replace(/[^ -~]/g, "?").slice(0, 200)}`);
     }
-    if (head.length > length + 4) return end("sends more than its answer before TLS has begun");
+    if (head.length > length + 4) return end("sent unexpected data before the TLS handshake");
     socket.removeAllListeners();
     socket.setTimeout(0);
     told(null, socket);
   };
-  const late = () => end(`has not answered within ${duration(PROXY_MS)}`);
+  const late = () => end(`did not respond within ${duration(PROXY_MS)}`);
   socket.setTimeout(PROXY_MS, () => runNamed("the deadline of a proxy", late));
   socket.on("error", (error: Error) => end(`can't be reached: ${error.message}`, error));
   socket.on("close", () => end("closed the connection"));

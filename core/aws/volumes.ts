@@ -108,7 +108,7 @@ export async function createSnapshot(
         abortSignal,
       }),
   );
-  if (!answer.SnapshotId) throw awsFault(new Error("the answer has no snapshot id"), call);
+  if (!answer.SnapshotId) throw awsFault(new Error("the response contains no snapshot ID"), call);
   return answer.SnapshotId;
 }
 

@@ -77,5 +77,5 @@ export async function settle<Answer>(
 
 /** Returns the sentence for an error of a request. */
 export function errorText(thrown: unknown): string {
-  return thrown instanceof Refused ? thrown.message : "The agent does not answer.";
+  return thrown instanceof Refused ? thrown.message : "The agent is not responding.";
 }

@@ -12,7 +12,7 @@ export function Login({ onDone }: { onDone(): void }) {
   return (
     <form onSubmit={submit}>
       <p>
-        On this server, <code>baton token view</code> or <code>baton token operate</code> creates a token.
+        To create a token, run <code>baton token view</code> or <code>baton token operate</code> on this server.
       </p>
       <label>
         Token{" "}

@@ -13,7 +13,7 @@ const LEAVE_MS = 10_000;
 export function Lost({ summary }: { summary: Summary | null }) {
   return (
     <div class="lost" role="alert">
-      {summary === null ? <h2>The agent does not answer</h2> : <Elsewhere summary={summary} />}
+      {summary === null ? <h2>The agent is not responding</h2> : <Elsewhere summary={summary} />}
     </div>
   );
 }
@@ -34,23 +34,23 @@ function Elsewhere({ summary: { server, servers, statusPort, at } }: { summary: 
   }, [reached, stays]);
   return (
     <div>
-      <h2>{server} does not answer. This is the cluster as of {timeText(at, new Date().toISOString())}.</h2>
+      <h2>{server} is not responding. This page shows the cluster as of {timeText(at, new Date().toISOString())}.</h2>
       {reached
         ? (
           <p class="bar">
             <span>
-              <a href={reached.console + location.hash}>The console of {reached.name}</a> answers.{" "}
-              {!stays && `The page goes there after ${duration(LEAVE_MS)}.`}
+              <a href={reached.console + location.hash}>The console of {reached.name}</a> is reachable.{" "}
+              {!stays && `Redirecting there in ${duration(LEAVE_MS)}.`}
             </span>
             {!stays && <button type="button" onClick={() => setStays(true)}>Stay here</button>}
           </p>
         )
         : (
           <div>
-            <p>The page goes on trying. {others.length > 0 && "Another server can show how the cluster is now:"}</p>
+            <p>Trying to reconnect. {others.length > 0 && "To see the current state, connect to another server:"}</p>
             {others.map(({ name, host }) => (
               <p key={name}>
-                <code>ssh -L {statusPort + 1}:127.0.0.1:{statusPort} {host}</code> and then{" "}
+                <code>ssh -L {statusPort + 1}:127.0.0.1:{statusPort} {host}</code> and then open{" "}
                 <a href={`http://127.0.0.1:${statusPort + 1}/console${location.hash}`}>{name} through this tunnel</a>
               </p>
             ))}
@@ -62,7 +62,7 @@ function Elsewhere({ summary: { server, servers, statusPort, at } }: { summary: 
 
 /** Resolves with the server if the browser reaches its console and trusts its certificate. */
 async function reach(other: ServerSummary): Promise<ServerSummary> {
-  if (other.console === null) throw new Error("it has no console for other machines");
+  if (other.console === null) throw new Error("the server's console is not remotely accessible");
   await fetch(`${other.console}/icon.svg`, {
     mode: "no-cors",
     cache: "no-store",

@@ -33,7 +33,7 @@ function useAddress(): [keyof typeof VIEWS, URLSearchParams] {
 function titleOf(summary: Summary | null, lost: boolean): string {
   return summary === null
     ? "Baton"
-    : `${lost ? "NO ANSWER" : summary.verdict.toUpperCase()}: ${summary.cluster} · Baton`;
+    : `${lost ? "NO RESPONSE" : summary.verdict.toUpperCase()}: ${summary.cluster} · Baton`;
 }
 
 function Console() {
@@ -59,13 +59,13 @@ function Console() {
             <a key={name} href={`#${name}`} aria-current={name === view ? "page" : "false"}>{title}</a>
           ))}
         </nav>
-        {summary && <span class="quiet seen-by">as {summary.server} sees it, in the time of {ZONE}</span>}
+        {summary && <span class="quiet seen-by">view from {summary.server} · time zone {ZONE}</span>}
         {connection === "live" && (
           <button
             type="button"
             onClick={() => loggedIn ? void settle(logOut(), reopen, reopen) : setLoggingIn(true)}
           >
-            {loggedIn ? "Log out" : "Log in to act"}
+            {loggedIn ? "Log out" : "Log in to manage"}
           </button>
         )}
       </header>

@@ -18,8 +18,8 @@ const SHAPES: Readonly<Record<Tone, string>> = {
 };
 
 const TONES: Readonly<Record<string, Tone>> = {
-  ...{ ok: "good", online: "good", normal: "good", reached: "good" },
-  ...{ warning: "warn", critical: "bad", error: "bad", down: "bad", failed: "bad", failing: "bad", silent: "bad" },
+  ...{ ok: "good", online: "good", normal: "good", reachable: "good" },
+  ...{ warning: "warn", critical: "bad", error: "bad", down: "bad", failed: "bad", failing: "bad", unreachable: "bad" },
   ...{ starting: "busy", stopping: "busy", paused: "warn" },
   ...{ notice: "wanted", stopped: "wanted", suspended: "wanted", frozen: "wanted", drained: "wanted", left: "wanted" },
 };

@@ -172,11 +172,11 @@ export function spawnFault(program: string, error: unknown, searched?: string): 
     return new Fault(FAULT_CODES.internal, `the program ${program} does not exist on this server`, {
       ...details,
       symptom: "program-missing",
-      remedy: "install it, correct its path, or add its folder to PATH",
+      remedy: "install it, correct its path, or add its directory to PATH",
     });
   }
   if (error instanceof Deno.errors.PermissionDenied) {
-    return new Fault(FAULT_CODES.internal, `the program ${program} may not be executed`, {
+    return new Fault(FAULT_CODES.internal, `the program ${program} is not executable`, {
       ...details,
       symptom: "program-not-executable",
       remedy: `make it executable: chmod +x ${program}`,
@@ -341,7 +341,7 @@ export function commandFault(command: CommandLine, result: ExecResult): Fault {
   const line = command.join(" ").slice(0, 200);
   return new Fault(
     FAULT_CODES.internal,
-    `"${line}" failed with status ${result.status}: ${said || "it printed no message"}`,
+    `"${line}" failed with status ${result.status}: ${said || "no output"}`,
     symptomIn(said) === "no-rights"
       ? { symptom: "no-rights", remedy: "run the agent as an administrator (root)" }
       : { symptom: "command-failed" },

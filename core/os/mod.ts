@@ -24,6 +24,6 @@ export async function createOs(
   if (platform === "windows") return new (await import("./windows/mod.ts")).WindowsOs();
   throw new Fault(FAULT_CODES.internal, `Baton does not run on ${platform}`, {
     symptom: "system-unsupported",
-    remedy: `use Linux or Windows, or set ${SANDBOX_VARIABLE} to the folder of a simulated machine`,
+    remedy: `use Linux or Windows, or set ${SANDBOX_VARIABLE} to the directory of a simulated machine`,
   });
 }

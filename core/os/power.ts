@@ -48,10 +48,10 @@ async function failureOf(step: PowerStep, ms: number): Promise<string> {
   try {
     return await Promise.race([
       failed,
-      pause(ms, patience.signal).then(() => `the machine still runs after ${measured(ms)}`),
+      pause(ms, patience.signal).then(() => `the machine was still running after ${measured(ms)}`),
     ]);
   } finally {
     patience.abort();
-    own.abort(new DOMException("the time is up", "TimeoutError"));
+    own.abort(new DOMException("timed out", "TimeoutError"));
   }
 }

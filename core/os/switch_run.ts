@@ -144,7 +144,10 @@ export class SwitchRun {
         const timer = later("a phase of the switch", ms, then);
         return () => clearTimeout(timer);
       },
-      fence: (name, how) => how === "kill" && this.#killed.has(name) ? undefined : "only its commands can fence it",
+      fence: (name, how) =>
+        how === "kill" && this.#killed.has(name)
+          ? undefined
+          : "the resource can only be fenced by its stop or kill commands",
       run: (step, { timeoutMs }, done) => {
         const finish = async () =>
           done(await this.#step(step, timeoutMs).catch(() => false) ? undefined : { message: step.do });
@@ -186,7 +189,7 @@ export class SwitchRun {
         }
         return true;
       default:
-        throw new Error(`a switch has no step ${step.do}`);
+        throw new Error(`the dead man's switch does not support the step ${step.do}`);
     }
   }
 

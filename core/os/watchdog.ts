@@ -57,7 +57,7 @@ export class WatchdogDevice {
     } catch {
       throw new Fault(FAULT_CODES.internal, `there is no watchdog device ${this.device} on this server`, {
         symptom: "safeguard-failed",
-        remedy: "load its driver (modprobe softdog where there is no hardware one), or remove `watchdog`",
+        remedy: "load the driver (modprobe softdog if there is no hardware watchdog), or remove `watchdog`",
       });
     }
     const seconds = Number(await this.#fact("timeout") || NaN);
@@ -99,7 +99,7 @@ export class WatchdogDevice {
         {
           symptom: "safeguard-failed",
           remedy: busy
-            ? "stop that program from using it (watchdogd; systemd: RuntimeWatchdogSec=0), or name another device"
+            ? "stop that program from using it (watchdogd; systemd: RuntimeWatchdogSec=0), or specify another device"
             : "run the agent as an administrator (root)",
         },
       );

@@ -17,7 +17,7 @@ export const INTERPRETERS = { batch: "cmd.exe", powershell: "WindowsPowerShell\\
  * Windows could not pass the arguments on as they are.
  */
 export function commandLine(file: string, args: readonly string[]): { interpreter?: string; line: string } {
-  if (args.some((word) => word.includes("\0"))) throw new RangeError("an argument contains the character 0");
+  if (args.some((word) => word.includes("\0"))) throw new RangeError("an argument contains a NUL character");
   if (/\.(?:bat|cmd)[. ]*$/i.test(file)) {
     const line = `cmd.exe /d /v:off /s /c "${[file, ...args].map(forBatch).join(" ")}"`;
     return { interpreter: INTERPRETERS.batch, line: within(MAX_BATCH_LINE, line) };
@@ -36,13 +36,13 @@ function quoted(word: string): string {
 
 /** No quoting keeps `cmd` from reading commands into these characters. */
 function forBatch(word: string): string {
-  if (/["%\r\n]/.test(word)) throw new RangeError(`a batch file can't get ", % or a line break, as in ${word}`);
+  if (/["%\r\n]/.test(word)) throw new RangeError(`batch file arguments can't contain ", % or a line break: ${word}`);
   return /^[\w\\:.-]+$/.test(word) ? word : `"${word}"`;
 }
 
 function within(most: number, line: string): string {
   if (line.length <= most) return line;
-  throw new RangeError(`its command line has ${line.length} characters, and Windows allows ${most}`);
+  throw new RangeError(`the command line has ${line.length} characters, but Windows allows only ${most}`);
 }
 
 /** The kinds of files that Baton starts, in the order of the search. */

@@ -99,7 +99,7 @@ export async function copyRights(from: string, to: string): Promise<void> {
 
 async function setList(path: string, descriptor: Uint8Array<ArrayBuffer>): Promise<void> {
   if (await advapi32().SetFileSecurityW(longPath(path), PARTS.list, descriptor)) return;
-  throw new Error(`the rights of ${path} can't be set; its volume needs NTFS or ReFS`);
+  throw new Error(`the permissions of ${path} can't be set; its volume must use NTFS or ReFS`);
 }
 
 async function descriptorOf(path: string): Promise<Uint8Array<ArrayBuffer> | undefined> {
@@ -107,7 +107,7 @@ async function descriptorOf(path: string): Promise<Uint8Array<ArrayBuffer> | und
   const { GetNamedSecurityInfoW: get } = advapi32();
   const error = await get(longPath(path), SE_FILE_OBJECT, PARTS.owner | PARTS.list, null, null, null, null, found);
   if (ABSENT.includes(error)) return undefined;
-  if (error !== 0) throw new Error(`the rights of ${path} can't be read: ${errorText(error)}`);
+  if (error !== 0) throw new Error(`the permissions of ${path} can't be read: ${errorText(error)}`);
   return taken(found[0]!);
 }
 

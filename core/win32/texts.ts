@@ -14,7 +14,7 @@ const CP_OEMCP = 1;
 export function errorText(code: number): string {
   const text = new Uint8Array(1_024);
   kernel32().FormatMessageW(FROM_SYSTEM, null, code, 0, text, text.length / 2, null);
-  return `${fromWide(text).trim().replace(/\.$/, "") || "it failed"} (error ${code} of Windows)`;
+  return `${fromWide(text).trim().replace(/\.$/, "") || "unknown error"} (Windows error ${code})`;
 }
 
 /**

@@ -115,7 +115,7 @@ export class Channel {
 
   /** Closes the channel and rejects open questions. */
   async close(): Promise<void> {
-    this.stop.abort(new DOMException("the agent stops", "AbortError"));
+    this.stop.abort(new DOMException("the agent is stopping", "AbortError"));
     await this.server.close();
   }
 }

@@ -59,7 +59,7 @@ export class Client {
     const reply = await this.#send(server, { name, asked }, signal);
     if (!reply.ok) throw new Declined(reply.error);
     const answered = question.answered.safeParse(reply.answer);
-    if (!answered.success) throw new Error(`it answers "${name}" as another version of Baton does`);
+    if (!answered.success) throw new Error(`the response to "${name}" has the format of another version of Baton`);
     return answered.data;
   }
 
@@ -91,7 +91,7 @@ export class Client {
 
   async #send(server: string, content: unknown, signal: AbortSignal): Promise<Reply> {
     const endpoints = this.parts.peers.get(server);
-    if (!endpoints) throw new Error(`${server} is no other server of cluster.yaml`);
+    if (!endpoints) throw new Error(`${server} is not a peer of this server in cluster.yaml`);
     const key = this.parts.keys.for(server);
     let letter: Letter | undefined;
     let trouble: string | undefined;
@@ -105,7 +105,7 @@ export class Client {
         } catch (error) {
           if (error instanceof Answered) throw error;
           if (signal.aborted) break;
-          trouble = `it can't be reached over TCP at ${endpoint.host}, port ${endpoint.port}: ${said(error)}`;
+          trouble = `the server can't be reached over TCP at ${endpoint.host}, port ${endpoint.port}: ${said(error)}`;
         }
       }
       await elapsed(AGAIN_MS, signal);
@@ -144,7 +144,7 @@ export class Client {
     const ticket = await this.#greet(to, key, signal);
     const sealed = await sealer.seal(key, "question", [cluster, me, to.server, ticket], content);
     if (sealed.length > MAX_QUESTION_BYTES) {
-      throw new Answered(`${sealed.length} bytes are more than servers ask each other (${MAX_QUESTION_BYTES})`);
+      throw new Answered(`the request has ${sealed.length} bytes; the limit between servers is ${MAX_QUESTION_BYTES}`);
     }
     return { ticket, sealed };
   }
@@ -181,11 +181,11 @@ interface Destination {
   greetingMs: number;
 }
 
-const FORGED = "its answer was not sealed with the key of this cluster, or was changed on its way";
+const FORGED = "the response was not encrypted with this cluster's key, or was modified in transit";
 const REFUSALS: Readonly<Record<number, string>> = {
-  [STATUS.key]: "it does not accept the key of this server: the key files differ",
-  [STATUS.stranger]: "its cluster.yaml does not have this server",
-  [STATUS.ticket]: "the connection broke before its answer came, so whether it did what it was asked is not known",
+  [STATUS.key]: "the remote server rejects this server's cluster key: the key files differ",
+  [STATUS.stranger]: "the remote server's cluster.yaml does not list this server",
+  [STATUS.ticket]: "the connection broke before a response arrived, so the request may or may not have been executed",
 };
 
 /** Sends a request. Resolves with the body of a 200. */
@@ -198,12 +198,14 @@ async function request(
 ): Promise<Uint8Array<ArrayBuffer>> {
   const asked = { method, headers: { Authorization: authorization }, body, signal };
   const { status, bytes } = await directFetch(endpoint, "/", { ...asked, from, maxBytes: MAX_ANSWER_BYTES })
-    .catch((error) => Promise.reject(error instanceof TooLarge ? new Answered(`its ${error.message}`) : error));
-  if (status !== 200) throw new Answered(REFUSALS[status] ?? `it answered with status ${status}`);
+    .catch((error) =>
+      Promise.reject(error instanceof TooLarge ? new Answered(`the response exceeds ${MAX_ANSWER_BYTES} bytes`) : error)
+    );
+  if (status !== 200) throw new Answered(REFUSALS[status] ?? `the remote server responded with HTTP status ${status}`);
   return bytes;
 }
 
 function said(error: unknown): string {
   const { name, message } = error as Error;
-  return name === "TimeoutError" || name === "AbortError" ? "nobody answers" : message;
+  return name === "TimeoutError" || name === "AbortError" ? "no response" : message;
 }

@@ -54,7 +54,7 @@ export function handler<Asked, Answered>(
 ): Handler {
   const answer = async (asked: unknown, by: Asker) => {
     const parsed = question.asked.safeParse(asked);
-    if (!parsed.success) throw new Error(`this version of Baton asks "${question.name}" in another way`);
+    if (!parsed.success) throw new Error(`the request "${question.name}" has the format of another version of Baton`);
     return await work(parsed.data, by);
   };
   return { name: question.name, answer };

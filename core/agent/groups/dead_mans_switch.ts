@@ -488,15 +488,13 @@ export class GroupSwitch {
     if (stop.length > 0 && stopMs < MIN_COMMAND_MS && !timing.stopTimeMs && !timing.killsFirst) {
       throw new Fault(
         FAULT_CODES.internal,
-        `the dead man's switch of ${name} would have ${measured(stopMs)} for each of ${stop.length} stop commands ` +
-          `(stop time ${measured(timing.stopMs)}, ${measured(wholeMs)} of it for the switch, ${
-            measured(stopsMs)
-          } of that for stops)`,
+        `the dead man's switch of ${name} would have only ${measured(stopMs)} for each of ${stop.length} stop ` +
+          `commands (of the stop time of ${measured(timing.stopMs)}, the switch gets ${measured(wholeMs)}, ` +
+          `including ${measured(stopsMs)} for stop commands)`,
         {
           symptom: "safeguard-failed",
-          remedy: `at least ${
-            duration(MIN_COMMAND_MS)
-          } are needed: raise \`timing: { detection }\`, or make fewer resources`,
+          remedy: `each stop command needs at least ${duration(MIN_COMMAND_MS)}: increase \`timing: { detection }\`, ` +
+            "or put fewer resources in the group",
         },
       );
     }
@@ -530,7 +528,7 @@ export class GroupSwitch {
     const { emergencyStop: action = "shutdown", mayEndMachine, switches } = this.extras;
     const { name, servers } = this.group;
     if (!mayEndMachine || action === "stop-service" || servers.length < 2) return undefined;
-    const reason = `the agent is dead or hangs, and ${name} did not stop in time`;
+    const reason = `the agent died or hung, and ${name} did not stop in time`;
     const ways = this.contexts.os.powerCommands?.(action, reason);
     const otherWays = this.contexts.os.powerCommands?.(action === "reboot" ? "shutdown" : "reboot", reason);
     const withinMs = powerMs(this.#timing.stopMs, this.#timing.stopTimeMs);

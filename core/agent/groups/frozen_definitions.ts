@@ -78,9 +78,9 @@ export class FrozenDefinitions {
         .then((text) => definitionSchema.parse(JSON.parse(text))).catch(() => undefined);
       if (noted?.digest === digest && isWrittenAlike(noted, now)) continue;
       throw new StateError(
-        `${group.name} is frozen and runs here, but cluster.yaml describes its resources differently than when it was ` +
-          "frozen",
-        `put the former file back, type baton thaw ${group.name} when the agent runs, and then change the file`,
+        `${group.name} is frozen and running on this server, but its resources in cluster.yaml have changed since ` +
+          "the freeze",
+        `restore the previous cluster.yaml, start the agent, run \`baton thaw ${group.name}\`, then make the change`,
       );
     }
   }

@@ -58,7 +58,7 @@ export class GroupFences {
   /** Returns why a service can't be paused; undefined if it can. */
   unpausable(resource: ResourceConfig): string | undefined {
     const fence = this.of(resource);
-    return fence ? fence.unpausable : "this system can't freeze services";
+    return fence ? fence.unpausable : "this system can't pause services";
   }
 
   /** Returns why the resource is not fenced afterwards; undefined if it is. */
@@ -66,9 +66,11 @@ export class GroupFences {
     try {
       if (how === "remove") return this.#remove(traitsOf(resource, this.server).occupies!.name);
       if (how === "kill") this.#wasKilled = true;
-      if (this.#blindness.get(resource.name)) return "Baton can't see all of its processes";
+      if (this.#blindness.get(resource.name)) return "Baton can't track all of the resource's processes";
       const fence = this.of(resource);
-      if (how === "kill") return fence?.kill() ? undefined : "a kill does not fence it";
+      if (how === "kill") {
+        return fence?.kill() ? undefined : "killing the service's processes is not enough to fence it";
+      }
       const unpausable = this.unpausable(resource);
       if (!fence || unpausable !== undefined) return unpausable;
       this.#frozen.add(fence);
@@ -81,7 +83,7 @@ export class GroupFences {
 
   #remove(ip: string): string | undefined {
     const dropped = this.os.dropAddress?.(ip);
-    if (!dropped) return "this system can't remove an address at once";
+    if (!dropped) return "this system does not support immediate removal of an address";
     // A second pause may begin before the first was resumed.
     if (dropped.nics.length > 0) this.#dropped.set(ip, dropped);
     return undefined;
@@ -97,7 +99,7 @@ export class GroupFences {
    * addresses: during the pause, the neighbors' requests for them went unanswered.
    */
   resume(): (signal: AbortSignal) => Promise<void> {
-    if (this.#wasKilled) throw new Error("its processes have been killed");
+    if (this.#wasKilled) throw new Error("the group's processes have been killed");
     const dropped = [...this.#dropped];
     for (const [, address] of dropped) address.restore();
     for (const fence of this.#frozen) fence.thaw();

@@ -155,7 +155,7 @@ export class GroupOrders {
   /** Carries the order out unless a later one has been given meanwhile. */
   async carryOut(order: GroupOrder, ticket: number): Promise<void> {
     if (ticket !== this.#ticket) return;
-    const later = new DOMException("a later order has come", "AbortError");
+    const later = new DOMException("superseded by a newer operation on the group", "AbortError");
     if (order.do === "activate") this.#upInTime = false;
     if (order.do !== "deactivate") this.#running.clear(later);
     else if (order.confirmed) {
@@ -269,7 +269,7 @@ export class GroupOrders {
   /** Ends the work that is in flight, and the dead man's switch. Only for a group that is down. */
   async close(): Promise<void> {
     this.#ticket += 1;
-    const reason = new DOMException("the agent stops", "AbortError");
+    const reason = new DOMException("the agent is stopping", "AbortError");
     this.#running.clear(reason);
     this.#current.abort(reason);
     this.#repairs.forEach((repair) => repair.abort(reason));
@@ -601,7 +601,7 @@ export class GroupOrders {
       // The next attempt must not fail because a stop that has succeeded finds nothing to stop.
       for (const resource of stopped) this.#down.add(resource);
       if (!isFenced) letGo();
-      const messages = left.map(({ resource, message = "no time was left for it" }) =>
+      const messages = left.map(({ resource, message = "no time was left for the stop" }) =>
         resource === undefined ? message : `${resource}: ${message}`
       );
       return { code: FAULT_CODES.internal, message: messages.join("; ") };
@@ -618,8 +618,8 @@ export class GroupOrders {
     // Somebody may have killed the switch during the pause.
     if (!this.#guard.hasFired) await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.arm(within));
     signal.throwIfAborted();
-    if (!(this.contexts.leaseLeftMs(name) > 0)) throw new Error("its lease has expired again");
-    if (!this.#guard.resume()) throw new Error("the dead man's switch has fired");
+    if (!(this.contexts.leaseLeftMs(name) > 0)) throw new Error("the group's lease has expired again");
+    if (!this.#guard.resume()) throw new Error("the dead man's switch has been triggered");
     this.#letGo();
     this.extras.watchdog?.fenced(name, false);
     const announce = this.#fences.resume();

@@ -95,7 +95,7 @@ async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<b
     if (nowMs > deadlineAtMs + ownMs + 2 * usualMs) break;
     if (nowMs > failsAtMs && !parts.frozen) {
       failsAtMs = nowMs + SWEEP_AGAIN_MS;
-      const message = "the dead man's switch of the agent before this one has not got the group down";
+      const message = "the previous agent's dead man's switch has not finished stopping the group";
       parts.handle({ type: "swept", group, failure: { code: FAULT_CODES.timeout, message } });
     }
     await switches.outlived(group, POSTPONE_MS, signal);
@@ -167,7 +167,7 @@ async function see(resource: ResourceConfig, parts: InspectionParts): Promise<Fa
     if (!bad && silent) {
       if (++unknown === UNKNOWNS) reportUnseen(resource.name, failureOf(silent));
       if (unknown >= UNKNOWNS && thawed()) {
-        return failureOf(silent, `${resource.name}: nothing can tell whether it runs: `);
+        return failureOf(silent, `${resource.name}: can't determine whether the resource is running: `);
       }
     }
     if (!await elapsed(AGAIN_MS, signal)) signal.throwIfAborted();
@@ -192,7 +192,7 @@ function looks(resource: ResourceConfig, { config, contexts, signal }: Inspectio
       status: "unknown",
       code: FAULT_CODES.internal,
       symptom: "baton-failed",
-      message: "no monitor has it as target",
+      message: "no monitor has this resource as its target",
     }]);
   }
   return Promise.all(

@@ -89,7 +89,7 @@ export class GroupStops {
       },
       fence: (name, how) =>
         how === "remove" && this.parts.starts.has(name)
-          ? "its start still runs"
+          ? "the resource's start is still in progress"
           : this.parts.fences.fence(this.#resource(name), how),
       run: (step, limit, done) => {
         const failed = (cause: unknown) => done({ message: messageOf(cause), cause });
@@ -126,7 +126,7 @@ export class GroupStops {
       case "await-members": {
         const wait = (own: AbortSignal) => members.awaited(this.#resource(step.resource), timeoutMs, own);
         const left = await bounded(signal, timeoutMs || SEARCH_MS, wait, 0);
-        if (left.length > 0) throw new Error(`still running: ${named(left)}`);
+        if (left.length > 0) throw new Error(`processes are still running: ${named(left)}`);
         return;
       }
       case "end-members":
@@ -184,7 +184,9 @@ export class GroupStops {
       if (result && result.status !== 0) failures.push(commandFault(command, result));
     }
     if (failures.length > 0) throw failures[0];
-    if (fencedBy === "processes" && !fences.sees(resource)) throw new Error("Baton can't see all of its processes");
+    if (fencedBy === "processes" && !fences.sees(resource)) {
+      throw new Error("Baton can't track all of the resource's processes");
+    }
   }
 
   /** Kills the cgroups of the group's programs. Returns whether they are known to hold all of its members. */
@@ -205,7 +207,9 @@ export class GroupStops {
 
   async #reap(signal: AbortSignal): Promise<void> {
     for (let left; (left = await this.#killMarked(signal)).length > 0; await pause(REAP_AGAIN_MS, signal)) {
-      if ((remainingMs(signal) ?? 0) <= 2 * REAP_AGAIN_MS) throw new Error(`killed, but still there: ${named(left)}`);
+      if ((remainingMs(signal) ?? 0) <= 2 * REAP_AGAIN_MS) {
+        throw new Error(`processes were killed but have not exited: ${named(left)}`);
+      }
     }
   }
 
@@ -223,7 +227,7 @@ export class GroupStops {
   async #obstruction(signal: AbortSignal): Promise<string> {
     const { group, context, contexts: { os }, mark, switchHasFired, hasRecoveryScripts } = this.parts;
     const left = mark && hasRecoveryScripts() ? await bounded(signal, SEARCH_MS, (own) => os.marked(mark, own), 0) : [];
-    if (left.length > 0) return `processes of a recovery script run outside its services: ${named(left)}`;
+    if (left.length > 0) return `a recovery script has processes outside the group's services: ${named(left)}`;
     for (; !switchHasFired(); await pause(CHECK_EVERY_MS, signal)) {
       for (const resource of group().resources.filter(({ plugin }) => plugin.obstruction)) {
         const ask = (own: AbortSignal) => resource.plugin.obstruction!(context(resource, own));
@@ -231,7 +235,7 @@ export class GroupStops {
         if (why !== undefined) return `${resource.name}: ${why}`;
       }
     }
-    return "the dead man's switch has fired";
+    return "the dead man's switch has been triggered";
   }
 
   #resource(name: string): ResourceConfig {

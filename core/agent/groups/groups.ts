@@ -232,7 +232,7 @@ export class Groups {
 
   /** Forgets a group of which nothing is up here. */
   remove(name: string): void {
-    this.#startUps.get(name)?.abort(new DOMException("the file has changed", "AbortError"));
+    this.#startUps.get(name)?.abort(new DOMException("the configuration has changed", "AbortError"));
     const orders = this.orders.get(name);
     this.orders.delete(name);
     if (orders) this.parts.background.spawn(orders.close());

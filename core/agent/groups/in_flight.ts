@@ -100,10 +100,10 @@ export class InFlight {
     const tooLate = new Promise<never>((_, reject) => {
       late = () =>
         reject(
-          new Fault(FAULT_CODES.timeout, `an activation of ${resource} was told to end and still runs`, {
+          new Fault(FAULT_CODES.timeout, `a start of ${resource} was aborted but is still running`, {
             symptom: "too-slow",
             uncertain: true,
-            remedy: "its type does not honour the signal it is given",
+            remedy: "the plugin for this resource type must honour its abort signal",
           }),
         );
     });

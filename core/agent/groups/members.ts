@@ -108,9 +108,10 @@ export class GroupMembers {
         report({ kind: "members-ended", ...facts(left), signal: "SIGKILL" });
         left = await until(withDeadline(signal, withinMs / 2, (within) => os.killMarked(mark, within)), signal);
         if (left.length === 0) return;
-        throw new Fault(FAULT_CODES.timeout, `its stop has ended, but these can't be killed: ${named(left)}`, {
+        const message = `the resource was stopped, but these processes can't be killed: ${named(left)}`;
+        throw new Fault(FAULT_CODES.timeout, message, {
           symptom: "too-slow",
-          remedy: "see what they wait for; if they are meant to stay, write `leftovers: keep` under the resource",
+          remedy: "check what they are blocked on; if they should keep running, set `leftovers: keep` on the resource",
         });
       },
     };

@@ -69,8 +69,8 @@ class RepairingCheck {
     return {
       ...defined({ code: latest.code, symptom: latest.symptom }),
       status: "warning",
-      message: `${this.target.resource} was repaired ${this.#repairs.length} times within an hour: find what keeps ` +
-        `changing it in CloudTrail (Terraform needs ignore_changes). The last time, ${latest.message}`,
+      message: `${this.target.resource} was repaired ${this.#repairs.length} times within an hour: use CloudTrail to ` +
+        `find what keeps changing it (Terraform needs ignore_changes). Latest error: ${latest.message}`,
     };
   }
 

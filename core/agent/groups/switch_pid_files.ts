@@ -47,7 +47,7 @@ export class SwitchPidFiles {
       .then(() => Deno.writeTextFile(this.#path(group), String(pid), { mode: 0o600 }));
     if (!await atMost(DISK_MS, written)) {
       throw new Error(
-        `${this.#path(group)} was not written within ${duration(DISK_MS)}; see what holds up the disk of ${this.dir}`,
+        `${this.#path(group)} was not written within ${duration(DISK_MS)}; check why the disk of ${this.dir} is slow`,
       );
     }
     await written;

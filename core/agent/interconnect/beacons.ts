@@ -106,17 +106,16 @@ export class Beacons {
     const { me } = this.settings;
     if (sign.kind === "knock") return this.settings.invite?.(origin.host);
     if (sign.kind === "name") {
-      const message =
-        `its cluster.yaml has ${me} elsewhere than at ${sign.at}, from where this one sends: two machines ` +
-        `call themselves ${me}, or the two files differ`;
+      const message = `the other server's cluster.yaml does not list ${me} at ${sign.at}, this server's source ` +
+        `address: either two machines use the name ${me}, or the two configurations differ`;
       this.#reportUnclear(sign.from, "name", message, { echo: momentOf(sign.echo) });
       return;
     }
     if (this.elsewhere(sign.from, sign.moment, origin)) return;
     this.#heard.set(sign.from, momentOf(sign.moment));
     if (this.#isAccompanied(sign.from, sign.moment)) return;
-    const message = `small packets of it arrive, its heartbeats of ${sign.bytes} bytes don't: the path from ` +
-      `${origin.host} loses large ones (MTU)`;
+    const message = `small packets from the server arrive, but its heartbeats of ${sign.bytes} bytes don't: the ` +
+      `network path from ${origin.host} drops large packets (check the MTU)`;
     this.#reportUnclear(sign.from, "size", message, {
       moment: momentOf(sign.moment),
       ...(sign.echo ? { echo: momentOf(sign.echo) } : {}),
@@ -146,8 +145,8 @@ export class Beacons {
     if (!servers) return;
     for (const server of this.#at(servers, { host, port })) {
       const message = cause === "key"
-        ? `what comes from ${host} is signed with another key, or for another cluster`
-        : `what comes from ${host} can't be read: ${why}`;
+        ? `packets from ${host} are signed with a different key, or are for another cluster`
+        : `packets from ${host} can't be read: ${why}`;
       this.#reportUnclear(server, cause, message);
     }
   }
@@ -158,7 +157,7 @@ export class Beacons {
     // Once every server was understood, such a packet is not worth a hash.
     const from = this.#arrived.size < peers.size ? previewSender(packet, keys.accepted, cluster, me) : undefined;
     if (from === undefined || !peers.has(from)) {
-      return this.unread("content", "it is of another version of Baton", origin);
+      return this.unread("content", "the sender runs another version of Baton", origin);
     }
     this.#reportUnclear(from, "content", RUNS_THE_PREVIEW, { blind: true });
   }
@@ -173,7 +172,7 @@ export class Beacons {
     // If only the port differs, a relay between the two may have translated it.
     if (known.some(({ host }) => host === origin.host) && !this.#settled.has(from)) return false;
     const at = place(origin);
-    const message = `a second server that calls itself ${from} sends from ${at}; cluster.yaml has ${from} at ` +
+    const message = `a second server is using the name ${from}, from ${at}; cluster.yaml lists ${from} at ` +
       this.#places(known);
     if (this.#reportUnclear(from, "name", message)) {
       this.settings.reply(from, origin, this.#pack(from, { kind: "name", echo: momentOf(moment), at }));

@@ -138,11 +138,11 @@ export class Interconnect {
       keys,
       onUnclear,
       invite: (host) => this.#channel?.invite(host),
-      post: (server, body) => this.#post(server, this.#door.wrap(server, body), "sign of life"),
+      post: (server, body) => this.#post(server, this.#door.wrap(server, body), "liveness packet"),
       reply: (server, { host, port, path }, body) => {
         const [socket, to] = [this.#sockets[path], { transport: "udp", hostname: host, port } as const];
         if (!socket || this.#unsent >= MAX_UNSENT) return;
-        void this.#put(socket, this.#door.wrap(server, body), to, `sign of life to a second ${server}`);
+        void this.#put(socket, this.#door.wrap(server, body), to, `liveness packet to a second server named ${server}`);
       },
     });
   }
@@ -202,7 +202,7 @@ export class Interconnect {
   knock(server: string): void {
     const { cluster, me, keys } = this.settings;
     const body = packSign(keys.for(server), { kind: "knock", cluster, from: me, to: server });
-    this.#post(server, this.#door.wrap(server, body), "knock");
+    this.#post(server, this.#door.wrap(server, body), "join request");
   }
 
   /** Sends a heartbeat to every other server over every path. */
@@ -296,7 +296,7 @@ export class Interconnect {
   /** Asks another server over the channel; see {@linkcode Channel.ask}. */
   readonly ask: Ask = (...question) =>
     this.settings.isolated?.()
-      ? Promise.reject(new Error("a drill isolates this server"))
+      ? Promise.reject(new Error("this server is isolated by a drill"))
       : this.#channel?.ask(...question) ?? Promise.reject(new Error("the interconnect is not open"));
 
   /** Keeps a connection to another server; see {@linkcode Channel.hold}. */

@@ -60,28 +60,28 @@ export function unpack(
 ): Heartbeat | string | undefined {
   const bytes = Buffer.from(packet.buffer, packet.byteOffset, packet.byteLength);
   if (bytes.length <= HEADER_BYTES || bytes.length > MAX_PACKET_BYTES || !bytes.subarray(0, 4).equals(MAGIC)) {
-    return "it is no heartbeat of this version of Baton";
+    return "the packet is not a heartbeat from this version of Baton";
   }
   const body = bytes.subarray(HEADER_BYTES);
   if (!timingSafeEqual(bytes.subarray(MAGIC.length, HEADER_BYTES), hash(key, body))) {
-    return "its sender does not have the key of this cluster";
+    return "the sender does not have this cluster's key";
   }
   // From here on the sender is known to hold the key.
   try {
     const end = body.indexOf(0x0a) + 1 || body.length;
     const first = firstLineSchema.safeParse(JSON.parse(body.toString("utf8", 0, end)));
     if (!first.success) return ofOtherVersion(firstProblem(first.error));
-    if (first.data.cluster !== cluster) return `it is for the cluster ${first.data.cluster}`;
-    if (first.data.to !== me) return `it is for ${first.data.to}`;
+    if (first.data.cluster !== cluster) return `the packet is addressed to the cluster ${first.data.cluster}`;
+    if (first.data.to !== me) return `the packet is addressed to the server ${first.data.to}`;
     const news = reader.read(first.data.digest, body.subarray(end));
     return typeof news === "string" ? ofOtherVersion(news) : news && { ...first.data.pulse, ...news };
   } catch (error) {
-    return `it can't be read (${(error as Error).message})`;
+    return `the packet is malformed (${(error as Error).message})`;
   }
 }
 
 function ofOtherVersion(problem: string): string {
-  return `it holds no heartbeat of this version (${problem})`;
+  return `the packet is not a valid heartbeat for this version of Baton (${problem})`;
 }
 
 function hash(key: Uint8Array, body: Uint8Array): Buffer {

@@ -69,7 +69,7 @@ export class Seal {
 
   #sealed(message: Uint8Array): Int32Array {
     if (message.length > MAX_SEALED_BYTES) {
-      throw new RangeError(`${message.length} bytes are more than one block holds`);
+      throw new RangeError(`${message.length} bytes do not fit into one hash block`);
     }
     const words = this.#words;
     words.fill(0, 0, 16);

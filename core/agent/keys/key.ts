@@ -33,25 +33,26 @@ export async function readKeys(path: string, account?: Account): Promise<Uint8Ar
     const missing = error instanceof Deno.errors.NotFound;
     throw new KeyError(
       `the key file ${path} ${missing ? "does not exist" : `can't be read (${(error as Error).message})`}; ` +
-        `make one with \`baton key > ${path}\` and copy it to every server`,
+        `create it with \`baton key > ${path}\` and copy it to every server`,
     );
   }
   const open = await exposed(path, account);
   if (open !== undefined) throw new KeyError(`the key file ${adviceFor(open)}`);
   const hiding = await hidingCommand(path, account?.sid);
-  if (hiding !== undefined) throw new KeyError(`the key file ${path} can be read by others; run \`${hiding}\``);
+  if (hiding !== undefined) throw new KeyError(`the key file ${path} is readable by other users; run \`${hiding}\``);
   const lines = previewKeys(text, isList) ?? linesOf(text);
   if (lines.length > MAX_KEYS) {
     throw new KeyError(
-      `the key file ${path} has ${lines.length} lines, and each is a key; ${MAX_KEYS} are the most: the new one, and ` +
-        "the one before it",
+      `the key file ${path} has ${lines.length} keys (one per line), but at most ${MAX_KEYS} are allowed: the new ` +
+        "key and the previous key",
     );
   }
   return (lines.length === 0 ? [""] : lines).map((line) => {
     const key = new TextEncoder().encode(line);
     if (key.length < MIN_KEY_BYTES) {
       throw new KeyError(
-        `the key in ${path} has ${key.length} characters; ${MIN_KEY_BYTES} or more are needed: make one with \`baton key\``,
+        `the key in ${path} has ${key.length} characters, but at least ${MIN_KEY_BYTES} are required; generate a ` +
+          "key with `baton key`",
       );
     }
     return key;

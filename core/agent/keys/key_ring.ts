@@ -50,7 +50,7 @@ export class KeyRing {
     readonly path?: string,
     private readonly nowMs: () => number = () => performance.now(),
   ) {
-    if (keys.length === 0) throw new RangeError("a server needs a key");
+    if (keys.length === 0) throw new RangeError("at least one cluster key is required");
     this.#file = this.#keys = keys.map(keyOf);
     this.#accepted = keys;
   }

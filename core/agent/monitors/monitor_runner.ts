@@ -71,7 +71,7 @@ export class MonitorRunner {
     this.#graceSinceMs = grace ? performance.now() : null;
     if (wanted === (this.#running !== null)) return;
     if (this.#running) {
-      this.#running.abort(new DOMException("the monitor stops", "AbortError"));
+      this.#running.abort(new DOMException("the monitor is stopping", "AbortError"));
       this.#running = null;
       return;
     }

@@ -72,7 +72,7 @@ export class RecoveryScripts {
   emergencyStop(group: string): void {
     for (const { groups, stop } of this.#running) {
       if (groups === "all" || groups === group) {
-        stop.abort(new DOMException(`${group} has an emergency stop`, "AbortError"));
+        stop.abort(new DOMException(`aborted by the self-fencing of ${group}`, "AbortError"));
       }
     }
   }
@@ -80,13 +80,13 @@ export class RecoveryScripts {
   /** Ends all scripts. No order is answered any more. */
   close(): void {
     this.#closed = true;
-    for (const { stop } of this.#running) stop.abort(new DOMException("the agent stops", "AbortError"));
+    for (const { stop } of this.#running) stop.abort(new DOMException("the agent is stopping", "AbortError"));
   }
 
   async #run(order: ScriptOrder, config: MonitorConfig | undefined, signal: AbortSignal): Promise<Failure | undefined> {
     const script = config?.scripts?.[order.step];
     if (config === undefined || script === undefined) {
-      const message = `${order.monitor} has no script for this step in cluster.yaml`;
+      const message = `${order.monitor} has no script for this recovery step in cluster.yaml`;
       return { code: FAULT_CODES.internal, symptom: "baton-failed", message };
     }
     try {
@@ -98,9 +98,9 @@ export class RecoveryScripts {
       );
       if (result.status === 0) return undefined;
       const said = (result.stderr.trim() || result.stdout.trim()).split("\n").at(-1)?.slice(0, 300) ||
-        "it said nothing";
+        "no output";
       const plain = plainText(said);
-      const message = `${script.command[0]} ended with status ${result.status}: ${plain}`;
+      const message = `${script.command[0]} exited with status ${result.status}: ${plain}`;
       return { code: SCRIPT_FAILED, symptom: "program-failed", message };
     } catch (thrown) {
       return failureOf(thrown, script);
@@ -134,7 +134,7 @@ export class RecoveryScripts {
 function failureOf(thrown: unknown, { command, timeoutMs }: RecoveryScript): Failure {
   if (thrown instanceof Fault) return saidOf(thrown);
   if (isTimeout(thrown)) {
-    const message = `${command[0]} did not end within ${duration(timeoutMs)} and was killed`;
+    const message = `${command[0]} did not finish within ${duration(timeoutMs)} and was killed`;
     return { code: FAULT_CODES.timeout, symptom: "too-slow", message, timedOut: true };
   }
   return saidOf(thrown);

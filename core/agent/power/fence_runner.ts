@@ -93,7 +93,7 @@ export class FenceRunner {
         ready: null,
         code: null,
         symptom: null,
-        message: "not looked at yet",
+        message: "not checked yet",
         checkedAt: null,
         stopping: false,
       })
@@ -126,7 +126,7 @@ export class FenceRunner {
   async #order(server: string, request: number, reply: (answer: FenceAnswer) => void): Promise<void> {
     const line = this.#lines.get(server) ?? { count: 0, ended: Promise.resolve() };
     if (line.count > MAX_WAITING) {
-      return reply(failed(server, request, new Error(`${line.count} attempts are in flight already`)));
+      return reply(failed(server, request, new Error(`${line.count} fencing attempts are already pending`)));
     }
     this.#lines.set(server, line);
     line.count += 1;
@@ -139,7 +139,7 @@ export class FenceRunner {
 
   /** Aborts all looks and attempts. Resolves when they have ended. */
   async close(): Promise<void> {
-    this.#stop.abort(new DOMException("the agent stops", "AbortError"));
+    this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     await Promise.all([this.#looking, ...[...this.#lines.values()].map(({ ended }) => ended)]);
   }
 
@@ -160,11 +160,11 @@ export class FenceRunner {
   async #attempt(server: string, request: number): Promise<FenceAnswer> {
     const { fence } = this;
     try {
-      if (!fence) throw internal("baton-failed", "there is no fence in cluster.yaml");
-      if (this.isolated()) throw internal("unreachable", "a drill isolates this server, or did just now");
-      if (this.noPower) throw internal("no-power", `${server} is not stopped, because of --no-power`);
+      if (!fence) throw internal("baton-failed", "no fence is configured in cluster.yaml");
+      if (this.isolated()) throw internal("unreachable", "this server is, or was just, isolated by a drill");
+      if (this.noPower) throw internal("no-power", `${server} was not fenced, because of --no-power`);
       if (!this.#states.some(({ target }) => target === server)) {
-        throw internal("baton-failed", `${server} is no other server of this cluster`);
+        throw internal("baton-failed", `${server} is not a peer of this server`);
       }
       const proof: unknown = await bounded(
         this.#stop.signal,
@@ -173,7 +173,7 @@ export class FenceRunner {
       );
       // A drop-in in plain JavaScript that forgets to wait succeeds at once, and returns no proof.
       if (typeof proof !== "string" || proof === "") {
-        throw internal("plugin-failed", `${fence.type} did not say how it knows that ${server} is off`);
+        throw internal("plugin-failed", `the fence ${fence.type} returned no evidence that ${server} is off`);
       }
       return { server, request, stopped: true, message: proof };
     } catch (thrown) {

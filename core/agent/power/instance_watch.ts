@@ -79,7 +79,7 @@ export class InstanceWatch {
     if (this.own === undefined) {
       const id = await contexts.imds.instanceId({ signal });
       // The others would refuse every heartbeat that has something else in its place.
-      if (!INSTANCE_ID.test(id)) throw new Error("the metadata service does not answer with the id of an instance");
+      if (!INSTANCE_ID.test(id)) throw new Error("the instance metadata service did not return a valid instance ID");
       this.own = id;
     }
     if (heard.length === 0) return [];

@@ -37,7 +37,7 @@ export class MachineEnd {
     const reason = clause(why);
     // The engine never asks for it then; this is the second safeguard.
     if (this.machine.noPower) {
-      const message = `no ${action}, because of --no-power: ${reason}`;
+      const message = `${action} skipped because of --no-power: ${reason}`;
       throw new Fault(FAULT_CODES.internal, message, { symptom: "no-power" });
     }
     const withinMs = Math.min(MAX_POWER_MS, ...this.withinMs());

@@ -87,9 +87,9 @@ export class Watchdog {
     let facts = await this.#facts();
     if (facts.active) {
       throw new WatchdogError(
-        `watchdog: ${device} (${facts.identity}) runs already: another program has it, or an agent that died left it ` +
-          `running and the machine is about to be reset; stop that program (systemd: RuntimeWatchdogSec=0), or name ` +
-          `another device`,
+        `watchdog: ${device} (${facts.identity}) is already active: either another program has it open, or an agent ` +
+          "that died left it running and the machine is about to be reset; stop that program (systemd: " +
+          "RuntimeWatchdogSec=0), or specify another device",
       );
     }
     if (facts.timeoutMs !== this.config.timeoutMs && !facts.noWayOut) {
@@ -236,8 +236,8 @@ export class Watchdog {
     const [problem] = watchdogProblems(this.timing, timeoutMs);
     if (problem === undefined) return;
     const remedy = noWayOut
-      ? "it has nowayout, so set it when its driver is loaded (softdog: soft_margin=SECONDS)"
-      : "set it by hand (wdctl -s SECONDS), or take another device";
+      ? "the device has nowayout, so set the timeout when its driver is loaded (softdog: soft_margin=SECONDS)"
+      : "set the timeout manually (wdctl -s SECONDS), or use another device";
     throw new WatchdogError(
       `watchdog: the timeout of ${device} is ${duration(timeoutMs)}, not ${
         duration(writtenMs)
@@ -268,7 +268,9 @@ export async function openWatchdog(
   }
   try {
     const device = os.watchdog(watchdog.device);
-    if (!device) throw new WatchdogError(`watchdog: there is no watchdog device on ${os.name}; remove \`watchdog\``);
+    if (!device) {
+      throw new WatchdogError(`watchdog: not supported on ${os.name}; remove \`watchdog\` from cluster.yaml`);
+    }
     const ready = new Watchdog(watchdog, timing, device, ports);
     await ready.prepare();
     return ready;

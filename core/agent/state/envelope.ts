@@ -88,7 +88,7 @@ export function stateIn(text: string, path: string, owner: Owner): Found | Unusa
   try {
     envelope = JSON.parse(text);
   } catch {
-    return { problem: `${path} is torn (${text.length} characters that are not whole JSON)`, interrupted: true };
+    return { problem: `${path} is corrupt (${text.length} characters of invalid JSON)`, interrupted: true };
   }
   const format: unknown = envelope?.format;
   const isKnown = Number.isInteger(format) && Number(format) >= FIRST_VERSION && Number(format) <= NEWEST_VERSION;
@@ -96,34 +96,34 @@ export function stateIn(text: string, path: string, owner: Owner): Found | Unusa
     throw otherVersion(
       path,
       envelope,
-      `its format is ${format}, and this version reads formats up to ${NEWEST_VERSION}`,
+      `its format is ${format}, and this version only reads formats up to ${NEWEST_VERSION}`,
     );
   }
   const preview = previewState(envelope);
   if (!envelope || !isKnown || !envelope.state || !(preview || count.safeParse(envelope.number).success)) {
-    return { problem: `${path} is no state file`, interrupted: false };
+    return { problem: `${path} is not a valid state file`, interrupted: false };
   }
   const { number = 0, cluster, server } = envelope;
   if (cluster !== owner.cluster || server !== owner.server) {
     throw new StateError(
-      `${path} belongs to ${server} of the cluster ${cluster}, not to ${owner.server} of ${owner.cluster}`,
-      "set another `state` folder, or remove the file if that server is gone for good",
+      `${path} belongs to server ${server} of cluster ${cluster}, not to ${owner.server} of ${owner.cluster}`,
+      "set `state` to another directory, or remove the file if that server is permanently gone",
     );
   }
   if (!(preview?.intact ?? envelope.sha256 === digest(number, envelope.state))) {
-    return { problem: `${path} is torn (its checksum does not match)`, interrupted: true };
+    return { problem: `${path} is corrupt (its checksum does not match)`, interrupted: true };
   }
   // From here on it is what some version of Baton wanted to write.
   const { state: sound, names: forgotten } = withoutBadWishes((preview ?? envelope).state);
   const state = durableSchema.safeParse(sound);
   if (!state.success && isOfNumbers(state.error)) {
-    return { problem: `${path} has a number that can't be (${firstProblem(state.error)})`, interrupted: false };
+    return { problem: `${path} contains an invalid number (${firstProblem(state.error)})`, interrupted: false };
   }
   if (!state.success) {
     throw otherVersion(path, envelope, `this version can't read its content (${firstProblem(state.error)})`);
   }
   const unknown = droppedFrom(sound, state.data);
-  if (unknown !== undefined) throw otherVersion(path, envelope, `this version does not know \`${unknown}\` in it`);
+  if (unknown !== undefined) throw otherVersion(path, envelope, `this version does not know the field \`${unknown}\``);
   const machine = factsOf((preview ?? envelope).machine);
   return { number, preview: preview !== undefined, state: state.data, forgotten, machine, text };
 }
@@ -142,7 +142,7 @@ function otherVersion(path: string, envelope: Partial<Envelope> | null, why: str
   const writer = typeof baton === "string" ? `Baton ${baton}` : "another version of Baton";
   return new StateError(
     `${path} was written by ${writer}: ${why}. Nothing was changed`,
-    "use the version that wrote it; `baton explain 308` has the way without that memory",
+    "use the version that wrote the file; `baton explain 308` describes how to start without the saved state",
   );
 }
 

@@ -15,7 +15,7 @@ const LOOK_MS = 5_000;
 /** The size of the file that each look writes. It is more than fits beside the name of a file. */
 const PROBE_BYTES = 8_192;
 
-const GONE = "it, or what was in it, was deleted or moved away";
+const GONE = "the directory or its contents were deleted or moved";
 
 /** Watches one folder. */
 export class FolderWatch {
@@ -41,7 +41,7 @@ export class FolderWatch {
       return await bounded(signal, LOOK_MS, () => this.#probe());
     } catch (thrown) {
       return isTimeout(thrown)
-        ? `it does not answer within ${duration(LOOK_MS)}`
+        ? `a test write did not complete within ${duration(LOOK_MS)}`
         : thrown instanceof Error
         ? thrown.message
         : String(thrown);
@@ -54,7 +54,7 @@ export class FolderWatch {
     if (lock === null) return GONE;
     const identity = `${lock.dev} ${lock.ino}`;
     this.#identity ??= identity;
-    if (identity !== this.#identity) return "another one lies in its place";
+    if (identity !== this.#identity) return "the directory was replaced by another directory";
     const path = join(this.dir, "probe");
     try {
       await Deno.remove(path).catch(missing);
@@ -63,7 +63,7 @@ export class FolderWatch {
     } catch (thrown) {
       // The folder has gone since the look at the lock.
       if (thrown instanceof Deno.errors.NotFound) return GONE;
-      return `nothing can be written there (${thrown instanceof Error ? thrown.message : thrown})`;
+      return `the directory is not writable (${thrown instanceof Error ? thrown.message : thrown})`;
     } finally {
       await Deno.remove(path).catch(() => {});
     }

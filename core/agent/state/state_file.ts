@@ -97,7 +97,7 @@ export class StateFile {
       await makePrivateFolder(dir);
     } catch (error) {
       throw new StateError(
-        `the state folder ${dir} can't be made: ${(error as Error).message}; set \`state\` in cluster.yaml`,
+        `the state directory ${dir} can't be created: ${(error as Error).message}; set \`state\` in cluster.yaml`,
       );
     }
     const strange = await strangersIn(dir);
@@ -106,11 +106,11 @@ export class StateFile {
     try {
       lock = await Deno.open(join(dir, "lock"), { create: true, write: true, mode: 0o600 });
     } catch (error) {
-      throw new StateError(`the state folder ${dir} can't be written: ${(error as Error).message}`);
+      throw new StateError(`the state directory ${dir} is not writable: ${(error as Error).message}`);
     }
     if (!await lockFile(lock)) {
       lock.close();
-      throw new StateError(`another agent is running with the state folder ${dir}; stop it first`);
+      throw new StateError(`another agent is running with the state directory ${dir}; stop it first`);
     }
     return new StateFile(dir, owner, await machine(await Deno.realPath(dir)), version, lock);
   }
@@ -160,10 +160,8 @@ export class StateFile {
       await this.#syncFolder();
     } catch (error) {
       throw new StateError(
-        `${path} was read and can't be written to the disk (${
-          (error as Error).message
-        }), so nobody knows whether it is ` +
-          `there; see whether the disk of ${this.dir} is full or broken`,
+        `${path} was read, but can't be synced to disk (${(error as Error).message}), so it may not survive a ` +
+          `power loss; check whether the disk of ${this.dir} is full or faulty`,
       );
     }
   }
@@ -171,7 +169,7 @@ export class StateFile {
   /** Writes the memory. Resolves once it would survive a power loss. */
   async save(state: DurableState): Promise<void> {
     if (this.#closed) {
-      throw new StateError(`the state folder ${this.dir} was let go: nothing is written there any more`);
+      throw new StateError(`can't write to the state directory ${this.dir}: the agent has already closed it`);
     }
     this.#saves += 1;
     try {
@@ -336,9 +334,9 @@ async function exists(path: string): Promise<boolean> {
 // any machine. Nobody can detect a volume that was put back in place, with its number.
 
 const KINDS = [
-  ["instance", "by the id of its instance"],
-  ["uuid", "by what its hypervisor calls it"],
-  ["installation", "by its machine-id"],
+  ["instance", "the instance ID differs"],
+  ["uuid", "the hypervisor UUID differs"],
+  ["installation", "the machine-id differs"],
 ] as const;
 
 /** Returns why a state with the facts `then` was not written here, or undefined if it was. */
@@ -347,16 +345,16 @@ export function elsewhere(then: MachineFacts, here: MachineFacts): string | unde
   if (kind && then[kind[0]] !== here[kind[0]]) {
     const [name, how] = kind;
     return name === "instance"
-      ? `was written on ${then.instance}, and this is ${here.instance}`
+      ? `was written on instance ${then.instance}, but this is ${here.instance}`
       : `was written on another machine (${how})`;
   }
   const [before, now] = [then.volumes ?? [], here.volumes ?? []];
   if (before.length > 0 && now.length > 0 && !before.some((volume) => now.includes(volume))) {
-    return "was written on another volume than it lies on (by the serial numbers of both), as after a snapshot";
+    return "was written on a different volume (the serial number differs), as happens after a snapshot is restored";
   }
   const known = Object.keys(then).length > 0;
   if (known && !kind && (before.length === 0 || now.length === 0)) {
-    return "was written where more was known of the machine than can be read here, so that it may be another one";
+    return "may have been written on another machine (the machine identifiers that it records can't be read here)";
   }
   return undefined;
 }

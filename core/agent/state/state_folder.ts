@@ -9,21 +9,20 @@ import { accountName, exposed, exposedAs, exposedOnWindows } from "../../base/ow
  */
 export async function strangersIn(dir: string): Promise<string | undefined> {
   const open = await exposed(dir);
-  if (open !== undefined) return `the state folder can't be used: ${open.message}; ${open.remedy}`;
+  if (open !== undefined) return `the state directory can't be used: ${open.message}; ${open.remedy}`;
   for await (const { name } of Deno.readDir(dir)) {
     const path = join(dir, name);
     const info = await Deno.lstat(path).catch(missing);
     // The agent that has the folder is at work. The next step finds that out.
     if (info === undefined) continue;
     if (info.isSymlink) {
-      return `${path} is a link, and belongs to ${
-        accountName(info.uid)
-      }: Baton puts none there and follows none; see ` +
-        `who did, and run \`rm ${path}\``;
+      return `${path} is a symbolic link owned by ${accountName(info.uid)}, and Baton neither creates nor follows ` +
+        `links in its state directory; find out who created the link, and run \`rm ${path}\``;
     }
     const foreign = Deno.build.os === "windows" ? await exposedOnWindows(path, "itself") : exposedAs(path, info);
     if (foreign === undefined) continue;
-    return `the state folder can't be used: ${foreign.message}; see who put it there, or run \`${foreign.remedy}\``;
+    return `the state directory can't be used: ${foreign.message}; find out who created the file, or run ` +
+      `\`${foreign.remedy}\``;
   }
   return undefined;
 }

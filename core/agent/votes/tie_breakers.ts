@@ -91,7 +91,7 @@ export class TieBreakers {
       await drop();
       signal.throwIfAborted();
       throw new Error(
-        `the new tie-breakers are not reached from here (${heard.said}), so the ones before go on being asked`,
+        `the new tie-breakers are unreachable from this server (${heard.said}), so the previous ones stay in use`,
       );
     }
     const take = () => {
@@ -115,7 +115,7 @@ export interface OtherTieBreakers {
 /** Keeps the answers of tie-breakers until they count. */
 class FirstAnswers implements TieBreakerListener {
   readonly reached: Promise<void>;
-  said = "they have not answered yet";
+  said = "no response yet";
   #reached: () => void = () => {};
   #latest: Parameters<TieBreakerListener["answer"]> | null = null;
   #counts = false;
@@ -166,7 +166,7 @@ class Round {
       name,
       type,
       reached: null,
-      message: "not asked yet",
+      message: "not checked yet",
       failure: null,
     }));
   }
@@ -178,7 +178,7 @@ class Round {
   }
 
   async close(): Promise<void> {
-    this.#stop.abort(new DOMException("the agent stops", "AbortError"));
+    this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     await this.#ended;
   }
 

@@ -45,7 +45,7 @@ export function readRecord(text: string): { record: WitnessRecord; mark?: string
   try {
     value = JSON.parse(text);
   } catch {
-    return { problem: "it is no JSON" };
+    return { problem: "invalid JSON" };
   }
   const read = schema.safeParse(currentWitnessRecord(value));
   if (!read.success) return { problem: firstProblem(read.error) };

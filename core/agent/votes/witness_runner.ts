@@ -78,7 +78,7 @@ export class WitnessRunner {
       name: config.name,
       type: config.type,
       reached: null,
-      message: "not asked yet",
+      message: "not checked yet",
       failure: null,
       latencyMs: null,
     };
@@ -110,7 +110,7 @@ export class WitnessRunner {
     const queue = this.#queues.get(command.group) ?? { waiting: 0, ended: Promise.resolve() };
     this.#queues.set(command.group, queue);
     if (queue.waiting > MAX_WAITING) {
-      const message = `${MAX_WAITING} questions about ${command.group} wait already`;
+      const message = `${MAX_WAITING} witness requests for ${command.group} are already queued`;
       // The answer must not come within the step that asks.
       return soon("the answer of a witness", () => this.#answer(command, { kind: "unreached", message }));
     }
@@ -121,7 +121,7 @@ export class WitnessRunner {
       queue.waiting -= 1;
       if (this.#stop.signal.aborted) return;
       this.state.reached = outcome.kind !== "unreached";
-      this.state.message = outcome.kind === "unreached" ? outcome.message : "answered";
+      this.state.message = outcome.kind === "unreached" ? outcome.message : "responded";
       this.state.failure = outcome.kind === "unreached" ? outcome.failure ?? null : null;
       const tookMs = performance.now() - startedMs;
       if (this.state.reached) this.state.latencyMs = Math.round(tookMs);
@@ -132,7 +132,7 @@ export class WitnessRunner {
 
   /** Ends the questions that are in flight. Nothing is reported any more. */
   async close(): Promise<void> {
-    this.#stop.abort(new DOMException("the agent stops", "AbortError"));
+    this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     await Promise.all([...this.#queues.values()].map(({ ended }) => ended));
     await Promise.all(this.#overdue);
   }
@@ -162,8 +162,8 @@ export class WitnessRunner {
     const { signal } = this.#stop;
     const key = `${this.cluster}/${command.group}`;
     // This also holds for a command that still waits when the agent stops: nobody would own a write after that.
-    if (signal.aborted) return { kind: "unreached", message: "the agent stops" };
-    if (this.isolated()) return { kind: "unreached", message: "a drill isolates this server" };
+    if (signal.aborted) return { kind: "unreached", message: "the agent is stopping" };
+    if (this.isolated()) return { kind: "unreached", message: "this server is isolated by a drill" };
     try {
       return await bounded(
         signal,
@@ -188,7 +188,7 @@ export class WitnessRunner {
     }
     const { version, text } = (found ?? {}) as Record<string, unknown>;
     if (!isVersion(version) || typeof text !== "string") {
-      throw new TypeError(`${type} gave no version and text for ${key}`);
+      throw new TypeError(`the ${type} witness did not return a version and text for ${key}`);
     }
     const read = readRecord(text);
     if ("record" in read) {
@@ -202,9 +202,8 @@ export class WitnessRunner {
     }
     return {
       kind: "unreached",
-      message:
-        `the record ${key} can't be understood (${read.problem}): another program wrote it, or a later version of ` +
-        "Baton; stop all servers before you remove it",
+      message: `the witness record ${key} can't be parsed (${read.problem}): it was written by another program or by ` +
+        "a later version of Baton; stop all servers before you remove the record",
     };
   }
 
@@ -222,7 +221,7 @@ export class WitnessRunner {
     );
     if (written === "conflict") return { kind: "conflict" };
     const { version } = (written ?? {}) as Record<string, unknown>;
-    if (!isVersion(version)) throw new TypeError(`${type} gave no version for what it wrote to ${key}`);
+    if (!isVersion(version)) throw new TypeError(`the ${type} witness returned no version after writing ${key}`);
     this.isWriteDenied = false;
     return { kind: "written", version };
   }

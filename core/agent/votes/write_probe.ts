@@ -96,7 +96,7 @@ export class WriteProbe {
         (within) => plugin.read(contexts.of({ name, options }, within), key),
       );
       // A drop-in that ignores the key has returned a vote record.
-      if (before !== null && before.text !== TEXT) throw new Error(`${key} holds something other than the test record`);
+      if (before !== null && before.text !== TEXT) throw new Error(`${key} contains data other than the test record`);
       isRead = true;
       const written = await bounded(
         signal,

@@ -29,7 +29,7 @@ export function Act({ subject, summary, lost, onClose }: ActProps) {
   const [action, choose] = useState<Action | null>(null);
   const [answer, setAnswer] = useState<Answer | null>(null);
   return (
-    <Dialog title={`Act on ${subject.name}`} onClose={onClose}>
+    <Dialog title={`Actions for ${subject.name}`} onClose={onClose}>
       {action && answer
         ? <Progress action={action} answer={answer} subject={subject} summary={summary} lost={lost} />
         : (
@@ -69,7 +69,7 @@ function Confirmation({ action, onAccepted }: { action: Action; onAccepted(answe
     localStorage.setItem(AUTHOR, String(by));
     setState({ waits: true, foreseen, refusal: "" });
     void settle(operate<Answer>(operation, { ...fields, by, ...(reason ? { reason } : {}) }), onAccepted, (thrown) => {
-      const unsure = thrown instanceof Refused ? "" : " It may have carried the operation out: look at the journal.";
+      const unsure = thrown instanceof Refused ? "" : " The operation may still have been executed; check the journal.";
       setState({ waits: false, foreseen, refusal: errorText(thrown) + unsure });
     });
   };
@@ -80,7 +80,7 @@ function Confirmation({ action, onAccepted }: { action: Action; onAccepted(answe
         Your name <input name="by" ref={author} maxlength={64} required />
       </label>
       <label>
-        Reason, for the journal <input name="reason" maxlength={200} />
+        Reason (recorded in the journal) <input name="reason" maxlength={200} />
       </label>
       <p role="alert" class="refusal">{refusal}</p>
       <button type="submit" class="primary" disabled={waits}>{label}</button>
@@ -94,10 +94,10 @@ function foreseenText(operation: string, { took, to, text }: Answer): string {
   const times = [["stop", took?.stopMs], ["start", took?.startMs]] as const;
   const known = times.flatMap(([what, ms]) =>
     typeof ms === "number" && [what, "move", "drill"].includes(operation)
-      ? [`Its latest ${what} took ${measured(ms)}.`]
+      ? [`The group's last ${what} took ${measured(ms)}.`]
       : []
   );
-  return ["The agent would accept this now.", ...to === undefined ? [] : [`${to} is next.`], ...known].join(" ");
+  return ["The dry run succeeded.", ...to === undefined ? [] : [`The target server is ${to}.`], ...known].join(" ");
 }
 
 function Progress(
@@ -112,7 +112,7 @@ function Progress(
     <div role="status">
       <p>
         <State
-          word={isDone ? "done" : lost ? "not known" : "on its way"}
+          word={isDone ? "done" : lost ? "unknown" : "in progress"}
           tone={isDone ? "good" : lost ? "unknown" : "busy"}
         />{" "}
         {action.label}
@@ -128,12 +128,12 @@ function Progress(
       {!isDone && problems.map(({ what, why }) => <p key={what}>{what}. {why}</p>)}
       {answer.readiness?.filter(({ server }) => server === subject.name).map(({ group, ready, message }) => (
         <p key={group}>
-          <State word={ready ? "ready" : ready === null ? "not known" : "not ready"} tone={ready ? "good" : "warn"} />
+          <State word={ready ? "ready" : ready === null ? "unknown" : "not ready"} tone={ready ? "good" : "warn"} />
           {" "}
           {message}
         </p>
       ))}
-      {!isDone && <p class="quiet">It goes on if you close this.</p>}
+      {!isDone && <p class="quiet">The operation continues if you close this dialog.</p>}
     </div>
   );
 }

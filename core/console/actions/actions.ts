@@ -48,7 +48,7 @@ function drill({ name: group, state, frozen, reserve, epoch }: GroupSummary): Ac
   return frozen || state !== "online" || reserve.length === 0 ? [] : [{
     label: "Drill",
     operation: "drill",
-    effect: `${group} moves to the next server, and the history notes it as a drill. Clients wait meanwhile.`,
+    effect: `${group} moves to a standby, and the history records this as a drill. Clients wait during the move.`,
     fields: { group },
     isDone: ({ groups }) => groups.some((now) => now.name === group && now.state === "online" && now.epoch > epoch),
   }];
@@ -57,7 +57,7 @@ function drill({ name: group, state, frozen, reserve, epoch }: GroupSummary): Ac
 const PREFLIGHT: Action = {
   label: "Preflight",
   operation: "preflight",
-  effect: "Each server checks whether it could carry its groups. Nothing is changed.",
+  effect: "Each server checks whether it could run its groups. Nothing is changed.",
   fields: { all: true },
   harmless: true,
 };
@@ -71,11 +71,11 @@ function mirrorActions({ group }: MonitorSummary, { server: me, groups, servers 
     fields: { group, ...fields },
   });
   return [
-    action(`Recover the copy on ${me}`, ""),
+    action(`Recover the replica on ${me}`, ""),
     ...(groups.find(({ name }) => name === group)?.candidates ?? []).map((discard) =>
       action(
-        `Give up the writes of ${discard}`,
-        `Do this in the console of ${discard} first, if it runs, and then in that of the other server.`,
+        `Discard the writes on ${discard}`,
+        `Do this first in the console of ${discard}, if that server is up, and then in the other server's console.`,
         // A server that loses and runs has taken the snapshot itself.
         {
           discard,

@@ -23,7 +23,7 @@ export function Journal({ summary, words }: { summary: Summary; words: string })
         <input
           name="q"
           type="search"
-          aria-label="Words"
+          aria-label="Search terms"
           placeholder="server1 warning"
           ref={field}
         />
@@ -40,12 +40,14 @@ export function Journal({ summary, words }: { summary: Summary; words: string })
 function Part({ words, to, today }: { words: string; to: string; today: string }) {
   const { answer, problem } = useReading<Found>("/console/search", { q: words, to });
   const [older, setOlder] = useState(false);
-  if (answer === null) return <p role="status">{problem ?? "The servers read their histories…"}</p>;
+  if (answer === null) return <p role="status">{problem ?? "Loading the history from all servers…"}</p>;
   const { lines, nextMs, missing } = answer;
   return (
     <div>
       {to === "" &&
-        missing.map(({ server, why }) => <p key={server} class="quiet">The journal of {server} is missing: {why}.</p>)}
+        missing.map(({ server, why }) => (
+          <p key={server} class="quiet">The journal of {server} is unavailable: {why}.</p>
+        ))}
       <ul class="lines">
         {lines.map(({ ms, server, level, text }, index) => (
           <li key={index}>
@@ -55,7 +57,11 @@ function Part({ words, to, today }: { words: string; to: string; today: string }
         ))}
       </ul>
       {nextMs === null
-        ? <p class="quiet">The history has {lines.length === 0 && to === "" ? "no such line" : "nothing older"}.</p>
+        ? (
+          <p class="quiet">
+            The history has {lines.length === 0 && to === "" ? "no matching entries" : "no older entries"}.
+          </p>
+        )
         : older
         ? <Part words={words} to={String(nextMs)} today={today} />
         : <button type="button" onClick={() => setOlder(true)}>Search before {timeText(nextMs + 1, today)}</button>}

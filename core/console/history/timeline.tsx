@@ -7,16 +7,16 @@ import { timeText } from "../words.tsx";
 /** The name of each kind of phase in the picture. */
 const NAMES: Readonly<Record<Phase["kind"] | PhaseCause, string>> = {
   "stop": "stop",
-  "emergency-stop": "emergency stop",
+  "emergency-stop": "self-fencing",
   "detection": "detection",
-  "fence": "fence",
-  "agent-start": "agent starts",
-  "votes": "votes",
+  "fence": "fencing",
+  "agent-start": "agent start",
+  "votes": "voting",
   "start": "start",
-  "waiting": "no carrier is heard",
+  "waiting": "no active server seen",
   "restart": "local restart",
-  "check": "waits for a check",
-  "administrator": "administrator",
+  "check": "waiting for check",
+  "administrator": "manual action",
   "pause": "paused",
   "repair": "repair",
   "script": "recovery script",
@@ -46,7 +46,7 @@ export function Timeline(
           <div key={lane} class="lane">
             <strong>{lane}</strong>
             <div>
-              {from?.server === lane && <span class="serves before">serves</span>}
+              {from?.server === lane && <span class="serves before">online</span>}
               {phases.map(({ kind, cause, server, resource, failure, fromMs, toMs, text }, index) => {
                 const width = percent(toMs) - percent(fromMs);
                 return server === lane && (
@@ -70,14 +70,14 @@ export function Timeline(
                   </span>
                 );
               })}
-              {to?.server === lane && servedMs !== null && <span class="serves after">serves</span>}
+              {to?.server === lane && servedMs !== null && <span class="serves after">online</span>}
             </div>
           </div>
         ))}
         <div class="lane">
           <span />
           <p class="outage">
-            {exactly(endedMs - beganMs)} {servedMs === null ? "so far" : from === null ? "to start" : "in all"}
+            {exactly(endedMs - beganMs)} {servedMs === null ? "so far" : from === null ? "to start" : "in total"}
           </p>
         </div>
       </div>
@@ -91,7 +91,7 @@ export function Timeline(
         ))}
       </ol>
       {servedMs !== null && !simulated && (
-        <p>Clients were served{from === null ? "" : " again"} at {timeText(servedMs)}.</p>
+        <p>The service became available{from === null ? "" : " again"} at {timeText(servedMs)}.</p>
       )}
     </div>
   );

@@ -16,9 +16,9 @@ export function Why({ summary, query }: { summary: Summary; query: URLSearchPara
   const news = summary.groups.filter(({ name }) => name === (asked.group ?? name))
     .map(({ state, latestChange }) => `${state} ${latestChange?.what}`).join();
   const { answer, problem } = useReading<WhyAnswer>("/api/v1/why", asked, news);
-  if (answer === null) return <p class="card" role="status">{problem ?? "The servers read their histories…"}</p>;
+  if (answer === null) return <p class="card" role="status">{problem ?? "Loading the history from all servers…"}</p>;
   const { story, earlier, missing, present } = answer;
-  if (story === null) return <p class="card">The history has no change of {asked.group ?? "any group"}.</p>;
+  if (story === null) return <p class="card">The history has no state change for {asked.group ?? "any group"}.</p>;
   const beganMs = story.began?.ms ?? story.phases[0]?.fromMs ?? story.servedMs;
   return (
     <div>
@@ -37,10 +37,12 @@ export function Why({ summary, query }: { summary: Summary; query: URLSearchPara
             <strong>Now: {what}.</strong> {why} {todo.map((step) => `To do: ${step}.`).join(" ")}
           </p>
         ))}
-        {missing.map(({ server, why }) => <p key={server} class="quiet">The history of {server} is missing: {why}.</p>)}
+        {missing.map(({ server, why }) => (
+          <p key={server} class="quiet">The history of {server} is unavailable: {why}.</p>
+        ))}
       </section>
       {earlier.length > 0 && (
-        <Section title="Before that">
+        <Section title="Earlier changes">
           <ul class="card lines">
             {earlier.map(({ group, ms, outageMs, title }) => (
               <li key={`${group} ${ms}`}>

@@ -10,7 +10,7 @@ export function Groups({ summary: { groups, at }, act }: { summary: Summary; act
   return (
     <Section title="Groups">
       <Table
-        heads={["Group", "State", "Server", "Reserve", "Lease", "Latest change", ""]}
+        heads={["Group", "State", "Server", "Standby", "Lease", "Latest change", ""]}
         rows={sorted.map((group) => [
           group.name,
           <span key="state">
@@ -36,7 +36,7 @@ export function Groups({ summary: { groups, at }, act }: { summary: Summary; act
 }
 
 function placeText({ servers, lastKnown }: GroupSummary): string {
-  return servers.join(" and ") || (lastKnown === null ? "" : `last heard on ${lastKnown}`);
+  return servers.join(" and ") || (lastKnown === null ? "" : `last seen on ${lastKnown}`);
 }
 
 /** The time that is left of a lease, as a bar that runs out unless the next summary renews it. */

@@ -5,10 +5,10 @@ import { ActButton, type Offer, Table } from "./table.tsx";
 
 /** The meaning of the guide's colours for a copy. */
 const COPIES: Readonly<Record<Colour, [word: string, tone: Tone]>> = {
-  green: ["latest", "good"],
-  yellow: ["being copied", "warn"],
-  red: ["old or broken", "bad"],
-  gray: ["not known", "unknown"],
+  green: ["current", "good"],
+  yellow: ["synchronizing", "warn"],
+  red: ["outdated or broken", "bad"],
+  gray: ["unknown", "unknown"],
 };
 
 /** The two copies of each mirror. */
@@ -18,17 +18,17 @@ export function Mirrors({ summary: { monitors, server }, act }: { summary: Summa
   return mirrors.length === 0 ? null : (
     <Section title="Mirrors">
       <Table
-        heads={["Monitor", "Group", `Copy on ${server}`, "Other copy", "The same", ""]}
+        heads={["Monitor", "Group", `Replica on ${server}`, "Other replica", "In sync", ""]}
         rows={mirrors.map(({ name, group, here, there, samePercent, remainingKiB }) => [
           name,
           group,
           copy(here),
           copy(there),
           here === "gray" || there === "gray"
-            ? "not known"
+            ? "unknown"
             : here === "red" || there === "red"
             ? "no"
-            : `${samePercent} %${remainingKiB > 0 ? `, ${remainingKiB.toLocaleString("en")} KiB to copy` : ""}`,
+            : `${samePercent} %${remainingKiB > 0 ? `, ${remainingKiB.toLocaleString("en")} KiB remaining` : ""}`,
           act && <button key="act" type="button" onClick={() => act({ kind: "mirror", name })}>Recover</button>,
         ])}
       />
@@ -41,7 +41,7 @@ export function Monitors({ summary: { monitors, server }, act }: { summary: Summ
   return monitors.length === 0 ? null : (
     <Section title={`Monitors on ${server}`}>
       <Table
-        heads={["Monitor", "State", "Latest check", "Time of the checks", ""]}
+        heads={["Monitor", "State", "Latest check", "Check duration", ""]}
         rows={monitors.map(({ name, status, message, failures, of, recentMs }) => [
           name,
           status === "offline"
@@ -62,7 +62,7 @@ function Sparkline({ values }: { values: number[] }) {
   const points = values.map((value, index) => `${80 - 4 * (values.length - 1 - index)},${19 - 18 * value / most}`);
   return (
     <span class="spark">
-      <svg viewBox="0 0 82 20" role="img" aria-label={`at most ${measured(most)}`}>
+      <svg viewBox="0 0 82 20" role="img" aria-label={`Longest recent check: ${measured(most)}`}>
         <polyline points={points.join(" ")} />
       </svg>
       {measured(values.at(-1)!)}

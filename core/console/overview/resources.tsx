@@ -14,7 +14,7 @@ export function Resources({ summary: { resources, monitors, server } }: { summar
   return (
     <Section title={`Resources on ${server}`}>
       <Table
-        heads={["Resource", "Group", "Type", "State", "Check", "Last start", "Last stop"]}
+        heads={["Resource", "Group", "Type", "State", "Check", "Last start took", "Last stop took"]}
         rows={resources.map(({ name, group, type, status, elsewhere, checks, startMs, stopMs }) => [
           name,
           group,

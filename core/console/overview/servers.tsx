@@ -22,12 +22,12 @@ export function Servers({ summary, act }: { summary: Summary; act: Offer }) {
 
 function Server({ server, act }: { server: ServerSummary; act: Offer }) {
   const { name, status, left, silentMs, drained, groups, version, file } = server;
-  const word = left ? "left" : status === "offline" ? "silent" : status;
+  const word = left ? "left" : status === "offline" ? "unreachable" : status;
   const holds = status === "online"
-    ? "Carries nothing"
+    ? "Runs no groups"
     : silentMs === null
-    ? "Never heard"
-    : `Last heard ${measured(silentMs)} ago`;
+    ? "No heartbeat received"
+    : `Last heartbeat ${measured(silentMs)} ago`;
   return (
     <li class="card">
       <div class="bar">
@@ -40,12 +40,12 @@ function Server({ server, act }: { server: ServerSummary; act: Offer }) {
         {groups.length > 0
           ? (
             <span>
-              Carries <strong>{few(groups)}</strong>
+              Runs <strong>{few(groups)}</strong>
             </span>
           )
           : holds}
       </p>
-      <p class="quiet">Version {version ?? "not known"} · file {file ?? "not known"}</p>
+      <p class="quiet">Version {version ?? "unknown"} · configuration {file ?? "unknown"}</p>
     </li>
   );
 }
@@ -57,14 +57,14 @@ export function Votes({ summary: { votes: { visible, total, majority, others } }
     <Section title="Votes">
       <div class="card">
         <div class="bar">
-          <State word={enough ? "majority" : "no majority"} tone={enough ? "good" : "bad"} />
+          <State word={enough ? "quorum" : "no quorum"} tone={enough ? "good" : "bad"} />
           <span class="votes" aria-hidden="true">
             {Array.from(
               { length: total },
               (_, index) => <i key={index} class={index < visible.length ? "seen" : ""} />,
             )}
           </span>
-          <p>{visible.length} of {total} in sight, {majority} needed</p>
+          <p>{visible.length} of {total} votes reachable, {majority} required</p>
         </div>
         {others.map(({ kind, name, reached, message }) => (
           <p key={name} class="bar">
@@ -72,7 +72,7 @@ export function Votes({ summary: { votes: { visible, total, majority, others } }
               {capital(kind)} <strong>{name}</strong>
             </span>
             <State
-              word={reached ? "reached" : reached === null ? "not asked yet" : "not reached"}
+              word={reached ? "reachable" : reached === null ? "not checked yet" : "unreachable"}
               tone={reached ? "good" : reached === null ? "unknown" : "warn"}
             />
             {reached === false && <span class="quiet">{message}</span>}

@@ -10,7 +10,9 @@ import type { Subject } from "../actions/actions.ts";
 export type Offer = ((subject: Subject) => void) | null;
 
 export function ActButton({ act, ...subject }: Subject & { act: Offer }) {
-  return act && <button type="button" aria-label={`Act on ${subject.name}`} onClick={() => act(subject)}>Act</button>;
+  return act && (
+    <button type="button" aria-label={`Actions for ${subject.name}`} onClick={() => act(subject)}>Actions</button>
+  );
 }
 
 /** A table whose first cell names its row. On a narrow screen each row becomes a card, with the heads as labels. */

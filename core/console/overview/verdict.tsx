@@ -23,7 +23,7 @@ export function Verdict(
         </h2>
         <p>
           {count}
-          {unknown > 0 && `, ${unknown} not known`}
+          {unknown > 0 && `, ${unknown} unknown`}
           {since && <span class="quiet since">since {timeText(since, at)}</span>}
         </p>
       </div>

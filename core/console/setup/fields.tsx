@@ -47,7 +47,7 @@ export function Keys({ form, path, keys, shown, value }: Omit<FieldProps, "schem
     <Field key={key} form={form} path={[...path, key]} schema={keys[key]!} value={values[key]} />
   );
   const others = Object.keys(keys).filter((key) => !isShown(key));
-  const label = `More keys of ${path.join(".") || "the cluster"}`;
+  const label = `More settings for ${path.join(".") || "the cluster"}`;
   return (
     <div>
       <div>{Object.keys(keys).filter(isShown).map(field)}</div>
@@ -58,7 +58,7 @@ export function Keys({ form, path, keys, shown, value }: Omit<FieldProps, "schem
           aria-expanded={String(more)}
           onClick={() => setMore(!more)}
         >
-          More keys
+          More settings
         </button>
       )}
       <div>{more && others.map(field)}</div>
@@ -87,7 +87,7 @@ function Field({ form, path, schema, value, children }: FieldProps & { children?
       <label for={id}>{name}</label>
       <Input form={form} path={path} schema={schema} value={value} shape={shape} />
       <div>
-        <p class="quiet" id={`${id}/about`}>{about}{shape.is === "lines" && " (one in each line)"} {children}</p>
+        <p class="quiet" id={`${id}/about`}>{about}{shape.is === "lines" && " (one per line)"} {children}</p>
         {notes}
       </div>
     </div>
@@ -126,7 +126,7 @@ function Named({ form, path, schema, value }: FieldProps) {
         <input
           name="name"
           aria-label={`Add to ${path.join(".")}`}
-          placeholder="a new name"
+          placeholder="New name"
           pattern="\s*\w\S*\s*"
           required
         />
@@ -143,7 +143,7 @@ function Input({ form, path, schema, value, shape }: FieldProps & { shape: Shape
   const onInput = () => form.set(path, valueOf(field.current!.value, shape));
   const common = { id, ref: field, onInput, "aria-describedby": `${id}/about ${id}/notes` };
   const usual = schema.default === undefined ? "" : `default: ${schema.default}`;
-  if (shape.is === "fixed") return <input id={id} readonly value={JSON.stringify(value) ?? "only in the file"} />;
+  if (shape.is === "fixed") return <input id={id} readonly value={JSON.stringify(value) ?? "edit in cluster.yaml"} />;
   if (shape.is === "lines") return <textarea {...common} rows={2} />;
   if (shape.is !== "choice") return <input {...common} placeholder={usual} />;
   return (

@@ -27,7 +27,7 @@ async function ask<Answer>(what: string, body = {}): Promise<Answer> {
   return await (await request(`/setup/${what}`, { method: "POST", headers, body: JSON.stringify(body) })).json();
 }
 
-const said = (thrown: unknown) => thrown instanceof Refused ? thrown.message : "baton setup does not answer.";
+const said = (thrown: unknown) => thrown instanceof Refused ? thrown.message : "baton setup is not responding.";
 const stepOf = (keyPath: string) => NAMES.find((name) => STEPS[name]!.includes(keyPath.split(".")[0]!)) ?? NAMES[0]!;
 
 export function Setup() {
@@ -64,16 +64,16 @@ function Wizard({ start }: { start: SetupStart }) {
     };
   }, [values]);
   const preflight = () => {
-    setStatus({ text: "The preflight runs…", busy: true });
+    setStatus({ text: "Running the preflight check…", busy: true });
     void settle(ask<Note[]>("preflight", { values }), (notes) => {
       setFound({ of: values, notes });
-      setStatus({ text: "The findings are beside their fields, and under Review.", busy: false });
+      setStatus({ text: "The results are shown next to each field and under Review.", busy: false });
     }, failed);
   };
   const finish = (event: Event) => {
     event.preventDefault();
     const mayRestart = new FormData(event.target as HTMLFormElement).has("restart");
-    setStatus({ text: "It is on its way…", busy: true });
+    setStatus({ text: "Saving the configuration…", busy: true });
     void settle(ask<string>("finish", { values, mayRestart }), (text) => setStatus({ text, busy: true }), failed);
   };
   const notes = [...review?.notes ?? [], ...found?.of === values ? found.notes : []];
@@ -100,7 +100,7 @@ function Wizard({ start }: { start: SetupStart }) {
             onClick={() => setStep(name)}
           >
             {index + 1}. {name}
-            {errorsIn(name) > 0 && ` (${errorsIn(name)} to correct)`}
+            {errorsIn(name) > 0 && ` (${errorsIn(name)} to fix)`}
           </button>
         ))}
       </nav>
@@ -124,22 +124,22 @@ function Wizard({ start }: { start: SetupStart }) {
                   message: [note.keyPath, note.message].filter(Boolean).join(": "),
                 }))}
               />
-              {!start.isNew && <pre aria-label="Changes">{review?.changes.join("\n") || "Nothing has changed."}</pre>}
-              <pre aria-label="File">{review?.text}</pre>
+              {!start.isNew && <pre aria-label="Changes">{review?.changes.join("\n") || "No changes."}</pre>}
+              <pre aria-label="Configuration">{review?.text}</pre>
               {!start.isNew && (
                 <label class="bar">
-                  <input type="checkbox" name="restart" /> Groups may move for it
+                  <input type="checkbox" name="restart" /> Allow groups to move to apply this change
                 </label>
               )}
               <button type="submit" class="primary" disabled={!isReady || review.changes.length === 0 && !start.isNew}>
-                {start.isNew ? "Write the file and its key" : "Apply to all servers"}
+                {start.isNew ? "Save configuration and key" : "Apply to all servers"}
               </button>
             </form>
           )}
       </section>
       <div class="bar">
         <p role="status">{status.text}</p>
-        <button type="button" disabled={!isReady} onClick={preflight}>Preflight of this server</button>
+        <button type="button" disabled={!isReady} onClick={preflight}>Run preflight on this server</button>
       </div>
     </div>
   );

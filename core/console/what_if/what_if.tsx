@@ -16,12 +16,12 @@ function choicesOf({ servers, server: me, votes }: Summary): [string, [word: str
   const links = names.flatMap((from, at) => names.slice(at + 1).map((to) => [from, to]))
     .filter((ends) => names.length <= ALL_LINKS || ends.includes(me))
     .map((ends): [string, string] => [`cut:${ends.join(":")}`, ends.join(" – ")]);
-  const third = votes.others.slice(0, 1).map(({ kind }): [string, string] => ["third-vote", `all – the ${kind}`]);
+  const third = votes.others.slice(0, 1).map(({ kind }): [string, string] => ["third-vote", `all servers – ${kind}`]);
   return [
-    ["Loses power", each("crash")],
-    ["Its agent is killed", each("kill")],
-    ["Is cut off from everything", each("isolate")],
-    ["The link is cut", [...links, ...third]],
+    ["Power loss", each("crash")],
+    ["Agent crash", each("kill")],
+    ["Network isolation", each("isolate")],
+    ["Link failure", [...links, ...third]],
   ];
 }
 
@@ -56,8 +56,8 @@ export function WhatIf({ summary, query }: { summary: Summary; query: URLSearchP
             ))}
           </div>
           <p class="bar">
-            <span class="quiet">A simulation of the cluster as it is now. Nothing happens to the real one.</span>
-            <button type="submit" class="primary">What if this fails now?</button>
+            <span class="quiet">Simulates the failures from the current state. The real cluster is not affected.</span>
+            <button type="submit" class="primary">Simulate</button>
           </p>
         </form>
       </Section>
@@ -68,7 +68,7 @@ export function WhatIf({ summary, query }: { summary: Summary; query: URLSearchP
 
 function Answer({ faults, group }: { faults: string; group: string }) {
   const { answer, problem } = useReading<Foreseen>("/console/what-if", { faults, group });
-  if (answer === null) return <p class="card" role="status">{problem ?? "The agent simulates it…"}</p>;
+  if (answer === null) return <p class="card" role="status">{problem ?? "Simulating…"}</p>;
   const { question, groups, chosen } = answer;
   const cutOffMs = chosen?.story?.began?.cutOffMs ?? 0;
   return (
@@ -79,18 +79,23 @@ function Answer({ faults, group }: { faults: string; group: string }) {
           <li key={name}>
             <a href={linkTo({ faults, group: name })}>{name}</a>
             <span>
-              <State word={`Outage: ${outage}.`} tone={toneOf(verdict)} /> Before: {before}. Afterwards: {after}.{" "}
-              Two carriers: {two}.
+              <State word={`Outage: ${outage}.`} tone={toneOf(verdict)} /> Before: {before}. After: {after}.{" "}
+              Split brain: {two}.
             </span>
           </li>
         ))}
       </ul>
       {chosen && <h3 class="chosen-group">{chosen.group}</h3>}
       {chosen && <p>{chosen.decides}</p>}
-      {cutOffMs > 0 && <p>The timeline begins {measured(cutOffMs)} after the cut: until then its server has a lease.
-      </p>}
+      {cutOffMs > 0 && (
+        <p>
+          The timeline begins {measured(cutOffMs)} after the network failure, when the active server's lease expires.
+        </p>
+      )}
       {chosen?.story && <Timeline story={chosen.story} simulated />}
-      <p class="quiet">Your services start and stop at once here. Add their own times.</p>
+      <p class="quiet">
+        The simulation starts and stops services instantly. Add your services' real start and stop times.
+      </p>
     </section>
   );
 }

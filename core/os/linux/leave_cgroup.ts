@@ -64,13 +64,13 @@ export async function leaveCgroup(pid: number, parts: CgroupParts = {}): Promise
         if (target !== place.mount) await Deno.mkdir(target).catch(() => {});
         const failure = await write(join(target, "cgroup.procs"), String(pid));
         if (failure === undefined && await out()) return true;
-        failures.push(`${target}: ${failure ?? "it did not help"}`);
+        failures.push(`${target}: ${failure ?? "the process stayed in the agent's cgroup"}`);
       }
       return false;
     }),
   );
   if (!left.includes(false) || await hasEnded(proc, pid)) return undefined;
-  if ((parts.uid ?? Deno.uid()) !== 0) failures.push("only root may ask systemd for it");
+  if ((parts.uid ?? Deno.uid()) !== 0) failures.push("only root may ask systemd to move the process");
   else if (await Deno.stat(systemd).then(() => true, () => false)) {
     const failure = await askSystemd(pid, await unitOf(proc), parts);
     if (failure === undefined && await movedSoon(pid, proc)) return undefined;
@@ -175,7 +175,7 @@ async function askSystemd(pid: number, unit: string | undefined, parts: CgroupPa
       // `systemctl kill 'baton*'` does not find it by that name.
       ...[`${SWITCH_NAME}-${pid}.scope`, "fail", String(properties.length), ...properties.flat(), "0"],
     ] as [string, ...string[]]);
-    return status === 0 ? undefined : stderr.trim().split("\n").at(-1) || `busctl ended with status ${status}`;
+    return status === 0 ? undefined : stderr.trim().split("\n").at(-1) || `busctl exited with status ${status}`;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

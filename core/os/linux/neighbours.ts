@@ -69,12 +69,12 @@ export async function awaitDetection(nic: string, ip: string, signal: AbortSigna
       await checked(commands.removeAddress(nic, ip), { env: ENGLISH, signal });
       throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} has ${ip}`, {
         symptom: "address-taken",
-        remedy: `take ${ip} off that machine, or choose another address`,
+        remedy: `remove ${ip} from that machine, or choose another address`,
       });
     }
     await pause(LOOK_PAUSE_MS, signal);
   }
-  throw new Fault(FAULT_CODES.internal, `duplicate address detection for ${ip} on ${nic} does not finish`, {
+  throw new Fault(FAULT_CODES.internal, `duplicate address detection for ${ip} on ${nic} did not finish`, {
     symptom: "command-failed",
     uncertain: true,
   });

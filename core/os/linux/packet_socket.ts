@@ -98,7 +98,7 @@ export class PacketSocket implements Disposable {
 
   #fault(): Fault {
     const number = new Deno.UnsafePointerView(libc().__errno_location()!).getInt32();
-    const name = number > 0 ? getSystemErrorName(-number) : "no reason";
+    const name = number > 0 ? getSystemErrorName(-number) : "unknown error";
     const isDenied = name === "EPERM";
     return new Fault(FAULT_CODES.internal, `ARP can't be used on ${this.nic}: ${name}`, {
       symptom: isDenied ? "no-rights" : "command-failed",

@@ -62,7 +62,7 @@ export function linuxPower(
 async function knock(action: "shutdown" | "reboot", door: KernelDoor): Promise<void> {
   const [own, first] = await Promise.all([Deno.readLink(door.own), Deno.readLink(door.first)]);
   if (own !== first) {
-    throw new Error("this process runs in a part of the machine only (it has a network namespace of its own)");
+    throw new Error("refused, because this process has its own network namespace, as in a container");
   }
   const file = await Deno.open(door.trigger, { write: true });
   try {

@@ -334,7 +334,10 @@ export class Systemd implements ServiceControl {
 
 function startFault(service: string, unit: string, reason: string, log: string): Fault {
   const message = withLogQuote(`the service ${service} did not start: ${reason}`, log);
-  return new Fault(FAULT_CODES.internal, message, { symptom: "command-failed", remedy: `systemctl status ${unit}` });
+  return new Fault(FAULT_CODES.internal, message, {
+    symptom: "command-failed",
+    remedy: `see \`systemctl status ${unit}\``,
+  });
 }
 
 function shower(signal: AbortSignal): ShowUnits {

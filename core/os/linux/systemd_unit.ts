@@ -21,9 +21,9 @@ export function unitText(command: readonly string[]): string {
 [Unit]
 Description=Baton
 Wants=network-online.target
-# At a shutdown, the groups are stopped while they still have the network and its file systems.
+# At shutdown, Baton stops its groups while the network and remote file systems are still available.
 After=network-online.target remote-fs.target
-# However often it can't start, it is tried again.
+# Keep retrying, no matter how often the start fails.
 StartLimitIntervalSec=0
 
 [Service]
@@ -31,21 +31,21 @@ Type=notify
 ExecStart=${command.map(quoted).join(" ")}
 ExecReload=${reloadCommand(command).map(quoted).join(" ")}
 TimeoutStartSec=5min
-# The dead man's switch of an agent that hangs has fired long before. This brings the server back as a standby.
+# Restart a hung agent, so that the server rejoins as a standby. The dead man's switch stops its groups much earlier.
 WatchdogSec=2min
-# Only the agent is signalled, and not the stop scripts that it runs for its groups. Its dead man's switch has left the
-# cgroup of this service, as root, so that whatever ends the agent (systemctl kill) leaves it to take everything down.
+# Signal only the agent, not the stop scripts that it runs. With an agent that runs as root, the dead man's switch is
+# outside this service's cgroup, so it survives a kill of the agent (systemctl kill) and stops the groups.
 KillMode=process
-# One program of a group that uses up the memory must not stop the agent and all groups.
+# If one program of a group runs out of memory, keep the agent and the other groups running.
 OOMPolicy=continue
 Restart=always
 RestartSec=${SERVICE_RESTART_MS / 1_000}
-# Except after a final action (stop-service): that is to last until somebody has looked. A wrong file, 2, is tried again:
-# it may come late, with a mount or by a configuration management. docs/setup.md has all exit statuses.
+# Do not restart after the final action stop-service (status 3): an operator must investigate first. Status 2 (invalid
+# configuration) is retried, because a mount or configuration management may deliver the file late. See docs/setup.md.
 RestartPreventExitStatus=3
-# A stop takes the groups down in order first.
+# Allow time for the groups to stop gracefully.
 TimeoutStopSec=${SERVICE_STOP_MS / 60_000}min
-# What scripts start counts against these limits. It would inherit PrivateTmp, ProtectSystem and NoNewPrivileges too.
+# These limits also apply to what scripts start. So would PrivateTmp, ProtectSystem and NoNewPrivileges, if set.
 LimitNOFILE=65536:524288
 TasksMax=infinity
 
@@ -93,7 +93,7 @@ export const SYSTEMD: ServiceInstaller = {
 /** Throws if the unit is not for this process to change. */
 async function isInstalled(): Promise<boolean> {
   if (!await Deno.stat("/run/systemd/system").catch(() => false)) {
-    const remedy = "let your service manager keep baton run running";
+    const remedy = "configure your service manager to run `baton run` and restart it when it fails";
     throw new Fault(FAULT_CODES.unit, "systemd does not manage this machine", {
       symptom: "system-unsupported",
       remedy,
@@ -106,6 +106,6 @@ async function isInstalled(): Promise<boolean> {
   if (text === undefined || text.startsWith(FIRST_LINE)) return text !== undefined;
   throw new Fault(FAULT_CODES.unit, `${PATH} was not written by Baton`, {
     symptom: "file-unusable",
-    remedy: "move it away",
+    remedy: "move or delete the file, and try again",
   });
 }

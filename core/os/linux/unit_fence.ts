@@ -30,7 +30,7 @@ import { kernelHas, lateDelegation, type Target, targetsOf, whyUnfenceable } fro
 
 /** The intervals at which a fence polls the kernel and systemd, and the timeout for the latter. */
 const [KERNEL_POLL_MS, SYSTEMD_POLL_MS, SYSTEMD_TIMEOUT_MS] = [50, 2_000, 10_000];
-const UNEXAMINED = "its units have not been examined yet";
+const UNEXAMINED = "the service's units have not been examined yet";
 
 /** The questions that a fence has for systemd. */
 export interface UnitSource {
@@ -123,7 +123,7 @@ export class UnitFence implements ServiceFence {
       return await Promise.race(watches);
     } catch (error) {
       signal.throwIfAborted();
-      return `the pause can't be held: ${error instanceof Error ? error.message : error}`;
+      return `the service can't be kept paused: ${error instanceof Error ? error.message : error}`;
     } finally {
       ended.abort();
     }
@@ -179,7 +179,7 @@ export class UnitFence implements ServiceFence {
     for (;; await pause(SYSTEMD_POLL_MS, signal)) {
       for (const { Id, cgroup } of this.#targets) {
         const path = await networkLockOf(freezer.processesOf(cgroup));
-        if (path !== undefined) return `${Id} holds a lock on ${path}, which would block a takeover`;
+        if (path !== undefined) return `${Id} holds a lock on ${path}, which would block a failover`;
       }
     }
   }

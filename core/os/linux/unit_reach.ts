@@ -47,13 +47,13 @@ export function kernelHas(file: "cgroup.freeze" | "cgroup.kill"): boolean {
 
 /** Returns why the cgroups of a family don't fence it; undefined if they do. */
 export async function whyUnfenceable(family: readonly Unit[], isStarting: boolean): Promise<string | undefined> {
-  if (!kernelHas("cgroup.freeze")) return "the agent needs root, cgroup v2 and Linux 5.2 or later";
+  if (!kernelHas("cgroup.freeze")) return "pausing a service requires root, cgroup v2 and Linux 5.2 or later";
   for (const { Id, Accept } of family) {
     if (!/\.(?:service|target|socket|timer|path)$/.test(Id)) return `${Id} is not a service`;
     if (Accept === "yes") return `${Id} starts a new unit for each connection`;
   }
   const targets = targetsOf(family);
-  if (targets.length === 0) return "it has no service unit";
+  if (targets.length === 0) return "the resource has no systemd service unit";
   for (const target of targets) {
     const reason = await obstacleOf(target, isStarting);
     if (reason !== undefined) return `${target.Id} ${reason}`;
@@ -64,7 +64,7 @@ export async function whyUnfenceable(family: readonly Unit[], isStarting: boolea
 async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | undefined> {
   const mayStart = isStarting || unit.Job !== "" || unit.TriggeredBy.length + unit.UpheldBy.length > 0;
   if (isDown(unit) && !mayStart) return undefined;
-  if (!canBar(unit) && (mayStart || restartsItself(unit))) return "can't be kept from starting again";
+  if (!canBar(unit) && (mayStart || restartsItself(unit))) return "can't be prevented from restarting";
   const programs = [...`${unit.ExecStart} ${unit.ExecStop}`.matchAll(/\bpath=(?:\S*\/)?(\S+)/g)].map(([, name]) =>
     name!
   );

@@ -252,7 +252,7 @@ if [ "$action" = kill ]; then
     case $shown in *path=*) unreached="$unreached$parents" ;; esac
   fi
   [ -n "$unreached" ] || exit 0
-  echo "a kill does not end the work of:$unreached" >&2
+  echo "killing processes is not enough to stop these units:$unreached" >&2
   exit 1
 fi
 [ -z "$fenced" ] || kill_units

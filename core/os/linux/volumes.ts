@@ -75,7 +75,7 @@ export class LinuxVolumes implements Volumes {
     if (found !== undefined) return found;
     throw new Fault(FAULT_CODES.fileSystem, `this server has no block device ${device}`, {
       symptom: "not-on-server",
-      remedy: "correct device, or attach the disk to this server; lsblk lists those that are here",
+      remedy: "correct `device`, or attach the disk to this server; lsblk lists the available devices",
     });
   }
 
@@ -86,7 +86,7 @@ export class LinuxVolumes implements Volumes {
     const { message } = commandFault(command, result);
     throw new Fault(FAULT_CODES.fileSystem, message, {
       symptom: "mount-failed",
-      remedy: `repair it by hand: fsck ${device.name}`,
+      remedy: `repair the file system manually: fsck ${device.name}`,
     });
   }
 
@@ -95,9 +95,9 @@ export class LinuxVolumes implements Volumes {
     const { stdout } = await exec(["readlink", "-f", "--", path], { env: ENGLISH, signal });
     const place = stdout.replace(/\n$/, "");
     if (place !== path) {
-      throw new Fault(FAULT_CODES.fileSystem, `${path} leads to ${place}`, {
+      throw new Fault(FAULT_CODES.fileSystem, `${path} resolves to ${place}`, {
         symptom: "mount-failed",
-        remedy: `write ${place} as path: the system would show the file system there`,
+        remedy: `set \`path\` to ${place}, because the system would list the mount under that path`,
       });
     }
     const type = fsType === undefined ? [] : ["-t", fsType];
@@ -117,10 +117,10 @@ export class LinuxVolumes implements Volumes {
   }
 
   async copies({ name, number }: BlockDevice, signal: AbortSignal): Promise<string[]> {
-    const unsure = [...this.#unsure.values()].includes(name) ? ["a mount that has not ended yet"] : [];
+    const unsure = [...this.#unsure.values()].includes(name) ? ["a mount command that has not finished"] : [];
     const found = [...unsure, ...await this.#processes(listCopies(number), signal)];
     if (found.length > 0 || !await this.#isAtWork(basename(name))) return found;
-    return ["the kernel, which has not written everything yet"];
+    return ["the kernel, which is still flushing writes"];
   }
 
   /**
@@ -152,9 +152,9 @@ export class LinuxVolumes implements Volumes {
     // Files that are in the memory can be read for a long time after that.
     const devices = await entryNames(join(this.root, "sys/dev/block"));
     if (device.startsWith("/dev/") && !number.startsWith("0:") && devices.length > 0 && !devices.includes(number)) {
-      throw new Fault(FAULT_CODES.fileSystem, `${device} is gone, but still mounted at ${path}`, {
+      throw new Fault(FAULT_CODES.fileSystem, `${device} no longer exists, but is still mounted at ${path}`, {
         symptom: "disk-failed",
-        remedy: "find out who has detached the disk",
+        remedy: "find out what detached the disk",
       });
     }
     // An earlier question still hangs in the kernel, and another one would too.

@@ -99,15 +99,15 @@ export class SimulatedOs implements Os {
   async addAddress(nic: string, ip: string, signal: AbortSignal, { detect = false } = {}): Promise<void> {
     const known = (await this.nics(signal)).map((one) => one.name);
     if (!known.includes(nic)) {
-      throw new Fault(FAULT_CODES.requestFailed, `there is no network interface ${nic} to put ${ip} on`, {
+      throw new Fault(FAULT_CODES.requestFailed, `can't add ${ip}: there is no network interface ${nic}`, {
         symptom: "not-on-server",
-        remedy: `use one of ${known.join(", ") || "none: this machine has no interfaces"}`,
+        remedy: `use an existing interface: ${known.join(", ") || "this machine has none"}`,
       });
     }
     if (detect && ip.includes(":") && await this.whoHas(nic, ip, 0, signal) !== null) {
       throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} has ${ip}`, {
         symptom: "address-taken",
-        remedy: `take ${ip} off that machine, or choose another address`,
+        remedy: `remove ${ip} from that machine, or choose another address`,
       });
     }
     const folder = join(this.#machine, "nics", nic, "addresses");

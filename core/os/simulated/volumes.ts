@@ -46,7 +46,7 @@ export class SimulatedVolumes implements Volumes {
     if (await readIfThere(this.#file("missing", device)) === undefined) return { name: device, number: device };
     throw new Fault(FAULT_CODES.fileSystem, `this server has no block device ${device}`, {
       symptom: "not-on-server",
-      remedy: "correct device, or attach the disk to this server",
+      remedy: "correct `device`, or attach the disk to this server",
     });
   }
 

@@ -75,7 +75,7 @@ export async function addAddress(nic: string, ip: string, signal: AbortSignal, {
   await removeAddress(ip, signal);
   throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} has ${ip}`, {
     symptom: "address-taken",
-    remedy: `take ${ip} off that machine, or choose another address`,
+    remedy: `remove ${ip} from that machine, or choose another address`,
   });
 }
 
@@ -94,7 +94,7 @@ export async function whoHas(nic: string, ip: string, timeoutMs: number, signal:
   const row = new Struct(MIB_IPNET_ROW2).set({ InterfaceIndex: await indexOf(nic, signal) });
   row.field("Address").set(socketAddress(ip));
   const asking = iphlpapi().ResolveIpNetEntry2?.(row.bytes, null);
-  if (asking === undefined) throw windowsFault(`ask who has ${ip}`, ERROR.unsupported);
+  if (asking === undefined) throw windowsFault(`look up the hardware address of ${ip}`, ERROR.unsupported);
   if (!await until(atMost(timeoutMs, asking), signal) || await asking !== 0) return null;
   return macText(row.field("PhysicalAddress"), row.number("PhysicalAddressLength")) || null;
 }

@@ -27,14 +27,14 @@ export async function reportEvent(level: keyof typeof TYPES, text: string): Prom
   const { bytes } = new Struct(TEXTS).set({ first: wide(text.slice(0, MAX_TEXT)) });
   if (await advapi32().ReportEventW(log, TYPES[level], 0, TYPES[level], null, 1, 0, bytes, null)) return;
   if (log === 0n) source = undefined;
-  throw new Error("the event log is full, or does not run");
+  throw new Error("the event log is full, or its service is not running");
 }
 
 /** Lets the Event Viewer show the texts: the messages 1 to 1000 of `eventcreate` are only their argument. */
 export async function registerEventSource(): Promise<void> {
   const error = await writeValue(KEY, "EventMessageFile", "%SystemRoot%\\System32\\EventCreate.exe") ||
     await writeValue(KEY, "TypesSupported", TYPES.error | TYPES.warning | TYPES.info);
-  if (error !== 0) throw windowsFault("register the source of events", error);
+  if (error !== 0) throw windowsFault("register the event source", error);
 }
 
 /** Undoes that. */

@@ -53,7 +53,7 @@ export class Job implements Disposable {
   /** Adds a process, with the children that it starts from now on. Throws if Windows refuses. */
   add(process: Handle): void {
     if (!kernel32().AssignProcessToJobObject(this.handle, process)) {
-      throw new Error("it can't be put into a job object");
+      throw new Error("the process can't be assigned to a job object");
     }
   }
 

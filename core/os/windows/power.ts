@@ -29,7 +29,7 @@ function step(name: string, call: () => number | Promise<number>): PowerStep {
     name,
     async take() {
       const status = await call();
-      if (status !== 0) throw new Error(`the kernel refuses with the status 0x${status.toString(16)}`);
+      if (status !== 0) throw new Error(`the kernel call failed with status 0x${status.toString(16)}`);
     },
   };
 }

@@ -43,7 +43,7 @@ export async function processParents(): Promise<[pid: number, parent: number][]>
   const { CreateToolhelp32Snapshot, Process32FirstW, Process32NextW, CloseHandle } = kernel32();
   const all = await CreateToolhelp32Snapshot(TH32CS_SNAPPROCESS, 0);
   if (all === INVALID_HANDLE) {
-    throw new Fault(FAULT_CODES.internal, "Windows does not list its processes", {
+    throw new Fault(FAULT_CODES.internal, "Windows can't list the running processes", {
       symptom: "command-failed",
       uncertain: true,
     });

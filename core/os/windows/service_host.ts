@@ -13,7 +13,7 @@ import { SERVICE_NAME, type ServiceManager } from "../service_manager.ts";
 import { OWN_PROCESS, STATE } from "./services.ts";
 
 /** The orders to end. The second comes before the network stops, and by `PreshutdownOrder` before other services. */
-const STOPS: Readonly<Record<number, string>> = { 1: "the service manager", 15: "the shutdown of Windows" };
+const STOPS: Readonly<Record<number, string>> = { 1: "the service manager", 15: "a Windows shutdown" };
 /** SERVICE_ACCEPT_STOP and SERVICE_ACCEPT_PRESHUTDOWN. */
 const ACCEPTED = 0x101;
 const [INTERROGATE, ERROR_CALL_NOT_IMPLEMENTED, ERROR_SERVICE_SPECIFIC_ERROR] = [4, 120, 1_066];

@@ -72,12 +72,12 @@ async function setShutdownOrder(first: readonly string[]): Promise<void> {
   const order = await readTexts(CONTROL_KEY, SHUTDOWN_ORDER);
   const wanted = [...first, ...order.filter((name) => name.toLowerCase() !== SERVICE_NAME)];
   const error = String(wanted) === String(order) ? 0 : await writeValue(CONTROL_KEY, SHUTDOWN_ORDER, wanted);
-  if (error !== 0) throw windowsFault("set the order of a shutdown", error);
+  if (error !== 0) throw windowsFault("set the service shutdown order", error);
 }
 
 function refused(verb: string): Fault {
   return new Fault(FAULT_CODES.unit, `Windows refuses to ${verb} the service ${SERVICE_NAME}`, {
     symptom: "command-failed",
-    remedy: "if it is marked for deletion, close the window Services, and try again",
+    remedy: "if the service is marked for deletion, close the Services window and try again",
   });
 }

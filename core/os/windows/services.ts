@@ -146,7 +146,7 @@ export async function startService(name: string, signal: AbortSignal): Promise<v
   const code = status.number("dwWin32ExitCode");
   const [why, remedy] = await until(startType(name), signal) === DISABLED
     ? [": it is disabled", manualStartCommand([name])]
-    : [code === 0 || code === NEVER_STARTED ? "" : `: ${errorText(code)}`, "see the event log System"];
+    : [code === 0 || code === NEVER_STARTED ? "" : `: ${errorText(code)}`, "see the System event log"];
   throw new Fault(FAULT_CODES.internal, `the service ${name} did not start${why}`, {
     symptom: "command-failed",
     remedy,
@@ -271,7 +271,7 @@ async function removeRecovery(name: string, signal: AbortSignal): Promise<void> 
   const none = new Struct(SERVICE_FAILURE_ACTIONSW).set({ cActions: 0, lpsaActions: new Struct(SC_ACTION).bytes });
   const remove = (service: Handle) => advapi32().ChangeServiceConfig2W(service, CONFIG.failureActions, none.bytes);
   if (await withService(name, MAY.change, signal, remove) === 0) {
-    throw windowsFault(`keep the service ${name} from starting again`, ERROR.denied);
+    throw windowsFault(`remove the recovery actions of the service ${name}`, ERROR.denied);
   }
 }
 
@@ -293,7 +293,7 @@ async function statusOf(service: Handle): Promise<Status> {
   if (await advapi32().QueryServiceStatusEx(service, 0, status.bytes, status.bytes.length, new Uint32Array(1))) {
     return status;
   }
-  throw new Fault(FAULT_CODES.internal, "the service manager does not answer", {
+  throw new Fault(FAULT_CODES.internal, "the service manager does not respond", {
     symptom: "command-failed",
     uncertain: true,
   });

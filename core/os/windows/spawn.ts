@@ -130,7 +130,7 @@ async function createSuspended(
   // It leaves the job of this process, if that job allows it.
   const exists = await create(CREATE_BREAKAWAY_FROM_JOB) || await create(0);
   api.DeleteProcThreadAttributeList(list);
-  if (!exists) throw new Error(`Windows refuses to run ${file}${cwd ? ` in ${cwd}` : ""}; start it by hand to see why`);
+  if (!exists) throw new Error(`Windows can't run ${file}${cwd ? ` in ${cwd}` : ""}; start it manually to see why`);
   return made;
 }
 
@@ -173,7 +173,7 @@ async function poll<T>(
 /** Returns the two ends of a new pipe. */
 function createPipe(): { read: Handle; write: Handle } {
   const [read, write] = [new BigUint64Array(1), new BigUint64Array(1)];
-  if (!kernel32().CreatePipe(read, write, null, ROOM)) throw new Error("Windows has no room for another pipe");
+  if (!kernel32().CreatePipe(read, write, null, ROOM)) throw new Error("Windows can't create another pipe");
   return { read: read[0]!, write: write[0]! };
 }
 
@@ -215,7 +215,7 @@ function writable(pipe: Handle): WritableStream<Uint8Array> {
     async write(bytes) {
       if (await kernel32().WriteFile(pipe, bytes.slice(), bytes.length, new Uint32Array(1), null)) return;
       close();
-      throw new Deno.errors.BrokenPipe("the program does not read any more");
+      throw new Deno.errors.BrokenPipe("the program has closed its standard input");
     },
     close,
     abort: close,

@@ -26,7 +26,7 @@ import { spawn } from "./spawn.ts";
 
 /** The time for each answer of a switch, in milliseconds. A virus scanner reads a new executable first. */
 const ANSWER_MS = 30_000;
-const TIED = "a job object holds both, and lets no process leave; use the service of baton install";
+const TIED = "the agent's job object does not allow processes to leave; use the service from `baton install`";
 
 /** The pipes to a switch. */
 interface Pipes {

@@ -66,7 +66,7 @@ if (-not (Test-Path function:Set-OnlineUntilBoot)) {
     }'
   function global:Set-OnlineUntilBoot($Number) {
     $failure = [Baton.Disk]::Online("\\\\.\\PhysicalDrive$Number")
-    if ($failure) { throw "the disk $Number stays offline: error $failure of Windows" }
+    if ($failure) { throw "the disk $Number stays offline: Windows error $failure" }
     Update-Disk -Number $Number
   }
 }
@@ -189,7 +189,7 @@ async function ask({ input, lines }: Session, call: object): Promise<{ found?: u
     const answer = /\banswer (\S+)$/.exec(line.value)?.[1];
     if (answer !== undefined) return JSON.parse(Buffer.from(answer, "base64").toString());
   }
-  throw new Error("PowerShell has ended without an answer");
+  throw new Error("PowerShell exited without returning a result");
 }
 
 function end({ input, lines, kill }: Session): void {

@@ -148,7 +148,7 @@ function namesDisk(device: string): boolean {
 function absent(device: string): Fault {
   return new Fault(FAULT_CODES.fileSystem, `this server has no volume ${device}`, {
     symptom: "not-on-server",
-    remedy: "correct device; mountvol lists the volumes that are here",
+    remedy: "correct `device`; mountvol lists the available volumes",
   });
 }
 
