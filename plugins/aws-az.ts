@@ -18,7 +18,8 @@ export interface AwsAzOptions {
 
 const awsAz: MonitorPlugin<AwsAzOptions> = {
   kind: "monitor",
-  description: "Checks that AWS reports the availability zone as available. This also shows whether EC2 answers.",
+  description:
+    "Checks that AWS reports the availability zone as available. This also tests whether the EC2 API is reachable.",
   options: {
     zone: {
       type: "string",
@@ -34,7 +35,7 @@ const awsAz: MonitorPlugin<AwsAzOptions> = {
       return [findingOfVerdict(name, zoneVerdict(await (await context.ec2()).availabilityZone(zone, { signal })))];
     }),
 
-  permissions: () => [everywhere("ec2:DescribeAvailabilityZones", "reading the state of the zone")],
+  permissions: () => [everywhere("ec2:DescribeAvailabilityZones", "reading the state of the availability zone")],
 
   async check({ options, signal, imds, ...context }) {
     try {

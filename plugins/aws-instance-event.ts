@@ -30,7 +30,7 @@ const READERS: Readonly<Record<string, Reader>> = {
     return [notice("error", `AWS will ${action} this Spot Instance at ${time}`)];
   },
   "autoscaling/target-lifecycle-state": (state) =>
-    ENDS.test(state) ? [notice("error", `Auto Scaling takes this instance to the state ${state}`)] : [],
+    ENDS.test(state) ? [notice("error", `Auto Scaling is moving this instance to the state ${state}`)] : [],
   "events/recommendations/rebalance": (_, { rebalance }) => [
     notice(rebalance, "AWS expects to interrupt this Spot Instance soon"),
   ],
@@ -41,27 +41,28 @@ const READERS: Readonly<Record<string, Reader>> = {
         const message = `AWS has scheduled ${Code} of this instance for ${NotBefore}`;
         // A time that can't be read counts as near.
         return Date.parse(NotBefore) - Date.now() > ahead
-          ? notice("warning", `${message}; this becomes an error ${duration(ahead)} before`)
+          ? notice("warning", `${message}; this becomes an error ${duration(ahead)} before the event`)
           : notice("error", message);
       }),
 };
 
 const awsInstanceEvent: MonitorPlugin<InstanceEventOptions> = {
   kind: "monitor",
-  description: "Checks that AWS has not announced the end of this instance: Spot, maintenance or Auto Scaling.",
+  description: "Checks for AWS notices that this instance will be interrupted: Spot interruptions, scheduled " +
+    "maintenance and Auto Scaling.",
   options: {
     ahead: {
       type: "duration",
       default: "1h",
       min: 0,
       max: 14 * 24 * 3_600_000,
-      description: "how long before a scheduled event the warning becomes an error",
+      description: "how long before a scheduled AWS event the monitor reports an error instead of a warning",
     },
     rebalance: {
       type: "string",
       oneOf: ["error", "warning"],
       default: "error",
-      description: "what a recommendation to rebalance a Spot Instance counts as",
+      description: "how to report a rebalance recommendation for a Spot Instance",
     },
   },
   // A Spot Instance has two minutes after its notice. A notice is no glitch, so it needs no second look.
@@ -80,7 +81,7 @@ const awsInstanceEvent: MonitorPlugin<InstanceEventOptions> = {
     const grave = notices.find(({ status }) => status === "error");
     const failed = results.find((result) => result.status === "rejected");
     if (!grave && failed) return unknownVerdict(failed.reason);
-    return grave ?? notices[0] ?? normal("AWS has announced nothing for this instance");
+    return grave ?? notices[0] ?? normal("AWS has announced no interruption or maintenance for this instance");
   },
 };
 
@@ -92,7 +93,7 @@ function noticesIn(path: string, read: () => Verdict[]): Verdict[] {
   } catch (cause) {
     throw new Fault(FAULT_CODES.requestFailed, `the instance metadata at ${path} can't be read`, {
       symptom: "answer-strange",
-      remedy: "check that nothing but AWS answers at the address of the metadata service",
+      remedy: "check that no proxy or other service intercepts requests to the instance metadata service",
       uncertain: true,
       cause,
     });

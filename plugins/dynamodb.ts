@@ -18,13 +18,14 @@ const TABLES = new ClientCache<DynamoItems>();
 
 const dynamodb: WitnessPlugin<DynamodbOptions> = {
   kind: "quorum",
-  description: "A witness in a DynamoDB table of one region: one sound vote.",
+  description: "A witness in a DynamoDB table in a single region. It adds one strong vote, which only one side of a " +
+    "network partition can win.",
   vote: "sound",
   options: {
     table: {
       type: "string",
       required: true,
-      description: "name of the table; it has a text as partition key, no sort key and no time to live",
+      description: "name of the DynamoDB table; it must have a string partition key, no sort key and no TTL",
       pattern: { test: /^[A-Za-z0-9._-]{3,255}$/, expected: "the name of a table" },
     },
     keyAttribute: {
@@ -34,7 +35,7 @@ const dynamodb: WitnessPlugin<DynamodbOptions> = {
       pattern: { test: /^(?!(?:version|record)$).{1,255}$/, expected: "a name other than version and record" },
     },
     region: REGION,
-    endpoint: endpointOption("a store other than AWS"),
+    endpoint: endpointOption("a DynamoDB-compatible store outside AWS"),
   },
   defaults: { intervalMs: 5_000, timeoutMs: 3_000 },
 
@@ -52,8 +53,8 @@ const dynamodb: WitnessPlugin<DynamodbOptions> = {
   permissions({ table, region = "{region}" }) {
     const resources = [`arn:{partition}:dynamodb:${region}:{account}:table/${table}`];
     return [
-      { action: "dynamodb:GetItem", resources, purpose: "the witness" },
-      { action: "dynamodb:PutItem", resources, purpose: "the witness" },
+      { action: "dynamodb:GetItem", resources, purpose: "accessing the witness" },
+      { action: "dynamodb:PutItem", resources, purpose: "accessing the witness" },
     ];
   },
 };

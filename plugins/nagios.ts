@@ -30,10 +30,10 @@ const UNITS = new Map<string, readonly [string, number]>([
 
 const nagios: MonitorPlugin<{ command: [string, ...string[]] }> = {
   kind: "monitor",
-  description: "Runs a plugin of Nagios. Exit status 0 is normal, 1 a warning, 2 an error, and any other unknown. " +
-    "Its performance data becomes measurements.",
+  description: "Runs a Nagios plugin. Exit status 0 means healthy, 1 a warning, 2 an error, and any other status an " +
+    "unknown result. The plugin's performance data is recorded as measurements.",
   options: {
-    command: { type: "strings", command: true, required: true, description: "the plugin and its arguments" },
+    command: { type: "strings", command: true, required: true, description: "the Nagios plugin and its arguments" },
   },
   defaults: { intervalMs: 60_000, timeoutMs: 60_000, retries: 1, startDelayMs: 0, timing: "always" },
 
@@ -41,7 +41,7 @@ const nagios: MonitorPlugin<{ command: [string, ...string[]] }> = {
 
   validate: ({ command: [program] }) =>
     isRelativePath(program)
-      ? [`command begins with the relative path ${program}: write the absolute path, or a name that is in PATH`]
+      ? [`command begins with the relative path ${program}; use an absolute path, or the name of a program in PATH`]
       : [],
 
   async check({ options: { command }, signal, exec }) {
@@ -64,7 +64,7 @@ function verdictOf(program: string, result: ExecResult): Verdict {
   const status = STATUSES[result.status] ?? "unknown";
   return {
     status,
-    message: first.split("|")[0]!.trim() || (lastLine(result) ?? `${program} ended with status ${result.status}`),
+    message: first.split("|")[0]!.trim() || (lastLine(result) ?? `${program} exited with status ${result.status}`),
     ...status !== "normal" && { code: FAULT_CODES.program, symptom: symptomOfStatus(result.status) },
     ...Object.keys(measurements).length > 0 && { measurements },
   };

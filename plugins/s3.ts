@@ -19,18 +19,19 @@ const BUCKETS = new ClientCache<S3Objects>();
 
 const s3: WitnessPlugin<S3Options> = {
   kind: "quorum",
-  description: "A witness in an S3 bucket, or in another store with S3's conditional writes: one sound vote.",
+  description: "A witness in an S3 bucket, or in an S3-compatible store with conditional writes. It adds one strong " +
+    "vote, which only one side of a network partition can win.",
   vote: "sound",
   options: {
     bucket: {
       type: "string",
       required: true,
-      description: "name of the bucket; no lifecycle rule may delete objects under prefix",
+      description: "name of the S3 bucket; lifecycle rules must not delete objects under the configured prefix",
       pattern: { test: /^[A-Za-z0-9][A-Za-z0-9._-]{1,253}[A-Za-z0-9]$/, expected: "the name of a bucket" },
     },
-    prefix: { type: "string", default: "baton/", description: "prefix of the object names" },
+    prefix: { type: "string", default: "baton/", description: "prefix of the names of the objects that Baton writes" },
     region: REGION,
-    endpoint: endpointOption("a store other than AWS, which takes the bucket in the path"),
+    endpoint: endpointOption("an S3-compatible store outside AWS, accessed with path-style requests"),
   },
   defaults: { intervalMs: 5_000, timeoutMs: 3_000 },
 
@@ -44,7 +45,7 @@ const s3: WitnessPlugin<S3Options> = {
     if (end < 0) {
       throw new Fault(
         FAULT_CODES.requestFailed,
-        `s3://${context.options.bucket}/${name} is not a record of a witness`,
+        `s3://${context.options.bucket}/${name} is not a valid witness record`,
         {
           symptom: "not-a-record",
           remedy: "choose another prefix, or remove the object",
@@ -66,13 +67,21 @@ const s3: WitnessPlugin<S3Options> = {
   preflight: (context) => witnessPreflight(s3, context),
 
   permissions: ({ bucket, prefix }) => [
-    { action: "s3:GetObject", resources: [`arn:{partition}:s3:::${bucket}/${prefix}*`], purpose: "the witness" },
-    { action: "s3:PutObject", resources: [`arn:{partition}:s3:::${bucket}/${prefix}*`], purpose: "the witness" },
+    {
+      action: "s3:GetObject",
+      resources: [`arn:{partition}:s3:::${bucket}/${prefix}*`],
+      purpose: "accessing the witness",
+    },
+    {
+      action: "s3:PutObject",
+      resources: [`arn:{partition}:s3:::${bucket}/${prefix}*`],
+      purpose: "accessing the witness",
+    },
     // Without this permission a missing record looks like a forbidden one.
     {
       action: "s3:ListBucket",
       resources: [`arn:{partition}:s3:::${bucket}`],
-      purpose: "distinguishing missing from denied",
+      purpose: "distinguishing a missing record from denied access",
     },
   ],
 };

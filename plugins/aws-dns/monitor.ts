@@ -29,17 +29,19 @@ export interface AwsDnsMonitorOptions extends DnsRecordOptions {
 
 const awsDns: MonitorPlugin<AwsDnsMonitorOptions> = {
   kind: "monitor",
-  description: "Checks that the DNS record has the value of this server, and optionally that it resolves.",
+  description:
+    "Checks that the Route 53 record has this server's value, and optionally that it resolves to that value.",
   options: {
     ...DNS_RECORD_OPTIONS,
     resolve: {
       type: "boolean",
       default: false,
-      description: "also ask a name server for the record; another answer is only a warning, because it may be cached",
+      description:
+        "also query a name server for the record; a different result is only a warning, because it may be cached",
     },
     nameServer: {
       type: "endpoint",
-      description: "name server to ask, such as 10.0.0.2:53; default: the one of this machine",
+      description: "name server to query if resolve is set, such as 10.0.0.2:53; default: this server's resolver",
     },
   },
   // An account may send Route 53 five requests a second in total, so this checks no more often.
@@ -81,7 +83,8 @@ function zoneVerdict(found: FoundRecord | null, wanted: DnsRecord, zone: string)
       status: "error",
       code: FAULT_CODES.recordChanged,
       symptom: "record-changed",
-      message: `${record} in ${zone} ${seen} instead of ${wanted.values[0]}; check whether another cluster uses it`,
+      message: `${record} in ${zone} ${seen}, but should be ${wanted.values[0]}; check whether another cluster uses ` +
+        "the record",
     };
   }
   if (found.ttlSeconds !== wanted.ttlSeconds) {
@@ -108,16 +111,19 @@ async function resolved(context: PluginContext<AwsDnsMonitorOptions>, wanted: Dn
     const settings = nameServer === undefined ? {} : { nameServer: { ipAddr: nameServer.host, port: nameServer.port } };
     const answers = await Deno.resolveDns(wanted.name, wanted.type, { ...settings, signal });
     if (answers.some((answer) => canonical(wanted.type, answer) === wanted.values[0])) {
-      return normal(`${wanted.type} ${wanted.name} is ${wanted.values[0]}, in the zone and at ${asked}`);
+      return normal(
+        `${wanted.type} ${wanted.name} is ${wanted.values[0]}, both in the hosted zone and according to ${asked}`,
+      );
     }
     return different(
-      `${asked} answers ${answers.join(", ") || "nothing"} for ${wanted.type} ${wanted.name} instead of ${
-        wanted.values[0]
-      }`,
+      `${asked} returns ${answers.join(", ") || "nothing"} for ${wanted.type} ${wanted.name} instead of ` +
+        `${wanted.values[0]}`,
     );
   } catch (error) {
     signal.throwIfAborted();
-    if (error instanceof Deno.errors.NotFound) return different(`${asked} knows no ${wanted.type} ${wanted.name}`);
+    if (error instanceof Deno.errors.NotFound) {
+      return different(`${asked} finds no ${wanted.type} record for ${wanted.name}`);
+    }
     return unknownVerdict(error);
   }
 }

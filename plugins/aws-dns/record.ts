@@ -28,20 +28,21 @@ export const DNS_RECORD_OPTIONS: OptionSpecs = {
   zone: {
     type: "string",
     required: true,
-    description: "id of the hosted zone, such as Z0123456789ABCDEFGHIJ",
+    description: "id of the Route 53 hosted zone, such as Z0123456789ABCDEFGHIJ",
     pattern: { test: /^Z[A-Z0-9]{1,31}$/, expected: "the id of a hosted zone, such as Z0123456789ABCDEFGHIJ" },
   },
   name: {
     type: "string",
     required: true,
-    description: "full name of the record, such as db.example.com",
-    pattern: { test: HOST_NAME, expected: "a full host name, such as db.example.com" },
+    description: "fully qualified name of the DNS record, such as db.example.com",
+    pattern: { test: HOST_NAME, expected: "a fully qualified host name, such as db.example.com" },
   },
-  record: { type: "string", oneOf: ["A", "AAAA", "CNAME"], default: "A", description: "type of the record" },
+  record: { type: "string", oneOf: ["A", "AAAA", "CNAME"], default: "A", description: "type of the DNS record" },
   value: {
     type: "string",
     required: true,
-    description: "value of the record while the group is on this server: an address, or for a CNAME a name",
+    description:
+      "value of the DNS record while the group is active on this server: an IP address, or a host name for a CNAME",
     distinct: true,
   },
   ttl: {
@@ -54,8 +55,8 @@ export const DNS_RECORD_OPTIONS: OptionSpecs = {
   region: {
     type: "string",
     description:
-      "any region of the zone's AWS partition; default: AWS_REGION, the shared AWS files, the region of this " +
-      "instance",
+      "any region in the same AWS partition as the hosted zone; default: taken from AWS_REGION, the shared AWS " +
+      "configuration files or this instance, in that order",
     pattern: { test: /^[a-z0-9-]+$/, expected: "the name of a region, such as ap-northeast-1" },
   },
 };
@@ -71,7 +72,7 @@ export function dnsRecordProblems({ record, value, ttl }: DnsRecordOptions): str
   if (record === "CNAME" && (ip !== undefined || !HOST_NAME.test(value))) {
     problems.push(`value is ${value}: a CNAME record needs a host name`);
   }
-  if (ttl % 1_000 !== 0) problems.push(`ttl is ${ttl} ms: write whole seconds`);
+  if (ttl % 1_000 !== 0) problems.push(`ttl is ${ttl} ms, but must be a whole number of seconds`);
   return problems;
 }
 
@@ -110,12 +111,12 @@ function absolute(name: string): string {
 /** Returns the permissions for a record: reading it, and with `changes` also changing it. */
 export function dnsPermissions(zone: string, changes: boolean): Permission[] {
   const resources = [`arn:{partition}:route53:::hostedzone/${zone}`];
-  const reading = { action: "route53:ListResourceRecordSets", resources, purpose: "reading the record" };
+  const reading = { action: "route53:ListResourceRecordSets", resources, purpose: "reading the DNS record" };
   if (!changes) return [reading];
   return [
     reading,
-    { action: "route53:ChangeResourceRecordSets", resources, purpose: "moving the record" },
+    { action: "route53:ChangeResourceRecordSets", resources, purpose: "updating the DNS record" },
     // The id of a change is not known before the change is made.
-    everywhere("route53:GetChange", "checking whether all name servers have it"),
+    everywhere("route53:GetChange", "checking that the DNS change has propagated"),
   ];
 }

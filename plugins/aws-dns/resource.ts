@@ -39,7 +39,7 @@ const QUICK_MS = 5_000;
 
 const awsDns: ResourcePlugin<AwsDnsOptions> = {
   kind: "resource",
-  description: "A DNS record in Route 53 with the value of the active server.",
+  description: "A DNS record in Route 53 that points to the active server.",
   claims: [{ what: "DNS record", options: ["name", "zone", "record"], within: "cluster" }],
   options: {
     ...DNS_RECORD_OPTIONS,
@@ -49,13 +49,13 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
       min: 0,
       max: 600_000,
       description:
-        "how long the activation waits until all name servers of the zone have the record; then it goes on with " +
-        "a warning",
+        "how long the activation waits for the record to reach all name servers of the zone, before it continues " +
+        "with a warning",
     },
     delete: {
       type: "boolean",
       default: false,
-      description: "delete the record when the group is stopped, if it still is the record of this server",
+      description: "delete the DNS record when the group is stopped, if the record still has this server's value",
     },
   },
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 30_000, activateRetries: 3 },
@@ -83,8 +83,9 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
       return [doubtful(
         context.name,
         FAULT_CODES.foreign,
-        `${wanted.type} ${wanted.name} is ${found.values.join(", ")}, which belongs to no server of this cluster`,
-        "check whether something else uses the name; the next activation overwrites it",
+        `${wanted.type} ${wanted.name} is ${found.values.join(", ")}, which is not the value of any server of this ` +
+          "cluster",
+        "check whether something else uses the name; the next activation overwrites the record",
       )];
     }),
 
@@ -137,7 +138,7 @@ async function writeRecord(context: PluginContext<AwsDnsOptions>): Promise<strin
     }
     const id = await records.upsert(wanted, context);
     log.info(
-      `${wanted.type} ${wanted.name} is now ${wanted.values[0]}; before it ` +
+      `${wanted.type} ${wanted.name} is now ${wanted.values[0]}; previously it ` +
         `${found === null ? "did not exist" : `was ${found.values.join(", ")}`}`,
     );
     return id;
@@ -147,9 +148,9 @@ async function writeRecord(context: PluginContext<AwsDnsOptions>): Promise<strin
 /** An alias or a set of weighted records was made on purpose. Overwriting it would be wrong, and could even succeed. */
 function refusePolicy(found: { policy?: string } | null, name: string): void {
   if (found?.policy === undefined) return;
-  throw new Fault(FAULT_CODES.requestFailed, `the record ${name} is ${found.policy}, which Baton does not write over`, {
+  throw new Fault(FAULT_CODES.requestFailed, `the record ${name} is ${found.policy}, which Baton does not overwrite`, {
     symptom: "record-not-writable",
-    remedy: "choose another name, or replace it by a plain record",
+    remedy: "choose another name, or replace the record with a simple record",
   });
 }
 
@@ -172,7 +173,10 @@ async function awaitSync(context: ActivateContext<AwsDnsOptions>, records: Route
     signal.throwIfAborted();
     const overdue = error instanceof Fault ? error.uncertain : true;
     if (!overdue) throw error;
-    log.warn(`after ${duration(options.sync)} not all name servers of ${options.zone} were known to have the record`);
+    log.warn(
+      `Route 53 did not confirm within ${duration(options.sync)} that all name servers of ${options.zone} ` +
+        "have the record",
+    );
   }
 }
 
@@ -185,12 +189,12 @@ async function takeAway(
   const records = recordsOf(context);
   const found = await records.find(wanted.name, wanted.type, signal);
   if (found === null || !says(found, wanted)) {
-    return context.log.info(`${wanted.type} ${wanted.name} is not ${wanted.values[0]}, so it is left as it is`);
+    return context.log.info(`${wanted.type} ${wanted.name} is not ${wanted.values[0]}, so the record is not deleted`);
   }
   // With the values and the TTL that were read, because Route 53 deletes only an exactly matching record.
   const { policy: _, ...record } = found;
   const gone = await records.remove(record, signal);
   context.log.info(
-    `${wanted.type} ${wanted.name} ${gone ? "was deleted" : "has changed meanwhile, so it is left as it is"}`,
+    `${wanted.type} ${wanted.name} ${gone ? "was deleted" : "has changed in the meantime, so it is not deleted"}`,
   );
 }

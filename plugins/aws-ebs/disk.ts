@@ -43,19 +43,21 @@ export async function refuseElsewhere(
     (within) => Promise.all([imds.instanceId({ signal: within }), imds.availabilityZone({ signal: within })]),
   );
   if (id !== instance) {
-    throw new Fault(FAULT_CODES.requestFailed, `instance is ${instance}, but ${server} runs on ${id}`, {
+    throw new Fault(FAULT_CODES.requestFailed, `the option instance is ${instance}, but ${server} runs on ${id}`, {
       symptom: "volume-elsewhere",
-      remedy: `set instance of ${server} to ${id}, under individually`,
+      remedy: `under individually, set instance to ${id} for ${server}`,
     });
   }
   if (zone !== availabilityZone) {
     throw new Fault(
       FAULT_CODES.requestFailed,
-      `${volume} is in ${availabilityZone} and ${server} in ${zone}: EC2 attaches a volume only in its own zone`,
+      `${volume} is in ${availabilityZone} but ${server} is in ${zone}; EC2 can attach a volume only within its ` +
+        "availability zone",
       {
         symptom: "other-zone",
         remedy:
-          `put all servers of the group into ${availabilityZone}, or use storage that all zones reach, such as EFS`,
+          `put all servers of the group into ${availabilityZone}, or use storage that is reachable from all zones, ` +
+          "such as EFS",
       },
     );
   }
@@ -63,8 +65,8 @@ export async function refuseElsewhere(
 
 /** Returns the fault of a volume that should be here. */
 export function goneFault({ volume, instance }: AwsEbsOptions): Fault {
-  return new Fault(FAULT_CODES.requestFailed, `${volume} is no disk of ${instance}`, {
+  return new Fault(FAULT_CODES.requestFailed, `${volume} is not present as a disk on ${instance}`, {
     symptom: "volume-elsewhere",
-    remedy: "find out who has detached it",
+    remedy: "find out what detached the volume",
   });
 }

@@ -36,8 +36,9 @@ const awsEbs: MonitorPlugin<AwsEbsOptions> = {
     }
     const [holder] = found.attachments;
     if (holder?.instanceId === instance && holder.state === "attached") return here;
-    const where = holder === undefined ? "on no instance" : `${holder.state} on ${holder.instanceId}`;
-    const message = `${volume} is ${where}, not attached to ${instance}; check whether another cluster uses it`;
+    const where = holder === undefined ? "detached" : `${holder.state} on ${holder.instanceId}`;
+    const message =
+      `${volume} is ${where}, but should be attached to ${instance}; check whether another cluster uses the volume`;
     return { status: "error", code: FAULT_CODES.requestFailed, symptom: "volume-elsewhere", message };
   },
 };
@@ -49,7 +50,7 @@ async function local(context: PluginContext<AwsEbsOptions>): Promise<Verdict> {
     const disk = await diskOf(context);
     return disk === null
       ? faultVerdict(goneFault(context.options))
-      : normal(`${context.options.volume} is ${disk.name}`);
+      : normal(`${context.options.volume} is attached as ${disk.name}`);
   } catch (error) {
     context.signal.throwIfAborted();
     return unknownVerdict(error);

@@ -23,15 +23,15 @@ export function ebsPreflight(
   return look(name, async () => {
     const volume = await (await context.ec2()).volume(volumeId, { signal });
     await refuseElsewhere(context, volume);
-    const findings = [fine(name, `${volumeId} is in ${volume.availabilityZone}, as this server is`)];
+    const findings = [fine(name, `${volumeId} is in ${volume.availabilityZone}, the same zone as this server`)];
     const servers = new Set([...all.values()].map(({ instance }) => instance));
     const stranger = volume.attachments.find((one) => !servers.has(one.instanceId));
     if (stranger !== undefined) {
       findings.push(broken(
         name,
         FAULT_CODES.foreign,
-        `${volumeId} is on ${stranger.instanceId}, which belongs to no server of this cluster`,
-        "check whether another cluster or instance uses the volume, and choose one that nothing else has",
+        `${volumeId} is attached to ${stranger.instanceId}, which does not belong to any server of this cluster`,
+        "check whether another cluster or instance uses the volume, and choose an unused volume",
       ));
     }
     if (!changes) return findings;
@@ -53,14 +53,15 @@ async function keyFinding(context: PreflightContext<AwsEbsOptions>, volume: stri
     const { state, isOfAws } = await key.describe(context.signal);
     if (state !== "Enabled") return findingOfThrown(context.name, unusable(volume, arn, state), true);
     if (!isOfAws) await key.tryUse(context.signal);
-    return fine(context.name, `this server may use the key of ${volume}`);
+    return fine(context.name, `this server is allowed to use the KMS key of ${volume}`);
   } catch (thrown) {
     context.signal.throwIfAborted();
     return doubtful(
       context.name,
       FAULT_CODES.requestFailed,
       `this server may be unable to attach ${volume}, which is encrypted: ${(thrown as Error).message}`,
-      `if ${arn} is a key of your own, name it in aws.kmsKeys; then give the role what baton iam-policy prints`,
+      `if ${arn} is a customer managed key, add it to aws.kmsKeys, then give the IAM role the policy that baton ` +
+        "iam-policy prints",
     );
   }
 }
@@ -83,7 +84,7 @@ async function keyOf({ imds, way }: PluginContext<AwsEbsOptions>, arn: string) {
 }
 
 function unusable(volume: string, key: string, state: string): Fault {
-  return new Fault(FAULT_CODES.requestFailed, `${volume} can't be attached, because its key is ${state}: ${key}`, {
+  return new Fault(FAULT_CODES.requestFailed, `${volume} can't be attached, because its KMS key is ${state}: ${key}`, {
     symptom: "aws-refuses",
     remedy: "enable the key in KMS, or cancel its deletion",
   });
@@ -104,7 +105,7 @@ export function ebsChanges({ volume, instance, snapshot }: AwsEbsOptions): Permi
       resources,
       purpose: "moving the EBS volume",
     })),
-    everywhere("kms:DescribeKey", "whether the key of the EBS volume is usable"),
+    everywhere("kms:DescribeKey", "checking the KMS key of the EBS volume"),
   ];
   if (snapshot !== "failover") return moves;
   // Snapshots have no account in their ARN.
@@ -112,6 +113,6 @@ export function ebsChanges({ volume, instance, snapshot }: AwsEbsOptions): Permi
   return [...moves, {
     action: "ec2:CreateSnapshot",
     resources: [ec2Arn(`volume/${volume}`), snapshots],
-    purpose: "a snapshot before a failover",
+    purpose: "taking a snapshot during a failover",
   }];
 }

@@ -34,7 +34,7 @@ const ANSWER_MS = 2_000;
 
 const awsEbs: ResourcePlugin<AwsEbsOptions> = {
   kind: "resource",
-  description: "An EBS volume that moves with the group between servers of one availability zone.",
+  description: "An EBS volume that moves with the group between servers in the same availability zone.",
   claims: [
     { what: "EBS volume", options: ["volume"], within: "cluster" },
     { what: "device name of EC2", options: ["device"], within: "server" },
@@ -45,7 +45,8 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
       type: "string",
       default: "never",
       oneOf: ["never", "failover"],
-      description: "take a snapshot of the volume before this server uses it after the loss of another one",
+      description: "when to take an EBS snapshot of the volume; failover: before this server attaches it after the " +
+        "active server was lost",
     },
   },
   defaults: { activateTimeoutMs: 180_000, deactivateTimeoutMs: 60_000, activateRetries: 1 },
@@ -67,9 +68,9 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
     await reached(context, async () => {
       const disk = await diskOf(context);
       if (disk === null) {
-        return notYet(`EC2 has attached ${volume} to ${instance}, but this server has no such disk yet`);
+        return notYet(`EC2 has attached ${volume} to ${instance}, but the disk has not appeared on this server yet`);
       }
-      log.info(`${volume} is here as ${disk.name}`);
+      log.info(`${volume} is attached as ${disk.name}`);
     });
   },
 
@@ -84,7 +85,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
     const disk = await diskOf(context);
     return disk === null
       ? faultVerdict(goneFault(context.options))
-      : normal(`${context.options.volume} is ${disk.name}`);
+      : normal(`${context.options.volume} is attached as ${disk.name}`);
   },
 
   stopTraits: ({ volume }) => ({
@@ -101,9 +102,13 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
       ANSWER_MS,
       async (signal) => await (await context.ec2()).volume(volume, { signal }),
     );
-    if (multiAttach) return `${volume} has Multi-Attach enabled, so EC2 does not exclude a second writer`;
+    if (multiAttach) {
+      return `${volume} has Multi-Attach enabled, so EC2 does not prevent a second instance from writing to it`;
+    }
     const state = attachments.find(({ instanceId }) => instanceId === instance)?.state ?? "detached";
-    return state === "attached" ? undefined : `somebody has asked for ${volume}: it is ${state} on ${instance}`;
+    return state === "attached"
+      ? undefined
+      : `a detachment of ${volume} was requested: the volume is ${state} on ${instance}`;
   },
 
   preflight: (context) => ebsPreflight(context, true),
@@ -157,9 +162,9 @@ async function attached(
       await ec2.detachVolume({ volumeId, instanceId, heir: { instanceId: instance, device } }, { signal });
     }
     notYet(
-      `${volumeId} is still on ${instanceId} (${state})`,
-      `unmount it there, or stop ${instanceId}, as a fence does; Baton never forces a volume off an instance, because ` +
-        "that instance may still write to it",
+      `${volumeId} is still attached to ${instanceId} (${state})`,
+      `unmount the volume on ${instanceId}, or stop that instance as fencing would; Baton never force-detaches a ` +
+        "volume, because the instance may still be writing to it",
     );
   }
   if (found.state === "available") {
@@ -174,10 +179,10 @@ async function secure(ec2: Ec2, context: ActivateContext<AwsEbsOptions>): Promis
   const { options: { volume }, group, lostServer, epoch, signal, log } = context;
   try {
     const about = `Baton: ${group ?? "a group"} after the loss of ${lostServer}, epoch ${epoch}`;
-    log.info(`${await ec2.createSnapshot(volume, about, { signal })} is a snapshot of ${volume}`);
+    log.info(`created the snapshot ${await ec2.createSnapshot(volume, about, { signal })} of ${volume}`);
   } catch (error) {
     signal.throwIfAborted();
-    log.warn(`there is no snapshot of ${volume}: ${error instanceof Error ? error.message : error}`);
+    log.warn(`could not create a snapshot of ${volume}: ${error instanceof Error ? error.message : error}`);
   }
 }
 
@@ -193,7 +198,8 @@ async function refuseMounted(context: DeactivateContext<AwsEbsOptions>): Promise
   const how = mount === undefined ? `used by ${users.join(", ")}` : `mounted at ${mount.path}`;
   throw new Fault(FAULT_CODES.fileSystem, `${volume} is still ${how}`, {
     symptom: "still-used",
-    remedy: "unmount it; a filesystem below the aws-ebs in the group does that by itself",
+    remedy: "unmount the volume; Baton does this automatically if the group lists a filesystem resource after the " +
+      "aws-ebs resource",
   });
 }
 
@@ -204,7 +210,7 @@ async function release(context: DeactivateContext<AwsEbsOptions>, signal: AbortS
   for (let round = 1;; round++) {
     const { attachments } = await ec2.volume(volumeId, { signal });
     const own = attachments.find((one) => one.instanceId === instanceId);
-    if (own === undefined) return log.info(`${volumeId} is not on ${instanceId}`);
+    if (own === undefined) return log.info(`${volumeId} is not attached to ${instanceId}`);
     if (own.state !== "detaching") await ec2.releaseVolume({ volumeId, instanceId }, { signal });
     await growingPause(round, signal);
   }

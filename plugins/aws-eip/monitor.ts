@@ -34,7 +34,7 @@ const awsEip: MonitorPlugin<AwsEipOptions> = {
   look(context) {
     const ip = leadsTo(context).get(context.options.allocation);
     return ip === undefined
-      ? Promise.resolve(normal("no private address is known yet"))
+      ? Promise.resolve(normal("the private address behind the Elastic IP is not known yet"))
       : localAddress({ ...context, options: { ip } });
   },
 
@@ -62,9 +62,9 @@ const awsEip: MonitorPlugin<AwsEipOptions> = {
       status: "error",
       code: FAULT_CODES.address,
       symptom: "elastic-ip-elsewhere",
-      message: `the EIP ${eip.publicIp} is not on ${placeOf(options.eni, options.privateIp)} but on ` +
-        `${placeOf(eip.eniId, eip.eniId === options.eni ? eip.privateIp : undefined)}; ` +
-        `check whether another cluster uses ${options.allocation}`,
+      message: `the EIP ${eip.publicIp} should be associated with ${placeOf(options.eni, options.privateIp)}, but is ` +
+        `associated with ${placeOf(eip.eniId, eip.eniId === options.eni ? eip.privateIp : undefined)}; check ` +
+        `whether another cluster uses ${options.allocation}`,
     };
   },
 };

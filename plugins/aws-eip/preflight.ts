@@ -65,14 +65,15 @@ function placeFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedI
   const place = privateIp ?? eni.privateIps[0];
   if (privateIp !== undefined && !eni.privateIps.includes(privateIp)) {
     if (comesWithGroup(context)) {
-      return [fine(name, `an aws-secondary-ip of the group brings ${privateIp} to ${eni.id}`)];
+      return [fine(name, `an aws-secondary-ip resource in the group assigns ${privateIp} to ${eni.id}`)];
     }
     return [broken(
       name,
       FAULT_CODES.requestFailed,
-      `privateIp ${privateIp} is not an address of ${eni.id}, which has ${eni.privateIps.join(", ")}: EC2 will ` +
-        "refuse it",
-      `correct privateIp of ${server}, or add an aws-secondary-ip for it before this resource in the group`,
+      `privateIp ${privateIp} is not an address of ${eni.id}, which has ${eni.privateIps.join(", ")}; EC2 will ` +
+        "reject the association",
+      `correct privateIp for ${server}, or add an aws-secondary-ip resource for that address before this resource in ` +
+        "the group",
     )];
   }
   const own = eni.associations.find((one) =>
@@ -82,10 +83,10 @@ function placeFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedI
   return [broken(
     name,
     FAULT_CODES.wayOut,
-    `${own.publicIp} (${own.allocationId}), an Elastic IP that ${place} of ${eni.id} has now, will be displaced by ` +
-      `${allocation} and not come back`,
-    "put one of the two on another private address (privateIp), or give this server a public address that is not " +
-      "an Elastic IP",
+    `${place} of ${eni.id} already has the Elastic IP ${own.publicIp} (${own.allocationId}); ${allocation} will ` +
+      "replace it, and it will not be restored",
+    "associate one of the two Elastic IPs with another private address (option privateIp), or give this server a " +
+      "public address that is not an Elastic IP",
   )];
 }
 
@@ -96,16 +97,19 @@ function comesWithGroup({ options: { privateIp }, below = [] }: PreflightContext
 }
 
 function holderFinding({ name, options, everywhere }: PreflightContext<AwsEipOptions>, eip: ElasticIp): Finding {
-  if (eip.eniId === undefined) return fine(name, `${options.allocation} (${eip.publicIp}) is free`);
+  if (eip.eniId === undefined) {
+    return fine(name, `${options.allocation} (${eip.publicIp}) is not associated with any network interface`);
+  }
   if (!isStranger(eip.eniId, { everywhere })) {
-    return fine(name, `${options.allocation} (${eip.publicIp}) is on ${eip.eniId}`);
+    return fine(name, `${options.allocation} (${eip.publicIp}) is associated with ${eip.eniId}`);
   }
   return broken(
     name,
     FAULT_CODES.foreign,
-    `${options.allocation} (${eip.publicIp}) is on ${eip.eniId}, which belongs to no server of this cluster`,
-    `find out what uses ${options.allocation}: another cluster, whose groups need one of their own, or a NAT ` +
-      "gateway or a load balancer, which never give it back",
+    `${options.allocation} (${eip.publicIp}) is associated with ${eip.eniId}, which does not belong to any server of ` +
+      "this cluster",
+    `find out what uses ${options.allocation}: another cluster (each group needs its own Elastic IP), or a NAT ` +
+      "gateway or load balancer (these never release the address)",
   );
 }
 
@@ -116,16 +120,22 @@ function holderFinding({ name, options, everywhere }: PreflightContext<AwsEipOpt
 async function publicFinding(context: PreflightContext<AwsEipOptions>, eni: InspectedInterface): Promise<Finding> {
   const { name, options } = context;
   if (eni.allocationId === options.allocation) {
-    return fine(name, `${eni.id} reaches EC2 by the Elastic IP; standby servers are checked when it is elsewhere`);
+    return fine(
+      name,
+      `${eni.id} reaches the EC2 API through the Elastic IP; access without it can be checked only ` +
+        "while this server is a standby",
+    );
   }
-  if (eni.publicIp !== undefined) return fine(name, `${eni.id} reaches EC2 by its own ${eni.publicIp}`);
+  if (eni.publicIp !== undefined) {
+    return fine(name, `${eni.id} reaches the EC2 API through its own public address ${eni.publicIp}`);
+  }
   const inside = await privateEndpoint(context);
-  if (inside !== undefined) return fine(name, `${eni.id} reaches EC2 by the endpoint ${inside} in the VPC`);
+  if (inside !== undefined) return fine(name, `${eni.id} reaches the EC2 API through the VPC endpoint ${inside}`);
   return broken(
     name,
     FAULT_CODES.wayOut,
-    `${eni.id} has no public address of its own behind the internet gateway: without ${options.allocation} this ` +
-      "server can't reach EC2",
+    `${eni.id} uses an internet gateway but has no public address of its own, so this server can't reach the EC2 API ` +
+      `without ${options.allocation}`,
     "give the instance a public address, route its subnet through a NAT, or add an EC2 endpoint to the VPC",
   );
 }
@@ -141,7 +151,7 @@ async function privateEndpoint({ inspect, dns, signal }: PreflightContext<AwsEip
 export const EIP_READS: readonly Permission[] = [
   everywhere("ec2:DescribeAddresses", "reading the Elastic IP"),
   everywhere("ec2:DescribeNetworkInterfaces", "reading the ENI"),
-  everywhere("ec2:DescribeRouteTables", "reading the default route of its subnet"),
+  everywhere("ec2:DescribeRouteTables", "reading the default route of the subnet"),
 ];
 
 /** Returns the permissions for moving the Elastic IP. Both actions need the address and the interface as resources. */
@@ -149,6 +159,6 @@ export function eipChanges({ allocation, eni }: AwsEipOptions): Permission[] {
   const resources = [ec2Arn(`elastic-ip/${allocation}`), ec2Arn(`network-interface/${eni}`)];
   return [
     { action: "ec2:AssociateAddress", resources, purpose: "moving the Elastic IP" },
-    { action: "ec2:DisassociateAddress", resources, purpose: "disassociating it at a stop" },
+    { action: "ec2:DisassociateAddress", resources, purpose: "disassociating the Elastic IP when the group stops" },
   ];
 }

@@ -75,11 +75,11 @@ export function isInPlace(eip: ElasticIp, { eni, privateIp }: AwsEipOptions): bo
 async function associate(context: PluginContext<AwsEipOptions>): Promise<void> {
   const { options, signal, log } = context;
   const ec2 = await context.ec2();
-  await persist(`${options.allocation} on ${options.eni}`, context, async () => {
+  await persist(`the association of ${options.allocation} with ${options.eni}`, context, async () => {
     await ownInterface(ec2, context, context.os.nics(signal));
   });
   await persistUntilSeen(
-    `${options.allocation} on ${options.eni}`,
+    `the association of ${options.allocation} with ${options.eni}`,
     context,
     async () => {
       const associationId = await ec2.associateAddress(targetOf(options), { signal });
@@ -111,10 +111,10 @@ async function release(context: DeactivateContext<AwsEipOptions>, signal: AbortS
   if (made === undefined) {
     const { here, said } = await placeOf(ec2, { ...context, signal }, context.os.nics(signal));
     // An association with the ENI of another server belongs to that server.
-    if (here === false) return log.warn(`${options.allocation} is not changed: ${said}`);
+    if (here === false) return log.warn(`${options.allocation} was left unchanged: ${said}`);
   }
   const { associationId, privateIp } = await ownAssociation(ec2, options, made, signal);
-  if (associationId === undefined) return log.info(`${options.allocation} is not on ${options.eni}`);
+  if (associationId === undefined) return log.info(`${options.allocation} is not associated with ${options.eni}`);
   await releasePublicAddress(
     { ...context, signal },
     privateIp,
@@ -122,7 +122,7 @@ async function release(context: DeactivateContext<AwsEipOptions>, signal: AbortS
   );
   madeBy(context).delete(options.allocation);
   await refuseAnother(ec2, options, associationId, signal);
-  log.info(`${options.allocation} is off ${options.eni}`);
+  log.info(`${options.allocation} was disassociated from ${options.eni}`);
 }
 
 /**
@@ -139,7 +139,7 @@ async function refuseAnother(ec2: Ec2, { allocation, eni }: AwsEipOptions, gone:
     return;
   }
   if (eip.eniId !== eni || eip.associationId === gone) return;
-  throw new Fault(FAULT_CODES.requestFailed, `${allocation} is on ${eni} again, by another call`, {
+  throw new Fault(FAULT_CODES.requestFailed, `${allocation} was associated with ${eni} again by another request`, {
     symptom: "taken",
     uncertain: true,
   });

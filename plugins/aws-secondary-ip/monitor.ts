@@ -50,7 +50,7 @@ async function checkAssignment(
       status: "error",
       code: FAULT_CODES.address,
       symptom: "secondary-ip-elsewhere",
-      message: `${options.ip} is not assigned to ${options.eni}; check whether another cluster uses it`,
+      message: `${options.ip} is not assigned to ${options.eni}; check whether another cluster uses the address`,
     };
   } catch (error) {
     return unknownVerdict(error);

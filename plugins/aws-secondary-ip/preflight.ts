@@ -30,13 +30,13 @@ export function secondaryIpPreflight(context: PreflightContext<AwsSecondaryIpOpt
           name,
           FAULT_CODES.address,
           first
-            ? `${ip} is the primary address of ${eni.id}, which can't move`
-            : `${ip} lies outside ${eni.subnetId} (${cidrs.join(", ")}), the subnet of ${eni.id}`,
-          "choose another address of the subnet that all servers are in, or use the type aws-vip",
+            ? `${ip} is the primary address of ${eni.id}, and a primary address can't be moved`
+            : `${ip} is outside ${eni.subnetId} (${cidrs.join(", ")}), the subnet of ${eni.id}`,
+          "choose another address in the subnet that all servers share, or use the type aws-vip",
         ),
       ];
     }
-    findings.push(fine(name, `${ip} lies in ${eni.subnetId}, the subnet of ${eni.id}`));
+    findings.push(fine(name, `${ip} is in ${eni.subnetId}, the subnet of ${eni.id}`));
     findings.push(await holderFinding(context, eni.vpcId));
     return findings;
   });
@@ -47,20 +47,20 @@ async function holderFinding(
   vpcId: string,
 ): Promise<Finding> {
   const holder = await (await context.ec2()).interfaceWithAddress({ vpcId, ip }, { signal });
-  if (holder === null) return fine(name, `${ip} is on no network interface`);
-  if (!isStranger(holder.id, { everywhere: all })) return fine(name, `${ip} is on ${holder.id}`);
+  if (holder === null) return fine(name, `${ip} is not assigned to any network interface`);
+  if (!isStranger(holder.id, { everywhere: all })) return fine(name, `${ip} is assigned to ${holder.id}`);
   return broken(
     name,
     FAULT_CODES.foreign,
-    `${ip} is on ${holder.id}, which belongs to no server of this cluster`,
-    "check whether another cluster or instance has the address, and choose one that nothing else has",
+    `${ip} is assigned to ${holder.id}, which does not belong to any server of this cluster`,
+    "check whether another cluster or instance uses the address, and choose an unused address",
   );
 }
 
 /** The permissions for reading. */
 export const SECONDARY_IP_READS: readonly Permission[] = [
   everywhere("ec2:DescribeNetworkInterfaces", "finding the ENI with the address"),
-  everywhere("ec2:DescribeSubnets", "reading the blocks of the subnet"),
+  everywhere("ec2:DescribeSubnets", "reading the CIDR blocks of the subnet"),
 ];
 
 /**

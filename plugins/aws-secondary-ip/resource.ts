@@ -18,7 +18,8 @@ import { removeLocalAddress } from "../lib/client_connections.ts";
 
 const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
   kind: "resource",
-  description: "A private IP address of the subnet that moves with the group between network interfaces.",
+  description:
+    "A secondary private IP address that moves with the group between network interfaces in the same subnet.",
   address: true,
   claims: [
     { what: "IP address", options: ["ip"], within: "cluster" },
@@ -38,7 +39,7 @@ const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
   async activate(context) {
     const { options, signal, log, os } = context;
     const ec2 = await context.ec2();
-    const what = `${options.ip} on ${options.eni}`;
+    const what = `the assignment of ${options.ip} to ${options.eni}`;
     const { eni, nic } = await persist(what, context, async () => {
       const listed = os.nics(signal);
       const own = await ownInterface(ec2, context, listed);
@@ -90,7 +91,7 @@ export function hasAddress(eni: NetworkInterface, ip: string): boolean {
 async function assign(ec2: Ec2, eni: NetworkInterface, context: PluginContext<AwsSecondaryIpOptions>): Promise<void> {
   const { options, signal } = context;
   await persistUntilSeen(
-    `${options.ip} on ${options.eni}`,
+    `the assignment of ${options.ip} to ${options.eni}`,
     context,
     () => ec2.assignAddress({ eniId: eni.id, vpcId: eni.vpcId, ip: options.ip }, { signal }),
     async () => hasAddress(await ec2.networkInterface(options.eni, { signal }), options.ip),
@@ -105,15 +106,19 @@ async function refuseOutside(
   const { ip } = context.options;
   const cidrs = await subnetCidrs(ec2, eni.subnetId, context);
   if (ip === eni.privateIp) {
-    throw new Fault(FAULT_CODES.address, `${ip} is the primary address of ${eni.id}, which can't move`, {
-      symptom: "secondary-ip-elsewhere",
-      remedy: `choose another address of ${cidrs.join(", ")} that no instance has`,
-    });
+    throw new Fault(
+      FAULT_CODES.address,
+      `${ip} is the primary address of ${eni.id}, and a primary address can't be moved`,
+      {
+        symptom: "secondary-ip-elsewhere",
+        remedy: `choose an unused address in ${cidrs.join(", ")}`,
+      },
+    );
   }
   if (cidrs.some((cidr) => cidrContains(cidr, ip))) return;
   throw new Fault(
     FAULT_CODES.address,
-    `${ip} lies outside ${eni.subnetId} (${cidrs.join(", ")}), the subnet of ${eni.id}`,
+    `${ip} is outside ${eni.subnetId} (${cidrs.join(", ")}), the subnet of ${eni.id}`,
     {
       symptom: "secondary-ip-elsewhere",
       remedy: "move all servers to the subnet of the address, or use the type aws-vip for servers in several subnets",
@@ -126,7 +131,7 @@ async function unassign(context: DeactivateContext<AwsSecondaryIpOptions>, signa
   const ec2 = await context.ec2();
   const { eni, here, said } = await placeOf(ec2, { ...context, signal }, context.os.nics(signal));
   // The ENI belongs to another server, which may well carry the address.
-  if (here === false) return context.log.warn(`${options.ip} is not changed: ${said}`);
+  if (here === false) return context.log.warn(`${options.ip} was left unchanged: ${said}`);
   // Only possible with a wrong configuration; the primary address must never be touched.
   if (options.ip === eni.privateIp) return;
   await ec2.unassignAddress({ eniId: eni.id, vpcId: eni.vpcId, ip: options.ip }, { signal });

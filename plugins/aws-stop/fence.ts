@@ -16,7 +16,8 @@ import { AwsFence } from "./stopping.ts";
 
 const awsStop: FencePlugin<AwsStopOptions> = {
   kind: "fence",
-  description: "Stops the EC2 instance of a silent server. The server counts as off only when EC2 confirms it.",
+  description:
+    "Fences an unreachable server by stopping its EC2 instance. The server counts as off only after EC2 confirms it.",
   options: {
     instance: INSTANCE,
     skipOsShutdown: {
@@ -24,14 +25,15 @@ const awsStop: FencePlugin<AwsStopOptions> = {
       default: "auto",
       oneOf: ["auto", "always", "never"],
       description:
-        "skip the shutdown of the operating system, which saves minutes; auto: if the instance type allows it",
+        "whether to skip the operating system's shutdown, which can save minutes; auto: skip it if the instance type " +
+        "allows",
     },
     pollInterval: {
       type: "duration",
       default: "2s",
       min: 100,
       max: 60_000,
-      description: "time between two looks at the state of the instance",
+      description: "interval between checks of the instance state while waiting for the instance to stop",
     },
   },
   defaults: { intervalMs: 300_000, timeoutMs: 300_000 },
@@ -53,7 +55,7 @@ const awsStop: FencePlugin<AwsStopOptions> = {
   },
 
   permissions: ({ instance }) => [
-    everywhere("ec2:DescribeInstances", "checking whether it is stopped"),
+    everywhere("ec2:DescribeInstances", "checking whether a fenced instance has stopped"),
     { action: "ec2:StopInstances", resources: [ec2Arn(`instance/${instance}`)], purpose: "fencing" },
   ],
 
@@ -97,9 +99,8 @@ function cannotBeStopped({ id, unstoppable }: InstanceState, target: string): Ve
     status: "error",
     code: FAULT_CODES.requestFailed,
     symptom: "not-stoppable",
-    message:
-      `this server may stop ${id} of ${target}, but EC2 can't do it: ${unstoppable}; use an on-demand instance, ` +
-      "or a persistent request, or another type of fence",
+    message: `this server has permission to stop ${id} (server ${target}), but EC2 can't stop that instance: ` +
+      `${unstoppable}; use an On-Demand Instance, a persistent Spot request, or another fence type`,
   };
 }
 
@@ -109,8 +110,8 @@ function replaced({ id, name }: InstanceState, target: string): Verdict {
     code: FAULT_CODES.requestFailed,
     symptom: "not-stoppable",
     message:
-      `${id} of ${target} is ${name}, and a terminated instance never runs again; if another one has taken its ` +
-      `place, set that as the instance of ${target} in cluster.yaml`,
+      `${id} (server ${target}) is ${name} and will never run again; if a new instance has replaced it, update the ` +
+      `option instance for ${target} in cluster.yaml`,
   };
 }
 
@@ -119,9 +120,9 @@ function dryRunVerdict(answer: StopAnswer, { id, name, instanceType }: InstanceS
     case "would-stop":
       return normal(
         slow
-          ? `${id} is ${name} and may be stopped; a ${instanceType} can't skip the shutdown of its operating ` +
-            "system, which may take minutes"
-          : `${id} is ${name} and may be stopped`,
+          ? `${id} is ${name} and this server is allowed to stop it; the instance type ${instanceType} can't skip ` +
+            "the operating system's shutdown, which may take minutes"
+          : `${id} is ${name} and this server is allowed to stop it`,
       );
     case "skip-refused":
       return {
@@ -129,7 +130,7 @@ function dryRunVerdict(answer: StopAnswer, { id, name, instanceType }: InstanceS
         code: FAULT_CODES.requestFailed,
         symptom: "not-stoppable",
         message:
-          `${id} (${instanceType}) can't be stopped without a shutdown of its operating system: ${answer.message}; ` +
+          `${id} (${instanceType}) can't be stopped without shutting down its operating system: ${answer.message}; ` +
           "set skipOsShutdown to auto",
       };
     case "accepted":
@@ -137,9 +138,8 @@ function dryRunVerdict(answer: StopAnswer, { id, name, instanceType }: InstanceS
         status: "error",
         code: FAULT_CODES.internal,
         symptom: "answer-strange",
-        message:
-          `the EC2 endpoint carried out a dry run: ${id} was ${answer.previous} and is ${answer.current}; this ` +
-          "endpoint can't be used for fencing",
+        message: `the EC2 endpoint executed a dry run as a real stop: ${id} was ${answer.previous} and is now ` +
+          `${answer.current}; this endpoint can't be used for fencing`,
       };
   }
 }

@@ -26,24 +26,28 @@ const IDENTITY_MS = 2_000;
 export async function checkIdentity(context: FenceContext<AwsStopOptions>): Promise<void> {
   const { options, targetOptions, server, target, signal, imds } = context;
   if (options.instance === targetOptions.instance) {
-    throw new Fault(FAULT_CODES.requestFailed, `${server} and ${target} have the same instance ${options.instance}`, {
-      symptom: "not-stoppable",
-      remedy: "give each server its own instance, under individually",
-    });
+    throw new Fault(
+      FAULT_CODES.requestFailed,
+      `${server} and ${target} are configured with the same instance ${options.instance}`,
+      {
+        symptom: "not-stoppable",
+        remedy: "set a different instance for each server under individually",
+      },
+    );
   }
   let actual: string;
   try {
     actual = await withDeadline(signal, IDENTITY_MS, (within) => imds.instanceId({ signal: within }));
   } catch (error) {
     signal.throwIfAborted();
-    context.log.debug(`the metadata service does not say which instance this is: ${String(error)}`);
+    context.log.debug(`the metadata service did not return the id of this instance: ${String(error)}`);
     return;
   }
   if (actual === options.instance) return;
   throw new Fault(
     FAULT_CODES.requestFailed,
     `this server runs on ${actual}, not on ${options.instance}, which is configured for ${server}`,
-    { symptom: "not-stoppable", remedy: `set the instance of ${server} to ${actual}` },
+    { symptom: "not-stoppable", remedy: `set the option instance to ${actual} for ${server}` },
   );
 }
 
@@ -51,12 +55,13 @@ export async function checkIdentity(context: FenceContext<AwsStopOptions>): Prom
 export function unknownInstance(instance: string, server: string): Fault {
   return new Fault(
     FAULT_CODES.requestFailed,
-    `EC2 knows no instance ${instance} of ${server} in this region, which does not prove that it is off`,
+    `EC2 can't find the instance ${instance} (server ${server}) in this region; this does not prove that the server ` +
+      "is off",
     {
       symptom: "not-stoppable",
       remedy:
-        `correct the instance of ${server} or aws.region; if it was terminated more than an hour ago, make sure of ` +
-        `that and run: baton confirm-stopped ${server}`,
+        `correct aws.region or the option instance for ${server}; if the instance was terminated more than an hour ` +
+        `ago, verify that and run: baton confirm-stopped ${server}`,
     },
   );
 }

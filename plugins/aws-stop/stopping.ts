@@ -113,7 +113,7 @@ export class AwsFence {
     if (own === null) throw unknownInstance(options.instance, server);
     throw new Fault(
       FAULT_CODES.requestFailed,
-      `${server} does not stop ${target}, because its own instance ${options.instance} is ${own.name}: a server ` +
+      `${server} will not fence ${target}, because its own instance ${options.instance} is ${own.name}: a server ` +
         "that is being stopped must not stop others",
       { symptom: "not-stoppable" },
     );
@@ -136,24 +136,29 @@ export class AwsFence {
       if (options.skipOsShutdown === "always") {
         throw new Fault(
           FAULT_CODES.requestFailed,
-          `${this.#instance} of ${target} can't be stopped without a shutdown of its operating system: ` +
+          `${this.#instance} (server ${target}) can't be stopped without shutting down its operating system: ` +
             `${answer.message}`,
           { symptom: "not-stoppable", remedy: "set skipOsShutdown to auto" },
         );
       }
-      log.info(`${this.#instance} is being stopped with a shutdown of its operating system: ${answer.message}`);
+      log.info(
+        `${this.#instance} can't skip the operating system's shutdown, so Baton requests a stop that includes it: ` +
+          `${answer.message}`,
+      );
       this.#cannotSkip = true;
       return await this.#logState(seen);
     }
     if (answer.kind !== "accepted") {
-      throw new Fault(FAULT_CODES.internal, "EC2 treated a stop as a dry run", { symptom: "answer-strange" });
+      throw new Fault(FAULT_CODES.internal, "EC2 treated a real stop request as a dry run", {
+        symptom: "answer-strange",
+      });
     }
     this.#told = true;
     this.#nextTellMs = performance.now() + this.againMs;
     this.#lookAtOnce = answer.previous === "stopped";
     const ran = answer.previous === "running" || answer.previous === "pending";
     if (seen.name === "stopped" && ran) this.#stale = true;
-    log.info(`${this.#instance} of ${target} was ${answer.previous}; EC2 has been asked to stop it`);
+    log.info(`${this.#instance} (server ${target}) was ${answer.previous}; EC2 has been asked to stop it`);
   }
 
   #tooLate(reason: unknown): Fault {
@@ -161,16 +166,17 @@ export class AwsFence {
     const { target, server } = this.context;
     const why = reason instanceof Error ? reason.message : String(reason);
     const took = measured(performance.now() - this.#startedMs);
-    const state = this.#seen === "" ? "its state could not be read" : `it was last seen ${this.#seen}`;
-    const told = this.#told ? "EC2 has accepted the stop" : `${server} could not ask EC2 to stop it`;
+    const state = this.#seen === "" ? "its state could not be read" : `its last known state is ${this.#seen}`;
+    const told = this.#told ? "EC2 accepted the stop request" : `${server} could not send the stop request to EC2`;
     const trouble = this.#trouble === undefined ? "" : `; ${this.#trouble.message}`;
     return new Fault(
       FAULT_CODES.timeout,
-      `${this.#instance} of ${target} is not known to be off after ${took} (${why}): ${told}, ${state}${trouble}`,
+      `${this.#instance} (server ${target}) is not confirmed to be off after ${took} (${why}): ${told}, ` +
+        `${state}${trouble}`,
       {
         symptom: "not-off-yet",
         uncertain: true,
-        remedy: this.#trouble?.remedy || "give the fence a longer timeout if its instances take longer to stop",
+        remedy: this.#trouble?.remedy || "increase the timeout of the fence if the instances take longer to stop",
         cause: reason,
       },
     );

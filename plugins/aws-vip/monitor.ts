@@ -17,7 +17,8 @@ import { lostRoutes, rememberRoutes } from "./lost_routes.ts";
 const awsVip: MonitorPlugin<AwsVipOptions> = {
   kind: "monitor",
   description:
-    "Checks that the virtual IP is on this server, that all its routes lead here, and that the ENI accepts it.",
+    "Checks that the virtual IP is on this server, that all its routes point to this server, and that the network " +
+    "interface accepts its traffic.",
   options: VIP_OPTIONS,
   // The interval applies only to questions to EC2; the state of this machine is checked every 5 s. The guide's product
   // uses 60 s and 180 s, because each of its checks starts one or two command line clients. Ours is one call of a few
@@ -51,7 +52,7 @@ async function checkAddress({ options, os, signal }: PluginContext<AwsVipOptions
     if (holder !== undefined && (options.nic === undefined || options.nic === holder.name)) {
       return normal(`${options.ip} is on ${holder.name} and routed to ${options.eni}`);
     }
-    const where = holder === undefined ? "on no network interface of this server" : `on ${holder.name}`;
+    const where = holder === undefined ? "not on any network interface of this server" : `on ${holder.name}`;
     const message = `the VIP ${options.ip} is ${where}`;
     return { status: "error", code: FAULT_CODES.address, symptom: "address-gone", message };
   } catch (error) {
@@ -74,7 +75,8 @@ async function checkEni({ options, signal, ...context }: PluginContext<AwsVipOpt
       code: FAULT_CODES.sourceDestCheck,
       symptom: "source-dest-check",
       message:
-        `the source/destination check of ${options.eni} is on, so EC2 drops packets for ${options.ip}; turn it off`,
+        `the source/destination check of ${options.eni} is on, so EC2 drops packets for ${options.ip}; turn the ` +
+        "check off",
     };
   } catch (error) {
     return unknownVerdict(error);
@@ -93,7 +95,7 @@ async function checkRoutes(context: PluginContext<AwsVipOptions>): Promise<Verdi
   rememberRoutes(context, tables);
   const stray = strayTables(tables, options);
   if (stray.length === 0) return await checkLost(context, tables).catch(unknownVerdict);
-  const places = stray.map((table) => `${table.id} leads to ${targetOf(table, options.ip) ?? "no network interface"}`);
+  const places = stray.map((table) => `${table.id} points to ${targetOf(table, options.ip) ?? "no network interface"}`);
   return changed(
     stray.every((table) => targetOf(table, options.ip) === undefined) ? "route-gone" : "route-elsewhere",
     `the routing for the VIP ${options.ip} was changed: ${places.join(", ")} instead of ${options.eni}; ` +
@@ -106,9 +108,10 @@ async function checkLost(context: PluginContext<AwsVipOptions>, tables: readonly
   const { ip, eni } = context.options;
   const skipped = skippedTables(tables, context.options).map(({ id }) => id);
   const lost = [...new Set([...skipped, ...await lostRoutes(await context.ec2(), context, tables)])];
-  if (lost.length === 0) return normal(`${tables.length} route table(s) lead to ${eni}`);
-  const message = `the route for the VIP ${ip} is missing from ${lost.join(", ")}, so clients there can't reach it; ` +
-    `add it with the target ${eni}, or if that was intended, list the remaining route tables in the option tables`;
+  if (lost.length === 0) return normal(`${tables.length} route table(s) point to ${eni}`);
+  const message = `the route for the VIP ${ip} is missing from ${lost.join(", ")}, so clients in those subnets can't ` +
+    `reach the VIP; add the route with the target ${eni}, or, if it was removed on purpose, list the remaining ` +
+    "route tables in the option tables";
   return { status: "warning", code: FAULT_CODES.routeChanged, symptom: "route-gone", message };
 }
 

@@ -36,12 +36,14 @@ export async function vipPreflight(
 async function checkCidrs({ name, options: { ip, vpc }, signal, ...context }: PreflightContext<AwsVipOptions>) {
   const cidrs = await (await context.ec2()).vpcCidrs(vpc, { signal });
   const block = cidrs.find((cidr) => cidrContains(cidr, ip));
-  return block === undefined ? [fine(name, `${ip} is outside ${cidrs.join(", ")}, the blocks of ${vpc}`)] : [broken(
-    name,
-    FAULT_CODES.address,
-    `the VIP ${ip} lies inside ${block}, a CIDR block of ${vpc}`,
-    `choose an address outside ${cidrs.join(", ")}`,
-  )];
+  return block === undefined
+    ? [fine(name, `${ip} is outside ${cidrs.join(", ")}, the CIDR blocks of ${vpc}`)]
+    : [broken(
+      name,
+      FAULT_CODES.address,
+      `the VIP ${ip} is inside ${block}, a CIDR block of ${vpc}`,
+      `choose an address outside ${cidrs.join(", ")}`,
+    )];
 }
 
 /**
@@ -56,8 +58,8 @@ async function checkNics({ name, options: { ip }, signal, os }: PreflightContext
     return [broken(
       name,
       FAULT_CODES.nicAddress,
-      `the VIP ${ip} is configured on ${nic.name} by the operating system, as /${found.prefix}`,
-      `remove ${ip} from the network configuration of this server: Baton adds it where the group is active`,
+      `the VIP ${ip} is configured on ${nic.name} by the operating system, with the prefix length /${found.prefix}`,
+      `remove ${ip} from the network configuration of this server; Baton adds the address on the active server`,
     )];
   }
   return [];
@@ -76,8 +78,8 @@ async function checkCloud(context: PreflightContext<AwsVipOptions>, changes: boo
     findings.push(broken(
       name,
       FAULT_CODES.requestFailed,
-      `${eni.id} lies in ${eni.vpcId}, not in ${options.vpc}`,
-      `correct vpc, or eni of ${context.server}`,
+      `${eni.id} is in ${eni.vpcId}, not in ${options.vpc}`,
+      `correct the option vpc, or the option eni for ${context.server}`,
     ));
   }
   findings.push(wayOutFinding(name, tables, eni), ...routeFindings(context, eni, tables));
@@ -92,14 +94,14 @@ async function checkCloud(context: PreflightContext<AwsVipOptions>, changes: boo
 function sourceDestFinding({ name, options }: PreflightContext<AwsVipOptions>, eni: InspectedInterface): Finding {
   if (!eni.sourceDestCheck) return fine(name, `the source/destination check of ${eni.id} is off`);
   if (options.sourceDestCheck === "disable") {
-    return fine(name, `the source/destination check of ${eni.id} is on; the activation switches it off`);
+    return fine(name, `the source/destination check of ${eni.id} is on; Baton will turn it off at activation`);
   }
   return broken(
     name,
     FAULT_CODES.sourceDestCheck,
     `the source/destination check of ${eni.id} is on, so EC2 drops packets for ${options.ip}`,
-    `turn it off: aws ec2 modify-network-interface-attribute --network-interface-id ${eni.id} --no-source-dest-check, ` +
-      "or set sourceDestCheck: disable",
+    `turn the check off: aws ec2 modify-network-interface-attribute --network-interface-id ${eni.id} ` +
+      "--no-source-dest-check, or set sourceDestCheck: disable",
   );
 }
 
@@ -124,26 +126,28 @@ function routeFindings(
       findings.push(broken(
         name,
         FAULT_CODES.foreign,
-        `${table.id} leads ${block} to ${route.target || "an unknown target"}, which belongs to no server of ` +
-          "this cluster",
+        `${table.id} routes ${block} to ${route.target || "an unknown target"}, which does not belong to any server ` +
+          "of this cluster",
         "check whether another cluster uses the same VIP; if not, point the route to the ENI of one of the servers",
       ));
     } else if (route.state === "blackhole") {
       findings.push(doubtful(
         name,
         FAULT_CODES.routeRow,
-        `${table.id} leads ${block} into a black hole: ${route.target || "its target"} does not exist any more, ` +
-          "or its instance is off",
-        "nothing, if that server is down on purpose: the next activation points the route to itself",
+        `the route for ${block} in ${table.id} is a blackhole: ${route.target || "its target"} no longer exists, or ` +
+          "its instance is stopped",
+        "no action is needed if that server is down on purpose; the next activation points the route to the active " +
+          "server",
       ));
-    } else findings.push(fine(name, `${table.id} leads ${block} to ${route.target}`));
+    } else findings.push(fine(name, `${table.id} routes ${block} to ${route.target}`));
   }
   const named = tables.some(({ subnetIds }) => subnetIds.includes(eni.subnetId));
   for (const table of tables) {
     if (hasRoute(table, options.ip)) continue;
     const step = stepOf(options, table, options.tables);
-    if (step === "create") findings.push(fine(name, `${table.id} has no route for ${block}; the activation adds it`));
-    else if (step === "refused" && options.createRoute === true) findings.push(gatewayFinding(name, table, block));
+    if (step === "create") {
+      findings.push(fine(name, `${table.id} has no route for ${block}; Baton will add it at activation`));
+    } else if (step === "refused" && options.createRoute === true) findings.push(gatewayFinding(name, table, block));
     // When the activation changes nothing here, the question is whether clients need the route.
     else if (step === "refused" || clientsMiss(options, table, named)) {
       findings.push(doubtful(
@@ -151,7 +155,7 @@ function routeFindings(
         FAULT_CODES.routeRow,
         `${table.id} has no route for ${block}: clients in ${table.subnetIds.join(", ") || "its subnets"} can't ` +
           "reach the VIP",
-        `add the route ${block} -> ${options.eni} to ${table.id}, if there are clients`,
+        `add the route ${block} -> ${options.eni} to ${table.id} if its subnets contain clients`,
       ));
     }
   }
@@ -168,7 +172,7 @@ function gatewayFinding(name: string, { id, gatewayIds }: InspectedTable, block:
     name,
     FAULT_CODES.requestFailed,
     `${id} routes traffic that enters through ${gatewayIds.join(", ")}, and EC2 accepts no route for ${block} there`,
-    `remove ${id} from tables: traffic from a gateway reaches the VIP by the routes of the subnets`,
+    `remove ${id} from the option tables; traffic from a gateway reaches the VIP through the subnets' route tables`,
   );
 }
 
@@ -194,7 +198,7 @@ async function roleFindings(context: PreflightContext<AwsVipOptions>, changes: b
         name,
         FAULT_CODES.requestFailed,
         `none of the route tables that ${role} has access to has a route for ${block}`,
-        `add the route ${block} -> ${options.eni} there, or set createRoute: true`,
+        `add the route ${block} -> ${options.eni} to those tables, or set createRoute: true`,
       )];
     }),
   );
@@ -254,7 +258,7 @@ async function triedFindings(
 
 /** The permissions for reading. */
 export const VIP_READS: readonly Permission[] = [
-  everywhere("ec2:DescribeVpcs", "reading the blocks of the VPC"),
+  everywhere("ec2:DescribeVpcs", "reading the CIDR blocks of the VPC"),
   everywhere("ec2:DescribeRouteTables", "reading the routes of the VIP"),
   everywhere("ec2:DescribeNetworkInterfaces", "reading the ENI"),
 ];
@@ -269,7 +273,9 @@ export function vipChanges(
   const only = tables === undefined ? { condition: { ArnEquals: { "ec2:Vpc": ec2Arn(`vpc/${vpc}`) } } } : {};
   return [
     { action: "ec2:ReplaceRoute", resources, purpose: "moving the VIP", ...only },
-    ...(createRoute === true ? [{ action: "ec2:CreateRoute", resources, purpose: "adding its route", ...only }] : []),
+    ...(createRoute === true
+      ? [{ action: "ec2:CreateRoute", resources, purpose: "creating the route of the VIP", ...only }]
+      : []),
     ...(sourceDestCheck === "disable"
       ? [{
         action: "ec2:ModifyNetworkInterfaceAttribute",
@@ -278,7 +284,7 @@ export function vipChanges(
       }]
       : []),
     ...(roles.length > 0
-      ? [{ action: "sts:AssumeRole", resources: roles, purpose: "access to tables of other accounts" }]
+      ? [{ action: "sts:AssumeRole", resources: roles, purpose: "accessing route tables in other accounts" }]
       : []),
   ];
 }

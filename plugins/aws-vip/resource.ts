@@ -32,7 +32,8 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
       type: "string",
       oneOf: ["warn", "disable"],
       default: "warn",
-      description: "what to do if the source/destination check of eni is on at activation: warn, or switch it off",
+      description: "what to do if the network interface's source/destination check is on at activation: warn, or " +
+        "turn the check off",
     },
   },
   defaults: { activateTimeoutMs: 60_000, deactivateTimeoutMs: 10_000, activateRetries: 3 },
@@ -56,7 +57,11 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
   async activate(context) {
     const { options, signal, log, memory } = context;
     const ec2 = await context.ec2();
-    const { tables, ahead } = await persist(`the VIP ${options.ip}`, context, () => begin(ec2, context));
+    const { tables, ahead } = await persist(
+      `the activation of the VIP ${options.ip}`,
+      context,
+      () => begin(ec2, context),
+    );
     await pointRoutes(ec2, options, tables, { memory, signal, log, ahead });
   },
 
@@ -141,7 +146,7 @@ async function takeAddress({ options, os, signal, log }: ActivateContext<AwsVipO
 function refuseInside({ ip, vpc }: AwsVipOptions, cidrs: readonly string[]): void {
   const block = cidrs.find((cidr) => cidrContains(cidr, ip));
   if (block === undefined) return;
-  throw new Fault(FAULT_CODES.address, `the VIP ${ip} lies inside ${block}, a CIDR block of ${vpc}`, {
+  throw new Fault(FAULT_CODES.address, `the VIP ${ip} is inside ${block}, a CIDR block of ${vpc}`, {
     symptom: "vip-in-vpc",
     remedy: `choose an address outside ${cidrs.join(", ")}`,
   });
@@ -159,10 +164,11 @@ function refuseStatic({ ip }: AwsVipOptions, nics: readonly Nic[]): void {
     if (!fixed) continue;
     throw new Fault(
       FAULT_CODES.nicAddress,
-      `the VIP ${ip} is configured on ${nic.name} by the operating system, as /${fixed.prefix}`,
+      `the VIP ${ip} is configured on ${nic.name} by the operating system, with the prefix length /${fixed.prefix}`,
       {
         symptom: "address-configured",
-        remedy: `remove ${ip} from the network configuration of this server: Baton adds it where the group is active`,
+        remedy:
+          `remove ${ip} from the network configuration of this server; Baton adds the address on the active server`,
       },
     );
   }

@@ -141,13 +141,16 @@ function strayFault(
   failures: Map<string, unknown>,
   signal: AbortSignal,
 ): Fault {
-  const places = stray.map(({ id }) => [id, failures.get(id) ?? "written, but not yet confirmed by a read"] as const);
+  const places = stray.map(({ id }) =>
+    [id, failures.get(id) ?? "updated, but EC2 does not show the change yet"] as const
+  );
   return new Fault(
     FAULT_CODES.timeout,
-    `at the deadline it was not confirmed that the route of ${route.ip} points to ${route.eni} in: ${list(places)}`,
+    `timed out before EC2 confirmed that the route for ${route.ip} points to ${route.eni} in these route tables: ` +
+      `${list(places)}`,
     {
       symptom: "endpoint-silent",
-      remedy: "check that the EC2 endpoint answers and that no other cluster uses the same VIP",
+      remedy: "check that the EC2 endpoint is reachable and that no other cluster uses the same VIP",
       uncertain: true,
       cause: signal.reason,
     },

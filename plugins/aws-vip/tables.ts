@@ -42,7 +42,10 @@ export function tableSets({ tables, assumeRole = [] }: Pick<VipRoute, "tables" |
 export function tableProblems(route: Pick<VipRoute, "tables" | "assumeRole">): string[] {
   const named = tableSets(route).flatMap(({ tables = [] }) => tables);
   const twice = new Set(named.filter((id, index) => named.indexOf(id) !== index));
-  return [...twice].map((id) => `${id} is named twice: a route table belongs to one account, so list it once`);
+  return [...twice].map((id) =>
+    `${id} is listed more than once under tables or assumeRole; list each route table once, for the account that ` +
+    "owns it"
+  );
 }
 
 /** Returns the EC2 calls with access to a table. */

@@ -78,8 +78,8 @@ export async function configure(context: PluginContext<BgpOptions>): Promise<voi
   for (const name of await outdatedFiles(context)) await write(context, name, filesOf(options)[name]!);
   const [, refusal] = ERROR.exec(await ask(context, "configure")) ?? [];
   if (refusal !== undefined) {
-    const remedy = "correct that file; birdc configure check tries it";
-    throw birdFault(`BIRD refuses its configuration: ${plainText(refusal)}`, remedy);
+    const remedy = "fix the file that BIRD reports, and test it with: birdc configure check";
+    throw birdFault(`BIRD rejected its configuration: ${plainText(refusal)}`, remedy);
   }
   if ((await sessionsOf(context)).some(({ state }) => state === null)) throw notIncluded(options.folder);
 }
@@ -102,7 +102,10 @@ async function write(
 
 /** Returns the fault of a BIRD that does not read Baton's files. */
 export function notIncluded(folder: string): Fault {
-  return birdFault(`BIRD does not read the files in ${folder}`, `add this line to bird.conf: ${includeLine(folder)}`);
+  return birdFault(
+    `BIRD's configuration does not include the files in ${folder}`,
+    `add this line to bird.conf: ${includeLine(folder)}`,
+  );
 }
 
 /** Returns the fault of sessions that are down. */
@@ -110,7 +113,8 @@ export function sessionsDown(sessions: readonly Session[]): Fault {
   const down = sessions.filter(({ isUp }) => !isUp).map(({ peer, state }) => `${peer} (${state ?? "not configured"})`);
   return new Fault(FAULT_CODES.bgp, `no BGP session with ${down.join(", ")}`, {
     symptom: "session-down",
-    remedy: "compare asn and peerAsn with the peer, and allow TCP 179 and, for BFD, UDP 3784 and 4784",
+    remedy: "check that asn and peerAsn match the peer's configuration, and allow TCP port 179 and, for BFD, UDP " +
+      "ports 3784 and 4784",
   });
 }
 
@@ -118,10 +122,10 @@ async function ask({ options: { socket }, exec, signal }: Context, ...words: str
   const run = (within: AbortSignal) => exec(["birdc", "-v", "-s", socket, ...words], { signal: within });
   const { status, stdout, stderr } = await withDeadline(signal, ANSWER_MS, run).catch((thrown) => {
     if (signal.aborted || !isTimeout(thrown)) throw thrown;
-    throw birdFault(`BIRD does not answer within ${duration(ANSWER_MS)}`, "restart it: systemctl restart bird");
+    throw birdFault(`BIRD did not respond within ${duration(ANSWER_MS)}`, "restart BIRD: systemctl restart bird");
   });
   if (status === 0) return stdout;
-  throw birdFault(`BIRD does not answer: ${plainText(stderr.trim())}`, "start it: systemctl enable --now bird");
+  throw birdFault(`BIRD is not responding: ${plainText(stderr.trim())}`, "start BIRD: systemctl enable --now bird");
 }
 
 function birdFault(message: string, remedy: string): Fault {

@@ -18,7 +18,7 @@ import { monitorPermissions } from "./route_server_preflight.ts";
 
 const bgp: MonitorPlugin<AnnouncementOptions> = {
   kind: "monitor",
-  description: "Checks that the virtual IP address is on this server, and that BIRD announces it to the peers.",
+  description: "Checks that the virtual IP address is on this server, and that BIRD announces it to the BGP peers.",
   options: ANNOUNCEMENT_OPTIONS,
   // Most checks ask only this machine.
   defaults: { intervalMs: 5_000, timeoutMs: 10_000, retries: 1, startDelayMs: 0, timing: "active" },
@@ -41,8 +41,8 @@ const bgp: MonitorPlugin<AnnouncementOptions> = {
           return { ...installed, message: `${announced}; ${installed.message}` };
         }
         const message =
-          `BFD with ${unwatched.join(", ")} is not up, so the route would outlast this server; switch BFD ` +
-          "on there, and allow UDP 3784 and 4784";
+          `BFD with ${unwatched.join(", ")} is not up, so its route would not be withdrawn promptly if this server ` +
+          "failed; enable BFD on the peer, and allow UDP ports 3784 and 4784";
         return { status: "warning", code: FAULT_CODES.bgp, symptom: "session-down", message };
       }
       const status = peers.length === 0 ? "error" : "warning";
@@ -95,9 +95,9 @@ function verdictOf(id: string, ip: string, routes: readonly LearntRoute[], own: 
   });
   const chosen = routes.find(({ isChosen }) => isChosen);
   if (!chosen) return warning(`${id} has no route for ${ip} yet`);
-  if (!own.includes(chosen.nextHop)) return warning(`${id} sends ${ip} to ${chosen.nextHop}, not to this server`);
+  if (!own.includes(chosen.nextHop)) return warning(`${id} routes ${ip} to ${chosen.nextHop}, not to this server`);
   const [rejected] = chosen.rejected;
-  if (rejected) return warning(`${rejected.tableId} has rejected the route of ${ip} from ${id}: ${rejected.why}`);
-  if (chosen.installed.length === 0) return warning(`${id} has installed the route of ${ip} in no route table`);
-  return normal(`${id} has installed it in ${chosen.installed.join(", ")}`);
+  if (rejected) return warning(`${rejected.tableId} has rejected the route for ${ip} from ${id}: ${rejected.why}`);
+  if (chosen.installed.length === 0) return warning(`${id} has not installed the route for ${ip} in any route table`);
+  return normal(`${id} has installed the route in ${chosen.installed.join(", ")}`);
 }

@@ -28,35 +28,53 @@ export interface BgpOptions extends AnnouncementOptions {
 const ASN = { type: "integer", required: true, min: 1, max: 4_294_967_294 } as const;
 
 export const ANNOUNCEMENT_OPTIONS: OptionSpecs = {
-  ip: { type: "address", required: true, description: "the virtual IP address; outside of all subnets" },
-  peers: { type: "addresses", required: true, description: "the routers, or the endpoints of a VPC Route Server" },
-  socket: { type: "path", default: "/run/bird/bird.ctl", description: "the control socket of BIRD" },
+  ip: {
+    type: "address",
+    required: true,
+    description: "the virtual IP address to announce; must be outside all subnets",
+  },
+  peers: {
+    type: "addresses",
+    required: true,
+    description: "IP addresses of the BGP peers: routers, or the endpoints of a VPC Route Server",
+  },
+  socket: { type: "path", default: "/run/bird/bird.ctl", description: "path of BIRD's control socket" },
   routeServer: {
     type: "string",
-    description: "id of the VPC Route Server, so that Baton checks it; a failover never waits for that",
+    description: "id of the VPC Route Server, if Baton should check its configuration and routes; a failover never " +
+      "waits for these checks",
     pattern: { test: /^rs-[0-9a-f]+$/, expected: "the id of a route server, such as rs-0a1b2c3d4e5f6a7b8" },
   },
 };
 
 export const BGP_OPTIONS: OptionSpecs = {
   ...ANNOUNCEMENT_OPTIONS,
-  asn: { ...ASN, description: "number of the autonomous system of this server" },
-  peerAsn: { ...ASN, description: "number of the autonomous system of the peers" },
+  asn: { ...ASN, description: "BGP autonomous system number (ASN) of this server" },
+  peerAsn: { ...ASN, description: "BGP autonomous system number (ASN) of the peers" },
   source: {
     type: "address",
     distinct: true,
-    description: "the address of this server, for peers in other subnets (multihop); default: they are neighbours",
+    description: "this server's source address for BGP sessions with peers in other subnets (multihop); omit it for " +
+      "directly connected peers",
   },
-  bfd: { type: "boolean", default: true, description: "let the peers notice by BFD that this server is gone" },
+  bfd: {
+    type: "boolean",
+    default: true,
+    description: "use BFD so that the peers quickly detect a failure of this server",
+  },
   // The interval of VPC Route Server.
   bfdInterval: {
     type: "duration",
     default: "300ms",
     min: 50,
     max: 10_000,
-    description: "time between two BFD packets; after three that are missing, a peer withdraws the route",
+    description: "interval between BFD packets; a peer withdraws the route after three missed packets",
   },
-  folder: { type: "path", default: "/etc/bird-baton", description: "where Baton writes the files for BIRD" },
+  folder: {
+    type: "path",
+    default: "/etc/bird-baton",
+    description: "directory in which Baton writes its BIRD configuration files",
+  },
 };
 
 /** Returns the mistakes in the addresses. */
@@ -65,6 +83,6 @@ export function addressProblems({ ip, peers, source }: AnnouncementOptions & { s
   const mixed = others.filter((other) => other.includes(":") !== ip.includes(":"));
   return [
     ...[unusable(ip) ?? []].flat(),
-    ...mixed.map((other) => `${other} is not of the same IP version as ${ip}; use IPv4 for all, or IPv6`),
+    ...mixed.map((other) => `${other} and ${ip} have different IP versions; use only IPv4 or only IPv6 addresses`),
   ];
 }

@@ -86,12 +86,13 @@ async function readiness(context: PluginContext<BgpOptions>): Promise<Finding> {
   const sessions = await sessionsOf(context);
   const outdated = await outdatedFiles(context);
   if (outdated.length > 0) {
-    const remedy = "an agent writes them when it starts; resources with the same peer need the same options for it";
-    const message = `${outdated.join(", ")} in ${folder} do not have these options`;
+    const remedy = "the agent rewrites these files when it starts; resources that share a peer must have the same " +
+      "options for that peer";
+    const message = `${outdated.join(", ")} in ${folder} do not match the options of this resource`;
     return doubtful(name, FAULT_CODES.bgp, message, remedy, "bird-unusable");
   }
   if (sessions.some(({ state }) => state === null)) throw notIncluded(folder);
-  if (sessions.every(({ isUp }) => isUp)) return fine(name, `BIRD has a session with ${peers.join(", ")}`);
+  if (sessions.every(({ isUp }) => isUp)) return fine(name, `BIRD has a BGP session with ${peers.join(", ")}`);
   const finding = findingOfThrown(name, sessionsDown(sessions));
   return sessions.some(({ isUp }) => isUp) ? { ...finding, status: "warning" } : finding;
 }

@@ -52,7 +52,7 @@ export async function routeServerFindings(context: Context, id: string): Promise
   // Several endpoints share the interface, and what is wrong with it.
   const wrong = new Map(findings.filter(({ status }) => status !== "ok").map((one) => [one.message, one]));
   if (wrong.size > 0) return [...wrong.values()];
-  return [fine(name, `${id} accepts this server, and propagates to ${server.tableIds.join(", ")}`)];
+  return [fine(name, `${id} accepts this server as a peer, and propagates routes to ${server.tableIds.join(", ")}`)];
 }
 
 function error({ name }: Context, message: string, remedy: string): Finding {
@@ -66,14 +66,20 @@ function warning({ name }: Context, message: string, remedy: string): Finding {
 function serverFindings(context: Context, { id, state, asn, persistsRoutes, tableIds }: RouteServer): Finding[] {
   const { peerAsn } = context.options;
   return [
-    state !== "available" && warning(context, `${id} is ${state}`, "wait until it is available, or create another"),
+    state !== "available" &&
+    warning(
+      context,
+      `the route server ${id} is ${state}`,
+      "wait until the route server is available, or create a new one",
+    ),
     asn !== peerAsn && error(context, `${id} has the ASN ${asn}, but peerAsn is ${peerAsn}`, `set peerAsn to ${asn}`),
     persistsRoutes && warning(
       context,
-      `${id} persists routes, so it may keep the route to a server that is gone`,
+      `the route server ${id} persists routes, so it may keep the route to a failed server`,
       `aws ec2 modify-route-server --route-server-id ${id} --persist-routes disable`,
     ),
-    tableIds.length === 0 && error(context, `${id} propagates to no route table`, propagate(id, "TABLE")),
+    tableIds.length === 0 &&
+    error(context, `${id} does not propagate routes to any route table`, propagate(id, "TABLE")),
   ].filter((finding) => finding !== false);
 }
 
@@ -82,7 +88,9 @@ function noEndpoint(context: Context, { id, endpoints }: RouteServer, ip: string
   return error(
     context,
     `${id} has no available endpoint with the address ${ip}`,
-    others === "" ? "create one in the subnet of this server" : `set peers to some of ${others}`,
+    others === ""
+      ? "create a route server endpoint in the subnet of this server"
+      : `set peers to one or more of ${others}`,
   );
 }
 
@@ -100,12 +108,18 @@ function peerFindings(context: Context, { id, asn, bfd }: RouteServer["peers"][n
   const { options } = context;
   return [
     asn !== options.asn &&
-    error(context, `${id} expects the ASN ${asn}, but asn is ${options.asn}`, `set asn to ${asn}`),
-    bfd && !options.bfd && warning(context, `${id} expects BFD, but bfd is off`, "remove bfd: false"),
+    error(
+      context,
+      `the route server peer ${id} expects the ASN ${asn}, but the option asn is ${options.asn}`,
+      `set asn to ${asn}`,
+    ),
+    bfd && !options.bfd &&
+    warning(context, `the route server peer ${id} expects BFD, but the option bfd is false`, "remove bfd: false"),
     !bfd && warning(
       context,
-      `${id} does not use BFD, so it keeps the route to a server that is gone until the hold time of BGP is over`,
-      "create the peer anew with PeerLivenessDetection=bfd",
+      `the route server peer ${id} does not use BFD, so it keeps the route to a failed server until the BGP hold ` +
+        "time expires",
+      "recreate the route server peer with PeerLivenessDetection=bfd",
     ),
   ].filter((finding) => finding !== false);
 }
@@ -140,7 +154,7 @@ function wayFindings(
       `aws ec2 modify-network-interface-attribute --network-interface-id ${eni.id} --no-source-dest-check`,
     ),
     source === undefined && eni.subnetId !== endpoint.subnetId &&
-    error(context, `${endpoint.ip} is in another subnet than this server`, `set source to ${ip} for ${server}`),
+    error(context, `${endpoint.ip} is not in the subnet of this server`, `set source to ${ip} for ${server}`),
   ].filter((finding) => finding !== false);
 }
 
@@ -148,14 +162,14 @@ function tableFindings(context: Context, { id, tableIds }: RouteServer, tables: 
   const block = hostBlock(context.options.ip);
   return tables.flatMap((table) => {
     if (table.routes.some(({ destination, advertised }) => destination === block && !advertised)) {
-      const message = `${table.id} has a static route for ${block}, which goes before that of ${id}`;
+      const message = `${table.id} has a static route for ${block}, which takes precedence over the route from ${id}`;
       return [error(context, message, `delete that route from ${table.id}`)];
     }
     if (tableIds.length === 0 || tableIds.includes(table.id) || table.subnetIds.length === 0) return [];
     const message = `${id} does not propagate to ${table.id}, so clients in ${
       table.subnetIds.join(", ")
     } have no route`;
-    return [warning(context, message, `if there are any: ${propagate(id, table.id)}`)];
+    return [warning(context, message, `if those subnets contain clients, run: ${propagate(id, table.id)}`)];
   });
 }
 
@@ -168,7 +182,7 @@ function propagate(id: string, table: string): string {
 /** Returns those of the preflight; none without a route server. */
 export function preflightPermissions({ routeServer }: { routeServer?: string }): Permission[] {
   if (routeServer === undefined) return [];
-  const purpose = "preflight: the route server";
+  const purpose = "checking the route server (preflight)";
   const listed = [
     "RouteServers",
     "RouteServerEndpoints",

@@ -178,7 +178,7 @@ async function fileText(path: string): Promise<string> {
   } catch (error) {
     throw new Fault(FAULT_CODES.internal, `${path} can't be read: ${error instanceof Error ? error.message : error}`, {
       symptom: "file-unusable",
-      remedy: "check that the file exists and that the account of the agent may read it",
+      remedy: "check that the file exists and that the agent's user account can read it",
       cause: error,
     });
   }

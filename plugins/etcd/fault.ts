@@ -50,15 +50,19 @@ export function refusal(where: string, what: string, { status, text }: EtcdAnswe
       more.denied,
     );
   if (/CommonName/.test(text)) {
-    return fault("use a client certificate without a CN: with authentication, the gateway refuses any other", false);
+    return fault(
+      "use a client certificate without a CN: when authentication is enabled, etcd's JSON gateway rejects " +
+        "certificates that have one",
+      false,
+    );
   }
   const stale = code === GRPC.stranger || /revision of auth store is old/.test(message ?? "");
-  if (stale) return fault("check user and passwordFile", true, { token: true });
+  if (stale) return fault("check the options user and passwordFile", true, { token: true });
   if (/user name is empty|authentication failed/.test(message ?? "")) {
-    return fault("set user and passwordFile to a user of this etcd and its password", true);
+    return fault("set the options user and passwordFile to valid credentials for this etcd cluster", true);
   }
   if (code === GRPC.denied || status === 403) {
-    return fault("grant the user a role that may read and write the keys that begin with prefix", true, {
+    return fault("grant the etcd user a role that can read and write all keys under the configured prefix", true, {
       denied: true,
     });
   }
@@ -69,7 +73,7 @@ export function refusal(where: string, what: string, { status, text }: EtcdAnswe
     return fault("check whether etcd's storage is full (etcdctl alarm list), and whether etcd is overloaded", true);
   }
   if (code === GRPC.unavailable || code === GRPC.deadline || status >= 500) {
-    return fault("check that a majority of etcd's members is up and that they reach each other", true, {
+    return fault("check that a majority of etcd's members are up and can reach each other", true, {
       elsewhere: true,
     });
   }
@@ -85,7 +89,7 @@ export function noAnswer(where: string, what: string, error: unknown): Fault {
     (isTimeout(error));
   return new Fault(
     FAULT_CODES.timeout,
-    timedOut ? `${what} timed out at ${where}: ${said}` : `${what} got no answer from ${where}: ${said}`,
+    timedOut ? `${what} timed out at ${where}: ${said}` : `${what} got no response from ${where}: ${said}`,
     {
       symptom: "store-silent",
       uncertain: true,
@@ -103,11 +107,15 @@ export function notSent(error: unknown): boolean {
 
 /** Returns the fault of an answer that does not come from etcd. */
 export function strange(where: string, what: string): Fault {
-  return new Fault(FAULT_CODES.requestFailed, `${where} answered ${what} with something that is not of etcd 3.4`, {
-    symptom: "store-refuses",
-    uncertain: true,
-    remedy: "check that the endpoint is etcd itself, version 3.4 or later, and not a proxy",
-  });
+  return new Fault(
+    FAULT_CODES.requestFailed,
+    `${where} sent a response to ${what} that is not a valid etcd 3.4 response`,
+    {
+      symptom: "store-refuses",
+      uncertain: true,
+      remedy: "check that the endpoint is etcd itself, version 3.4 or later, and not a proxy",
+    },
+  );
 }
 
 function said(text: string): { message?: string; code?: number } {

@@ -64,17 +64,17 @@ function exchange({ url, body, token, tls }: EtcdRequest, signal: AbortSignal): 
         parts.push(part);
         if (length <= MAX_BYTES) return;
         request.destroy();
-        reject(new Error(`the answer is longer than ${MAX_BYTES} bytes`));
+        reject(new Error(`the response is longer than ${MAX_BYTES} bytes`));
       });
       response.on("end", () => {
         const text = Buffer.concat(parts).toString();
         // Some runtimes report an interrupted answer as complete.
         const announced = response.headers["content-length"];
-        if (announced !== undefined && Number(announced) !== length) reject(new Error("the answer broke off"));
+        if (announced !== undefined && Number(announced) !== length) reject(new Error("the response was truncated"));
         else resolve({ status: response.statusCode ?? 0, text });
         request.destroy();
       });
-      response.on("close", () => reject(new Error("the answer broke off")));
+      response.on("close", () => reject(new Error("the response was truncated")));
     };
     const request = directRequest(url, options, onResponse);
     request.on("error", reject);

@@ -23,21 +23,23 @@ const CLIENTS = new ClientCache<EtcdClient>();
 
 const etcd: WitnessPlugin<EtcdOptions> = {
   kind: "quorum",
-  description: "A witness in etcd 3.4 or later, on machines outside the cluster: one sound vote.",
+  description: "A witness in etcd 3.4 or later, on machines outside the cluster. It adds one strong vote, which only " +
+    "one side of a network partition can win.",
   vote: "sound",
   options: {
     endpoints: {
       type: "strings",
       required: true,
-      description: "client URLs of the members of one etcd, such as https://etcd1:2379; Baton tries them in turn",
+      description:
+        "client URLs of the members of one etcd cluster, such as https://etcd1:2379; Baton tries them in turn",
     },
-    prefix: { type: "string", default: "/baton/", description: "prefix of the keys" },
+    prefix: { type: "string", default: "/baton/", description: "prefix of the etcd keys that Baton writes" },
     user: { type: "string", description: "etcd user, if authentication is enabled" },
-    passwordFile: { type: "path", description: "file with the password of user" },
-    caFile: { type: "path", description: "PEM file with the CA that has signed the certificates of etcd" },
+    passwordFile: { type: "path", description: "file that contains the etcd user's password" },
+    caFile: { type: "path", description: "PEM file with the CA certificate that signed etcd's server certificates" },
     certFile: {
       type: "path",
-      description: "PEM file with a client certificate; etcd still needs user for permissions",
+      description: "PEM file with a client certificate; etcd permissions still require the option user",
     },
     keyFile: { type: "path", description: "PEM file with the private key of certFile" },
   },
@@ -51,11 +53,11 @@ const etcd: WitnessPlugin<EtcdOptions> = {
     const pairs = [["user", "passwordFile"], ["certFile", "keyFile"]] as const;
     for (const [one, other] of pairs) {
       if ((options[one] === undefined) === (options[other] === undefined)) continue;
-      problems.push(`${one} and ${other} belong together: set both or neither`);
+      problems.push(`${one} and ${other} must be set together; set both or neither`);
     }
     const plain = options.endpoints.find((endpoint) => endpoint.startsWith("http:"));
     if (plain !== undefined && (options.caFile ?? options.certFile) !== undefined) {
-      problems.push(`caFile and certFile have no effect for ${plain}: write https`);
+      problems.push(`caFile and certFile have no effect for ${plain}; use an https URL`);
     }
     return problems;
   },
@@ -78,7 +80,9 @@ function endpointProblem(endpoint: string): string | undefined {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
   const whole = url !== undefined && /^https?:$/.test(url.protocol) && url.username === "" && url.password === "" &&
     url.pathname === "/" && url.search === "" && url.hash === "";
-  return whole ? undefined : `endpoints has '${endpoint}': write http://host:port or https://host:port, without a path`;
+  return whole
+    ? undefined
+    : `endpoints contains the invalid URL '${endpoint}'; use http://host:port or https://host:port, without a path`;
 }
 
 function clientOf(context: PluginContext<EtcdOptions>): EtcdClient {

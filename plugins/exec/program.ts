@@ -31,11 +31,13 @@ export const EXEC_OPTIONS: OptionSpecs = {
     type: "strings",
     command: true,
     required: true,
-    description: "program and its first arguments; Baton appends the verb: start, stop or monitor",
+    description:
+      "program and its first arguments; Baton appends the action as the last argument: start, stop or monitor",
   },
   with: {
     type: "map",
-    description: "options of the program; it gets queue as BATON_OPTION_QUEUE, and in the JSON on standard input",
+    description: "options to pass to the program, as environment variables (an option named queue becomes " +
+      "BATON_OPTION_QUEUE) and as JSON on standard input",
   },
   ...STATUS_OPTIONS,
 };
@@ -44,7 +46,9 @@ export const EXEC_OPTIONS: OptionSpecs = {
 export function execProblems({ command: [program = ""], with: own = {}, ...lists }: ExecOptions): string[] {
   const problems: string[] = statusProblems(lists);
   if (isRelativePath(program)) {
-    problems.push(`command begins with the relative path ${program}: write the absolute path, or a name in PATH`);
+    problems.push(
+      `command begins with the relative path ${program}; use an absolute path, or the name of a program in PATH`,
+    );
   }
   return [...problems, ...variableProblems(Object.keys(own)).map((problem) => `with: ${problem}`)];
 }

@@ -19,7 +19,7 @@ import { scriptEnvironment, type ScriptFacts } from "../script/environment.ts";
 
 const exec: ResourcePlugin<ExecOptions> = {
   kind: "resource",
-  description: "A plugin in any language: one program that Baton runs with the verbs start, stop and monitor.",
+  description: "A plugin in any language: one program that Baton runs with the argument start, stop or monitor.",
   options: EXEC_OPTIONS,
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },
   validate: execProblems,

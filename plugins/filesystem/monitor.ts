@@ -20,7 +20,7 @@ export interface FilesystemMonitorOptions extends MountedOptions {
 
 const filesystem: MonitorPlugin<FilesystemMonitorOptions> = {
   kind: "monitor",
-  description: "Checks that a file system is mounted, can be written to, and answers in time.",
+  description: "Checks that a file system is mounted, is writable, and responds in time.",
   options: {
     ...MOUNTED_OPTIONS,
     answer: {
@@ -28,7 +28,7 @@ const filesystem: MonitorPlugin<FilesystemMonitorOptions> = {
       default: "20s",
       min: 100,
       max: 600_000,
-      description: "how long the file system may take to answer; after that it counts as broken",
+      description: "how long the file system may take to respond before it counts as failed",
     },
   },
   defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "active" },
@@ -46,11 +46,11 @@ const filesystem: MonitorPlugin<FilesystemMonitorOptions> = {
     const startedAt = performance.now();
     try {
       await withDeadline(signal, answer, (within) => volumesOf(context).ask(mount, within));
-      return normal(`${path} is mounted and answers`, { answerMs: Math.round(performance.now() - startedAt) });
+      return normal(`${path} is mounted and responding`, { answerMs: Math.round(performance.now() - startedAt) });
     } catch (error) {
       signal.throwIfAborted();
       if (!isTimeout(error)) return faultVerdict(error);
-      const message = `${path} has not answered for ${duration(answer)}: its disk or its server hangs`;
+      const message = `${path} has not responded for ${duration(answer)}: its disk or file server is hanging`;
       return { status: "error", code: FAULT_CODES.fileSystem, symptom: "disk-failed", message };
     }
   },
@@ -70,6 +70,7 @@ async function present(context: PluginContext<FilesystemMonitorOptions>): Promis
   }
   if (mount === undefined) return faultVerdict(absent(options));
   if (!mount.readOnly || options.mountOptions.includes("ro")) return mount;
-  const message = `${mount.device} at ${mount.path} can only be read: the kernel does that after errors of the disk`;
+  const message =
+    `${mount.device} at ${mount.path} is read-only; the kernel remounts a file system read-only after disk errors`;
   return { status: "error", code: FAULT_CODES.fileSystem, symptom: "disk-failed", message };
 }

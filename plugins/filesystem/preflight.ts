@@ -35,19 +35,23 @@ async function deviceFinding(context: PreflightContext<MountedOptions>): Promise
       return broken(
         name,
         FAULT_CODES.autostart,
-        `after a crash, Windows would mount ${device} here again at boot, while another server has it`,
-        `write device: DISK=${
-          block.serial || "SERIAL"
-        }; Baton then keeps the disk offline where the group is not active`,
+        `after a crash, Windows would mount ${device} on this server again at boot, while another server is using it`,
+        `set device: DISK=${block.serial || "SERIAL"}; Baton then keeps the disk offline on standby servers`,
       );
     }
-    return fine(name, block === null ? `${device} is no disk of this server` : `${device} is ${block.name}`);
+    return fine(
+      name,
+      block === null ? `${device} is not a local block device` : `${device} is the block device ${block.name}`,
+    );
   } catch (thrown) {
     signal.throwIfAborted();
     const finding = findingOfThrown(name, thrown);
     const bringer = below.find(({ type }) => BRINGS_DISK.test(type));
     if (finding.symptom !== "not-on-server" || bringer === undefined) return finding;
-    return fine(name, `${device} is not here; the group activates ${bringer.type} before it`);
+    return fine(
+      name,
+      `${device} is not present yet; the group's ${bringer.type} resource starts earlier and may provide it`,
+    );
   }
 }
 
@@ -61,7 +65,7 @@ async function programFindings({ name, options, files }: PreflightContext<Mounte
     name,
     FAULT_CODES.fileSystem,
     `this server has no program mount.${fsType}, so it can't mount ${options.device}`,
-    "install the package that has it: nfs-common or nfs-utils, cifs-utils, amazon-efs-utils",
+    "install the package that provides the program: nfs-common, nfs-utils, cifs-utils or amazon-efs-utils",
     "mount-failed",
   )];
 }
@@ -80,8 +84,8 @@ async function namespaceFindings({ name, files }: PreflightContext<MountedOption
   return [broken(
     name,
     FAULT_CODES.fileSystem,
-    "the agent has a mount namespace of its own: no service of this server would see the file system",
-    "remove PrivateMounts, PrivateTmp, ProtectSystem, ProtectHome and similar settings from the unit of the agent",
+    "the agent runs in a private mount namespace, so no other service on this server would see the file system",
+    "remove PrivateMounts, PrivateTmp, ProtectSystem, ProtectHome and similar settings from the agent's systemd unit",
     "mount-failed",
   )];
 }
@@ -96,7 +100,7 @@ async function bootFindings({ name, options: { path }, files }: PreflightContext
   return [doubtful(
     name,
     FAULT_CODES.autostart,
-    `/etc/fstab mounts ${path} at boot, also on a server that does not carry the group`,
-    "remove the line, or add noauto to its options: Baton mounts it where the group is active",
+    `/etc/fstab mounts ${path} at boot, even when the group is not active on this server`,
+    "remove the line from /etc/fstab, or add noauto to its options; Baton mounts the file system on the active server",
   )];
 }

@@ -42,7 +42,7 @@ const PASSWORD = /^(?:pass(?:wd|word)?2?|secret)=/i;
 
 const filesystem: ResourcePlugin<FilesystemOptions> = {
   kind: "resource",
-  description: "Mounts a file system on the server that carries the group.",
+  description: "Mounts a file system on the active server.",
   claims: [
     { what: "mount point", options: ["path"], within: "server" },
     { what: "block device", options: ["device"], within: "server" },
@@ -53,24 +53,24 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
       type: "string",
       default: "none",
       oneOf: ["none", "before"],
-      description: "check and repair the file system before it is mounted; only for block devices",
+      description: "whether to check and repair the file system before mounting it; only for block devices",
     },
     patience: {
       type: "duration",
       default: "10s",
       max: 3_600_000,
       deactivationRestMs: REST_MS,
-      description: "how long a stop waits for processes that use the file system, before Baton ends them",
+      description: "how long a stop waits for processes that use the file system to exit, before Baton terminates them",
     },
   },
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 60_000, activateRetries: 1 },
 
   validate: ({ path, mountOptions }) => [
-    ...(path === "/" ? ["path is /, which every server has mounted already"] : []),
+    ...(path === "/" ? ["path is /, but the root file system is always mounted on every server"] : []),
     ...(mountOptions.some((option) => PASSWORD.test(option))
       ? [
-        "mountOptions has a password, which every account could read in the list of processes; write it to a file " +
-        "that only root can read, and name that: credentials=FILE (ceph: secretfile=FILE)",
+        "mountOptions contains a password, which any local user could see in the process list; store it in a file " +
+        "that only root can read, and use credentials=FILE (for Ceph: secretfile=FILE)",
       ]
       : []),
   ],
@@ -209,7 +209,11 @@ async function stillUsed(volumes: Volumes, context: Looking): Promise<Fault | un
       const inside = (await volumes.mounts(signal)).filter((one) => one.path.startsWith(`${path}/`));
       const users = [...await volumes.users(path, signal), ...inside.map((one) => `the mount ${one.path}`)];
       if (users.length === 0) return error;
-      return usedBy(`${path} can't be unmounted:`, users, "let a resource after this one stop them");
+      return usedBy(
+        `${path} can't be unmounted:`,
+        users,
+        "stop what uses the file system, or add a resource that stops it to the group, after this resource",
+      );
     }
   }
 }
@@ -220,14 +224,23 @@ async function mountedElsewhere(
   block: BlockDevice,
   { options: { path, device }, signal }: Looking,
 ): Promise<Fault | undefined> {
-  const what = `${device} is not mounted at ${path} any more, but`;
+  const what = `${device} is no longer mounted at ${path}, but`;
   // Asked first: a mount that ends meanwhile is in the table then.
   const copies = await volumes.copies(block, signal);
   const mounts = (await volumes.mountsOf(block, signal)).map((one) => `the mount ${one.path}`);
-  if (mounts.length > 0) return usedBy(what, mounts, "unmount it, or let a resource after this one do that");
-  return copies.length === 0
-    ? undefined
-    : usedBy(what, copies, "let a resource after this one stop containers; the kernel needs time");
+  if (mounts.length > 0) {
+    return usedBy(
+      what,
+      mounts,
+      "unmount the device there, or add a resource that unmounts it to the group, after this resource",
+    );
+  }
+  return copies.length === 0 ? undefined : usedBy(
+    what,
+    copies,
+    "add a resource that stops the containers to the group, after this resource; the kernel may need some time to " +
+      "release the mount",
+  );
 }
 
 /** Returns true when a file system does not answer in time. One that answers with errors can be unmounted. */
@@ -242,9 +255,10 @@ async function isSilent(volumes: Volumes, mount: Mount, signal: AbortSignal): Pr
 }
 
 function silent({ path, device }: Mount): Fault {
-  return new Fault(FAULT_CODES.fileSystem, `${path} can't be unmounted: ${device} does not answer`, {
+  return new Fault(FAULT_CODES.fileSystem, `${path} can't be unmounted: ${device} is not responding`, {
     symptom: "disk-failed",
-    remedy: "repair the way to its server; until then only force helps, which loses what was not written yet",
+    remedy:
+      "restore the connection to the file server; until then only a forced unmount works, which loses unwritten data",
   });
 }
 
@@ -262,7 +276,7 @@ function usedBy(what: string, users: readonly string[], remedy: string): Fault {
 }
 
 function occupied(path: string, { device, fsType }: Mount): Fault {
-  return new Fault(FAULT_CODES.fileSystem, `${path} has something else mounted: ${device} (${fsType})`, {
+  return new Fault(FAULT_CODES.fileSystem, `another file system is already mounted at ${path}: ${device} (${fsType})`, {
     symptom: "mount-failed",
     remedy: `unmount ${path}, or choose another path`,
   });
@@ -271,12 +285,12 @@ function occupied(path: string, { device, fsType }: Mount): Fault {
 function elsewhere(path: string): Fault {
   return new Fault(FAULT_CODES.fileSystem, `the mount succeeded, but nothing is mounted at ${path}`, {
     symptom: "mount-failed",
-    remedy: `write the path without symbolic links: readlink -f ${path}`,
+    remedy: `set path to the real path without symbolic links, as shown by: readlink -f ${path}`,
   });
 }
 
 function readOnly({ path, device }: Mount): Fault {
-  return new Fault(FAULT_CODES.fileSystem, `${device} can only be read at ${path}`, {
+  return new Fault(FAULT_CODES.fileSystem, `${device} is mounted read-only at ${path}`, {
     symptom: "mount-failed",
     remedy: "find out why the disk is write-protected, or add ro to mountOptions",
   });
@@ -286,6 +300,6 @@ function readOnly({ path, device }: Mount): Fault {
 export function absent({ device, path }: Pick<MountedOptions, "device" | "path">): Fault {
   return new Fault(FAULT_CODES.fileSystem, `${device} is not mounted at ${path}`, {
     symptom: "not-mounted",
-    remedy: "find out who has unmounted it",
+    remedy: "find out what unmounted the file system",
   });
 }

@@ -22,7 +22,7 @@ const floatingIp: MonitorPlugin<FloatingIpMonitorOptions> = {
     link: {
       type: "boolean",
       default: true,
-      description: "report an error also if the network interface has no link",
+      description: "also report an error if the network interface has no link",
     },
   },
   // Only this machine is asked, so the check can run often and finds an unplugged cable within seconds.

@@ -34,7 +34,7 @@ export const FLOATING_IP_OPTIONS: OptionSpecs = {
   },
   nic: {
     type: "string",
-    description: "network interface that gets the address; default: the one in its subnet",
+    description: "network interface that gets the address; default: the interface in the same subnet",
   },
 };
 
@@ -48,7 +48,8 @@ const AMAZON_PCI_ID = "0x1d0f";
 
 const floatingIp: ResourcePlugin<FloatingIpOptions> = {
   kind: "resource",
-  description: "An IP address that moves with the group inside one network segment, by ARP or neighbour discovery.",
+  description:
+    "An IP address that moves with the group within one network segment, announced by ARP or IPv6 neighbour discovery.",
   address: true,
   claims: [{ what: "IP address", options: ["ip"], within: "cluster" }],
   options: {
@@ -58,19 +59,19 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
       default: "500ms",
       min: 50,
       max: 10_000,
-      description: "how long to ask the network whether another machine has the address",
+      description: "how long to probe the network for another machine with the same address before adding it",
     },
     force: {
       type: "boolean",
       default: false,
-      description: "take the address even if another machine answers for it",
+      description: "add the address even if another machine already responds on it",
     },
     announcements: {
       type: "integer",
       default: 3,
       min: 1,
       max: 20,
-      description: "how often to announce the address to the neighbours, 200 ms apart",
+      description: "how many times to announce the address on the local network, 200 ms apart",
     },
   },
   defaults: { activateTimeoutMs: 60_000, deactivateTimeoutMs: 10_000, activateRetries: 3 },
@@ -116,7 +117,7 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
       const denied = usesArp && await os.whoHas(nic.name, options.ip, 1, signal).then(() => false, (thrown) => thrown);
       signal.throwIfAborted();
       if (denied) return [{ ...findingOfThrown(name, denied), status: "warning" }];
-      return [fine(name, `${options.ip} would go on ${nic.name}`)];
+      return [fine(name, `${options.ip} would be added to ${nic.name}`)];
     } catch (thrown) {
       signal.throwIfAborted();
       return [findingOfThrown(name, thrown)];
@@ -139,7 +140,7 @@ async function refuseOnEc2(context: PreflightContext<FloatingIpOptions>, nic: st
   if (id === undefined) return;
   throw new Fault(
     FAULT_CODES.nicAddress,
-    `this is the EC2 instance ${id}, and a VPC delivers nothing to ${options.ip}`,
+    `this server is the EC2 instance ${id}, and a VPC does not deliver traffic to the floating IP ${options.ip}`,
     {
       symptom: "no-subnet",
       remedy: "use the type aws-secondary-ip within one subnet, or aws-vip across zones",
@@ -152,13 +153,17 @@ function chosenNic(nics: readonly Nic[], { ip, nic }: FloatingIpOptions): Nic {
   if (found !== undefined) return found;
   const names = nics.map((one) => one.name).join(", ") || "none";
   throw nic === undefined
-    ? new Fault(FAULT_CODES.nicAddress, `${ip} lies in the subnet of no network interface of this server (${names})`, {
-      symptom: "no-subnet",
-      remedy: "choose an address of a subnet that all servers are in, or name the interface with nic",
-    })
+    ? new Fault(
+      FAULT_CODES.nicAddress,
+      `${ip} is not in the subnet of any network interface of this server (${names})`,
+      {
+        symptom: "no-subnet",
+        remedy: "choose an address in a subnet that all servers share, or specify the interface with the option nic",
+      },
+    )
     : new Fault(FAULT_CODES.requestFailed, `this server has no network interface ${nic}`, {
       symptom: "not-on-server",
-      remedy: `set nic to one of ${names}, or remove it`,
+      remedy: `set the option nic to one of ${names}, or remove the option`,
     });
 }
 
@@ -172,10 +177,11 @@ function refuseStatic(nics: readonly Nic[], ip: string): void {
     if (!fixed) continue;
     throw new Fault(
       FAULT_CODES.nicAddress,
-      `${ip} is configured on ${nic.name} by the operating system, as /${fixed.prefix}`,
+      `${ip} is configured on ${nic.name} by the operating system, with the prefix length /${fixed.prefix}`,
       {
         symptom: "address-configured",
-        remedy: `remove ${ip} from the network configuration of this server: Baton adds it where the group is active`,
+        remedy:
+          `remove ${ip} from the network configuration of this server; Baton adds the address on the active server`,
       },
     );
   }
@@ -185,11 +191,11 @@ async function probe(context: ActivateContext<FloatingIpOptions>, nic: string): 
   const { options, os, signal, log } = context;
   const owner = await os.whoHas(nic, options.ip, options.probe, signal);
   if (owner === null) return;
-  const taken = `another machine on the network of ${nic} has ${options.ip}: its hardware address is ${owner}`;
-  if (options.force) return log.warn(`${taken}; force is set, so the address is taken anyway`);
+  const taken = `another machine on the network of ${nic} already uses ${options.ip} (MAC address ${owner})`;
+  if (options.force) return log.warn(`${taken}; force is set, so Baton adds the address anyway`);
   throw new Fault(FAULT_CODES.addressTaken, taken, {
     symptom: "address-taken",
-    remedy: `take ${options.ip} off that machine, or choose another address`,
+    remedy: `remove ${options.ip} from that machine, or choose another address`,
   });
 }
 
@@ -206,7 +212,7 @@ async function announce(context: ActivateContext<FloatingIpOptions>, nic: string
     } catch (error) {
       signal.throwIfAborted();
       log.warn(
-        `${options.ip} could not be announced to the neighbours: ${error instanceof Error ? error.message : error}`,
+        `${options.ip} could not be announced on the local network: ${error instanceof Error ? error.message : error}`,
       );
     }
   }

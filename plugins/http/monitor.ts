@@ -12,17 +12,18 @@ function below(limit = 400): Expectation {
 
 const http: MonitorPlugin<HttpOptions> = {
   kind: "monitor",
-  description: "Sends a request to a web server. Reports an error if it refuses, is silent or gives a wrong answer. " +
-    "Uses no proxy.",
+  description: "Sends an HTTP request to a web server, without a proxy. Reports an error if the connection is " +
+    "refused, the request times out or the response is not as expected.",
   options: {
-    ...httpOptions("the web server", { method: "GET", requestTimeout: "5s" }, below()),
+    ...httpOptions("the web server to check", { method: "GET", requestTimeout: "5s" }, below()),
     statusBelow: {
       type: "integer",
       min: 201,
       max: 600,
-      description: "accept every status from 200 to below this one, instead of a list in status",
+      description:
+        "accept every HTTP status from 200 up to but not including this value; an alternative to the option status",
     },
-    contains: { type: "string", description: "text that must be in the first 64 KiB of the answer" },
+    contains: { type: "string", description: "text that must be in the first 64 KiB of the response body" },
   },
   defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "always" },
   validate: httpProblems,

@@ -48,24 +48,24 @@ export function httpOptions(
       type: "string",
       oneOf: ["HEAD", "GET"],
       default: defaults.method,
-      description: "method of the request",
+      description: "HTTP method of the request",
     },
     status: {
       type: "integers",
       min: 100,
       max: 599,
-      description: `correct statuses; default: ${expected.text}. Redirects are not followed`,
+      description: `accepted HTTP status codes; default: ${expected.text}. Redirects are not followed`,
     },
     requestTimeout: {
       type: "duration",
       default: defaults.requestTimeout,
       min: 10,
       max: 60_000,
-      description: "time limit for connection and answer",
+      description: "timeout for connecting and receiving the response",
     },
     caFile: {
       type: "path",
-      description: "PEM file with the CA certificate, if the server has one of your own CA",
+      description: "PEM file with the CA certificate, if the server's certificate is signed by a private CA",
     },
   };
 }
@@ -73,20 +73,22 @@ export function httpOptions(
 /** Returns the problems that the declaration can't express, one sentence each. */
 export function httpProblems({ url, method, caFile, contains, status, statusBelow }: HttpOptions): string[] {
   if (!URL.canParse(url)) {
-    return [`url: ${JSON.stringify(url)} is not a URL; write one like https://10.0.10.100/health`];
+    return [`url: ${JSON.stringify(url)} is not a valid URL; use a URL such as https://10.0.10.100/health`];
   }
   const { protocol, username, password } = new URL(url);
   const problems: string[] = [];
   if (username !== "" || password !== "") {
-    problems.push("url: contains a name or a password, which would be shown in logs; use a URL that needs none");
+    problems.push("url: contains a user name or password, which would appear in logs; use a URL without credentials");
   }
   if (caFile !== undefined && protocol === "http:") {
-    problems.push("caFile: http has no certificates; write https in url, or remove caFile");
+    problems.push("caFile: has no effect with an http URL; use https in url, or remove caFile");
   }
   if (contains !== undefined && method === "HEAD") {
-    problems.push("contains: an answer to HEAD has no body; set method to GET, or remove contains");
+    problems.push("contains: the response to a HEAD request has no body; set method to GET, or remove contains");
   }
-  if (status !== undefined && statusBelow !== undefined) problems.push("statusBelow: set either it or status");
+  if (status !== undefined && statusBelow !== undefined) {
+    problems.push("statusBelow: can't be combined with status; set only one of them");
+  }
   return problems;
 }
 
@@ -110,17 +112,18 @@ export async function httpProbe(context: PluginContext<HttpOptions>, expected: E
     if (!right) {
       const wanted = status === undefined ? expected.text : status.join(", ");
       const symptom = [401, 407].includes(answer.status) ? "login-refused" : "answer-wrong";
-      return serviceVerdict(symptom, `${place} answers ${answer.status}; expected is ${wanted}`);
+      return serviceVerdict(symptom, `${place} responded with status ${answer.status}; expected ${wanted}`);
     }
     if (contains !== undefined && !answer.found) {
       return serviceVerdict(
         "answer-wrong",
-        `${place} answers ${answer.status}, but ${
-          JSON.stringify(contains)
-        } is not in the first ${MAX_BODY_BYTES} bytes`,
+        `${place} responded with status ${answer.status}, but ${JSON.stringify(contains)} is not in the first ` +
+          `${MAX_BODY_BYTES} bytes`,
       );
     }
-    return normal(`${place} answers ${answer.status}`, { answerMs: Math.round(answer.answerMs * 10) / 10 });
+    return normal(`${place} responded with status ${answer.status}`, {
+      answerMs: Math.round(answer.answerMs * 10) / 10,
+    });
   } catch (error) {
     signal.throwIfAborted();
     if (isTimeout(error)) {
@@ -128,7 +131,7 @@ export async function httpProbe(context: PluginContext<HttpOptions>, expected: E
         status: "error",
         code: FAULT_CODES.timeout,
         symptom: "silent",
-        message: `${place} did not answer within ${duration(requestTimeout)}`,
+        message: `${place} did not respond within ${duration(requestTimeout)}`,
       };
     }
     return faultVerdict(error);

@@ -15,7 +15,8 @@ const ANSWER: Expectation = { text: "any status below 500", holds: (status) => s
 
 const http: TieBreakerPlugin<HttpOptions> = {
   kind: "quorum",
-  description: "Sends a request to a web server. Any status below 500 counts as an answer. Uses no proxy.",
+  description: "A tie-breaker that sends an HTTP request to a web server, without a proxy. Any status below 500 " +
+    "counts as reachable.",
   vote: "weak",
   options: httpOptions("the tie-breaker", { method: "HEAD", requestTimeout: "1s" }, ANSWER),
   defaults: { intervalMs: 5_000, timeoutMs: 3_000 },

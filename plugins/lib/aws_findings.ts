@@ -63,7 +63,7 @@ export async function ownershipFinding(
   const found = await whereabouts(eni, await context.os.nics(context.signal), context);
   if (found.here === undefined) return thrownFinding(name, found.thrown);
   if (!found.here) return broken(name, FAULT_CODES.requestFailed, found.said, found.remedy, "interface-elsewhere");
-  return fine(name, `${eni.id} is on this server`);
+  return fine(name, `${eni.id} is attached to this server`);
 }
 
 /**
@@ -81,8 +81,8 @@ export async function ownershipAndNicFinding(
   return broken(
     context.name,
     FAULT_CODES.requestFailed,
-    `no network interface of this server has the hardware address ${eni.mac} of ${eni.id}`,
-    `name the interface of this server with nic (it has ${nics.map((nic) => nic.name).join(", ") || "none"})`,
+    `no network interface of this server has the MAC address ${eni.mac} of ${eni.id}`,
+    `specify the interface with the option nic (this server has ${nics.map((nic) => nic.name).join(", ") || "none"})`,
     "interface-elsewhere",
   );
 }
@@ -98,16 +98,19 @@ export function wayOutFinding(subject: string, tables: readonly InspectedTable[]
   const open = table?.routes.find(({ destination }) => destination === "0.0.0.0/0" || destination === "::/0");
   if (table === undefined || open === undefined) {
     // An interface endpoint of EC2 in the VPC needs no route, and EC2 has just answered.
-    return fine(subject, `${table?.id ?? eni.subnetId} has no default route, but EC2 answers in another way`);
+    return fine(
+      subject,
+      `${table?.id ?? eni.subnetId} has no default route, but the EC2 API is reachable by another path`,
+    );
   }
   if (open.state === "blackhole") {
     return broken(
       subject,
       FAULT_CODES.wayOut,
-      `the default route of ${table.id}, which ${eni.subnetId} uses, leads to ${open.target}, which does not ` +
-        "exist any more or is stopped",
-      `start the NAT instance again, or point the default route of ${table.id} to a running one`,
+      `the default route of ${table.id}, which ${eni.subnetId} uses, points to ${open.target}, which no longer ` +
+        "exists or is stopped",
+      `start the NAT instance again, or point the default route of ${table.id} to a running NAT instance`,
     );
   }
-  return fine(subject, `the default route of ${table.id} leads to ${open.target}`);
+  return fine(subject, `the default route of ${table.id} points to ${open.target}`);
 }

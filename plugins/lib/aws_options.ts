@@ -35,7 +35,7 @@ export interface AwsEbsOptions {
 const VPC: OptionSpec = {
   type: "string",
   default: AUTO_VPC,
-  description: "id of the VPC, such as vpc-0a1b2c3d; by default that of eni",
+  description: "id of the VPC, such as vpc-0a1b2c3d; by default the VPC of the network interface (option eni)",
   pattern: { test: /^vpc-[0-9a-z]+$/, expected: "the id of a VPC, such as vpc-0a1b2c3d" },
 };
 
@@ -43,8 +43,8 @@ const VPC: OptionSpec = {
 export const ENI: OptionSpec = {
   type: "string",
   default: AUTO_ENI,
-  description: "id of the elastic network interface of this server, such as eni-0a1b2c3d; by default the one with " +
-    "its interconnect address",
+  description: "id of the elastic network interface of this server, such as eni-0a1b2c3d; by default the interface " +
+    "that has the server's interconnect address",
   pattern: { test: /^eni-[0-9a-z]+$/, expected: "the id of a network interface, such as eni-0a1b2c3d" },
   distinct: "network interface",
 };
@@ -61,13 +61,14 @@ const ALLOCATION: OptionSpec = {
 const VIP: OptionSpec = {
   type: "address",
   required: true,
-  description: "the virtual IP address, outside every CIDR block of the VPC",
+  description: "the virtual IP address; must be outside every CIDR block of the VPC",
 };
 
 /** The name of the NIC, for machines where the hardware address does not identify it. */
 export const NIC: OptionSpec = {
   type: "string",
-  description: "network interface that gets the address; default: the one with the hardware address of eni",
+  description:
+    "network interface that gets the address; default: the interface whose MAC address matches the option eni",
 };
 
 /** The options that the resource and its monitor share: the VIP and its route tables. */
@@ -78,13 +79,14 @@ export const VIP_OPTIONS: OptionSpecs = {
   nic: NIC,
   tables: {
     type: "strings",
-    description: "route tables of this account to switch; default: all tables of the VPC that have a route for the VIP",
+    description: "route tables in this AWS account that Baton updates; default: all tables of the VPC that have a " +
+      "route for the VIP",
     pattern: { test: /^rtb-[0-9a-z]+$/, expected: "the id of a route table, such as rtb-0a1b2c3d" },
   },
   assumeRole: {
     type: "strings",
-    description: "roles for route tables of other accounts. Each entry is the ARN of a role, followed by its tables, " +
-      "separated by blanks; default: all tables that the role can see with a route for the VIP",
+    description: "IAM roles for route tables in other AWS accounts. Each entry is a role ARN followed by route table " +
+      "ids, separated by spaces; without ids, Baton uses all tables that the role can see with a route for the VIP",
     pattern: {
       test: /^arn:aws[a-z-]*:iam::\d{12}:role\/[\w+=,.@/-]+( +rtb-[0-9a-z]+)*$/,
       expected: "the ARN of a role and ids of route tables, such as " +
@@ -94,7 +96,8 @@ export const VIP_OPTIONS: OptionSpecs = {
   createRoute: {
     type: "boolean",
     default: false,
-    description: "add missing routes: to the tables listed, or else to all tables of the VPC, including the main one",
+    description: "create the route for the VIP where it is missing: in the listed route tables, or else in all " +
+      "tables of the VPC, including the main table",
   },
 };
 
@@ -102,7 +105,8 @@ export const VIP_OPTIONS: OptionSpecs = {
 export const SECONDARY_IP: OptionSpec = {
   type: "address",
   required: true,
-  description: "the private IP address that moves; the network interfaces of all servers must be in its subnet",
+  description:
+    "the private IP address that moves with the group; the network interfaces of all servers must be in its subnet",
 };
 
 /** The options that the resource and its monitor share: the EIP and its place. */
@@ -111,7 +115,8 @@ export const EIP_OPTIONS: OptionSpecs = {
   eni: ENI,
   privateIp: {
     type: "address",
-    description: "private IPv4 address of eni that the Elastic IP leads to; default: the first one",
+    description:
+      "private IPv4 address of the network interface to associate the Elastic IP with; default: the primary address",
   },
 };
 
@@ -120,7 +125,7 @@ export const INSTANCE = {
   type: "string",
   required: true,
   distinct: true,
-  description: "id of the instance of this server, such as i-0a1b2c3d4e5f60718",
+  description: "id of this server's EC2 instance, such as i-0a1b2c3d4e5f60718",
   pattern: { test: /^i-[0-9a-z]+$/, expected: "the id of an instance, such as i-0a1b2c3d4e5f60718" },
 } as const satisfies OptionSpecs[string];
 
@@ -137,7 +142,8 @@ export const EBS_OPTIONS: OptionSpecs = {
     type: "string",
     default: "/dev/sdf",
     description:
-      "name of the volume for EC2, another one for each volume of a server; the disk has its own name on Nitro",
+      "device name for the EC2 attachment, different for each volume of a server; on Nitro instances the disk " +
+      "appears under another name",
     pattern: { test: /^(?:\/dev\/(?:sd|xvd)[b-z][a-z0-9]?|xvd[b-z][a-z]?)$/, expected: "a name such as /dev/sdf" },
   },
 };

@@ -13,7 +13,8 @@ export interface AwsStoreOptions {
 /** The region of a store. */
 export const REGION: OptionSpec = {
   type: "string",
-  description: "region of the store; default: AWS_REGION, the shared AWS files, the region of this instance",
+  description: "AWS region of the witness's bucket or table; default: taken from AWS_REGION, the shared AWS " +
+    "configuration files or this instance, in that order",
   pattern: { test: /^[a-z0-9-]+$/, expected: "the name of a region, such as ap-northeast-1" },
 };
 
@@ -21,8 +22,11 @@ export const REGION: OptionSpec = {
 export function endpointOption(what: string): OptionSpec {
   return {
     type: "string",
-    description: `URL of ${what}; default: AWS`,
-    pattern: { test: /^https?:\/\/[^\s/?#@]+\/?$/, expected: "a URL of scheme and host, such as https://store:9000" },
+    description: `URL of ${what}; default: the AWS endpoint`,
+    pattern: {
+      test: /^https?:\/\/[^\s/?#@]+\/?$/,
+      expected: "a URL with a scheme and host but no path, such as https://store:9000",
+    },
   };
 }
 

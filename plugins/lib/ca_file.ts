@@ -7,7 +7,7 @@ export async function readCa(path: string): Promise<string> {
     new Fault(FAULT_CODES.internal, `caFile ${path} ${why}`, {
       symptom: "file-unusable",
       uncertain: true,
-      remedy: "set it to a PEM file that this server can read",
+      remedy: "set caFile to a PEM file that this server can read",
       cause,
     });
   let text: string;
@@ -16,6 +16,6 @@ export async function readCa(path: string): Promise<string> {
   } catch (error) {
     throw fault(`can't be read (${(error as Error).message})`, error);
   }
-  if (!text.includes("-----BEGIN CERTIFICATE-----")) throw fault("holds no certificate in PEM");
+  if (!text.includes("-----BEGIN CERTIFICATE-----")) throw fault("contains no PEM certificate");
   return text;
 }

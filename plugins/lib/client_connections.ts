@@ -20,7 +20,7 @@ export async function removeLocalAddress(context: DeactivateContext<{ ip: string
   const { options: { ip }, os, signal, log, disconnects } = context;
   if (disconnects && os.closeAddress) await attempt(context, ip, (within) => os.closeAddress!(ip, within));
   await os.removeAddress(ip, signal);
-  log.info(`${ip} is off this server`);
+  log.info(`${ip} is no longer on this server`);
 }
 
 /**

@@ -23,7 +23,7 @@ export async function releaseInCloud(
 ): Promise<void> {
   const { signal, reason, log } = context;
   const repeated = (within: AbortSignal) =>
-    persist(`${thing} off ${place}`, { signal: within, log }, () => release(within));
+    persist(`the release of ${thing} from ${place}`, { signal: within, log }, () => release(within));
   if (reason === "stop" && !harmless) return await repeated(signal);
   try {
     await withDeadline(signal, reason === "emergency-stop" ? EMERGENCY_STOP_MS : QUICK_MS, repeated);
@@ -31,6 +31,6 @@ export async function releaseInCloud(
     // An emergency stop with a short stop time ends before EC2 has had its second, which is the same loss of the route.
     if (reason !== "emergency-stop") signal.throwIfAborted();
     const said = error instanceof Error ? error.message : String(error);
-    log.warn(`${thing} could not be taken off ${place}: ${said}; the next carrier will take it`);
+    log.warn(`${thing} could not be released from ${place}: ${said}; the next active server will take it over`);
   }
 }

@@ -89,27 +89,46 @@ export function databaseMonitor(database: Database): MonitorPlugin<DatabaseOptio
   return {
     kind: "monitor",
     description:
-      `Checks the handshake of ${database.name}. With a user, it logs in, runs a query and can check the role.`,
+      `Checks that ${database.name} accepts connections. If user is set, the check also logs in, runs a query and ` +
+      "can verify the replication role.",
     options: {
-      host: { type: "string", default: "127.0.0.1", description: `name or address, or ${database.socket}` },
-      port: { type: "integer", default: database.port, min: 1, max: 65_535, description: "port of the server" },
-      user: { type: "string", description: "user to log in as; default: check only the handshake" },
+      host: {
+        type: "string",
+        default: "127.0.0.1",
+        description: `host name or IP address of the database server, or ${database.socket}`,
+      },
+      port: {
+        type: "integer",
+        default: database.port,
+        min: 1,
+        max: 65_535,
+        description: "TCP port of the database server",
+      },
+      user: { type: "string", description: "database user to log in as; default: check only the connection handshake" },
       password: PASSWORD,
       database: { type: "string", description: `database to connect to; default: ${database.defaultDatabase}` },
-      query: { type: "string", description: "a further SQL statement that must succeed; its rows are ignored" },
-      role: { type: "string", oneOf: ["primary", "replica"], description: "the required role; default: any" },
+      query: { type: "string", description: "an additional SQL statement that must succeed; its rows are ignored" },
+      role: {
+        type: "string",
+        oneOf: ["primary", "replica"],
+        description: "the replication role that the database must have; default: any",
+      },
       tls: {
         type: "string",
         oneOf: ["none", "unverified", "verify"],
-        description: "whether to encrypt, and to verify certificate and name; default: verify with caFile, else none",
+        description: "whether to use TLS and verify the server's certificate and host name; default: verify if " +
+          "caFile is set, otherwise none",
       },
-      caFile: { type: "path", description: "PEM file with the CA that has signed the server's certificate" },
+      caFile: {
+        type: "path",
+        description: "PEM file with the CA certificate that signed the database server's certificate",
+      },
       requestTimeout: {
         type: "duration",
         default: "5s",
         min: 10,
         max: 60_000,
-        description: "time limit for connection, login and query",
+        description: "total timeout for the connection, login and query",
       },
     },
     defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "always" },
@@ -124,9 +143,9 @@ function validate(options: DatabaseOptions): string[] {
   const { user, caFile, tls = "verify" } = options;
   const problems = (["password", "database", "query", "role"] as const)
     .filter((name) => user === undefined && options[name] !== undefined)
-    .map((name) => `${name}: needs a login; set user, or remove ${name}`);
+    .map((name) => `${name}: requires a login; set user, or remove ${name}`);
   if (caFile !== undefined && tls !== "verify") {
-    problems.push("caFile: is not used; set tls to verify, or remove caFile");
+    problems.push("caFile: has no effect in this tls mode; set tls to verify, or remove caFile");
   }
   return problems;
 }
@@ -137,7 +156,7 @@ async function preflight(context: PluginContext<DatabaseOptions>): Promise<Findi
   const findings: Finding[] = [];
   const unusable = (message: string): Finding => doubtful(name, FAULT_CODES.internal, message, "", "file-unusable");
   if (password !== undefined) {
-    const read = await stateOf(context).password?.read(signal) ?? { problem: "the password was not read in time" };
+    const read = await stateOf(context).password?.read(signal) ?? { problem: "reading the password timed out" };
     findings.push("text" in read ? fine(name, "the password can be read") : unusable(read.problem));
   }
   if (caFile !== undefined) {
@@ -200,7 +219,7 @@ function withRole(verdict: Verdict, context: PluginContext<DatabaseOptions>): Ve
   if (state.role) return serviceVerdict("role-wrong", `${message}; expected a ${role}, found a ${state.role}`);
   // A wrong answer needs a recovery, and `role-unknown` starts none.
   if (symptom === "answer-wrong") return verdict;
-  return { ...verdict, symptom: "role-unknown", message: `${message}; can't confirm that it is a ${role}` };
+  return { ...verdict, symptom: "role-unknown", message: `${message}; can't confirm that the database is a ${role}` };
 }
 
 /** Makes one connection, and records the role if it learns it. */
@@ -221,7 +240,7 @@ async function attempt(database: Database, context: PluginContext<DatabaseOption
   } catch (thrown) {
     signal.throwIfAborted();
     if (isTimeout(thrown)) {
-      return serviceVerdict("silent", `${place} did not answer within ${duration(requestTimeout)}`);
+      return serviceVerdict("silent", `${place} did not respond within ${duration(requestTimeout)}`);
     }
     const verdict = failure(database, place, thrown as Error, login?.password ?? "");
     // A server that asks for credentials has completed the handshake.

@@ -71,18 +71,19 @@ export function localNic(nics: readonly Nic[], options: NicOptions, eni: Network
     if (named !== undefined) return named;
     throw new Fault(FAULT_CODES.requestFailed, `this server has no network interface ${options.nic}`, {
       symptom: "interface-elsewhere",
-      remedy: `set nic to one of ${names}, or remove it`,
+      remedy: `set the option nic to one of ${names}, or remove the option`,
     });
   }
   const found = nics.find((nic) => nic.mac !== "" && nic.mac === eni.mac);
   if (found !== undefined) return found;
-  const instance = eni.instanceId === undefined ? "attached to no instance" : `attached to ${eni.instanceId}`;
+  const instance = eni.instanceId === undefined ? "not attached to any instance" : `attached to ${eni.instanceId}`;
   throw new Fault(
     FAULT_CODES.requestFailed,
-    `no network interface of this server has the hardware address ${eni.mac} of ${options.eni}, which is ${instance}`,
+    `no network interface of this server has the MAC address ${eni.mac} of ${options.eni}, which is ${instance}`,
     {
       symptom: "interface-elsewhere",
-      remedy: `set eni to the one of this server (its network interfaces: ${names}), or name the interface with nic`,
+      remedy: "set the option eni to an ENI of this server, or specify the interface with the option nic (this " +
+        `server has ${names})`,
     },
   );
 }

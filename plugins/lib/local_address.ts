@@ -25,7 +25,7 @@ export async function localAddress(
   }
   const holder = nics.find((nic) => nic.addresses.some((address) => address.ip === options.ip));
   if (holder === undefined || (options.nic !== undefined && options.nic !== holder.name)) {
-    const where = holder === undefined ? "on no network interface of this server" : `on ${holder.name}`;
+    const where = holder === undefined ? "not on any network interface of this server" : `on ${holder.name}`;
     return {
       status: "error",
       code: FAULT_CODES.address,
@@ -38,7 +38,8 @@ export async function localAddress(
       status: "error",
       code: FAULT_CODES.noLink,
       symptom: "no-link",
-      message: `${holder.name}, which has ${options.ip}, has no link: check its cable or its virtual network`,
+      message:
+        `${holder.name}, the network interface with ${options.ip}, has no link; check its cable or its virtual network`,
     };
   }
   return normal(`${options.ip} is on ${holder.name}`);

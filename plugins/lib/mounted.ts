@@ -21,23 +21,23 @@ export const MOUNTED_OPTIONS: OptionSpecs = {
   device: {
     type: "string",
     required: true,
-    description: "what is mounted: a block device such as /dev/sdb1, UUID=…, the id of an EBS volume, or an export " +
+    description: "what to mount: a block device such as /dev/sdb1, UUID=…, the id of an EBS volume, or an export " +
       "such as 10.0.0.5:/export",
   },
   path: {
     type: "path",
     required: true,
-    description: "mount point, without symbolic links; on Windows a drive letter or a folder",
+    description: "mount point, without symbolic links; on Windows a drive letter or a directory",
   },
   fsType: {
     type: "string",
-    description: "type of the file system, such as xfs, nfs4 or efs; default: the system finds out",
-    pattern: { test: /^[a-z][\w.-]*$/i, expected: "a type of file system, such as xfs" },
+    description: "type of the file system, such as xfs, nfs4 or efs; default: detected automatically",
+    pattern: { test: /^[a-z][\w.-]*$/i, expected: "a file system type, such as xfs" },
   },
   mountOptions: {
     type: "strings",
     default: ["defaults"],
-    description: "options of mount, such as noatime",
+    description: "mount options, such as noatime",
     pattern: { test: /^[^,\s][^,]*$/, expected: "one option in each entry, such as noatime" },
   },
 };

@@ -14,6 +14,8 @@ export function variableProblems(names: readonly string[]): string[] {
   return names.flatMap((name) => {
     const variable = optionVariable(name);
     const other = names.find((one) => optionVariable(one) === variable);
-    return other === name ? [] : [`${other} and ${name} are the same variable ${variable}; rename one`];
+    return other === name
+      ? []
+      : [`${other} and ${name} map to the same environment variable ${variable}; rename one of them`];
   });
 }

@@ -91,7 +91,7 @@ export async function ownInterface(
  */
 export async function placeVerdict(ec2: Ec2, asking: Asking, nics: Promise<Nic[]>): Promise<Verdict> {
   const { eni, here, said, remedy } = await placeOf(ec2, asking, nics);
-  if (here !== false) return normal(here ? `${eni.id} is on this server` : said);
+  if (here !== false) return normal(here ? `${eni.id} is attached to this server` : said);
   return faultVerdict(elsewhere(said, remedy));
 }
 
@@ -120,20 +120,20 @@ async function identity({ imds, signal }: AskingInstance): Promise<{ id: string 
 }
 
 function compare(eni: Located, instance: { id: string } | { thrown: unknown }, server: string): Whereabouts {
-  const attached = eni.instanceId === undefined ? "on no instance" : `on ${eni.instanceId}`;
+  const attached = eni.instanceId === undefined ? "not attached to any instance" : `attached to ${eni.instanceId}`;
   if ("thrown" in instance) {
     const { thrown } = instance;
     const why = thrown instanceof Error ? thrown.message : String(thrown);
     const said =
-      `it is not known whether ${eni.id} is on this server: no network interface here has its hardware address ` +
-      `${eni.mac}, it is ${attached}, and this instance could not be identified (${why})`;
+      `can't determine whether ${eni.id} is attached to this server: no local network interface has its MAC address ` +
+      `${eni.mac}, EC2 reports it as ${attached}, and this instance could not be identified (${why})`;
     return { here: undefined, said, remedy: "", thrown };
   }
   if (eni.instanceId === instance.id) return { here: true, said: "", remedy: "" };
   return {
     here: false,
     said: `${eni.id} is ${attached}, but ${server} runs on ${instance.id}`,
-    remedy: `set eni of ${server} to the network interface of ${instance.id}, under individually`,
+    remedy: `under individually, set eni for ${server} to the network interface of ${instance.id}`,
   };
 }
 

@@ -23,9 +23,10 @@ const LISTS = ["normal", "warning", "unknown"] as const satisfies readonly (keyo
 /** The declaration of {@linkcode StatusLists}. */
 export const STATUS_OPTIONS: OptionSpecs = Object.fromEntries(
   Object.entries({
-    normal: "exit statuses that mean normal; default: 0",
-    warning: "exit statuses that mean warning; default: none",
-    unknown: "exit statuses that mean unknown; default: 126, 127, and 128 + N if signal N ended the program",
+    normal: "exit statuses that count as healthy; default: 0",
+    warning: "exit statuses that count as a warning; default: none",
+    unknown:
+      "exit statuses that count as an unknown result; default: 126, 127, and 128 + N if signal N killed the program",
   }).map(([name, description]) => [name, { type: "integers", min: 0, max: 255, description }]),
 );
 
@@ -36,7 +37,7 @@ export function statusProblems(lists: StatusLists): string[] {
     const other = all.slice(0, index).find((each) => each.status === status);
     if (other === undefined) return [];
     const where = other.list === list ? `twice in ${list}` : `in ${other.list} and in ${list}`;
-    return [`the exit status ${status} is ${where}: keep it in one place`];
+    return [`the exit status ${status} is listed ${where}; list it only once`];
   });
 }
 
@@ -93,7 +94,7 @@ export function symptomOfStatus(status: number): Symptom {
 function howItEnded(status: number): string {
   return couldNotLook(status) && status > 128
     ? `was killed by signal ${status - 128} (status ${status})`
-    : `ended with status ${status}`;
+    : `exited with status ${status}`;
 }
 
 /** Picks the message out of the output of a program. */
@@ -113,10 +114,10 @@ export function lastLine({ stdout, stderr }: ExecResult): string | undefined {
 /** Throws when a program that starts or stops something did not end with status 0. */
 export function assertEndedWell(verb: string, program: string, result: ExecResult): void {
   if (result.status === 0) return;
-  const said = lastLine(result) ?? "it printed no message";
-  throw new Fault(FAULT_CODES.program, `${verb}: ${program} ended with status ${result.status}: ${said}`, {
+  const said = lastLine(result) ?? "no output";
+  throw new Fault(FAULT_CODES.program, `${verb}: ${program} exited with status ${result.status}: ${said}`, {
     symptom: symptomOfStatus(result.status),
-    remedy: "run it yourself to find out why",
+    remedy: "run the program manually to find the cause",
   });
 }
 

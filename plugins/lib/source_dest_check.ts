@@ -24,14 +24,14 @@ export async function switchOffCheck(ec2: Ec2, context: PluginContext<{ eni: str
   } catch (error) {
     if (signal.aborted || !(error instanceof Fault && error.uncertain)) throw error;
     return log.warn(
-      `it could not be found out whether the source/destination check of ${eni} is off: ${error.message}`,
+      `could not determine whether the source/destination check of ${eni} is off: ${error.message}`,
     );
   }
   await ec2.setSourceDestCheck(eni, false, { signal });
   for (let look = 0; look < LOOKS; look++) {
     try {
       if (!(await freshInterface(ec2, eni, context)).sourceDestCheck) {
-        return log.info(`the source/destination check of ${eni} was on; it was switched off`);
+        return log.info(`the source/destination check of ${eni} was on, so Baton turned it off`);
       }
     } catch (error) {
       if (signal.aborted || !(error instanceof Fault && error.uncertain)) throw error;
@@ -46,7 +46,7 @@ export function warnOfCheck(
   { options, log }: Pick<PluginContext<{ eni: string; ip: string }>, "options" | "log">,
 ): void {
   log.warn(
-    `the source/destination check of ${options.eni} is on, so EC2 drops packets for ${options.ip}: turn it off, ` +
-      "or set sourceDestCheck: disable",
+    `the source/destination check of ${options.eni} is on, so EC2 drops packets for ${options.ip}; turn the check ` +
+      "off, or set sourceDestCheck: disable",
   );
 }

@@ -18,15 +18,16 @@ export async function witnessPreflight<Options>(
   try {
     if (!context.thorough) {
       await plugin.read(context, NO_RECORD);
-      return [fine(name, "the store answers")];
+      return [fine(name, "the witness store is reachable")];
     }
     const { honoured, message } = await probeConditions(plugin, context);
-    if (honoured) return [fine(name, `the store answers, and honours conditions: ${message}`)];
+    if (honoured) return [fine(name, `the witness store is reachable and enforces conditional writes: ${message}`)];
     return [broken(
       name,
       FAULT_CODES.conditions,
-      `the store does not honour conditions, so both sides of a partition could have its vote: ${message}`,
-      "use a store that does: S3 of AWS, DynamoDB, or etcd 3.4 or later",
+      "the witness store does not enforce conditional writes, so both sides of a network partition could win its " +
+        `vote: ${message}`,
+      "use a store that supports conditional writes: Amazon S3, DynamoDB, or etcd 3.4 or later",
     )];
   } catch (thrown) {
     context.signal.throwIfAborted();
@@ -61,19 +62,22 @@ export async function probeConditions<Options>(
 ): Promise<ConditionsVerdict> {
   const broken = (message: string): ConditionsVerdict => ({ honoured: false, message });
   const first = await plugin.write(context, key, null, "first");
-  if (first === "conflict") return broken("a record that does not exist can't be created");
+  if (first === "conflict") return broken("the store refused to create a new record");
   if (await plugin.write(context, key, null, "second") !== "conflict") {
-    return broken("a record that exists was created again: the condition that it must not exist is ignored");
+    return broken("the store overwrote an existing record with a create-only write");
   }
   const second = await plugin.write(context, key, first.version, "third");
-  if (second === "conflict") return broken("a record that nobody has changed can't be replaced");
-  if (second.version === first.version) return broken("a record has the same version after it was replaced");
+  if (second === "conflict") return broken("the store refused to replace an unchanged record");
+  if (second.version === first.version) return broken("a record kept its version after it was replaced");
   if (await plugin.write(context, key, first.version, "fourth") !== "conflict") {
-    return broken("a record was replaced by its old version: the condition that it must be unchanged is ignored");
+    return broken("the store accepted a write that was conditional on an outdated version");
   }
   const left = await plugin.read(context, key);
   if (left?.text !== "third" || left.version !== second.version) {
-    return broken(`the latest write left "third", but "${left?.text ?? "nothing"}" was read`);
+    return broken(`the last successful test write stored "third", but "${left?.text ?? "nothing"}" was read back`);
   }
-  return { honoured: true, message: "a record can be created only once, and replaced only by its current version" };
+  return {
+    honoured: true,
+    message: "a record can be created only once, and replaced only by a write that specifies its current version",
+  };
 }

@@ -89,10 +89,14 @@ async function adjust(context: Context, inUse: boolean): Promise<void> {
   const args = ["adjust"];
   const missing = async () => (await exec(["drbdadm", "--dry-run", ...args, name])).stdout.trim();
   if (inUse && /\bdetach\b/.test(await missing())) {
-    throw new Fault(FAULT_CODES.mirror, `${name} is to use another partition, while this server uses its data`, {
-      symptom: "command-failed",
-      remedy: "move the group to the other server first",
-    });
+    throw new Fault(
+      FAULT_CODES.mirror,
+      `the partition of the mirror ${name} can't be changed while this server is using its data`,
+      {
+        symptom: "command-failed",
+        remedy: "move the group to the other server first",
+      },
+    );
   }
   let said = await exec(["drbdadm", ...args, name]);
   for (let tries = 1; tries < ADJUST_TRIES && !inUse && COLLISION.test(said.stderr); tries++) {
@@ -102,7 +106,7 @@ async function adjust(context: Context, inUse: boolean): Promise<void> {
   if (state === undefined || !isComplete(context, state) || await missing() !== "") {
     throw commandFault(args, name, said, state);
   }
-  log.info(`the mirror ${name} runs: ${state.disk}, ${state.peer.connection}`);
+  log.info(`the mirror ${name} is up (disk ${state.disk}, connection ${state.peer.connection})`);
 }
 
 /** Notes that this server uses its disk again, also if the last way out was interrupted. */
@@ -128,7 +132,7 @@ export async function writeFiles(context: Context): Promise<string> {
   if (present !== null && !isOurs(present)) {
     throw new Fault(FAULT_CODES.mirror, `${path} was not written by Baton`, {
       symptom: "file-unusable",
-      remedy: "move it away, or rename the resource",
+      remedy: "move the file elsewhere, or rename the resource",
     });
   }
   // A copy that has had one number does not run with another, whatever the order of the servers is now.

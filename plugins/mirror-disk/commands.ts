@@ -126,10 +126,13 @@ export function commandFault(
 ): Fault {
   const lines = `${result?.stderr ?? ""}\n${result?.stdout ?? ""}`.split("\n").map((line) => line.trim());
   const said = lines.filter((line) => line !== "" && !line.startsWith("Command '")).slice(0, 2).join(" ").slice(0, 300);
-  const now = state === undefined ? "it does not run" : `it is ${state.role}, ${state.disk}, ${state.peer.connection}`;
+  const now = state === undefined
+    ? "the mirror is not running"
+    : `DRBD state: ${state.role}, ${state.disk}, ${state.peer.connection}`;
   return new Fault(
     FAULT_CODES.mirror,
-    `"drbdadm ${args.join(" ")} ${name}" did not do it: ${said || `status ${result?.status}, no message`} (${now})`,
+    `"drbdadm ${args.join(" ")} ${name}" did not have the expected effect: ` +
+      `${said || `exit status ${result?.status}, no message`} (${now})`,
     { symptom: "command-failed" },
   );
 }

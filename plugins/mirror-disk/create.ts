@@ -16,8 +16,8 @@ import { systemOf } from "./system_of.ts";
 
 type Context = PluginContext<MirrorDiskOptions>;
 
-const NO_ROOM = "the data is untouched. DRBD needs 32 MiB for each TiB, and 1 MiB more, behind the file system: make " +
-  "the volume larger and leave the file system as it is, or give the mirror a clusterPartition";
+const NO_ROOM = "the data is unchanged. DRBD needs 32 MiB per TiB plus 1 MiB for its metadata after the end of the " +
+  "file system: enlarge the volume without growing the file system, or set clusterPartition";
 
 /**
  * Makes a partition of this server a copy. Whatever it had is lost, unless `keepData` makes it the data of the mirror.
@@ -30,7 +30,7 @@ export async function constructCopy(context: Context, keepData = false): Promise
   const drbdadm = async (args: string[], what = name, remedy = "") => {
     const { status, stderr } = await exec(["drbdadm", ...args, what]);
     if (status === 0) return;
-    const message = `the copy of ${name} can't be created: ${stderr.trim().replace(/\s+/g, " ").slice(0, 400)}`;
+    const message = `the replica of ${name} can't be created: ${stderr.trim().replace(/\s+/g, " ").slice(0, 400)}`;
     throw new Fault(FAULT_CODES.mirror, message, { symptom: "command-failed", remedy });
   };
   await writeFiles(context);
@@ -64,11 +64,17 @@ export async function joinCopies(context: Context): Promise<void> {
   const { name, options: { initialCopy }, exec } = context;
   const state = await readState(context);
   if (state === undefined || !isNew(state)) {
-    const now = state === undefined ? "does not run" : `is ${state.disk}/${state.peer.disk}, ${state.peer.connection}`;
-    throw new Fault(FAULT_CODES.mirror, `${name} is not new on both servers: it ${now}`, {
-      symptom: "mirror-down",
-      remedy: "create the copy on both servers first, and see that the mirror's port is open between them",
-    });
+    const now = state === undefined
+      ? "is not running"
+      : `is ${state.disk}/${state.peer.disk}, ${state.peer.connection}`;
+    throw new Fault(
+      FAULT_CODES.mirror,
+      `${name} does not have a new, empty replica on both servers: the mirror ${now}`,
+      {
+        symptom: "mirror-down",
+        remedy: "create the replica on both servers first, and check that the mirror's port is open between them",
+      },
+    );
   }
   // Nothing is copied then. It wants the number of the volume with the name.
   for (const { options: { volume } } of initialCopy ? [] : eachVolume(context)) {

@@ -38,6 +38,6 @@ export async function forget(context: Context, mark: string): Promise<void> {
   if (!await isMarked(context, mark)) return;
   throw new Fault(FAULT_CODES.mirror, `${path} can't be removed: ${stderr.trim().slice(0, 300)}`, {
     symptom: "file-unusable",
-    remedy: "see whether the file system of this folder is full or read-only",
+    remedy: "check whether the file system of that directory is full or read-only",
   });
 }

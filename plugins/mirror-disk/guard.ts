@@ -29,9 +29,9 @@ export async function guard(context: MirrorContext, consent: Consent): Promise<s
   return [
     ...sentences,
     consent.keepData
-      ? "Its file system is kept, and the other server gets a full copy."
-      : "It gets the data of the other server. If that has a new copy too, the two become one mirror with an empty " +
-        `file system (${context.options.fileSystem}).`,
+      ? "The file system is kept, and is copied in full to the other server."
+      : "The replica is synchronized from the other server. If that server's replica is also new, the two form a " +
+        `mirror with an empty file system (${context.options.fileSystem}).`,
   ].join(" ");
 }
 
@@ -43,7 +43,7 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
   if (used) {
     refuse(
       `${described(used)} is ${used.users.join(", ")}`,
-      "if it is the right partition: stop the service, unmount it, and take it out of /etc/fstab",
+      "if this is the right partition, stop the service that uses it, unmount it, and remove it from /etc/fstab",
     );
   }
   if (metadata?.isUsed) await guardCopy(disks, consent);
@@ -54,52 +54,60 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
     const keeps = context.os.name !== "windows" && filled === data &&
       data.signatures.join() === context.options.fileSystem;
     refuse(
-      `${described(filled)} has data`,
-      `see whether it is the right partition. ${
-        keeps ? "--keep-data makes a mirror of its data; " : ""
-      }--overwrite DESTROYS it`,
+      `${described(filled)} contains data`,
+      "check that this is the right partition. " +
+        `${keeps ? "--keep-data creates the mirror from the existing data; " : ""}--overwrite DESTROYS the data`,
     );
   }
-  const losses = lost.map((one) => `ALL DATA ON ${described(one)} IS LOST.`);
+  const losses = lost.map((one) => `ALL DATA ON ${described(one)} WILL BE LOST.`);
   return [
-    `Makes ${consent.keepData ? described(data) : data.path} of this server a copy of the mirror.`,
+    `Makes ${consent.keepData ? described(data) : data.path} on this server a replica of the mirror.`,
     ...losses,
   ];
 }
 
 /** A copy that was in use may be the only one with the latest writes. */
 async function guardCopy({ data, metadata }: Disks, { keepData, overwrite, otherHasAll }: Consent): Promise<void> {
-  const has = `${described(data)} has a copy of a mirror already${
-    metadata?.version ? `, in the format of DRBD ${metadata.version}` : ""
-  }`;
-  const milder = "start the agent, with that version of DRBD; after a failure of the disk: baton mirror recover";
+  const has = `${described(data)} already contains a mirror ` +
+    `replica${metadata?.version ? `, in the format of DRBD ${metadata.version}` : ""}`;
+  const milder = "start the agent with the matching DRBD version, or after a disk failure run baton mirror recover";
   if (keepData) refuse(has, milder);
-  if (!await otherHasAll?.()) refuse(`${has}, and the votes know no other server with all data`, milder);
-  if (!overwrite) refuse(has, `${milder}. If neither helps: --overwrite DESTROYS this copy, and gets the other one`);
+  if (!await otherHasAll?.()) {
+    refuse(`${has}, and the cluster can't confirm that the other server has all the data`, milder);
+  }
+  if (!overwrite) {
+    refuse(
+      has,
+      `${milder}. If neither helps: --overwrite DESTROYS this replica and resynchronizes it from the other server`,
+    );
+  }
 }
 
 function guardKept({ options: { fileSystem }, os }: VolumeContext, { data, cluster }: Disks): void {
   if (os.name === "windows") {
     refuse(
-      "WinDRBD shows its partition as a whole disk, so a file system on it would not be found",
-      "make the mirror of a blank partition, and copy the data into it",
+      "WinDRBD presents the partition as a whole disk, so an existing file system on it would not be found",
+      "create the mirror on a blank partition, then copy the data into it",
     );
   }
   if (data.signatures.join() !== fileSystem) {
     refuse(
-      `${described(data)} has no file system ${fileSystem} to keep`,
-      "type --keep-data on the server with the data, and name its type in fileSystem",
+      `${described(data)} has no ${fileSystem} file system to keep`,
+      "use --keep-data on the server that has the data, and set fileSystem to the type of the existing file system",
     );
   }
   if (cluster === undefined && !MEASURED.test(fileSystem)) {
-    refuse(`DRBD can't tell where ${fileSystem} ends, and might write over it`, "give the mirror a clusterPartition");
+    refuse(
+      `DRBD can't determine where a ${fileSystem} file system ends, and might overwrite part of it with metadata`,
+      "set clusterPartition to a separate partition for the metadata",
+    );
   }
 }
 
 function described({ path, serials, sizeKiB, signatures }: Partition): string {
   const serial = serials.length === 0 ? "no serial number" : serials.join(" ");
   const size = sizeKiB < 1_048_576 ? `${Math.round(sizeKiB / 1_024)} MiB` : `${(sizeKiB / 1_048_576).toFixed(1)} GiB`;
-  return `${path} (${serial}, ${size}, ${signatures.join(" and ") || "no known content"})`;
+  return `${path} (${serial}, ${size}, ${signatures.join(" and ") || "no recognized content"})`;
 }
 
 function refuse(what: string, remedy: string): never {

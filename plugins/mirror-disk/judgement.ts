@@ -28,7 +28,7 @@ export interface Judgement {
 /** Judges what DRBD says. `undefined`: the mirror does not run on this server. */
 export function judge(state: MirrorState | undefined, twoHistories = false): Judgement {
   if (state === undefined) {
-    const message = "the mirror does not run on this server, or was never created";
+    const message = "the mirror is not running on this server, or was never created";
     return { status: "not constructed", own: "gray", other: "gray", message, remainingKiB: 0, samePercent: 0 };
   }
   const { sizeKiB, peer: { differingKiB } } = state;
@@ -47,47 +47,53 @@ export function judge(state: MirrorState | undefined, twoHistories = false): Jud
 
 const TWO_HISTORIES: [MirrorStatus, string] = [
   "abnormal",
-  "both copies have writes that the other one lacks, so they stay apart until an operator gives up those of " +
-  "one server",
+  "split brain: each replica has writes that the other lacks, so they stay disconnected until an operator discards " +
+  "one server's writes",
 ];
 
 /** Returns the state with what is to be said of it. */
 function saidOf(state: MirrorState): [MirrorStatus, string] {
   const { disk, peer } = state;
-  const missing = `${peer.differingKiB} KiB are missing`;
+  const missing = `${peer.differingKiB} KiB remaining`;
   if (disk === "Diskless" || disk === "Failed" || disk === "Detaching") {
-    return ["abnormal", "this server does not use its disk, because it has failed or was detached"];
+    return ["abnormal", "this server's mirror disk has failed or was detached"];
   }
   if (isCopying(state)) {
-    const whose = disk === "UpToDate" ? "the other server's copy" : "this server's copy";
+    const whose = disk === "UpToDate" ? "the other server's replica" : "this server's replica";
     return peer.paused
-      ? ["suspended", `the recovery of ${whose} is suspended; ${missing}`]
-      : ["recovering", `${whose} is being brought up to date; ${missing}`];
+      ? ["suspended", `the resynchronization of ${whose} is suspended; ${missing}`]
+      : ["recovering", `${whose} is being resynchronized; ${missing}`];
   }
   if (disk === "Inconsistent") {
-    return ["abnormal", "this server's copy is incomplete, and nothing is being copied to it"];
+    return ["abnormal", "this server's replica is incomplete, and is not being resynchronized"];
   }
-  if (disk === "Outdated") return ["abnormal", "this server's copy is older than the other one"];
+  if (disk === "Outdated") return ["abnormal", "this server's replica is outdated"];
   if (disk !== "UpToDate") {
-    return ["unknown", "this server does not know whether its copy is the latest"];
+    return ["unknown", "this server does not know whether its replica is current"];
   }
   if (state.suspended.length > 0) {
-    return ["abnormal", "the other server is lost, and writes wait until the votes know it"];
+    return [
+      "abnormal",
+      "the other server is unreachable; writes are blocked until a majority has recorded its replica as outdated",
+    ];
   }
   if (peer.connection !== "Connected") {
-    const why = peer.connection === "StandAlone" ? "is not looked for" : "does not answer";
-    return ["abnormal", `the other server ${why}, so writes are on one copy only`];
+    const why = peer.connection === "StandAlone"
+      ? "is disconnected and DRBD is not trying to reconnect"
+      : "is not responding";
+    return ["abnormal", `the other server ${why}, so writes are not replicated`];
   }
   if (peer.disk !== "UpToDate") {
-    return ["abnormal", `the other server's copy is ${peer.disk}, so writes are on one copy only`];
+    return ["abnormal", `the other server's replica is ${peer.disk}, so writes are not replicated`];
   }
   if (peer.differingKiB > 0) {
     return [
       "abnormal",
-      `DRBD has found ${peer.differingKiB} KiB that differ, so there is no failover until baton mirror recover`,
+      `DRBD has found ${peer.differingKiB} KiB that differ between the replicas, so the group can't fail over until ` +
+      "you run baton mirror recover",
     ];
   }
-  return ["normal", "both copies are the same"];
+  return ["normal", "both replicas are in sync"];
 }
 
 function colourOf(disk: string, copying: boolean): CopyColour {

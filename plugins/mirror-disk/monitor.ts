@@ -35,9 +35,9 @@ const COLOUR_NUMBERS = { gray: 0, red: 1, yellow: 2, green: 3 } as const;
 
 const mirror: MonitorPlugin<MirrorOptions> = {
   kind: "monitor",
-  description: "Checks both copies of a mirror disk, and how much is still to be copied.",
+  description: "Checks the state of both replicas of a mirror disk, and how much data remains to be synchronized.",
   options: {
-    mirror: { type: "string", required: true, description: "the name of the resource of the type mirror-disk" },
+    mirror: { type: "string", required: true, description: "name of the mirror-disk resource to monitor" },
   },
   // A check only judges the state that the agent has read, which it does at once after each event of DRBD.
   defaults: { intervalMs: 1_000, timeoutMs: 10_000, retries: 0, startDelayMs: 0, timing: "always" },
@@ -61,13 +61,16 @@ const mirror: MonitorPlugin<MirrorOptions> = {
       const text = await procText({ ...context, name });
       const waitedMs = Math.max(...minorsOf(state).map((minor) => stuckMs(memory, minor, text, performance.now())));
       if (waitedMs >= STUCK_MS) {
-        const message = `abnormal (here ${own}, there ${other}): a write has been stuck in DRBD for more than ` +
-          `${duration(STUCK_MS)}, so its program hangs; restart this server`;
+        const message = `abnormal (local ${own}, peer ${other}): a write has been stuck in DRBD for more than ` +
+          `${duration(STUCK_MS)}, so the process that issued it hangs; reboot this server`;
         return { status: "error", code: FAULT_CODES.mirror, symptom: "write-stuck", message, measurements };
       }
     }
-    const said = `${status} (here ${own}, there ${other}): ${message}` +
-      (stalled ? `; nothing was copied for more than ${duration(STALLED_MS)}, so look at both disks and the path` : "");
+    const said = `${status} (local ${own}, peer ${other}): ${message}` +
+      (stalled
+        ? `; the resynchronization has made no progress for more than ${duration(STALLED_MS)}; check both ` +
+          "disks and the network"
+        : "");
     if (status === "normal") return normal(said, measurements);
     const withoutDisk = state?.role === "Primary" && own === "red";
     const symptom = withoutDisk ? "disk-failed" : apart ? "two-histories" : SYMPTOMS[status];

@@ -43,7 +43,8 @@ const PARTITION = {
 } as const;
 const MOUNT_POINT = {
   test: /^(?:\/[\w./:@+=-]+|[A-Z]:(?:\\[\w\\.-]*)?)$/,
-  expected: "an absolute path of letters, digits and ./:@+=_-; on Windows a drive such as D:, or a folder on one",
+  expected:
+    "an absolute path of letters, digits and ./:@+=_-; on Windows a drive such as D:, or a directory on a drive",
 } as const;
 
 export const MIRROR_DISK_OPTIONS: OptionSpecs = {
@@ -51,66 +52,74 @@ export const MIRROR_DISK_OPTIONS: OptionSpecs = {
     type: "string",
     oneOf: ["drbd"],
     default: "drbd",
-    description: "the driver that mirrors; on Windows this means WinDRBD, with which Baton was never run",
+    description: "the replication driver; on Windows, drbd means WinDRBD, which Baton has never been run with",
   },
   dataPartition: {
     type: "string",
     required: true,
     orList: true,
     pattern: PARTITION,
-    description: "the partition with the data, of the same size on every server; best by its id, /dev/disk/by-id/NAME",
+    description: "the partition that holds the data, the same size on both servers; preferably a stable path, " +
+      "/dev/disk/by-id/NAME",
   },
   clusterPartition: {
     type: "string",
     orList: true,
     pattern: PARTITION,
-    description: "a partition for the mirror's own records; default: they are at the end of the data partition",
+    description:
+      "a separate partition for DRBD's metadata; default: the metadata is stored at the end of dataPartition",
   },
   device: {
     type: "string",
     default: "/dev/drbd0",
     orList: true,
-    pattern: { test: /^\/dev\/drbd(?:0|[1-9]\d{0,4})$/, expected: "/dev/drbd and a number" },
-    description: "the device of the mirrored data, the same on every server; further volumes get the next numbers",
+    pattern: {
+      test: /^\/dev\/drbd(?:0|[1-9]\d{0,4})$/,
+      expected: "/dev/drbd followed by a number, such as /dev/drbd0",
+    },
+    description:
+      "the DRBD device for the mirrored data, the same on both servers; additional volumes use the next device numbers",
   },
   mountPoint: {
     type: "string",
     orList: true,
     pattern: MOUNT_POINT,
-    description: "the folder or drive in which the data appears; required unless fileSystem is none",
+    description: "the directory or drive where the mirror is mounted; required unless fileSystem is none",
   },
   fileSystem: {
     type: "string",
     default: "ext4",
-    pattern: { test: /^[a-z0-9]+$/, expected: "a type that mount knows, such as ext4 or xfs" },
-    description: "the type of the file system; on Windows ntfs or refs. none: a raw device, for LVM or iSCSI on top",
+    pattern: { test: /^[a-z0-9]+$/, expected: "a file system type that mount supports, such as ext4 or xfs" },
+    description:
+      "the file system type; on Windows ntfs or refs; none provides a raw device, for example for LVM or iSCSI",
   },
   mountOptions: {
     type: "string",
     default: "defaults",
-    pattern: { test: /^[\w,=.:/-]+$/, expected: "options of mount with commas between them" },
-    description: "options of mount",
+    pattern: { test: /^[\w,=.:/-]+$/, expected: "a comma-separated list of mount options" },
+    description: "comma-separated mount options",
   },
   interconnect: {
     type: "integer",
     default: 1,
     min: 1,
     max: 16,
-    description: "the path of the mirror: the first, second ... address in the servers' interconnect",
+    description: "which of each server's interconnect addresses to use for replication: 1 for the first, 2 for the " +
+      "second, and so on",
   },
-  port: { type: "integer", default: 7788, min: 1, max: 65_535, description: "the TCP port of the mirror" },
+  port: { type: "integer", default: 7788, min: 1, max: 65_535, description: "the TCP port for replication" },
   mode: {
     type: "string",
     oneOf: ["sync", "async"],
     default: "sync",
     description:
-      "sync: a write is confirmed when both servers have it; async: when this server has it, so after a crash an " +
-      "operator must give up the last writes",
+      "sync acknowledges a write when both servers have it; async acknowledges it when the active server has it, so " +
+      "after a crash an operator must discard the last writes",
   },
   initialCopy: {
     type: "boolean",
     default: true,
-    description: "copy the whole partition when the mirror is created; false if both partitions are blank",
+    description: "copy the whole partition when the mirror is created; can be false if both partitions are blank",
   },
   fsck: { type: "boolean", default: false, description: "check the file system before it is mounted" },
   nodeId: {
@@ -118,7 +127,8 @@ export const MIRROR_DISK_OPTIONS: OptionSpecs = {
     min: 0,
     max: 1,
     description:
-      "DRBD 9: the number of this copy, which it keeps; default for a new one: the place in the group's servers, from 0",
+      "DRBD 9 only: the permanent node id of this server's replica; default for a new replica: the server's position " +
+      "in the group's servers, counting from 0",
   },
 };
 
@@ -160,18 +170,20 @@ export function isInside(inner: VolumeOptions, outer: VolumeOptions): boolean {
 /** Returns a sentence for each option that does not fit the others. */
 export function optionProblems(options: MirrorDiskOptions): string[] {
   const volumes = volumesIn(options);
-  if (volumes.length > MAX_VOLUMES) return [`a mirror can have ${MAX_VOLUMES} volumes, not ${volumes.length}`];
+  if (volumes.length > MAX_VOLUMES) return [`a mirror can have at most ${MAX_VOLUMES} volumes, not ${volumes.length}`];
   const { clusterPartition, device, mountPoint } = options;
-  if (isRaw(options) && isForWindows(options)) return ["Windows needs fileSystem: ntfs, or refs"];
+  if (isRaw(options) && isForWindows(options)) return ["on Windows, fileSystem must be ntfs or refs"];
   if (isRaw(options) && (mountPoint !== undefined || options.fsck || options.mountOptions !== "defaults")) {
-    return ["with fileSystem: none nothing is mounted: leave mountPoint, mountOptions and fsck out"];
+    return ["nothing is mounted with fileSystem: none, so remove mountPoint, mountOptions and fsck"];
   }
   if (!isRaw(options) && mountPoint === undefined) {
-    return ["mountPoint is missing: the folder or drive in which the data appears; or set fileSystem: none"];
+    return [
+      "mountPoint is missing; set it to the directory or drive on which to mount the mirror, or set fileSystem: none",
+    ];
   }
   const uneven = Object.entries({ clusterPartition, mountPoint, device: Array.isArray(device) ? device : undefined })
     .filter(([, values]) => values !== undefined && [values].flat().length !== volumes.length)
-    .map(([key]) => `${key} needs one value for each of dataPartition, which has ${volumes.length}`);
+    .map(([key]) => `${key} needs one value for each entry of dataPartition, which has ${volumes.length}`);
   if (uneven.length > 0) return uneven;
   const problems = volumes.flatMap(volumeProblems);
   for (const [index, earlier] of volumes.entries()) {
@@ -179,11 +191,11 @@ export function optionProblems(options: MirrorDiskOptions): string[] {
     for (const later of volumes.slice(index + 1)) {
       const twice = [later.dataPartition, later.clusterPartition, later.device, later.mountPoint]
         .find((path) => path && own.includes(path));
-      if (twice) problems.push(`two volumes have ${twice}: give each its own`);
+      if (twice) problems.push(`two volumes use ${twice}; each volume needs its own value`);
       else if (isInside(earlier, later)) {
-        problems.push(`${later.mountPoint} would hide ${earlier.mountPoint}: list it first`);
+        problems.push(`${later.mountPoint} would hide ${earlier.mountPoint}; list ${later.mountPoint} first`);
       }
-      if (isForWindows(earlier) !== isForWindows(later)) problems.push("dataPartition mixes Linux and Windows");
+      if (isForWindows(earlier) !== isForWindows(later)) problems.push("dataPartition mixes Linux and Windows paths");
     }
   }
   return [...new Set(problems)];
@@ -191,16 +203,18 @@ export function optionProblems(options: MirrorDiskOptions): string[] {
 
 function volumeProblems(options: VolumeOptions): string[] {
   const { dataPartition, clusterPartition, mountPoint, fileSystem, mountOptions } = options;
-  if (dataPartition === clusterPartition) return ["clusterPartition is the same as dataPartition: leave it out"];
+  if (dataPartition === clusterPartition) {
+    return ["clusterPartition is the same as dataPartition; remove clusterPartition"];
+  }
   const windows = isForWindows(options);
   const problems = Object.entries({ clusterPartition, mountPoint })
     .filter(([, path]) => path && path.startsWith("/") === windows)
-    .map(([key]) => `dataPartition is written for ${windows ? "Windows" : "Linux"}, but ${key} is not`);
+    .map(([key]) => `dataPartition is a ${windows ? "Windows" : "Linux"} path, but ${key} is not`);
   if (!windows) return problems;
-  if (fileSystem !== "ntfs" && fileSystem !== "refs") problems.push("Windows needs fileSystem: ntfs, or refs");
-  if (mountOptions !== "defaults") problems.push("Windows has no mountOptions: leave them out");
+  if (fileSystem !== "ntfs" && fileSystem !== "refs") problems.push("on Windows, fileSystem must be ntfs or refs");
+  if (mountOptions !== "defaults") problems.push("mountOptions is not supported on Windows; remove it");
   if (mountPoint !== dataPartition && mountPoint.startsWith(dataPartition)) {
-    problems.push(`mountPoint can't be a folder on dataPartition: write ${dataPartition}, or another drive`);
+    problems.push(`mountPoint can't be a directory on dataPartition; set it to ${dataPartition} or to another drive`);
   }
   return problems;
 }

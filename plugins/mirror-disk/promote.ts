@@ -27,9 +27,9 @@ export async function promote(context: ActivateContext<MirrorDiskOptions>): Prom
   const { log, name } = context;
   const before = await readState(context);
   if (before === undefined || !hasAllVolumes(context, before)) {
-    throw new Fault(FAULT_CODES.mirror, `the mirror ${name} does not run on this server`, {
+    throw new Fault(FAULT_CODES.mirror, `the mirror ${name} is not running on this server`, {
       symptom: "mirror-down",
-      remedy: "see baton mirror status; if it was never created: baton mirror create",
+      remedy: "run baton mirror status; if the mirror was never created, run baton mirror create",
     });
   }
   // A paused primary on the other server would accept a new connection, and DRBD would then refuse the promotion.
@@ -43,7 +43,7 @@ export async function promote(context: ActivateContext<MirrorDiskOptions>): Prom
   if (state.peer.connection !== "StandAlone" || await isMarked(context, TWO_HISTORIES_FILE)) return;
   // The connection was cut for this. Clients wait meanwhile, so the result is left to the agent's next `bringUp`.
   const { status, stderr } = await context.exec(["drbdadm", "connect", name]);
-  if (status !== 0) log.warn(`the mirror ${name} does not look for the other server yet: ${stderr.trim()}`);
+  if (status !== 0) log.warn(`the mirror ${name} could not start connecting to the other server yet: ${stderr.trim()}`);
 }
 
 async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before: MirrorState): Promise<MirrorState> {
@@ -58,7 +58,9 @@ async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before
   const up = force
     ? await reach(context, ["primary", "--force"], inUse, { from, tries: 1 })
     : await reach(context, ["primary"], inUse, { from });
-  log.info(`this server uses the data of ${name} (${up.disk}, the other copy ${up.peer.disk})`);
+  log.info(
+    `this server is now primary for the mirror ${name} (local replica ${up.disk}, peer replica ${up.peer.disk})`,
+  );
   return up;
 }
 
@@ -105,17 +107,16 @@ function mayForce({ disk, peer }: MirrorState, discards: readonly string[]): boo
 function refuseBad(state: MirrorState, name: string): void {
   const { disk, peer } = state;
   if (disk === "UpToDate" || disk === "Consistent") return;
-  const missing = `it lacks ${peer.differingKiB} KiB`;
-  const [symptom, why] = disk === "Outdated"
-    ? ["copy-old", "it is older than the other copy"] as const
-    : disk === "Inconsistent"
+  const missing = `it is missing ${peer.differingKiB} KiB`;
+  const [symptom, why] = disk === "Outdated" ? ["copy-old", "it is outdated"] as const : disk === "Inconsistent"
     ? [
       isCopying(state) ? "copying" : "copy-old",
-      isCopying(state) ? `it is being made, and ${missing}` : missing,
+      isCopying(state) ? `it is still being synchronized, and ${missing}` : missing,
     ] as const
     : ["disk-failed", `its disk is ${disk}`] as const;
-  throw new Fault(FAULT_CODES.mirror, `the copy of ${name} on this server can't be used: ${why}`, {
+  throw new Fault(FAULT_CODES.mirror, `the replica of ${name} on this server can't be used: ${why}`, {
     symptom,
-    remedy: "start the server with the latest copy, or wait until the copy is complete; see baton mirror status",
+    remedy: "start the server that has the current replica, or wait until the synchronization has finished; see " +
+      "baton mirror status",
   });
 }

@@ -20,7 +20,7 @@ import { describeTimes } from "./times.ts";
 
 const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
   kind: "resource",
-  description: "A volume with a copy on each of two servers, mirrored by DRBD; the active server mounts it.",
+  description: "A volume that DRBD replicates between two servers; the active server mounts it.",
   claims: [
     { what: "block device", options: ["dataPartition"], within: "server" },
     { what: "block device", options: ["clusterPartition"], within: "server" },
@@ -44,8 +44,8 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
       const { device, mountPoint } = volume.options;
       const at = await systemOf(context).mountedAt(volume);
       if (state?.role !== "Primary" || (at !== mountPoint && !isRaw(volume.options))) {
-        const is = `it is ${state?.role ?? "not running"}, mounted on ${at ?? "nothing"}`;
-        const message = `the data of ${context.name} is not in use here: ${is}`;
+        const is = `DRBD is ${state?.role ?? "not running"}, and the mount point is ${at ?? "none"}`;
+        const message = `the mirror ${context.name} is not in use on this server: ${is}`;
         return { status: "error", code: FAULT_CODES.mirror, symptom: "not-on-server", message };
       }
       mounted.push(isRaw(volume.options) ? `${device} is writable` : `${device} is mounted on ${mountPoint}`);
@@ -97,8 +97,9 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
     for (const each of context.mirror?.servers ?? []) {
       if (each.addresses[options.interconnect - 1] !== undefined) continue;
       wrong(
-        `${each.name} has no interconnect address number ${options.interconnect}, which the mirror is to use`,
-        "correct the option interconnect, or give the server another address in servers",
+        `${each.name} has no interconnect address number ${options.interconnect}, which the mirror is configured to ` +
+          "use",
+        "correct the option interconnect, or add another address for that server under servers",
       );
     }
     if (findings.length > 0) return findings;
@@ -121,14 +122,14 @@ export async function takeDown(context: DeactivateContext<MirrorDiskOptions>): P
   const { name, options, reason, exec, log } = context;
   const system = systemOf(context);
   const { status, stderr } = await exec(system.wayOut(context, reason));
-  if (status === 0) return log.info(`this server does not use the data of ${name}`);
+  if (status === 0) return log.info(`the mirror ${name} is no longer in use on this server`);
   const devices = volumesIn(options).map(({ device }) => device);
   throw new Fault(
     FAULT_CODES.mirror,
     `${devices.join(" or ")} is still in use: ${stderr.trim().split("\n").at(-1) ?? ""}`,
     {
       symptom: "command-failed",
-      remedy: `see who uses it: ${system.findUsers(context)}`,
+      remedy: `find the processes that use the device: ${system.findUsers(context)}`,
     },
   );
 }

@@ -96,7 +96,9 @@ function hostPart(each: MirrorServer, index: number, parts: ResourceFileParts): 
   const shown = address.includes(":") ? `ipv6 [${address}]:${port}` : `${address}:${port}`;
   const host = each.name === server ? hostname : each.hostname;
   if (!/^\w[\w.-]*$/.test(host)) {
-    throw new RangeError(`${JSON.stringify(host)}, the host name of ${each.name}, can't stand in a file of DRBD`);
+    throw new RangeError(
+      `${JSON.stringify(host)}, the host name of ${each.name}, is not valid in a DRBD configuration file`,
+    );
   }
   const kept = nodeId === undefined || each.name === server ? nodeId : 1 - nodeId;
   const own = each.name === server ? parts.partitions : undefined;

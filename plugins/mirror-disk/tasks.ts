@@ -33,8 +33,8 @@ export const MIRROR_TASKS: Readonly<
   create: {
     async will(context, consent) {
       if (await makesCopy(context, consent)) return await guard(context, consent);
-      return "This server has a copy, and keeps it. If both copies are new, the two become one mirror with an empty " +
-        `file system (${context.options.fileSystem}).`;
+      return "This server already has a replica, which is kept. If both replicas are new, they form a mirror with an " +
+        `empty file system (${context.options.fileSystem}).`;
     },
     async run(context, consent = {}) {
       if (await makesCopy(context, consent)) {
@@ -43,13 +43,17 @@ export const MIRROR_TASKS: Readonly<
         if (!consent.keepData) await systemOf(context).checkFormat(context);
         await constructCopy(context, consent.keepData);
       }
-      if (consent.keepData) return "this copy has the data: type baton mirror create --yes on the other server";
+      if (consent.keepData) {
+        return "this replica contains the existing data; now run baton mirror create --yes on the other server";
+      }
       const state = await connectedState(context);
       if (state && (isCopying(state) || state.peer.disk === "UpToDate")) {
-        return "this copy gets the data of the other server";
+        return "this replica is being synchronized from the other server";
       }
-      if (state && state.disk !== "Inconsistent") return `this server has a copy already (${state.disk}), and keeps it`;
-      if (!state || !isNew(state)) return "this copy is ready: type the same command on the other server";
+      if (state && state.disk !== "Inconsistent") {
+        return `this server already has a replica (${state.disk}), which is kept`;
+      }
+      if (!state || !isNew(state)) return "this replica is ready; now run the same command on the other server";
       await refuseHalfCopy(context);
       // The agent leaves a copy alone whose disk has failed. Otherwise it could mount what has no file system yet.
       await context.files.write(`${homeOf(context).folder}/${DISK_FAILED_FILE}`, "");
@@ -58,52 +62,54 @@ export const MIRROR_TASKS: Readonly<
       } finally {
         await forget(context, DISK_FAILED_FILE);
       }
-      return "the mirror is complete; the agent may start the group now";
+      return "the mirror is created; the agent can now start the group";
     },
   },
   recover: {
     will: () =>
-      "Uses the disk of this server again, and connects the two copies. The older copy gets what it lacks, and what a " +
-      "verification has found. It does not " +
-      "choose between two histories: for that, name the server whose writes are given up with --discard.",
+      "Reattaches this server's disk and reconnects the two replicas. The outdated replica receives the missing " +
+      "writes, and any blocks that a verification found to differ. This does not resolve a split brain: for that, " +
+      "use --discard with the server whose writes you want to discard.",
     async run(context) {
       await forget(context, DISK_FAILED_FILE);
       await forget(context, TWO_HISTORIES_FILE);
       const before = await readState(context);
       if (before !== undefined && differs(before)) await meetAnew(context, before);
       await bringUp(context);
-      return "the mirror is connected as soon as the other server is there";
+      return "the mirror will connect as soon as the other server is reachable";
     },
   },
   verify: {
     will: () =>
-      "Compares both copies block by block, while they are in use. This takes long, and loads disks and network.",
+      "Compares both replicas block by block while they are in use. This takes a long time, and puts load on the " +
+      "disks and the network.",
     async run(context) {
       await reach(context, ["verify"], ({ peer }) => /^Verify/.test(peer.replication));
-      return "the comparison runs; the monitor of the mirror reports what differs";
+      return "the verification is running; the mirror's monitor will report any differences";
     },
   },
   pause: {
-    will: () => "Keeps the older copy from being brought up to date. New writes still go to both servers.",
+    will: () => "Suspends the resynchronization of the outdated replica. New writes still go to both servers.",
     async run(context) {
       const state = await reach(context, ["pause-sync"], ({ peer }) => peer.paused);
-      return isCopying(state) ? "the recovery is suspended" : "recoveries are suspended";
+      return isCopying(state) ? "the resynchronization is suspended" : "future resynchronizations are suspended";
     },
   },
   resume: {
-    will: () => "Lets the older copy be brought up to date again.",
+    will: () => "Resumes the resynchronization of the outdated replica.",
     async run(context) {
       await reach(context, ["resume-sync"], ({ peer }) => !peer.paused);
-      return "recoveries go on";
+      return "resynchronization is no longer suspended";
     },
   },
   resize: {
-    will: () => "Uses the whole partitions after both of them were made larger. The file system keeps its size.",
+    will: () =>
+      "Grows the mirror to fill its partitions after both have been enlarged. The file system is not resized.",
     async run(context) {
       const before = await readState(context);
       // DRBD reports success when one of the partitions is still small.
       const { sizeKiB } = await reach(context, ["resize"], (state) => state.sizeKiB > (before?.sizeKiB ?? 0));
-      return `the mirror has ${sizeKiB} KiB now; when both copies are the same, let the file system grow`;
+      return `the mirror is now ${sizeKiB} KiB; when both replicas are in sync, grow the file system`;
     },
   },
 };
@@ -119,24 +125,25 @@ export async function discard(context: Context, victim: string): Promise<string>
     if (await isTurnedAway(context)) {
       throw new Fault(
         FAULT_CODES.mirror,
-        `DRBD refuses to connect the copy of ${victim}, so it does not get the data`,
+        `DRBD refuses to connect to the replica on ${victim}, so that replica can't be resynchronized`,
         {
           symptom: "two-histories",
           remedy:
-            `type this command on ${victim} first. If you have, the copies have no common past, as after an old ` +
-            `snapshot was restored: baton mirror create --overwrite on ${victim} DESTROYS its copy, and gets this one`,
+            `run this command on ${victim} first. If you already have, the replicas contain unrelated data, for ` +
+            `example after an old snapshot was restored: baton mirror create --overwrite on ${victim} DESTROYS the ` +
+            "replica there and resynchronizes it from this server",
         },
       );
     }
-    return `this server keeps its data, and ${victim} gets it as soon as it is connected`;
+    return `this server keeps its data, and ${victim} will be resynchronized from it as soon as it connects`;
   }
   if (state === undefined || state.role === "Primary") {
     throw new Fault(
       FAULT_CODES.mirror,
-      `${victim} ${state === undefined ? "does not run the mirror" : "uses its data"}`,
+      `${victim} ${state === undefined ? "is not running the mirror" : "is still using the mirror"}`,
       {
         symptom: "mirror-down",
-        remedy: "stop the group first, so that nobody uses the data that is given up",
+        remedy: "stop the group first, so that the data to be discarded is not in use",
       },
     );
   }
@@ -146,7 +153,7 @@ export async function discard(context: Context, victim: string): Promise<string>
   await reach(context, ["connect", "--discard-my-data"], ({ peer }) => peer.connection !== "StandAlone");
   // The agent leaves the mirror alone for as long as the file exists.
   await forget(context, TWO_HISTORIES_FILE);
-  return `the writes that only ${victim} had are given up; type the same command on the other server`;
+  return `the writes that only ${victim} had will be discarded; now run the same command on the other server`;
 }
 
 /** Returns whether a verification has found blocks that differ. DRBD does not copy them by itself. */
@@ -156,10 +163,14 @@ function differs(state: MirrorState): boolean {
 
 async function meetAnew(context: Context, { role, peer }: MirrorState): Promise<void> {
   if (role !== "Primary" && peer.role !== "Primary") {
-    throw new Fault(FAULT_CODES.mirror, `the copies differ in ${peer.differingKiB} KiB, and no server uses the data`, {
-      symptom: "mirror-down",
-      remedy: "start the group first: the copy in use is the one that counts",
-    });
+    throw new Fault(
+      FAULT_CODES.mirror,
+      `the replicas differ by ${peer.differingKiB} KiB, and neither server is using the mirror`,
+      {
+        symptom: "mirror-down",
+        remedy: "start the group first; the active server's replica is the source for the repair",
+      },
+    );
   }
   // Version 9 copies nothing when the copies meet anew. Since 9.0.29 it has a command for the marked blocks.
   if (!/^version: 8/.test(await procText(context))) {
@@ -173,7 +184,7 @@ async function meetAnew(context: Context, { role, peer }: MirrorState): Promise<
 async function makesCopy(context: Context, { keepData, overwrite }: Consent): Promise<boolean> {
   const state = await readState(context);
   if (state?.role === "Primary" && (keepData || overwrite || state.disk === "Diskless")) {
-    throw new Fault(FAULT_CODES.mirror, "nothing was changed: this server uses the data of the mirror", {
+    throw new Fault(FAULT_CODES.mirror, "nothing was changed: this server is using the mirror", {
       symptom: "has-data",
       remedy: "move the group to the other server first",
     });
@@ -191,9 +202,10 @@ async function refuseHalfCopy(context: Context): Promise<void> {
   for (const volume of eachVolume(context)) {
     const { data, metadata } = await systemOf(context).inspect(volume);
     if (!metadata?.isUsed && data.signatures.length === 0) continue;
-    throw new Fault(FAULT_CODES.mirror, `no file system was made: ${data.path} has data, or a part of a copy`, {
+    throw new Fault(FAULT_CODES.mirror, `no file system was created: ${data.path} contains data or a partial replica`, {
       symptom: "has-data",
-      remedy: "bring the volume with the whole copy back, or restore a backup; --keep-data keeps a whole file system",
+      remedy: "reattach the volume that has the complete replica, or restore a backup; use --keep-data to keep an " +
+        "intact file system",
     });
   }
 }

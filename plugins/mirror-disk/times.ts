@@ -69,14 +69,13 @@ export function drbdTimes({ detectionMs, pauseMs }: MirrorTiming): DrbdTimes {
 export function describeTimes(timing: MirrorTiming): string[] {
   const { pingIntervalS, pingTimeoutTenths, noticedMs, answerS, ...times } = drbdTimes(timing);
   return [
-    `a lost server is noticed after ping interval ${duration(1_000 * pingIntervalS)} + ping timeout ` +
-    `${duration(100 * pingTimeoutTenths)} = ${duration(noticedMs)} < detection ${duration(timing.detectionMs)}`,
-    `writes wait for a lost server at most ${duration(noticedMs)}, and then for the votes, normally less than ` +
-    `${duration(1_000 * answerS)}`,
-    `a disk that does not answer has failed after ${
-      duration(100 * times.diskTimeoutTenths)
-    }; writes wait for one of the ` +
-    `other server at most ${duration(100 * times.silentWrites * times.timeoutTenths)}`,
+    `DRBD detects an unreachable peer within ${duration(noticedMs)} (ping interval ` +
+    `${duration(1_000 * pingIntervalS)} + ping timeout ${duration(100 * pingTimeoutTenths)}); the cluster's ` +
+    `detection time is ${duration(timing.detectionMs)}`,
+    `if the peer fails, writes block for at most ${duration(noticedMs)}, plus the time until a majority has recorded ` +
+    `the failure, normally less than ${duration(1_000 * answerS)}`,
+    `an unresponsive local disk counts as failed after ${duration(100 * times.diskTimeoutTenths)}; an unresponsive ` +
+    `disk on the peer blocks writes for at most ${duration(100 * times.silentWrites * times.timeoutTenths)}`,
   ];
 }
 

@@ -28,19 +28,19 @@ const WORDS: Readonly<Record<number, string>> = {
   1: "generic error",
   2: "invalid argument",
   3: "unimplemented action",
-  4: "insufficient rights",
+  4: "insufficient privileges",
   5: "not installed",
   6: "not configured",
   7: "not running",
-  8: "running as the promoted one",
-  9: "failed as the promoted one",
+  8: "running in the promoted role",
+  9: "failed in the promoted role",
   190: "degraded",
-  191: "degraded as the promoted one",
+  191: "degraded in the promoted role",
 };
 
 /** Returns the meaning of a status in words. */
 export function ocfWords(status: number): string {
-  return WORDS[status] ?? `status ${status}, which the standard does not define`;
+  return WORDS[status] ?? `status ${status}, which the OCF standard does not define`;
 }
 
 /** Returns true when an action has done its work. To Pacemaker, a degraded resource is one that runs. */

@@ -28,11 +28,14 @@ export function ocfFamily(os: Pick<Os, "exec">, root: string = Deno.env.get("OCF
     if (provider === undefined || name === undefined) {
       throw new PluginError(
         type,
-        `${JSON.stringify(type)} is not an OCF agent: write ocf:PROVIDER:NAME, as in ocf:heartbeat:Dummy`,
+        `${JSON.stringify(type)} is not a valid OCF agent name; use ocf:PROVIDER:NAME, as in ocf:heartbeat:Dummy`,
       );
     }
     if (kind !== "resource" && kind !== "monitor") {
-      throw new PluginError(type, `${type} is an OCF agent, which is a resource or a monitor, not a ${kind}`);
+      throw new PluginError(
+        type,
+        `${type} is an OCF agent, which can be used as a resource or a monitor, but not as a ${kind}`,
+      );
     }
     let agent = agents.get(type);
     if (agent === undefined) {
@@ -82,9 +85,9 @@ async function findAgent(
       env: agentEnvironment(agent),
       signal: AbortSignal.timeout(META_DATA_MS),
     });
-    if (result.truncated) throw new Error("it prints more than 64 KiB");
+    if (result.truncated) throw new Error("the meta-data action printed more than 64 KiB");
     if (result.status !== 0) {
-      throw new Error(`it ended with status ${result.status}: ${lastLine(result) ?? "it printed no message"}`);
+      throw new Error(`the meta-data action exited with status ${result.status}: ${lastLine(result) ?? "no output"}`);
     }
     return { ...agent, metaData: parseMetaData(result.stdout) };
   } catch (error) {

@@ -51,7 +51,7 @@ export function parseMetaData(xml: string): OcfMetaData {
   // Some agents print a log line before the XML.
   const start = xml.search(/<\?xml|<resource-agent/);
   const root = start < 0 ? null : parseXml(xml.slice(start)).root;
-  if (root?.name !== "resource-agent") throw new Error("it prints no resource-agent element");
+  if (root?.name !== "resource-agent") throw new Error("the output has no resource-agent element");
   const parameters = childrenOf(childOf(root, "parameters"), "parameter").map(readParameter);
   const actions = new Map<string, OcfAction>();
   for (const element of childrenOf(childOf(root, "actions"), "action")) {
@@ -66,7 +66,7 @@ export function parseMetaData(xml: string): OcfMetaData {
 
 function readParameter(element: XmlElement): OcfParameter {
   const { name = "", required = "", unique = "", "unique-group": group = "" } = element.attributes;
-  if (!PARAMETER_NAME.test(name)) throw new Error(`it has a parameter with the name ${JSON.stringify(name)}`);
+  if (!PARAMETER_NAME.test(name)) throw new Error(`a parameter has the invalid name ${JSON.stringify(name)}`);
   const content = childOf(element, "content")?.attributes ?? {};
   return {
     name,

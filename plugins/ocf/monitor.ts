@@ -14,10 +14,10 @@ export function ocfMonitor(agent: OcfAgent): MonitorPlugin {
   const { intervalMs = 10_000, timeoutMs = 20_000 } = actions.get("monitor") ?? {};
   return {
     kind: "monitor",
-    description: `Asks the OCF agent ${agent.name}: ${description}.`,
+    description: `Runs the monitor action of the OCF agent ${agent.name}: ${description}.`,
     options: {
       ...optionsOf(parameters),
-      instance: { type: "string", description: "name of the resource to watch; default: the name of the monitor" },
+      instance: { type: "string", description: "name of the resource to monitor; default: the name of the monitor" },
     },
     defaults: { intervalMs, timeoutMs, retries: 1, startDelayMs: 0, timing: "active" },
     preflight: async ({ name }) => [await programFinding(name, "type", [agent.file])],

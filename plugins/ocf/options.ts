@@ -45,7 +45,9 @@ export function optionsOf(parameters: readonly OcfParameter[]): OptionSpecs {
     const said = description === "" ? `the parameter ${name}` : description;
     const spec: OptionSpec = {
       type: TYPES[type.toLowerCase()] ?? "string",
-      description: fallback === "" || isSecret(name) ? said : `${said}; the agent's default: ${fallback.slice(0, 100)}`,
+      description: fallback === "" || isSecret(name)
+        ? said
+        : `${said}; the OCF agent's default: ${fallback.slice(0, 100)}`,
       ...(required ? { required } : {}),
       ...(isSecret(name) ? { secret: true } : {}),
     };

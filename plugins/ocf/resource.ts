@@ -49,7 +49,7 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
     validate: (options) =>
       Object.entries(options)
         .filter(([, value]) => typeof value === "string" && value.includes("\n"))
-        .map(([name]) => `${name} has more than one line: an agent accepts only one`),
+        .map(([name]) => `${name} contains a line break; an OCF parameter must be a single line`),
     companion: (options, name) => ({ type, options: { ...options, instance: name } }),
 
     async preflight(context) {
@@ -90,14 +90,14 @@ function validated(subject: PluginContext["name"], { name }: OcfAgent, result: E
   if (result.status === OCF.success || result.status === OCF.notRunning) {
     return fine(subject, `${name} accepts its parameters`);
   }
-  const remedy = `run ${name} validate-all yourself, with the account of the agent`;
+  const remedy = `run ${name} validate-all manually, as the user that runs the Baton agent`;
   if (result.status === OCF.unimplemented || couldNotLook(result.status)) {
     return unclear(subject, FAULT_CODES.internal, `${name} can't check its parameters: ${said}`);
   }
   const finding = broken(
     subject,
     FAULT_CODES.program,
-    `${name} refuses its parameters: ${ocfWords(result.status)}: ${said}`,
+    `${name} rejects its parameters: ${ocfWords(result.status)}: ${said}`,
     remedy,
     "program-failed",
   );
@@ -108,11 +108,11 @@ function validated(subject: PluginContext["name"], { name }: OcfAgent, result: E
 }
 
 function actionFault({ name }: OcfAgent, action: string, result: ExecResult): Fault {
-  const said = ocfReason(result) ?? "it printed no message";
+  const said = ocfReason(result) ?? "no output";
   const code = ocfUnable(result.status) ? FAULT_CODES.internal : FAULT_CODES.program;
-  return new Fault(code, `${action}: the OCF agent ${name} ended with ${ocfWords(result.status)}: ${said}`, {
+  return new Fault(code, `${action}: the OCF agent ${name} failed with ${ocfWords(result.status)}: ${said}`, {
     symptom: ocfSymptom(result.status),
-    remedy: "run baton check --here, which makes the agent check its parameters",
+    remedy: "run baton check --here, which has the OCF agent validate its parameters",
   });
 }
 

@@ -8,21 +8,22 @@ import { pingAny, type PingOptions } from "./probe.ts";
 
 const ip: MonitorPlugin<PingOptions> = {
   kind: "monitor",
-  description: "Pings addresses. Reports an error if none of them answers; with need: all, if one does not answer.",
+  description: "Pings IP addresses. Reports an error if none of them responds or, with need: all, if any of them " +
+    "does not respond.",
   options: {
-    addresses: { type: "addresses", required: true, description: "addresses to ping" },
+    addresses: { type: "addresses", required: true, description: "IP addresses to ping" },
     pingTimeout: {
       type: "duration",
       default: "5s",
       min: 10,
       max: 60_000,
-      description: "how long to wait for an answer",
+      description: "how long to wait for a ping reply",
     },
     need: {
       type: "string",
       oneOf: ["any", "all"],
       default: "any",
-      description: "which addresses have to answer: one of them, or all",
+      description: "whether at least one address or all addresses must respond",
     },
   },
   defaults: { intervalMs: 60_000, timeoutMs: 60_000, retries: 1, startDelayMs: 0, timing: "always" },

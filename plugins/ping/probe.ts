@@ -34,17 +34,19 @@ export async function pingAny(
     }
   }));
   signal.throwIfAborted();
-  const quiet = silent.length === 0 ? "" : `; no answer from ${silent.join(", ")}`;
+  const quiet = silent.length === 0 ? "" : `; no reply from ${silent.join(", ")}`;
   const enough = need === "any" ? answers.size > 0 : answers.size === addresses.length;
   if (enough) {
-    return normal(`${[...answers.keys()].join(", ")} answered${quiet}`, { roundTripMs: Math.min(...answers.values()) });
+    return normal(`${[...answers.keys()].join(", ")} replied to a ping${quiet}`, {
+      roundTripMs: Math.min(...answers.values()),
+    });
   }
   if (failure !== undefined && (need === "any" || silent.length === 0)) return unknownVerdict(failure);
   return {
     status: "error",
     code: FAULT_CODES.timeout,
     symptom: "ping-silent",
-    message: `no answer to a ping within ${duration(timeoutMs)} from ${silent.join(", ")}`,
+    message: `no ping reply within ${duration(timeoutMs)} from ${silent.join(", ")}`,
   };
 }
 

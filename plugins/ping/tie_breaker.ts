@@ -8,16 +8,17 @@ import { pingAny, type PingOptions } from "./probe.ts";
 
 const ping: TieBreakerPlugin<PingOptions> = {
   kind: "quorum",
-  description: "Pings addresses; one answer is enough. NAT gateways don't answer pings: use the type tcp there.",
+  description: "A tie-breaker that pings IP addresses; one reply is enough. NAT gateways don't reply to pings, so " +
+    "use the type tcp with them.",
   vote: "weak",
   options: {
-    addresses: { type: "addresses", required: true, description: "addresses to ping" },
+    addresses: { type: "addresses", required: true, description: "IP addresses to ping" },
     pingTimeout: {
       type: "duration",
       default: "1s",
       min: 10,
       max: 30_000,
-      description: "how long to wait for an answer",
+      description: "how long to wait for a ping reply",
     },
   },
   defaults: { intervalMs: 5_000, timeoutMs: 3_000 },

@@ -84,7 +84,7 @@ function symptomOf(error: Error & { code?: string }): Symptom | undefined {
 export default databaseMonitor({
   name: "PostgreSQL",
   port: 5432,
-  socket: "the folder of a Unix socket",
+  socket: "the directory of a Unix socket",
   defaultDatabase: DEFAULT,
   ask,
   symptomOf,

@@ -38,7 +38,8 @@ export const scriptType: ScriptLoader = async (type, file) => {
 function typeWith(file: string, source: string, own: readonly string[]): ScriptType {
   return {
     kind: "monitor",
-    description: "Runs the script. It gets each option NAME as the variable BATON_OPTION_NAME.",
+    description:
+      "Runs a drop-in script, and passes each option NAME to it as the environment variable BATON_OPTION_NAME.",
     options: { ...STATUS_OPTIONS, ...Object.fromEntries(own.map((name) => [name, specOf(name)])) },
     defaults: script.defaults!,
     origin: { file },
@@ -66,20 +67,26 @@ function typeWith(file: string, source: string, own: readonly string[]): ScriptT
 }
 
 function specOf(name: string): OptionSpec {
-  const description = `the script gets it as ${optionVariable(name)}`;
+  const description = `passed to the script as the environment variable ${optionVariable(name)}`;
   return { type: "string", verbatim: true, description, ...SECRET_NAME.test(name) && { secret: true } };
 }
 
 /** Returns the command for the script as it is now, because a new version runs at once. Throws a `Fault`. */
 async function commandFor(file: string): Promise<string[]> {
   const source = await Deno.readTextFile(file).catch((error: Error) => {
-    throw unusable(`${file} can't be read: ${error.message}`, "restore it, or run baton reload on another server");
+    throw unusable(
+      `${file} can't be read: ${error.message}`,
+      "restore the file, or run baton reload on another server",
+    );
   });
   const open = await exposed(file);
   if (open !== undefined) throw unusable(open.message, open.remedy);
   const [extension, isWindows] = [extname(file) as ScriptExtension, Deno.build.os === "windows"];
   if (extension === ".sh" && source.includes("\r\n")) {
-    throw unusable(`${file} has the line ends of Windows`, `give it those of Unix: sed -i 's/\\r$//' ${file}`);
+    throw unusable(
+      `${file} has Windows (CRLF) line endings`,
+      `convert the file to Unix line endings: sed -i 's/\\r$//' ${file}`,
+    );
   }
   // As in the kernel, all that follows the interpreter is one argument. The script needs no execute permission.
   const [, named, argument] = isWindows ? [] : /^\uFEFF?#![ \t]*(\S+)[ \t]*(.*\S)?/.exec(source) ?? [];

@@ -20,24 +20,26 @@ export interface ScriptOptions {
 
 const script: FencePlugin<ScriptOptions> = {
   kind: "fence",
-  description: "Stops a silent server with your own program. Exit status 0 means that the server is certainly off.",
+  description: "Fences an unreachable server by running your own program. Exit status 0 must mean that the server is " +
+    "definitely off.",
   options: {
     command: {
       type: "strings",
       command: true,
       required: true,
       description:
-        "program and arguments; exit status 0 only if nothing runs on BATON_TARGET any more; any other: not known",
+        "program and arguments that power off the server named in BATON_TARGET; exit status 0 must mean that nothing " +
+        "runs there any more, and any other status means that the result is unknown",
     },
     ready: {
       type: "strings",
       command: true,
-      description: "program and arguments that check whether command would work, without stopping anything",
+      description: "program and arguments that test whether the fence command would work, without stopping anything",
     },
     machine: {
       type: "string",
-      description:
-        "what the program needs to know about a server, such as its power outlet; passed as BATON_TARGET_MACHINE",
+      description: "a value that identifies this server to the fence program, such as its power outlet; passed as " +
+        "BATON_TARGET_MACHINE",
     },
   },
   defaults: { intervalMs: 300_000, timeoutMs: 300_000 },
@@ -51,7 +53,9 @@ const script: FencePlugin<ScriptOptions> = {
 
   async ready(context) {
     const { ready, command } = context.options;
-    if (ready === undefined) return normal(`${command[0]} would run; there is no ready command that could check it`);
+    if (ready === undefined) {
+      return normal(`${command[0]} is the fence command; it was not tested, because the option ready is not set`);
+    }
     const result = await run(context, "ready", ready);
     if (result.status === 0) return normal(lastLine(result) ?? `${ready[0]} succeeded`);
     const facts = { symptom: symptomOfStatus(result.status), message: failure(ready, result) };
@@ -65,11 +69,11 @@ const script: FencePlugin<ScriptOptions> = {
   async stop(context) {
     const { command } = context.options;
     const result = await run(context, "stop", command);
-    if (result.status === 0) return `${command[0]} ended with status 0: ${lastLine(result) ?? "it printed no message"}`;
+    if (result.status === 0) return `${command[0]} exited with status 0: ${lastLine(result) ?? "no output"}`;
     throw new Fault(FAULT_CODES.program, failure(command, result), {
       symptom: symptomOfStatus(result.status),
       uncertain: true,
-      remedy: `make sure yourself that ${context.target} is off, and find out why the program failed`,
+      remedy: `verify manually that ${context.target} is off, and find out why the fence program failed`,
     });
   },
 };
@@ -78,7 +82,7 @@ export default script;
 
 function programProblems(option: string, [program = ""]: readonly string[]): string[] {
   if (!isRelativePath(program)) return [];
-  return [`${option} begins with the relative path ${program}: write the absolute path, or a name that is in PATH`];
+  return [`${option} begins with the relative path ${program}; use an absolute path, or the name of a program in PATH`];
 }
 
 function run(
@@ -110,5 +114,5 @@ function variable(option: string): string {
 }
 
 function failure([program = ""]: readonly string[], result: ExecResult): string {
-  return `${program} ended with status ${result.status}: ${lastLine(result) ?? "it printed no message"}`;
+  return `${program} exited with status ${result.status}: ${lastLine(result) ?? "no output"}`;
 }

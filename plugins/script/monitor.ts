@@ -23,14 +23,15 @@ export interface ScriptOptions extends StatusLists {
 const script: MonitorPlugin<ScriptOptions> = {
   kind: "monitor",
   description:
-    "Runs a program. Exit status 0 is normal; 126, 127 and the end by a signal are unknown; any other is an " +
-    "error.",
+    "Runs a program as a health check. Exit status 0 means healthy; 126, 127 or death by a signal means that the " +
+    "result is unknown; any other status is an error.",
   options: {
     command: {
       type: "strings",
       command: true,
       required: true,
-      description: "program and arguments; it may print a line of JSON with status, code, message and measurements",
+      description: "program and arguments of the check; the program may print a line of JSON with status, code, " +
+        "message and measurements",
     },
     ...STATUS_OPTIONS,
   },
@@ -41,7 +42,7 @@ const script: MonitorPlugin<ScriptOptions> = {
   validate: ({ command: [program = ""], ...lists }) => [
     ...(!isRelativePath(program)
       ? []
-      : [`command begins with the relative path ${program}: write the absolute path, or a name that is in PATH`]),
+      : [`command begins with the relative path ${program}; use an absolute path, or the name of a program in PATH`]),
     ...statusProblems(lists),
   ],
 

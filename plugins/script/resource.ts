@@ -24,13 +24,15 @@ const script: ResourcePlugin<ScriptOptions> = {
       type: "strings",
       command: true,
       required: true,
-      description: "program and arguments that start the service and then end; exit status 0 means that it runs",
+      description:
+        "program and arguments that start the service and then exit; exit status 0 means that the service is running",
     },
     stop: {
       type: "strings",
       command: true,
       required: true,
-      description: "program and arguments that stop the service and then end; exit status 0 also if it did not run",
+      description: "program and arguments that stop the service and then exit; the exit status must be 0 even if the " +
+        "service was not running",
     },
   },
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },
@@ -64,7 +66,7 @@ export default script;
 
 function programProblems(option: string, [program = ""]: readonly string[]): string[] {
   if (!isRelativePath(program)) return [];
-  return [`${option} begins with the relative path ${program}: write the absolute path, or a name that is in PATH`];
+  return [`${option} begins with the relative path ${program}; use an absolute path, or the name of a program in PATH`];
 }
 
 async function runScript(

@@ -22,7 +22,7 @@ const REMEMBERED_MS = 300_000;
 
 const service: MonitorPlugin<ServiceMonitorOptions> = {
   kind: "monitor",
-  description: "Checks that a service of the operating system runs, with the units that it consists of.",
+  description: "Checks that a systemd unit or Windows service is running, including the units that are part of it.",
   options: {
     service: { type: "string", required: true, description: "name of the systemd unit or the Windows service" },
     restarts: {
@@ -30,7 +30,8 @@ const service: MonitorPlugin<ServiceMonitorOptions> = {
       min: 0,
       max: 99,
       default: 2,
-      description: "restarts by systemd itself within 5 minutes that are no error",
+      description: "number of automatic restarts by systemd within 5 minutes that are tolerated before the monitor " +
+        "reports an error",
     },
   },
   // The manager knows for certain whether a process has ended, so one answer is enough.

@@ -12,20 +12,21 @@ import { healthText, serviceHealth, type ServiceOptions } from "./health.ts";
 
 const service: ResourcePlugin<ServiceOptions> = {
   kind: "resource",
-  description: "Starts and stops a service of the operating system.",
+  description: "Starts and stops a systemd unit or a Windows service.",
   claims: [{ what: "service", options: ["service"], within: "server" }],
   options: {
     service: {
       type: "string",
       required: true,
-      description: "name of the systemd unit or the Windows service; it must not start by itself at boot",
+      description: "name of the systemd unit or the Windows service; it must not start automatically at boot",
     },
     maintenanceWait: {
       type: "duration",
       min: 0,
       max: 86_400_000,
       default: "60s",
-      description: "longest wait for a restart or package upgrade by somebody else before the recovery; 0s: no wait",
+      description: "how long Baton waits for a service restart or package upgrade that it did not initiate before it " +
+        "starts recovery; 0s disables the wait",
     },
   },
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },
@@ -39,10 +40,12 @@ const service: ResourcePlugin<ServiceOptions> = {
 
   async activate({ options, signal, os, log }) {
     if (os.name === "windows" && (await os.selfStarts?.(options.service, signal))?.afterFailure) {
-      log.warn(`Baton removes the recovery actions of the service ${options.service}, and restarts it itself`);
+      log.warn(
+        `removing the Windows recovery actions of the service ${options.service}, because Baton handles its restarts`,
+      );
     }
     await os.startService(options.service, signal);
-    log.info(`the service ${options.service} runs`);
+    log.info(`the service ${options.service} is running`);
   },
 
   async deactivate({ options, signal, os, log, deactivation }) {
@@ -58,7 +61,7 @@ const service: ResourcePlugin<ServiceOptions> = {
     if (state === "running") return normal(message);
     // On its way it says nothing yet.
     const status = runningPart !== undefined ? "warning" : state === "changing" ? "unknown" : "error";
-    const part = runningPart === undefined ? "" : `, but ${runningPart} runs`;
+    const part = runningPart === undefined ? "" : `, but ${runningPart} is running`;
     return { status, code: FAULT_CODES.requestFailed, symptom: "not-on-server", message: message + part };
   },
 
@@ -78,8 +81,8 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
     doubtful(
       name,
       FAULT_CODES.autostart,
-      `the service ${unit} starts ${when} by itself, also on a server that does not carry the group`,
-      `${command}: Baton starts it where the group is active`,
+      `the service ${unit} starts automatically ${when}, even when the group is not active on this server`,
+      `${command} (Baton starts the service on the active server)`,
     );
   try {
     const state = await os.serviceState(unit, signal);
@@ -87,8 +90,8 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
       return [broken(
         name,
         FAULT_CODES.requestFailed,
-        `there is no service ${unit} on this server`,
-        "install it here too, or correct its name",
+        `the service ${unit} is not installed on this server`,
+        "install the service on this server, or correct its name in cluster.yaml",
       )];
     }
     let isEnabled = false;
@@ -121,8 +124,8 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
       found.push(doubtful(
         name,
         FAULT_CODES.requestFailed,
-        `a stop of the service ${unit} also stops ${left.join(", ")}, which no start brings back`,
-        `add each as a service after ${name}, or disable it`,
+        `stopping the service ${unit} also stops ${left.join(", ")}, which Baton would not start again`,
+        `add each dependent service to the group as a service resource after ${name}, or disable it`,
       ));
     }
     return found.length > 0 ? found : [fine(name, `the service ${unit} is installed (${state})`)];

@@ -49,17 +49,19 @@ export async function tcpExchange(
       const response = await exchange(connection, request, Buffer.from(expect), within);
       signal.throwIfAborted();
       const wanted = JSON.stringify(expect);
-      if (response.includes(expect)) return normal(`${place} answers ${wanted}`, { connectMs, answerMs: elapsedMs() });
+      if (response.includes(expect)) {
+        return normal(`${place} responded with ${wanted}`, { connectMs, answerMs: elapsedMs() });
+      }
       if (response.length > 0) {
         const [symptom, text] = knownReply(response) ?? ["answer-wrong", response.toString()];
-        return serviceVerdict(symptom, `${place} answers ${quoted(text, send)}; expected ${wanted}`);
+        return serviceVerdict(symptom, `${place} responded with ${quoted(text, send)}; expected ${wanted}`);
       }
       return isTimeout(within.reason)
         ? serviceVerdict(
           "silent",
-          `${place} accepts connections, but did not answer within ${duration(connectTimeout)}`,
+          `${place} accepts connections, but did not respond within ${duration(connectTimeout)}`,
         )
-        : serviceVerdict("connection-refused", `${place} closed the connection without an answer`);
+        : serviceVerdict("connection-refused", `${place} closed the connection without a response`);
     });
   } catch (error) {
     signal.throwIfAborted();

@@ -9,23 +9,28 @@ import { tcpOptions, tcpProbe } from "./probe.ts";
 
 const tcp: MonitorPlugin<ExchangeOptions> = {
   kind: "monitor",
-  description: "Connects to a TCP port. Reports an error if the port refuses or does not answer in time. " +
-    "Only expect detects a hung service.",
+  description: "Connects to a TCP port. Reports an error if the connection is refused or times out. To detect a hung " +
+    "service, also set the option expect.",
   options: {
     ...tcpOptions("the server to connect to", "5s"),
-    send: { type: "string", secret: true, description: "text to send after connecting, with its line ending" },
+    send: { type: "string", secret: true, description: "text to send after connecting, including any line ending" },
     sendHex: {
       type: "string",
       pattern: { test: /^\s*(?:[0-9a-fA-F]{2}\s*)+$/, expected: "pairs of hexadecimal digits, like fe 53 4d 42" },
       description: "bytes to send instead of text, in hexadecimal",
     },
-    expect: { type: "string", description: "text that must arrive within connectTimeout, in the first 64 KiB" },
+    expect: {
+      type: "string",
+      description: "text that the first 64 KiB of the response must contain; it must arrive within connectTimeout",
+    },
   },
   defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "always" },
   validate({ send, sendHex, expect }): string[] {
-    if (send !== undefined && sendHex !== undefined) return ["sendHex: set either it or send"];
+    if (send !== undefined && sendHex !== undefined) {
+      return ["sendHex: can't be combined with send; set only one of them"];
+    }
     if ((send ?? sendHex) === undefined || expect !== undefined) return [];
-    return ["expect: is missing; sending succeeds also if the service hangs"];
+    return ["expect: is required with send or sendHex, because sending succeeds even if the service hangs"];
   },
   check(context) {
     const { expect } = context.options;

@@ -13,14 +13,14 @@ export interface TcpOptions {
 /** Returns their declaration. */
 export function tcpOptions(what: string, connectTimeout: string): OptionSpecs {
   return {
-    host: { type: "string", required: true, description: `name or address of ${what}` },
+    host: { type: "string", required: true, description: `host name or IP address of ${what}` },
     port: { type: "integer", required: true, min: 1, max: 65_535, description: "TCP port to connect to" },
     connectTimeout: {
       type: "duration",
       default: connectTimeout,
       min: 10,
       max: 60_000,
-      description: "how long the connection may take",
+      description: "timeout for the TCP connection",
     },
   };
 }

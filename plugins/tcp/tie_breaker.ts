@@ -9,7 +9,7 @@ import { withLastGoodAddresses } from "../../core/base/resolver.ts";
 
 const tcp: TieBreakerPlugin<TcpOptions> = {
   kind: "quorum",
-  description: "Connects to a TCP port, such as port 443 of the regional EC2 endpoint.",
+  description: "A tie-breaker that connects to a TCP port, such as port 443 of the regional EC2 endpoint.",
   vote: "weak",
   options: tcpOptions("the tie-breaker", "1s"),
   defaults: { intervalMs: 5_000, timeoutMs: 3_000 },

@@ -78,17 +78,21 @@ export async function nameCopy(context: VolumeContext, id: string): Promise<void
 async function change({ exec }: VolumeContext, command: [string, ...string[]]): Promise<void> {
   const { status, stderr } = await exec(command);
   if (status === 0) return;
-  const message = `${command[0]} ended with status ${status}: ${stderr.trim().slice(0, 300)}`;
+  const message = `${command[0]} exited with status ${status}: ${stderr.trim().slice(0, 300)}`;
   throw new Fault(FAULT_CODES.mirror, message, { symptom: "command-failed" });
 }
 
 /** Returns the fault for a partition of which nobody can say what it holds. */
 export function unreadable(path: string, said = ""): Fault {
   const why = said.trim().slice(0, 300) || "it can't be read";
-  return new Fault(FAULT_CODES.mirror, `nothing was changed, because nobody knows what ${path} holds: ${why}`, {
-    symptom: "not-on-server",
-    remedy: "see whether the partition exists, and type the command as root",
-  });
+  return new Fault(
+    FAULT_CODES.mirror,
+    `nothing was changed, because the content of ${path} can't be determined: ${why}`,
+    {
+      symptom: "not-on-server",
+      remedy: "check that the partition exists, and run the command as root",
+    },
+  );
 }
 
 function wordsOf(text: string): string[] {
@@ -105,11 +109,11 @@ export async function format({ exec, options }: VolumeContext): Promise<void> {
   if (status === 0) return;
   throw new Fault(
     FAULT_CODES.mirror,
-    `mkfs.${fileSystem} ended with status ${status}: ${stderr.trim().slice(0, 300)}`,
+    `mkfs.${fileSystem} exited with status ${status}: ${stderr.trim().slice(0, 300)}`,
     {
       symptom: "command-failed",
       remedy:
-        `the mirror is new and has no data: promote it with drbdadm primary, and make the file system on ${device}`,
+        `the mirror is new and has no data: promote it with drbdadm primary, and create the file system on ${device}`,
     },
   );
 }
@@ -128,7 +132,7 @@ export async function mount(context: VolumeContext): Promise<void> {
     const { status, lastLines = [] } = await exec(["fsck", "-p", "-t", fileSystem, device]);
     // 1: it has repaired something.
     if (status > 1) {
-      throw new Fault(FAULT_CODES.mirror, `fsck of ${device} ended with status ${status}: ${lastLines.at(-1) ?? ""}`, {
+      throw new Fault(FAULT_CODES.mirror, `fsck of ${device} exited with status ${status}: ${lastLines.at(-1) ?? ""}`, {
         symptom: "command-failed",
         remedy: `repair the file system by hand: fsck ${device}`,
       });
@@ -140,8 +144,8 @@ export async function mount(context: VolumeContext): Promise<void> {
   if (await mountedAt(context) !== mountPoint) {
     throw new Fault(FAULT_CODES.mirror, `${device} can't be mounted on ${mountPoint}: ${stderr.trim().slice(0, 300)}`, {
       symptom: "command-failed",
-      remedy: `see dmesg, and whether ${mountPoint} exists and fileSystem and mountOptions are right; fsck: true ` +
-        "repairs a damaged file system",
+      remedy: `check dmesg, that ${mountPoint} exists, and that fileSystem and mountOptions are correct; set fsck: ` +
+        "true to repair a damaged file system",
     });
   }
   log.info(`${device} is mounted on ${mountPoint}`);
@@ -163,8 +167,15 @@ async function mountedAtBoot({ name, files, options }: VolumeContext): Promise<F
   const { device, dataPartition, mountPoint } = options;
   const table = (await files.read("/etc/fstab") ?? "").split("\n").map((line) => line.trim().split(/\s+/));
   if (!table.some(([what, at]) => what === device || what === dataPartition || at === mountPoint)) return [];
-  const message = `/etc/fstab mounts ${mountPoint || device} at boot, also on a server that does not carry the group`;
-  return [doubtful(name, FAULT_CODES.autostart, message, "remove the line: Baton mounts it")];
+  const message = `/etc/fstab mounts ${mountPoint || device} at boot, even when the group is not active on this server`;
+  return [
+    doubtful(
+      name,
+      FAULT_CODES.autostart,
+      message,
+      "remove the line from /etc/fstab; Baton mounts the mirror on the active server",
+    ),
+  ];
 }
 
 async function startedAtBoot(context: MirrorContext): Promise<Finding[]> {
@@ -172,9 +183,9 @@ async function startedAtBoot(context: MirrorContext): Promise<Finding[]> {
   return [doubtful(
     context.name,
     FAULT_CODES.autostart,
-    "the service drbd starts at boot by itself, and stops all mirrors when it ends",
+    "the service drbd is enabled at boot, and takes down all mirrors when it stops",
     // To stop it would take down the mirrors that run now.
-    "systemctl disable drbd (without --now): the agent brings the mirror up",
+    "run systemctl disable drbd (without --now); the agent starts the mirror itself",
   )];
 }
 
@@ -191,8 +202,8 @@ async function multipathed(context: VolumeContext): Promise<Finding[]> {
     findings.push(doubtful(
       name,
       FAULT_CODES.mirror,
-      `multipathd would take ${path} for itself, and DRBD could not use it or give it up`,
-      "name it in the section blacklist of /etc/multipath.conf, then: systemctl reload multipathd",
+      `multipathd would claim ${path}, so DRBD could not use or release the device`,
+      "add the device to the blacklist section of /etc/multipath.conf, then run: systemctl reload multipathd",
     ));
   }
   return findings;

@@ -19,7 +19,7 @@ export const ABANDON_FILE = "abandon";
 export function handlerIn(folder: string): string {
   // The text goes into quotes of DRBD's, and from there into those of a shell.
   if (/^\/[^'"\\\p{Cc}]*$/u.test(folder)) return `/bin/sh '${folder}/${HANDLER_FILE}'`;
-  throw new RangeError(`the folder of the mirror, ${folder}, has a quote or a backslash in its name`);
+  throw new RangeError(`the path of the mirror's directory, ${folder}, must not contain a quote or a backslash`);
 }
 
 /** The script. Its arguments are the name of the event, and for `fence-peer` the seconds that a promotion waits. */

@@ -63,7 +63,8 @@ export const LINUX: DrbdSystem = {
   wayOut: (context, reason) => wayOut([context.name, context.options, homeOf(context)], reason),
   killUsers: (context) => [killUsers([context.name, context.options, homeOf(context)])],
   findUsers: ({ options }) =>
-    `fuser -vm ${volumesIn(options).map(({ device }) => device).join(" ")}; multipathd must leave DRBD's devices alone`,
+    `fuser -vm ${volumesIn(options).map(({ device }) => device).join(" ")}; also check that multipathd ignores ` +
+    "DRBD's devices",
   lacks,
   otherUsers: async (context) => [...await otherUsers(context), ...await doubts(context)],
 };
@@ -74,10 +75,19 @@ async function doubts({ name, options, files }: MirrorContext): Promise<Finding[
   const found = [options.dataPartition, options.clusterPartition ?? ""].flat().filter((path) =>
     /^\/dev\/nvme\d/.test(path)
   )
-    .map((path) => doubt(`${path} may be another volume after the next boot`, "write its path in /dev/disk/by-id"));
+    .map((path) =>
+      doubt(
+        `${path} may refer to a different volume after the next boot`,
+        "use the volume's path under /dev/disk/by-id instead",
+      )
+    );
   if ((await files.read("/sys/fs/selinux/enforce"))?.trim() !== "1") return found;
-  const denied = "SELinux is enforcing, and may keep the handler of DRBD from asking the votes; then no failover works";
-  return [...found, doubt(denied, "semanage permissive -a drbd_t, or rehearse it: baton drill GROUP --how isolation")];
+  const denied = "SELinux is enforcing, and may prevent DRBD's handler from contacting the agent, which would make " +
+    "every failover fail";
+  return [
+    ...found,
+    doubt(denied, "run semanage permissive -a drbd_t, or test a failover with: baton drill GROUP --how isolation"),
+  ];
 }
 
 async function install(context: MirrorContext): Promise<Installation> {
@@ -91,9 +101,9 @@ async function install(context: MirrorContext): Promise<Installation> {
   await writeRemoval(context);
   const version = /^version: (\d+)/.exec(await files.read("/proc/drbd") ?? "")?.[1];
   if (version === undefined) {
-    throw new Fault(FAULT_CODES.mirror, "the kernel of this server has no DRBD", {
+    throw new Fault(FAULT_CODES.mirror, "the DRBD kernel module is not available on this server", {
       symptom: "system-unsupported",
-      remedy: "install DRBD (the module drbd, and drbd-utils); see docs/mirror.md",
+      remedy: "install DRBD (the kernel module drbd and the package drbd-utils); see docs/mirror.md",
     });
   }
   return {
@@ -110,42 +120,51 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
   const found: [string, string][] = [];
   for (const [program, from] of Object.entries(PROGRAMS)) {
     if (await said(context, [program, "--version"]) !== undefined) continue;
-    found.push([`there is no program ${program} on this server`, `install the package ${from}`]);
+    found.push([`the program ${program} is not installed on this server`, `install the package ${from}`]);
   }
   if (await files.stat("/proc/drbd") === null && (await exec(["modprobe", "--dry-run", "drbd"])).status !== 0) {
-    found.push(["the kernel of this server has no DRBD", "install the module drbd; see docs/mirror.md"]);
+    found.push([
+      "the DRBD kernel module is not available on this server",
+      "install the kernel module drbd; see docs/mirror.md",
+    ]);
   }
   const helper = (await files.read("/sys/module/drbd/parameters/usermode_helper") ?? "").trim();
   if (helper !== "" && !/\/drbdadm$/.test(helper)) {
     found.push([
-      `DRBD starts ${helper} instead of drbdadm, so the mirror could not ask the votes`,
-      "remove the option usermode_helper of the module drbd (/etc/modprobe.d), and load the module again",
+      `DRBD runs ${helper} instead of drbdadm, so DRBD can't ask the agent whether writes may continue without the ` +
+      "other server",
+      "remove the option usermode_helper of the kernel module drbd from /etc/modprobe.d, and reload the module",
     ]);
   }
   // It reads all files for each command, also when the kernel calls it.
   const parsed = await said(context, ["drbdadm", "sh-nop"]);
   if (parsed?.status === UNREADABLE_FILES) {
     found.push([
-      `drbdadm refuses its files, so this server could not take the data: ${parsed.stderr.trim().slice(0, 200)}`,
-      `correct that file, or take it out of ${RESOURCE_FOLDER}`,
+      "drbdadm rejects its configuration files, so this server could not take over the mirror: " +
+      `${parsed.stderr.trim().slice(0, 200)}`,
+      `fix the file that drbdadm reports, or remove it from ${RESOURCE_FOLDER}`,
     ]);
   }
   const loaded = /^version: (\d+)/.exec(await files.read("/proc/drbd") ?? "")?.[1];
   const written = (await readMetadata(eachVolume(context)[0]!))?.version;
   if (loaded !== undefined && written !== undefined && written !== Number(loaded)) {
     found.push([
-      `the copy on this server has the format of DRBD ${written}, but the kernel has DRBD ${loaded}; the data is whole`,
-      `load the module of DRBD ${written} again; after an upgrade of the kernel, see whether DKMS has built it`,
+      `the replica on this server is in the format of DRBD ${written}, but the kernel has DRBD ${loaded}; the data ` +
+      "is intact",
+      `load the DRBD ${written} kernel module again; after a kernel upgrade, check that DKMS has rebuilt it`,
     ]);
   }
   for (const partition of [options.dataPartition, options.clusterPartition].flat()) {
     if (partition === undefined || await files.stat(partition) !== null) continue;
-    found.push([`there is no ${partition} on this server`, "correct dataPartition, or its value under individually"]);
+    found.push([
+      `the partition ${partition} does not exist on this server`,
+      "correct dataPartition, or this server's value for it under individually",
+    ]);
   }
   const volumes = isRaw(options) ? [] : volumesIn(options);
   for (const { mountPoint } of volumes.filter((one) => !volumes.some((other) => isInside(one, other)))) {
     if ((await files.stat(mountPoint))?.kind === "folder") continue;
-    found.push([`there is no folder ${mountPoint}`, `mkdir -p ${mountPoint}`]);
+    found.push([`the mount point directory ${mountPoint} does not exist`, `mkdir -p ${mountPoint}`]);
   }
   return found;
 }

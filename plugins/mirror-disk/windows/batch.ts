@@ -16,7 +16,10 @@ export const GO_ON = 204;
 /** Returns the handler for the file of DRBD. Throws a `RangeError` if the path would not survive Cygwin and `cmd`. */
 export function handlerIn(folder: string): string {
   if (/^[a-z]:[\w\\.~-]+$/i.test(folder)) return `${folder}\\${HANDLER_BATCH}`.replaceAll("\\", "\\\\");
-  throw new RangeError(`WinDRBD can't start a program in ${folder}: set state to a path of letters, digits and ._-`);
+  throw new RangeError(
+    `WinDRBD can't start a program in ${folder}: set the key state to a path that contains only ` +
+      "letters, digits and ._-",
+  );
 }
 
 /** Returns the text of the handler, which adds its arguments to `command`. */

@@ -43,7 +43,7 @@ export async function leave(mirror: Mirror, plan: LeavingPlan): Promise<void> {
     if (name.startsWith("asked.")) await Deno.writeTextFile(join(folder, `no.${name.slice(6)}`), "").catch(() => {});
   }
   let demoting: Promise<string> | undefined;
-  let [gaveUp, refusal] = [false, "it does not end"];
+  let [gaveUp, refusal] = [false, "the command did not finish"];
   let state = await readState(mirror);
   for (; state?.role === "Primary"; state = await readState(mirror)) {
     const overMs = performance.now() - startedMs - plan.patienceMs;
@@ -62,7 +62,7 @@ export async function leave(mirror: Mirror, plan: LeavingPlan): Promise<void> {
   }
   // There is also no state if its program fails.
   const [left] = state === undefined ? await mounted(mirror, plan) : [];
-  if (left) throw new Error(`WinDRBD does not tell its state, and ${left} is still mounted`);
+  if (left) throw new Error(`WinDRBD does not report its state, and ${left} is still mounted`);
   await Deno.remove(join(folder, LEAVING_FILE)).catch(() => {});
 }
 
@@ -109,7 +109,7 @@ async function giveUp(mirror: Mirror, { minor, more = [], closingMs }: LeavingPl
   }
   if (!CLOSING.includes(disk) && disk !== "Diskless") {
     await Deno.remove(join(folder, LEAVING_FILE)).catch(() => {});
-    throw new Error(`the disk can't be taken from the mirror: it is ${disk}`);
+    throw new Error(`the disk can't be detached from the mirror: its state is ${disk}`);
   }
   await exec(["drbdadm", "disconnect", "--force", name]);
   for (const minor of minors) await exec(["drbdsetup", "resume-io", minor]);

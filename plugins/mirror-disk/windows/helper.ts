@@ -72,7 +72,7 @@ async function remove(parts: HelperParts, path: string): Promise<void> {
   if (state?.role === "Primary") throw new Error("this server uses its data");
   if (state !== undefined) {
     const { stderr } = await exec(["drbdsetup", "down", name]);
-    if (await readState(parts) !== undefined) throw new Error(`it still runs: ${stderr.trim()}`);
+    if (await readState(parts) !== undefined) throw new Error(`DRBD is still running the mirror: ${stderr.trim()}`);
   }
   await Deno.remove(path);
 }

@@ -83,7 +83,7 @@ export const WINDOWS: DrbdSystem = {
   },
   // An unmount closes what is open.
   killUsers: () => [],
-  findUsers: ({ options }) => `search the handles in the Resource Monitor for ${options.mountPoint}`,
+  findUsers: ({ options }) => `in Resource Monitor, search the open handles for ${options.mountPoint}`,
   lacks,
   otherUsers: (context) => Promise.resolve(doubts(context)),
 };
@@ -92,11 +92,11 @@ function doubts(context: MirrorContext): Finding[] {
   const doubt = (message: string, remedy: string) =>
     doubtful(context.name, FAULT_CODES.mirror, message, remedy, "system-unsupported");
   const untried = doubt(
-    "Baton's support for WinDRBD follows its documentation, and was never run with its driver",
-    "try each failure of docs/mirror.md before you store data that matters",
+    "Baton's support for WinDRBD is based on its documentation, and has never been run with the real driver",
+    "test each failure listed in docs/mirror.md before you store important data",
   );
   const hurried = doubt(
-    "Windows may need ten seconds to eject the disk, so an emergency stop may have to turn this server off",
+    "Windows may need ten seconds to eject the disk, so self-fencing may have to power off this server",
     "set timing: { detection: 30s } or more",
   );
   return homeOf(context).timing.detectionMs < 30_000 ? [untried, hurried] : [untried];
@@ -140,7 +140,7 @@ async function backingOf(context: VolumeContext): Promise<string> {
 /** Returns the folder that was chosen at the installation. The registry has it as a path of Cygwin. */
 async function rootFolder(context: MirrorContext): Promise<string> {
   if (!await isInstalled(context)) {
-    throw new Fault(FAULT_CODES.mirror, "this server has no WinDRBD", {
+    throw new Fault(FAULT_CODES.mirror, "WinDRBD is not installed on this server", {
       symptom: "system-unsupported",
       remedy: INSTALL,
     });
@@ -157,20 +157,24 @@ async function isInstalled(context: MirrorContext): Promise<boolean> {
 
 async function lacks(context: MirrorContext): Promise<[string, string][]> {
   const { os, options, signal } = context;
-  if (!await isInstalled(context)) return [["this server has no WinDRBD", INSTALL]];
+  if (!await isInstalled(context)) return [["WinDRBD is not installed on this server", INSTALL]];
   const found: [string, string][] = [];
   // The mirror has a folder of its name.
   if (RESERVED.test(context.name)) {
-    found.push([`no folder on Windows can be called ${context.name}`, "rename the resource"]);
+    found.push([`${context.name} is not a valid directory name on Windows`, "rename the resource"]);
   }
   if (await os.serviceState(HELPER_SERVICE, signal) !== "running") {
-    const message = `the service ${HELPER_SERVICE} does not run, so the mirror could not ask the votes`;
+    const message = `the service ${HELPER_SERVICE} is not running, so DRBD can't ask the agent whether writes may ` +
+      "continue without the other server";
     found.push([message, `sc.exe start ${HELPER_SERVICE}`]);
   }
   const backing = await Promise.all(eachVolume(context).map(backingOf));
   for (const partition of [backing, options.clusterPartition].flat()) {
     if (partition === undefined || await volumeNamed(context, partition)) continue;
-    found.push([`there is no ${partition} on this server`, "correct dataPartition; mountvol lists the GUIDs"]);
+    found.push([
+      `the partition ${partition} does not exist on this server`,
+      "correct dataPartition; mountvol lists the GUIDs",
+    ]);
   }
   return found;
 }
@@ -226,7 +230,7 @@ async function mount(context: VolumeContext): Promise<void> {
   if (await mountedAt(context) === mountPoint) return log.info(`${volume.name} is mounted on ${mountPoint}`);
   throw new Fault(FAULT_CODES.mirror, `${volume.name} can't be mounted on ${mountPoint}`, {
     symptom: "command-failed",
-    remedy: "see with mountvol whether another volume is there",
+    remedy: "run mountvol to check whether another volume uses that mount point",
   });
 }
 
