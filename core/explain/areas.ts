@@ -9,8 +9,8 @@ import type { Area, Cause } from "./entry.ts";
 /** The headings, in the order in which they are shown. */
 export const AREAS: Readonly<Record<Area, string>> = {
   aws: "Requests to AWS",
-  network: "Checks of a port, a web page or an address",
-  stores: "The store of a witness",
+  network: "Port, HTTP and ping checks",
+  stores: "The witness store",
   machine: "This server",
 };
 

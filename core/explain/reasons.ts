@@ -15,287 +15,305 @@ export interface ReasonEntry {
 /** All words. A reason without an entry here does not compile. */
 export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "started": {
-    meaning: "The agent has started, or has found a problem at its start that would matter in a failover.",
-    todo: "If the line has a number in brackets, type baton explain with this number.",
+    meaning: "The agent has started, or has found a problem during startup that would affect a failover.",
+    todo: "If the message contains a numeric code, look it up with `baton explain CODE`.",
   },
-  "peer-heard": { meaning: "This server hears another one, for the first time or again." },
+  "peer-heard": { meaning: "Another server has become reachable, for the first time or again." },
   "peer-silent": {
-    meaning: "This server has not heard another one for the detection time.",
-    todo: "Check that the other server and its agent run, and that UDP 7710 is allowed in both directions.",
+    meaning: "This server has received no heartbeat from another server for the detection time, and considers it down.",
+    todo:
+      "Check that the other server and its agent are running, and that UDP port 7710 is allowed in both directions.",
   },
   "peer-late": {
-    meaning:
-      "Another server is heard, but confirms heartbeats later than a lease allows: its processor is busy, or the network " +
-      "between the two is slow. So that the carrier can go on with the tie-breaker, a failover between the two waits " +
-      "longer for silence.",
-    todo: "See what keeps the processor or the network of that server busy. With a witness nobody has to wait longer.",
+    meaning: "Another server is reachable, but acknowledges heartbeats too late to renew a lease: its CPU is " +
+      "overloaded, or the network between the two servers is slow. Baton extends the detection time between them, so " +
+      "that the active server can keep its groups with the tie-breaker's vote. A failover therefore takes longer.",
+    todo: "Find out what is loading that server's CPU or network. A cluster with a witness does not need the longer " +
+      "detection time.",
   },
   "peer-unclear": {
-    meaning:
-      "Packets of another server, or in its name, can't be read or can't be true. Baton ignores their content, " +
-      "but does not " +
-      "count the server as down. With a tie-breaker, no other server takes over its groups meanwhile.",
-    todo: "baton status names the cause. If the server is off, type baton confirm-stopped SERVER --yes.",
+    meaning: "Packets from another server, or sent under its name, are unreadable or implausible. Baton ignores " +
+      "their content, but does not consider the server down. In a cluster with a tie-breaker, no other server takes " +
+      "over its groups until this is resolved.",
+    todo: "`baton status` shows the cause. If the server is off, run `baton confirm-stopped SERVER --yes`.",
   },
   "peer-left": {
-    meaning: "Another server has left in order. If the remaining servers need its vote, one of them keeps it.",
+    meaning: "Another server has left the cluster gracefully. If the remaining servers need its vote for quorum, one " +
+      "of them holds that vote.",
   },
   "peer-died": {
-    meaning: "The agent of another server has died. Its dead man's switch has stopped a group there, and has said " +
-      "so. The group fails over without waiting for the detection time.",
-    todo: "On that server, type baton journal and look at the log of the system to find out why the agent has ended.",
+    meaning: "The agent on another server has died. That server's dead man's switch has reported that it stopped a " +
+      "group, so the group fails over without waiting for the detection time.",
+    todo: "To find out why the agent died, run `baton journal` on that server and read its system log.",
   },
   "interconnect": {
-    meaning:
-      "The agent has refused or dropped a packet or question on the interconnect, or could not send one. It logs " +
-      "equal cases once, with their number.",
-    todo: "Find the machine at the address in the line. If it is a server of the cluster, give it the same key and " +
-      "the same " +
-      "cluster.yaml, or repair its network.",
+    meaning: "The agent rejected, dropped or could not send a packet or request on the interconnect. Repeated " +
+      "identical events are logged once, with a count.",
+    todo: "Identify the machine at the address in the message. If it is one of the cluster's servers, give it the " +
+      "same cluster key and cluster.yaml as the others, or fix its network.",
   },
   "voter-set": {
-    meaning: "The cluster.yaml of two servers have different lists of servers or votes.",
-    todo: "Type baton apply FILE on one server. baton status shows which servers differ.",
+    meaning: "Two servers have different lists of servers or votes, or incompatible timing settings, in their " +
+      "cluster.yaml. The same code is logged when they agree again.",
+    todo: "Run `baton apply FILE` on one server. `baton status` shows which servers differ.",
   },
   "file": {
-    meaning: "A server has received or taken up a new cluster.yaml, or could not do so.",
-    todo: "If a server could not take up the file, baton status says why. Then apply a file again.",
+    meaning: "A server has received or applied a new cluster.yaml, or has failed to do so.",
+    todo: "If a server could not apply the configuration, `baton status` shows why. Fix the cause, and apply the " +
+      "configuration again.",
   },
   "key": {
-    meaning: "Somebody has changed the key file of this server, or the file can't be used.",
-    todo: "If the file can't be used, the line says why. The agent goes on with the previous keys until it restarts.",
+    meaning: "This server's cluster key file has changed, or can't be used.",
+    todo: "If the key file can't be used, the message gives the reason. The agent keeps using the previous keys " +
+      "until it restarts.",
   },
-  "tie-breaker-reached": { meaning: "The tie-breaker answers." },
+  "tie-breaker-reached": { meaning: "The tie-breaker is reachable." },
   "tie-breaker-lost": {
-    meaning: "The tie-breaker does not answer, so its vote will be missing if a server fails.",
-    todo: "Repair the tie-breaker or the connection to it now, before a server fails.",
+    meaning: "The tie-breaker is unreachable, so its vote will be missing if a server fails.",
+    todo: "Fix the tie-breaker or the connection to it now, before a server fails.",
   },
-  "witness-reached": { meaning: "The witness answers." },
+  "witness-reached": { meaning: "The witness is reachable." },
   "witness-lost": {
-    meaning: "The witness does not answer, so its vote will be missing if a server fails.",
-    todo: "Repair the connection to the store now, before a server fails.",
+    meaning: "The witness is unreachable, so its vote will be missing if a server fails.",
+    todo: "Restore the connection to the witness store now, before a server fails.",
   },
   "disk-slow": {
-    meaning:
-      "This server needs longer than a quarter of a lease to write its votes to its disk. Its groups stay online. " +
-      "But it " +
-      "answers claims late, so Baton prefers other servers for a failover.",
-    todo: "Find out what keeps the disk busy (iostat -x 1; in EC2 the burst balance), or set state to a folder on " +
-      "another disk.",
+    meaning: "This server takes more than a quarter of the lease duration to write its votes to disk. Its groups " +
+      "stay online, but it responds slowly to vote requests, so Baton prefers other servers for a failover.",
+    todo: "Find out what is loading the disk (run `iostat -x 1`; on EC2, check the volume's burst balance), or set " +
+      "`state` in cluster.yaml to a directory on another disk.",
   },
-  "disk-well": { meaning: "This server writes its votes quickly again." },
-  "fencing": { meaning: "Another server is silent, and the fence stops it." },
+  "disk-well": { meaning: "This server's disk is no longer slow: votes are written in time again." },
+  "fencing": { meaning: "Another server is unreachable, and this server is fencing it (powering it off)." },
   "fence-confirmed": {
-    meaning: "Another server is certainly off.",
-    todo: "Find out why it was silent before you start it again.",
+    meaning: "Another server is confirmed to be off.",
+    todo: "Find out why that server was unreachable before you start it again.",
   },
   "fence-unconfirmed": {
-    meaning: "The fence could not confirm that a silent server is off. If the failover needs this, it still waits.",
-    todo: "Make certain yourself that the server is off, then type baton confirm-stopped SERVER --yes.",
+    meaning: "Fencing could not confirm that an unreachable server is off. A failover that requires this " +
+      "confirmation keeps waiting.",
+    todo: "Verify that the server is off, and then run `baton confirm-stopped SERVER --yes`.",
   },
-  "fence-ready": { meaning: "The fence could stop the other server." },
+  "fence-ready": { meaning: "A readiness check shows that fencing would be able to stop the other server if needed." },
   "fence-unready": {
-    meaning: "The fence could not stop the other server if needed, or Baton does not know whether it could.",
-    todo: "Repair this now. A failover may have to wait for the fence.",
+    meaning:
+      "A readiness check shows that fencing would not be able to stop the other server, or the check was inconclusive.",
+    todo: "Fix the fencing setup now, because a failover may have to wait for fencing to succeed.",
   },
   "state-folder": {
-    meaning: "The folder with the votes of this server is missing, full or not writable, or can be used again.",
-    todo: "Move the groups to another server. Then use df and ls -ld to find the cause, free some space or restore " +
-      "the folder, " +
-      "and restart the agent.",
+    meaning: "The state directory, which holds this server's votes, is missing, full or not writable, or has become " +
+      "usable again.",
+    todo: "Move the groups to another server. Then find the cause with `df` and `ls -ld`, free some space or restore " +
+      "the directory, and restart the agent.",
   },
   "memory": {
-    meaning: "A file that this server saved in its last run is damaged, missing, or from another machine. The server " +
-      "then starts " +
-      "without this memory.",
-    todo: "If you have replaced or restored the disk, do nothing. Otherwise check the disk: baton check --here.",
+    meaning: "A state file from the agent's previous run is corrupt, missing, or from another machine. The agent " +
+      "starts without that saved state.",
+    todo: "If you have replaced or restored the disk, no action is needed. Otherwise, check the disk with `baton " +
+      "check --here`.",
   },
   "history": {
-    meaning: "This server can't write its history, or can write it again. No group depends on the history.",
-    todo: "Check the disk of the state folder with df, because the votes are on it too.",
+    meaning:
+      "This server can't write to its event history, or can write to it again. Groups do not depend on the history.",
+    todo: "Check the free space in the state directory with `df`, because the votes are stored on the same disk.",
   },
   "notify": {
-    meaning: "Notifications of this server do not reach a receiver, or reach it again. The other servers try too.",
-    todo: "Type baton notify test on this server.",
+    meaning: "Notifications from this server can't be delivered to a receiver, or are being delivered again. The " +
+      "other servers also try to deliver them.",
+    todo: "Run `baton notify test` on this server.",
   },
-  "swept": { meaning: "The agent has removed what an earlier agent may have left of the group on this server." },
+  "swept": {
+    meaning: "Startup cleanup is complete: the agent has removed any part of the group that a previous agent may " +
+      "have left on this server.",
+  },
   "adoption": {
-    meaning:
-      "A service was running when Baton was installed. It keeps running until all servers have joined. The first " +
-      "server of the group on which it runs then adopts it without a restart, and other copies are stopped.",
+    meaning: "A service was already running when Baton was installed. It keeps running until all servers have " +
+      "joined. Of the servers that run it, the first in the group's server list then adopts it without a restart, " +
+      "and the others stop it.",
   },
   "sweep-failed": {
-    meaning:
-      "The agent could not remove what an earlier agent left of the group on this server. Until then, the group " +
-      "does not " +
-      "start here.",
-    todo: "Stop it by hand. The agent tries again every few seconds.",
+    meaning: "Startup cleanup failed: the agent could not remove the parts of the group that a previous agent left " +
+      "on this server. The group can't start on this server until the cleanup succeeds.",
+    todo: "Stop the leftover resources by hand. The agent retries the cleanup every few seconds.",
   },
-  "claim": { meaning: "This server asks the others for the right to carry the group." },
+  "claim": { meaning: "This server is requesting votes in order to acquire and run the group." },
   "claim-lost": {
-    meaning:
-      "This server has not got the right to carry the group: another server has it, or too few votes agreed. It " +
-      "asks again later.",
+    meaning: "This server failed to acquire the group: another server holds it, or the request received too few " +
+      "votes. This server tries again later.",
   },
-  "won": { meaning: "A majority of votes has agreed: this server carries the group from now on." },
+  "won": { meaning: "This server has won a majority of the votes, and is now the group's active server." },
   "epoch-raised": {
-    meaning: "The carrier goes on under a later epoch, because another server remembers one as late as its own.",
+    meaning: "The active server keeps the group but increases its epoch (the counter of acquisitions), because " +
+      "another server has recorded an equal or higher epoch.",
   },
-  "granted": { meaning: "This server has agreed that another one carries the group." },
+  "granted": { meaning: "This server has voted for another server to run the group." },
   "refused": {
-    meaning: "This server has not agreed that another one carries the group, because a third one may still carry it.",
+    meaning: "This server has refused to vote for another server to run the group, because the group may still be " +
+      "running elsewhere.",
   },
-  "activating": { meaning: "The server starts the resources of the group in their order." },
-  "activated": { meaning: "A resource is active." },
+  "activating": { meaning: "The server is starting the group's resources in order." },
+  "activated": { meaning: "A resource has started." },
   "activation-failed": {
-    meaning: "A resource failed to start. After its retries, the group fails over to another server.",
-    todo: "Type baton explain with the number in the brackets. After the repair, type baton reset GROUP.",
+    meaning: "A resource failed to start. When its retries are exhausted, the group fails over to another server.",
+    todo:
+      "Look up the message's numeric code with `baton explain CODE`. After you fix the cause, run `baton reset GROUP`.",
   },
-  "online": { meaning: "All resources of the group are active." },
-  "deactivating": { meaning: "The server stops the resources of the group in reverse order." },
-  "deactivated": { meaning: "A resource is down." },
+  "online": { meaning: "All of the group's resources are running." },
+  "deactivating": { meaning: "The server is stopping the group's resources in reverse order." },
+  "deactivated": { meaning: "A resource has stopped." },
   "deactivation-failed": {
-    meaning: "A resource failed to stop, so it may still be active. The final action of its deactivation follows.",
-    todo: "Type baton explain with the number in the brackets. If the final action is none, stop the resource by hand.",
+    meaning: "A resource failed to stop, so it may still be running. Baton then takes the `finalAction` set under " +
+      "the resource's `deactivation`.",
+    todo: "Look up the message's numeric code with `baton explain CODE`. If `finalAction` is `none`, stop the " +
+      "resource by hand.",
   },
   "blocked": {
-    meaning:
-      "A resource that has never been online failed to stop. The machine stays on, and its group starts nowhere.",
-    todo: "Fix the script, or apply a corrected file. If nothing of the group runs there: baton unblock GROUP --yes.",
+    meaning: "A resource that has never been online failed to stop. Baton leaves the machine on, but blocks the " +
+      "group from starting on any server.",
+    todo: "Fix the stop script, or apply a corrected configuration. If you have verified that no part of the group " +
+      "is running on that server, run `baton unblock GROUP --yes`.",
   },
   "leftovers": {
-    meaning: "Processes of a group or monitor still run after the stop or the check has ended.",
-    todo: "Let the script end its processes. If those of a resource should go on, write `leftovers: keep` for it.",
+    meaning: "Processes are still running after their group has stopped, or after a monitor's check has finished.",
+    todo: "Make the script stop the processes that it starts. If a resource's processes are meant to keep running, " +
+      "set `leftovers: keep` on the resource.",
   },
   "stray": {
-    meaning:
-      "A resource runs on a server that does not carry its group. Baton has not started it, and does not stop it.",
-    todo: "Stop it there, and find what has started it: often an enabled unit, or the upgrade of a package.",
+    meaning: "A resource is running on a server that is not active for its group. Baton did not start it, and will " +
+      "not stop it.",
+    todo: "Stop the resource on that server, and find out what started it. Common causes are an enabled systemd unit " +
+      "or a package upgrade.",
   },
   "copies": {
-    meaning:
-      "The line says which servers have all data of a group with mirrored data. Only these can carry the group. " +
-      "If there is " +
-      "only one, no other server can take over.",
-    todo: "If a copy stays behind, check the mirror and its link on both servers.",
+    meaning: "The message lists the servers that have an up-to-date replica of a group's mirrored data. Only those " +
+      "servers can run the group. If only one is listed, no other server can take over.",
+    todo: "If a replica does not catch up, check the mirror and its replication link on both servers.",
   },
   "freeze": {
-    meaning: "A group was frozen for maintenance or thawed, or an agent has looked for a frozen group after its start.",
-    todo: "After the maintenance, type baton thaw GROUP.",
+    meaning: "A group was frozen for maintenance or thawed, or a newly started agent has checked whether a frozen " +
+      "group is still running.",
+    todo: "When the maintenance is finished, run `baton thaw GROUP`.",
   },
   "mirror": {
-    meaning: "The mirror of a group has a problem on this server.",
-    todo: "The message says what failed. Type baton explain 25 for the causes.",
+    meaning: "A group's mirror disk has a problem on this server.",
+    todo: "The message states what failed. Run `baton explain 25` for the possible causes.",
   },
-  "released": { meaning: "The group is completely down on this server, and another one may carry it." },
+  "released": { meaning: "The group has stopped completely on this server, and another server may now acquire it." },
   "lease-lost": {
-    meaning: "No majority of votes has confirmed the lease of this server in time, so it pauses or stops its groups.",
-    todo: "Check the interconnect and the tie-breaker, and whether the machine stood still.",
+    meaning: "This server's lease expired before a majority of the votes renewed it, so the server pauses or stops " +
+      "its groups (self-fencing).",
+    todo: "Check the network between the servers and the tie-breaker, and find out whether the machine stalled.",
   },
   "paused": {
-    meaning: "The lease has expired, so the processes of the group are frozen and its addresses are removed. It " +
-      "resumes if quorum returns within maxPause and no other server has taken it over.",
+    meaning: "The lease has expired, so Baton has frozen the group's processes and removed its addresses. The group " +
+      "resumes if quorum returns within `maxPause` and no other server has taken it over.",
     todo: "Restore the network between the servers, or to the witness.",
   },
-  "resumed": { meaning: "The paused group runs again, with the same processes and connections." },
+  "resumed": { meaning: "The paused group is running again, with the same processes and connections." },
   "pause-ended": {
-    meaning: "The paused group can't resume. Its processes are killed without running again, and it is cleaned up.",
-    todo: "See baton status for the server that starts it. If quorum returned too late, consider a longer maxPause.",
+    meaning: "The paused group can't resume. Baton kills its processes while they are still frozen, and then cleans " +
+      "up its resources.",
+    todo: "`baton status` shows which server starts the group next. If quorum returned too late, consider increasing " +
+      "`maxPause`.",
   },
   "cleanup-failed": {
-    meaning: "The group can't act any more, but something of it is left, so this server can't release it. The " +
-      "clean-up is repeated. If a standby keeps waiting for the group, the final action of the deactivation follows.",
-    todo: "Remove what the message names, such as a process that hangs in the kernel or a busy mount.",
+    meaning: "The group is fenced and can no longer act, but parts of it remain, so this server can't release it. " +
+      "Baton retries the cleanup. If a standby keeps waiting for the group, Baton takes the `finalAction` set under " +
+      "`deactivation`.",
+    todo: "Remove the obstacle that the message reports, such as a process that hangs in the kernel or a busy mount.",
   },
-  "emergency-stopped": { meaning: "The emergency stop has succeeded: the group is completely down on this server." },
+  "emergency-stopped": { meaning: "Self-fencing succeeded: the group has stopped completely on this server." },
   "emergency-stop-failed": {
-    meaning:
-      "The group did not stop in time after its lease had ended. The action of emergencyStop follows. But if a " +
-      "majority " +
-      "confirms that no other server has the group, this server tries the stop again.",
-    todo: "Find out what hung or kept the machine busy. The stop must fit into the stop time that baton check prints.",
+    meaning: "Self-fencing failed: the group did not stop in time after its lease expired. Baton then takes the " +
+      "action set by `emergencyStop`. However, if a majority confirms that no other server has acquired the group, " +
+      "this server retries the stop instead.",
+    todo: "Find out what hung or overloaded the machine. The group must stop within the stop time that `baton check` " +
+      "prints.",
   },
   "dual-active": {
-    meaning: "Two servers carried the group at once. They have found out, and stopped it.",
-    todo: "Compare the data of the service on both servers, then type baton start GROUP. A witness or a fence " +
-      "prevents this.",
+    meaning: "Split brain: two servers were running the group at the same time. They have detected this and stopped " +
+      "the group.",
+    todo: "Compare the service's data on both servers, and then run `baton start GROUP`. A witness or fencing " +
+      "prevents split brain.",
   },
   "suspended": {
-    meaning: "This machine stood still for longer than the timing tolerates.",
-    todo: "Look for a live migration, a snapshot, a suspension, or an overloaded host.",
+    meaning: "This machine was suspended or stalled for longer than the timing settings tolerate.",
+    todo: "Look for a live migration, a snapshot, a system suspend, or an overloaded host.",
   },
   "plugin": {
-    meaning:
-      "A drop-in broke a rule, so the agent has killed its process. Or the agent has found a new version of its file.",
-    todo:
-      "Repair the file of the drop-in. The agent loads it again without a restart, and baton status shows the result.",
+    meaning: "The agent has killed the process of a misbehaving drop-in (custom plugin), or has detected a new " +
+      "version of a drop-in file.",
+    todo: "Fix the drop-in file. The agent reloads it without a restart, and `baton status` shows the result.",
   },
   "safeguard": {
-    meaning:
-      "The watchdog or the dead man's switch of a group has a problem. They stop a group if its agent dies or hangs.",
-    todo: "The line has the cause. For a watchdog, also type baton explain 310.",
+    meaning: "The watchdog or a group's dead man's switch has a problem. These safeguards stop a group if its agent " +
+      "dies or hangs.",
+    todo: "The message gives the cause. For watchdog problems, also see `baton explain 310`.",
   },
-  "preflight-ready": { meaning: "The preflight of this server has found no problem for a failover." },
+  "preflight-ready": { meaning: "This server's preflight check found nothing that would prevent a failover." },
   "preflight-unready": {
-    meaning: "The preflight of this server has found a problem that would make a failover fail.",
-    todo: "Type baton explain with the number in the brackets, and repair the problem now.",
+    meaning: "This server's preflight check found a problem that would make a failover fail.",
+    todo: "Fix the problem now, before a failover is needed. If the message contains a numeric code, look it up with " +
+      "`baton explain CODE`.",
   },
   "monitor": {
-    meaning: "A monitor has changed its state.",
-    todo: "Type baton explain with the number in the brackets, or with the name of the monitor.",
+    meaning: "A monitor's state has changed.",
+    todo: "Run `baton explain MONITOR`, or look up the message's numeric code with `baton explain CODE`.",
   },
-  "recovery": { meaning: "The recovery of a monitor has taken a step." },
+  "recovery": {
+    meaning: "Baton has taken a recovery step, such as a restart or a failover, because a monitor failed.",
+  },
   "recovery-script": {
-    meaning: "The script of a recovery runs or has ended.",
-    todo: "If it failed, run it by hand. The recovery goes on after a failure of the script.",
+    meaning: "A monitor's recovery script has started or finished.",
+    todo: "If the script failed, run it by hand to find the cause. The recovery continues even if the script fails.",
   },
   "recovery-skipped": {
-    meaning:
-      "Baton has skipped a step of a recovery: its target is not active here, or no other server could take the group.",
-    todo: "baton explain GROUP gives the reason for each server.",
+    meaning: "Baton has skipped a recovery step, for example because its target is not running on this server, or no " +
+      "other server could take over the group.",
+    todo: "`baton explain GROUP` shows why each server can or can't run the group.",
   },
   "final-action": {
-    meaning: "The final action of a recovery, or after a failed stop.",
-    todo: "Find the failure before it in the journal and repair it. Then type baton start GROUP.",
+    meaning: "Baton has taken the configured final action, either as the last step of a recovery or after a resource " +
+      "failed to start or stop.",
+    todo: "Find the preceding failure in `baton journal`, and fix it. Then run `baton start GROUP`.",
   },
   "final-action-suppressed": {
     meaning: "Baton has not carried out a final action, because a limit or rule in cluster.yaml forbids it.",
-    todo: "The failure that led to the action still exists. Repair it by hand.",
+    todo: "The failure that triggered the final action persists. Fix it by hand.",
   },
   "power-withheld": {
-    meaning: "Baton would have turned off, rebooted or fenced a machine, and has not, because the agent runs with " +
-      "--no-power. The " +
-      "fence does not count as confirmed, and the group does not count as stopped.",
-    todo: "Repair the failure that led to this. If two servers may carry the group, stop it on the one that lost its " +
-      "lease. " +
-      "After the trial, start the agent without --no-power.",
+    meaning: "Baton would have shut down, rebooted or fenced a machine, but did not, because the agent runs with " +
+      "--no-power. The fencing does not count as confirmed, and the group does not count as stopped.",
+    todo: "Fix the failure that triggered the power action. If two servers may be running the group, stop it on the " +
+      "server that lost its lease. When you have finished evaluating Baton, restart the agent without --no-power.",
   },
   "start-wait": {
-    meaning: "The group waits for another group before it starts.",
-    todo: "Type baton explain with the name of the other group. Its start may have failed.",
+    meaning: "The group can't start yet, because it is waiting for another group.",
+    todo: "Run `baton explain GROUP` for the other group, which may have failed to start.",
   },
-  "stop-wait": { meaning: "The group waits for another group before it stops." },
-  "operator": { meaning: "An operator has requested an operation. The line has the name and the request." },
+  "stop-wait": { meaning: "The group can't stop yet, because it is waiting for another group." },
+  "operator": {
+    meaning: "An operator has requested an operation. The message shows who made the request and what was requested.",
+  },
   "access": {
-    meaning: "There is a problem with a token or the certificate of the API.",
-    todo:
-      "If you know the address, create a new token for the program there: baton token. Otherwise block the address.",
+    meaning: "There is a problem with an API token or with the API's certificate.",
+    todo: "If you recognize the client's address, create a new token for that client with `baton token`. Otherwise, " +
+      "block the address.",
   },
-  "failback": { meaning: "The group goes back to a server that it prefers." },
-  "leaving": { meaning: "This server leaves in order." },
-  "vote-given": { meaning: "A server that leaves has given its vote to one that stays." },
-  "vote-held": { meaning: "This server holds the vote of one that has left." },
-  "vote-returned": { meaning: "A server has its own vote again." },
+  "failback": { meaning: "The group is failing back to a preferred server." },
+  "leaving": { meaning: "This server's agent is shutting down gracefully." },
+  "vote-given": { meaning: "A server that is leaving the cluster has transferred its vote to a remaining server." },
+  "vote-held": { meaning: "This server holds the vote of a server that has left the cluster gracefully." },
+  "vote-returned": { meaning: "A server that had transferred its vote to another server has got it back." },
   "broken": {
-    meaning:
-      "An internal error has occurred in the agent, because of Baton or the machine. The agent leaves in order " +
-      "and ends.",
-    todo:
-      "Restart the agent if the service manager has not done so. Report the line, with the output of baton version.",
+    meaning: "The agent has hit an internal error, caused by a bug in Baton or by a problem with the machine. The " +
+      "agent shuts down gracefully.",
+    todo: "Restart the agent if the service manager has not already done so. Report the error message, together with " +
+      "the output of `baton version`.",
   },
   "left": {
-    meaning: "The agent has ended.",
-    todo: "The line has the reason. Restart the agent if it should run.",
+    meaning: "The agent has exited.",
+    todo: "The message gives the reason. Restart the agent if it should be running.",
   },
 };
 

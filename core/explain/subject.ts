@@ -35,7 +35,7 @@ function explainVote(view: AgentView, module: ModuleView): Explanation {
     name: module.name,
     kind: "quorum",
     is: `${witness ? "a witness" : "a tie-breaker"} of the type ${module.type}: ${module.description}`,
-    state: reached === null ? "not asked yet" : reached ? "reached" : "not reached",
+    state: reached === null ? "not checked yet" : reached ? "reachable" : "unreachable",
     why: seen ? [seen.message] : [],
     failures,
     reasons,
@@ -60,24 +60,30 @@ function explainServer(view: AgentView, server: ServerView): Explanation {
     state: status,
     why: [
       me
-        ? "It is the one that was asked."
+        ? `This information comes from the agent on ${name} itself.`
         : silentMs === null
-        ? "It was never heard."
-        : `It was heard ${ago(silentMs)}.`,
-      ...(unclear ? ["It is there, but is not understood."] : []),
+        ? `No heartbeat has been received from ${name}.`
+        : `The last heartbeat from ${name} arrived ${ago(silentMs)}.`,
+      ...(unclear ? [`Packets arrive from ${name}, but can't be read.`] : []),
       ...(me
-        ? [`It sees ${visible.length} of ${total} votes; ${majority} are a majority${quorum ? "" : ": too few"}.`]
-        : []),
-      ...(noPower ? ["It runs with --no-power: what would end a machine is only said there."] : []),
-      ...(drained
         ? [
-          `It is drained by ${drained.by}${drained.reason === null ? "" : ` (${drained.reason})`}, and takes no group.`,
+          `${name} ${quorum ? "has" : "does not have"} quorum: ${visible.length} of ${total} votes are reachable ` +
+          `(${majority} required).`,
         ]
         : []),
-      ...(votes.length > 1 ? [`It holds the votes of ${votes.join(", ")}.`] : []),
-      ...(carries.length > 0 ? [`It carries ${carries.join(", ")}.`] : []),
+      ...(noPower
+        ? [`${name} runs with --no-power: it only logs shutdowns, reboots and fencing instead of performing them.`]
+        : []),
+      ...(drained
+        ? [
+          `${name} was drained by ${drained.by}${drained.reason === null ? "" : ` (${drained.reason})`}, ` +
+          "and accepts no groups.",
+        ]
+        : []),
+      ...(votes.length > 1 ? [`${name} holds the votes of ${votes.join(", ")}.`] : []),
+      ...(carries.length > 0 ? [`${name} is the active server for ${carries.join(", ")}.`] : []),
       ...(fenced
-        ? [`The fence: ${fenced.stopped ? "it is off" : "it is not known to be off"}. ${fenced.message}`]
+        ? [`Fencing: ${name} is ${fenced.stopped ? "confirmed" : "not confirmed"} to be off. ${fenced.message}`]
         : []),
     ],
     failures,
@@ -86,7 +92,7 @@ function explainServer(view: AgentView, server: ServerView): Explanation {
       ...problemTodo(view, ({ subject }) => subject.kind === "server" && subject.name === name),
       ...todoOf(failures, []),
       ...(unclear
-        ? [`when it is off for certain, whatever comes in its name: baton confirm-stopped ${name} --yes`]
+        ? [`if you are sure that ${name} is off despite these packets: baton confirm-stopped ${name} --yes`]
         : []),
     ],
   };
@@ -110,7 +116,7 @@ function explainResource(view: AgentView, module: ModuleView, nowMs: number): Ex
     state: `${resource?.status ?? "unknown"} on ${view.server}`,
     why: group === undefined ? [] : [
       `${group.name} is ${whereIs(group, nowMs)}: ${group.why.text}`,
-      ...(group.waiting === null ? [] : [`${group.name} waits: ${group.waiting.text}`]),
+      ...(group.waiting === null ? [] : [`${group.name} is waiting: ${group.waiting.text}`]),
     ],
     failures,
     reasons,
@@ -146,17 +152,21 @@ function explainMonitor(view: AgentView, module: ModuleView): Explanation {
     state: `${status} on ${view.server}`,
     why: [
       ...(suspended
-        ? [`${suspended.by} has suspended it${suspended.reason === null ? "" : `: ${suspended.reason}`}.`]
+        ? [`${suspended.by} has suspended this monitor${suspended.reason === null ? "" : `: ${suspended.reason}`}.`]
         : []),
       ...(status === "offline" && !suspended
-        ? ["It does not run here now: it runs where what it recovers is active."]
+        ? ["This monitor is not running here: it runs only where its recovery target is active."]
         : []),
       ...(check
-        ? [`Last checked at ${check.time}, which took ${measured(check.elapsedMs)}: ${check.verdict.message}`]
+        ? [`The last check ran at ${check.time} and took ${measured(check.elapsedMs)}: ${check.verdict.message}`]
         : []),
-      ...(monitor?.forcedBy ? [`${monitor.forcedBy} forces it into error; its own checks do not count.`] : []),
-      ...(monitor && monitor.failures > 0 ? [`It failed ${monitor.failures} times in a row.`] : []),
-      ...((monitor?.begun ?? 0) > 1 ? [`Its recovery was begun ${monitor!.begun} times within the last hour.`] : []),
+      ...(monitor?.forcedBy
+        ? [`${monitor.forcedBy} has forced this monitor to fail; its actual check results are ignored.`]
+        : []),
+      ...(monitor && monitor.failures > 0 ? [`The check has failed ${monitor.failures} times in a row.`] : []),
+      ...((monitor?.begun ?? 0) > 1
+        ? [`Recovery has been triggered ${monitor!.begun} times within the last hour.`]
+        : []),
       ...(counts > 0
         ? [`Recovery so far: reactivations ${monitor!.reactivations}, failovers ${monitor!.failovers}.`]
         : []),
@@ -178,11 +188,11 @@ function explainGroup(view: AgentView, group: ToldGroup, nowMs: number): Explana
   return {
     name: group.name,
     kind: "group",
-    is: `a failover group of ${group.resources.map(({ name }) => name).join(", ")}`,
+    is: `a failover group that contains ${group.resources.map(({ name }) => name).join(", ")}`,
     state: `${whereIs(group, nowMs)}, epoch ${group.epoch}`,
     why: [
-      `Here it is ${group.status} since ${localClock(nowMs - group.forMs)}: ${group.why.text}`,
-      ...(group.waiting === null ? [] : [`It waits: ${group.waiting.text}`]),
+      `On this server, the group has been ${group.status} since ${localClock(nowMs - group.forMs)}: ${group.why.text}`,
+      ...(group.waiting === null ? [] : [`The group is waiting: ${group.waiting.text}`]),
       ...group.servers.map(({ name, ready, why, status, errors }) =>
         `${name}: ${status}; ${ready ? "ready" : why?.text ?? "not ready"}` +
         (errors === 0 ? "" : `; ${errors} recorded error${errors === 1 ? "" : "s"}`)
@@ -223,7 +233,7 @@ function explainFence(view: AgentView, module: ModuleView): Explanation {
     kind: "fence",
     is: `the fence, of the type ${module.type}: ${module.description}`,
     state: failures.length === 0 ? "ready" : "not ready",
-    why: targets.map(({ target, ready, message }) => `${target}: ${ready ?? "not looked at yet"}; ${message}`),
+    why: targets.map(({ target, ready, message }) => `${target}: ${ready ?? "not checked yet"}; ${message}`),
     failures,
     reasons,
     todo: todoOf(failures, failures.length === 0 ? [] : reasons),

@@ -8,10 +8,13 @@ import type { GroupView } from "../cluster/view.ts";
 export function whereIs(group: GroupView, nowMs: number): string {
   const { carrier, known, lastKnown, voteRecord } = group;
   if (carrier !== null) return `on ${carrier}`;
-  if (known) return "nowhere";
+  if (known) return "not active on any server";
   if (lastKnown !== null) {
-    return `not known here; last known: ${lastKnown.server} until ${localClock(nowMs - lastKnown.agoMs)}`;
+    return `at a location unknown to this server; last seen on ${lastKnown.server} at ` +
+      localClock(nowMs - lastKnown.agoMs);
   }
   const { holder, won, released } = voteRecord;
-  return holder !== null && won && !released ? `not known here; ${holder} had it last` : "not known here";
+  return holder !== null && won && !released
+    ? `at a location unknown to this server; last acquired by ${holder}`
+    : "at a location unknown to this server";
 }

@@ -4,9 +4,9 @@ import type { CodeEntry } from "../entry.ts";
 export const ADDRESS: CodeEntry = {
   code: 7,
   title: "the address is on the wrong server or in the wrong network",
-  meaning: "The virtual IP is inside the VPC, so no route of its own can lead to it. Or the server that carries the " +
-    "group does " +
-    "not have the address. Baton has seen this for certain.",
+  meaning: "Either the virtual IP lies inside the VPC's address range, where it can't have its own route, or the " +
+    "group's active server does not have the address. Baton has confirmed this; the check was not merely " +
+    "inconclusive.",
   from: [
     "resource aws-vip",
     "resource aws-secondary-ip",
@@ -19,27 +19,31 @@ export const ADDRESS: CodeEntry = {
     {
       what: "The VIP lies inside a CIDR block of the VPC.",
       symptoms: ["vip-in-vpc"],
-      check: "compare ip with all CIDR blocks of the VPC, including the secondary ones",
-      remedy: "choose an address outside all blocks, in cluster.yaml and in the route tables",
+      check: "compare the `ip` option with all CIDR blocks of the VPC, including the secondary ones",
+      remedy:
+        "choose an address outside all CIDR blocks of the VPC, and use it in cluster.yaml and in the route tables",
     },
     {
-      what: "A person or another cluster has moved the Elastic IP to another interface.",
+      what: "A user or another cluster has moved the Elastic IP to another interface.",
       symptoms: ["elastic-ip-elsewhere"],
-      check: "CloudTrail shows who called AssociateAddress; look for another cluster with the same allocation",
-      remedy: "give each cluster its own Elastic IP; the recovery associates this one again by itself",
+      check: "CloudTrail shows who called AssociateAddress; look for another cluster with the same allocation ID",
+      remedy: "give each cluster its own Elastic IP; the monitor's recovery reassociates the address automatically",
     },
     {
-      what: "A person or a network manager has removed the VIP from the NIC.",
+      what: "A user or a network manager has removed the VIP from the NIC.",
       symptoms: ["address-gone"],
-      check: "ip -j addr on this server; find out what else configures the NIC (cloud-init, NetworkManager, netplan)",
-      remedy: "let the network manager keep unknown addresses; the recovery adds the VIP again by itself",
+      check: "run `ip -j addr` on this server, and find out what else configures the NIC (cloud-init, " +
+        "NetworkManager, netplan)",
+      remedy: "configure the network manager to keep addresses that it did not add; the monitor's recovery adds the " +
+        "VIP again automatically",
     },
     {
-      what: "The secondary address is not assigned to this server's ENI, or it is the first address of one.",
+      what: "The secondary IP address is not assigned to this server's ENI, or it is an ENI's primary address, which " +
+        "can't be moved.",
       symptoms: ["secondary-ip-elsewhere"],
       check:
-        "the console shows the private addresses of the ENIs; CloudTrail shows who called AssignPrivateIpAddresses",
-      remedy: "choose an address of the subnet that no instance uses; the recovery assigns it again by itself",
+        "the EC2 console lists the private addresses of each ENI; CloudTrail shows who called AssignPrivateIpAddresses",
+      remedy: "choose an unused address in the subnet; the monitor's recovery reassigns the address automatically",
     },
   ],
   commands: ["baton status", "baton check", "baton start GROUP"],
@@ -49,24 +53,22 @@ export const ADDRESS: CodeEntry = {
 /** 8: the guide's "The routing for VIP was changed". */
 export const ROUTE: CodeEntry = {
   code: 8,
-  title: "the route of the VIP was changed",
-  meaning:
-    "A route table sends the VIP to a network interface of another server than the carrier of the group, or no " +
-    "table has " +
-    "a route for it any more.",
+  title: "the VIP's route was changed",
+  meaning: "A route table sends the VIP's traffic to a network interface that does not belong to the group's active " +
+    "server, or no route table has a route for the VIP any more.",
   from: ["monitor aws-vip"],
   causes: [
     {
       what: "Another cluster, or a server that was removed from this one, uses the same VIP.",
       symptoms: ["route-elsewhere"],
-      check: "the message names the ENI in the table; CloudTrail shows who called ReplaceRoute",
-      remedy: "give each cluster its own VIP; the recovery corrects the routes by itself",
+      check: "the error message shows the ENI that the route points to; CloudTrail shows who called ReplaceRoute",
+      remedy: "give each cluster its own VIP; the monitor's recovery corrects the routes automatically",
     },
     {
-      what: "Somebody has deleted the route or its ENI.",
+      what: "The route or its target ENI was deleted.",
       symptoms: ["route-gone"],
-      check: "look for the VIP as /32 in the route tables",
-      remedy: "add the route again, with the ENI of the server that carries the group as its target",
+      check: "look for a /32 route for the VIP in the route tables",
+      remedy: "add the route again, with the ENI of the group's active server as its target",
     },
   ],
   commands: ["baton status", "baton start GROUP"],
@@ -76,25 +78,24 @@ export const ROUTE: CodeEntry = {
 /** 12: the guide's "The IP address on ENI is not static". */
 export const NIC: CodeEntry = {
   code: 12,
-  title: "the addresses of the NIC are wrong",
-  meaning:
-    "The operating system configures the address by itself, so several servers would have it at once. Or no NIC " +
-    "has a " +
-    "subnet for the address. The other addresses of the NIC may come from DHCP.",
+  title: "the NIC's address configuration is wrong",
+  meaning: "Either the operating system configures the group's address itself, so several servers could have it at " +
+    "once, or no NIC is in a subnet that contains the address. Using DHCP for the NIC's other addresses is not a " +
+    "problem.",
   from: ["resource aws-vip", "resource floating-ip"],
   causes: [
     {
       what: "The network configuration of this server contains the VIP.",
       symptoms: ["address-configured"],
-      check: "ip -j addr shows it with another prefix than /32; look in netplan, /etc/sysconfig/network, the Windows " +
-        "adapter",
-      remedy: "remove it from the configuration and from the NIC; Baton adds it where the group is active",
+      check: "`ip -j addr` shows the VIP with a prefix other than /32; look in netplan, /etc/sysconfig/network or " +
+        "the Windows adapter settings",
+      remedy: "remove the VIP from the network configuration and from the NIC; Baton adds it on the active server",
     },
     {
-      what: "The floating address is in no subnet of this server.",
+      what: "The floating IP address is not in any of this server's subnets.",
       symptoms: ["no-subnet"],
-      check: "compare ip with the addresses and prefixes of the NICs of all servers",
-      remedy: "choose an address in a subnet of all servers, or name the NIC with nic",
+      check: "compare the `ip` option with the addresses and prefixes of the NICs on all servers",
+      remedy: "choose an address in a subnet that all servers share, or specify the NIC with the `nic` option",
     },
   ],
   commands: ["baton status", "baton start GROUP"],
@@ -104,18 +105,18 @@ export const NIC: CodeEntry = {
 /** 20: ours. The guide has no message for it. */
 export const SOURCE_DEST_CHECK: CodeEntry = {
   code: 20,
-  title: "EC2 drops what is sent to the VIP",
-  meaning: "The source/destination check of the ENI is on. So EC2 delivers only packets to the ENI's own addresses, " +
-    "although the " +
-    "VIP and its routes are correct. This is a warning (120), because a failover would not help.",
+  title: "EC2 drops packets that are sent to the VIP",
+  meaning: "The source/destination check of the ENI is on, so EC2 delivers only packets for the ENI's own addresses, " +
+    "even though the VIP and its routes are correct. Baton reports this as a warning (120), because a failover would " +
+    "not help.",
   from: ["monitor aws-vip"],
   causes: [
     {
-      what: "The source/destination check of the ENI is on. This is the default of EC2.",
+      what: "The source/destination check of the ENI is on, which is the EC2 default.",
       symptoms: ["source-dest-check"],
-      check: "ping the VIP from another instance in the VPC; the console shows the attribute of the ENI",
-      remedy: "turn it off for the ENI of each server: EC2 console, Actions, Change source/dest. check; or set " +
-        "sourceDestCheck: disable",
+      check: "ping the VIP from another instance in the VPC; the EC2 console shows this setting for each ENI",
+      remedy: "turn the check off for the ENI of each server (EC2 console: Actions, Change source/dest. check), or " +
+        "set `sourceDestCheck: disable`",
     },
   ],
   commands: ["baton status", "baton explain NAME"],

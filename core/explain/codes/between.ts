@@ -5,16 +5,15 @@ import type { CodeEntry } from "../entry.ts";
 /** 40: ours. */
 export const CLOCK: CodeEntry = {
   code: 40,
-  title: "the wall clocks of two servers differ",
-  meaning: "Baton makes no decision by wall clocks. But AWS refuses requests from a server whose clock is wrong by " +
-    "minutes, and " +
-    "the times in the journals of two servers can't be compared.",
+  title: "the system clocks of two servers differ",
+  meaning: "Baton's decisions do not depend on the system clock. However, AWS rejects requests from a server whose " +
+    "clock is off by several minutes, and the timestamps in the servers' journals can't be compared.",
   from: ["agent"],
   causes: [
     {
-      what: "No NTP client runs on one of the servers.",
-      check: "chronyc tracking, or timedatectl; on Windows w32tm /query /status",
-      remedy: "start an NTP client; on EC2 the time service is at 169.254.169.123",
+      what: "One of the servers is not running an NTP client.",
+      check: "run `chronyc tracking` or `timedatectl` (Windows: `w32tm /query /status`)",
+      remedy: "start an NTP client; on EC2, the time service is at 169.254.169.123",
     },
   ],
   commands: ["baton check"],
@@ -24,25 +23,27 @@ export const CLOCK: CodeEntry = {
 /** 41: ours. */
 export const PATH: CodeEntry = {
   code: 41,
-  title: "a path of the interconnect is silent",
-  meaning:
-    "Heartbeats do not arrive on one of the paths between two servers, perhaps in one direction only, or the agents " +
-    "can't reach each other over TCP. Groups stay where they are as long as heartbeats arrive on another path.",
+  title: "a network path between two servers is down",
+  meaning: "Heartbeats are not arriving on one of the interconnect paths between two servers, possibly in one " +
+    "direction only, or the agents can't reach each other over TCP. Groups do not fail over as long as heartbeats " +
+    "arrive on another path.",
   from: ["agent"],
   causes: [
     {
-      what: "A security group, a network ACL or a firewall drops UDP 7710.",
-      check: "compare the rules for both directions; on the server, tcpdump -ni any udp port 7710 shows what arrives",
-      remedy: "allow UDP and TCP on this port from every other server",
+      what: "A security group, a network ACL or a firewall blocks UDP port 7710.",
+      check: "review the inbound and outbound rules; on the server, `tcpdump -ni any udp port 7710` shows which " +
+        "packets arrive",
+      remedy: "allow UDP and TCP on the interconnect port from every other server",
     },
     {
-      what: "Heartbeats (UDP) arrive, but a rule drops TCP 7710. Then baton apply and check --all do not work.",
-      check: "nc -vz ADDRESS 7710 from the other server",
-      remedy: "allow TCP on this port from every other server",
+      what: "Heartbeats (UDP) arrive, but a rule blocks TCP port 7710, so `baton apply` and `baton check --all` do " +
+        "not work.",
+      check: "run `nc -vz ADDRESS 7710` on the other server",
+      remedy: "allow TCP on the interconnect port from every other server",
     },
     {
-      what: "An address under interconnect is wrong, or the server does not have it any more.",
-      check: "compare servers.SERVER.interconnect with ip -j addr on that server",
+      what: "An `interconnect` address in cluster.yaml is wrong, or the server no longer has that address.",
+      check: "compare `servers.SERVER.interconnect` with the output of `ip -j addr` on that server",
       remedy: "correct the address in cluster.yaml on all servers",
     },
   ],
@@ -53,19 +54,20 @@ export const PATH: CodeEntry = {
 /** 42: ours. */
 export const FILTER: CodeEntry = {
   code: 42,
-  title: "a rule for the network is missing",
-  meaning: "A security group or a network ACL of AWS blocks traffic that the cluster needs.",
+  title: "a security group or network ACL rule is missing",
+  meaning: "An AWS security group or network ACL blocks traffic that the cluster needs.",
   from: ["agent"],
   causes: [
     {
       what: "The security group of one server does not allow traffic from the other.",
-      check: "the message names the group and the rule",
-      remedy: "add the rule; a security group with itself as the source covers all servers",
+      check: "the message shows the security group and the missing rule",
+      remedy: "add the missing rule; a rule whose source is the security group itself covers all servers in that " +
+        "security group",
     },
     {
-      what: "A network ACL allows only one direction. It does not track connections.",
-      check: "look for a rule for the answers: ports 1024 to 65535",
-      remedy: "add a rule for the answers",
+      what: "A network ACL allows traffic in only one direction. Network ACLs are stateless.",
+      check: "look for a rule that allows return traffic on ports 1024 to 65535",
+      remedy: "add a rule that allows the return traffic",
     },
   ],
   commands: ["baton check"],
@@ -75,15 +77,16 @@ export const FILTER: CodeEntry = {
 /** 43: ours. */
 export const BOOT: CodeEntry = {
   code: 43,
-  title: "a reboot is faster than the detection",
-  meaning: "The server is back before the others notice its absence. That is safe, but a group that stopped with it " +
-    "waits for this server instead of starting at once on another.",
+  title: "a server reboots faster than the detection time",
+  meaning: "After a crash, the server is back before the other servers detect the failure. This is safe, but its " +
+    "groups wait for it to come back instead of failing over immediately.",
   from: ["agent"],
   causes: [
     {
-      what: "The machine boots within the detection time.",
-      check: "compare systemd-analyze with the detection time that baton check prints",
-      remedy: "shorten timing, or delay the start of the agent at boot, as the guide does with the start of the system",
+      what: "The machine boots in less than the detection time.",
+      check: "compare the boot time from `systemd-analyze` with the detection time that `baton check` prints",
+      remedy: "shorten `timing.detection`, or delay the agent's start at boot (the EXPRESSCLUSTER guide adjusts the " +
+        "OS startup time for the same reason)",
     },
   ],
   commands: ["baton check"],
@@ -93,26 +96,27 @@ export const BOOT: CodeEntry = {
 /** 44: ours. */
 export const FOREIGN: CodeEntry = {
   code: 44,
-  title: "somebody else uses the same address or record",
-  meaning: "A route, an Elastic IP or a record of this cluster leads to a machine outside the cluster. Two clusters " +
-    "with the same address take it from each other again and again.",
+  title: "a machine outside the cluster uses the same address or record",
+  meaning: "One of this cluster's routes, Elastic IPs or records points to a machine outside the cluster. Two " +
+    "clusters that use the same address keep taking it from each other.",
   from: ["resource aws-vip", "resource aws-eip", "resource aws-secondary-ip", "resource aws-dns", "agent"],
   causes: [
     {
-      what: "Another cluster has the same VIP, allocation id or name in its cluster.yaml.",
-      check: "the message names the ENI; the console shows its owner",
-      remedy: "give each cluster addresses of its own",
+      what: "Another cluster has the same VIP, allocation ID or DNS name in its cluster.yaml.",
+      check: "the message shows the ENI; the EC2 console shows which instance it belongs to",
+      remedy: "give each cluster its own addresses",
     },
     {
-      what: "Another cluster of the same name keeps its records in the same store, under the same prefix.",
-      check: "the message names the server that holds the record",
-      remedy: "give each cluster a name or a prefix of its own. If the server was removed from cluster.yaml, " +
-        "make sure that it is off, then remove the record",
+      what: "Another cluster with the same name keeps its witness records in the same store, under the same prefix.",
+      check: "the message shows which server holds the witness record",
+      remedy: "give each cluster its own name or prefix. If the server that holds the record was removed from " +
+        "cluster.yaml, make sure that it is off, and then delete the record",
     },
     {
-      what: "An instance was replaced, and the route still leads to the old one.",
-      check: "look for this ENI in the console",
-      remedy: "correct eni in cluster.yaml; the next activation points the routes to it",
+      what: "An instance was replaced, and the route still points to the old instance.",
+      check: "look up the route's target ENI in the EC2 console",
+      remedy:
+        "correct the `eni` option in cluster.yaml; Baton points the routes at that ENI when the resource next starts",
     },
   ],
   commands: ["baton check", "baton status"],
@@ -122,21 +126,21 @@ export const FOREIGN: CodeEntry = {
 /** 45: ours. */
 export const DIFFERS: CodeEntry = {
   code: 45,
-  title: "servers have different files or versions",
-  meaning:
-    "The servers have different versions of cluster.yaml or of Baton. So they may choose different servers for a " +
-    "group.",
+  title: "servers have different configurations or Baton versions",
+  meaning: "The servers run different versions of cluster.yaml or of Baton, so they may disagree about where a group " +
+    "should run.",
   from: ["agent"],
   causes: [
     {
-      what: "Somebody changed the file on one server only, or did not restart an agent after the change.",
-      check: "compare sha256sum cluster.yaml on each server; baton status --json has the digest of the running file",
-      remedy: "type baton apply FILE on one server",
+      what: "cluster.yaml was changed on only one server, or an agent was not restarted after the change.",
+      check: "compare `sha256sum cluster.yaml` on all servers; `baton status --json` shows the digest of the running " +
+        "configuration",
+      remedy: "run `baton apply FILE` on one server",
     },
     {
-      what: "An upgrade has not reached all servers.",
-      check: "baton version on each",
-      remedy: "finish the upgrade",
+      what: "Baton has not been upgraded on all servers.",
+      check: "run `baton version` on each server",
+      remedy: "upgrade the remaining servers",
     },
   ],
   commands: ["baton check", "baton version", "baton status"],

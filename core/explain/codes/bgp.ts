@@ -4,28 +4,30 @@ import type { CodeEntry } from "../entry.ts";
 export const BGP: CodeEntry = {
   code: 26,
   title: "a virtual IP is not announced by BGP",
-  meaning: "Routers send the clients to the server that announces the address. BIRD does that for Baton, and needs a " +
-    "session with at least one of the peers.",
+  meaning: "Routers send client traffic to the server that announces the address. Baton announces it through the " +
+    "BIRD routing daemon, which needs a BGP session with at least one peer.",
   from: ["resource bgp", "monitor bgp"],
   causes: [
     {
-      what: "BIRD does not run, or does not have the files that Baton writes for it.",
+      what: "BIRD is not running, or has not loaded the configuration files that Baton generates.",
       symptoms: ["bird-unusable"],
-      check: "birdc show protocols lists a baton_peer for each peer",
-      remedy: "start BIRD 2, and add the include line of the message to bird.conf",
+      check: "`birdc show protocols` should list one baton_peer protocol for each peer",
+      remedy: "start BIRD 2, and add the include line from the error message to bird.conf",
     },
     {
-      what: "A peer can't be reached, or refuses the session.",
+      what: "A BGP peer is unreachable, or refuses the session.",
       symptoms: ["session-down"],
-      check: "birdc show protocols all names the last error; birdc show bfd sessions shows BFD",
-      remedy: "compare asn and peerAsn with the peer; allow TCP 179, UDP 3784 and UDP 4784; set source if the peer " +
-        "is in another subnet",
+      check: "`birdc show protocols all` shows the last error; `birdc show bfd sessions` shows the BFD state",
+      remedy: "make sure that `asn` and `peerAsn` match the peer's settings; allow TCP 179, UDP 3784 and UDP 4784; " +
+        "set `source` if the peer is in another subnet",
     },
     {
-      what: "The VPC Route Server does not fit the file, or has not installed the route.",
+      what: "The VPC Route Server does not match cluster.yaml, or has not installed the route.",
       symptoms: ["route-server"],
-      check: "baton check --here compares its endpoints, peers, ASNs and propagations with the file",
-      remedy: "do what the finding says; baton cloudformation prints a route server that fits",
+      check:
+        "`baton check --here` compares the route server's endpoints, peers, ASNs and propagations with cluster.yaml",
+      remedy:
+        "fix what `baton check --here` reports; `baton cloudformation` prints a template with a matching route server",
     },
   ],
   commands: ["baton check --here"],

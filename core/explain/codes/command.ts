@@ -3,24 +3,26 @@ import type { CodeEntry } from "../entry.ts";
 /** 311: ours. */
 export const ARGUMENTS: CodeEntry = {
   code: 311,
-  title: "the command does not understand its arguments",
-  meaning: "An argument is missing, unknown, or has the wrong form. The command has done nothing.",
+  title: "invalid command arguments",
+  meaning: "An argument is missing, unknown or malformed. The command made no changes.",
   from: ["command line", "agent"],
   causes: [
     {
       what: "A command, option or name is misspelt.",
-      check: "baton help lists the commands, baton help COMMAND its options; baton status has the names",
-      remedy: "correct it as the message says",
+      check: "`baton help` lists the commands, `baton help COMMAND` lists a command's options, and `baton status` " +
+        "shows the names in the cluster",
+      remedy: "correct the spelling as the error message suggests",
     },
     {
-      what: "An option is missing that the command would ask for on a terminal.",
-      check: "the message names the option",
-      remedy: "add the option",
+      what: "A required option is missing, and the command can prompt for it only on a terminal.",
+      check: "the error message shows the missing option",
+      remedy: "add the missing option to the command line",
     },
     {
-      what: "The request names a host that the status endpoint does not know. It could come from a web page.",
-      check: "compare the host in the URL with statusNames in cluster.yaml",
-      remedy: "use the address or localhost in the URL, or add the name to statusNames",
+      what: "The status endpoint rejected a request for an unknown host name, because such a request could come from " +
+        "a malicious web page.",
+      check: "compare the host name in the URL with `statusNames` in cluster.yaml",
+      remedy: "use the IP address or localhost in the URL, or add the host name to `statusNames`",
     },
   ],
   commands: ["baton help", "baton status"],
@@ -30,32 +32,31 @@ export const ARGUMENTS: CodeEntry = {
 /** 312: ours. */
 export const NO_AGENT: CodeEntry = {
   code: 312,
-  title: "no agent answers, or it refuses the request",
-  meaning:
-    "Commands about the running cluster ask the agent of this server at its status endpoint. Without an answer, " +
-    "nothing " +
-    "is known about the groups. They may run on another server.",
+  title: "the agent does not respond, or rejects the request",
+  meaning: "Commands that work on the running cluster connect to the local agent's status endpoint. Without a " +
+    "response, the state of the groups is unknown; they may still be running on another server.",
   from: ["command line"],
   causes: [
     {
-      what: "The agent does not run here.",
-      check: "read systemctl status baton, and the last lines of the log",
-      remedy: "start it with systemctl start baton, or with baton run to see its messages",
+      what: "The agent is not running on this server.",
+      check: "run `systemctl status baton`, and read the last lines of the agent's log",
+      remedy: "start the agent with `systemctl start baton`, or with `baton run` to see its messages",
     },
     {
       what: "The agent hangs: a signal or debugger has stopped it, or the machine is overloaded.",
-      check: "ps -eo pid,stat,args shows a T in the second column for a stopped process",
-      remedy: "continue it with kill -CONT PID; if that does not help, restart the agent",
+      check: "`ps -eo pid,stat,args` shows T in the second column for a stopped process",
+      remedy: "resume the agent with `kill -CONT PID`; if that does not help, restart it",
     },
     {
-      what: "The agent listens at another address, because it was started with --status or another file.",
-      check: "the first line of its log has the address",
-      remedy: "name the file with -c, or the address with --url",
+      what: "The agent listens on a different address, because it was started with --status or with another " +
+        "configuration file.",
+      check: "the first line of the agent's log shows the address",
+      remedy: "specify the agent's configuration file with -c, or its address with --url",
     },
     {
-      what: "The command can't read the operator's token. Only the account of the agent may read it.",
-      check: "ls -l the path in the message",
-      remedy: "run the command as root, or as the account of the agent, on the server itself",
+      what: "The command can't read the operator token, which only the agent's user may read.",
+      check: "run `ls -l` on the path in the error message",
+      remedy: "run the command on the server itself, as root or as the agent's user",
     },
   ],
   commands: ["baton run", "baton status"],
@@ -65,31 +66,31 @@ export const NO_AGENT: CodeEntry = {
 /** 313: ours. */
 export const REFUSED: CodeEntry = {
   code: 313,
-  title: "an operation or a new file was refused, or was not done in time",
-  meaning: "The agent understood the request and says why it refuses. After a refusal, nothing has changed. After a " +
-    "timeout, the " +
-    "agent may still carry out the request.",
+  title: "an operation or configuration change was refused or timed out",
+  meaning: "The request was well formed, but the agent refused it or did not complete it in time; the error message " +
+    "gives the reason. A refused request changes nothing. After a timeout, the agent may still carry out the request.",
   from: ["command line", "agent"],
   causes: [
     {
-      what: "The group, server or monitor does not exist, waits for something, or is already in the requested state.",
-      check: "type baton status, and baton explain NAME with the name in the message",
-      remedy: "do what it waits for, then try again",
+      what: "The group, server or monitor does not exist, is waiting for something else, or is already in the " +
+        "requested state.",
+      check: "run `baton status`, and `baton explain NAME` with the name from the error message",
+      remedy: "resolve whatever blocks the operation, and then try again",
     },
     {
-      what:
-        "A server did not accept the new file: it is down, somebody changed its file by hand, or it lacks a drop-in.",
-      check: "the message names the server; baton status shows the file of each server",
-      remedy: "repair the server, or leave it out with baton apply NEW --without SERVER if it is down",
+      what: "A server did not accept the new configuration: the server is down, its cluster.yaml was edited by hand, " +
+        "or it lacks a drop-in.",
+      check: "the error message identifies the server; `baton status` shows which configuration each server has",
+      remedy: "fix the server or, if it is down, skip it with `baton apply NEW --without SERVER`",
     },
     {
-      what: "For the new file, agents that carry groups must restart.",
-      check: "baton diff OLD NEW, or baton apply NEW --dry-run",
-      remedy: "if the groups may move, add --allow-restart",
+      what: "The new configuration requires a restart of agents that are running groups.",
+      check: "run `baton diff OLD NEW` or `baton apply NEW --dry-run`",
+      remedy: "add --allow-restart if it is acceptable for the groups to move",
     },
     {
-      what: "The operation takes longer than the command waits.",
-      check: "baton status shows the progress, and what it waits for",
+      what: "The command stopped waiting before the operation was complete.",
+      check: "`baton status` shows the operation's progress and what it is waiting for",
       remedy: "wait longer with --wait SECONDS",
     },
   ],
@@ -101,33 +102,33 @@ export const REFUSED: CodeEntry = {
 export const OUTPUT: CodeEntry = {
   code: 314,
   title: "the command can't create its output",
-  meaning: "The output file exists already or can't be written, or some input for it is missing.",
+  meaning: "The output file already exists or can't be written, or information needed to generate it is missing.",
   from: ["command line"],
   causes: [
     {
-      what: "The file exists already. Baton does not overwrite it.",
-      check: "ls -l the path in the message",
-      remedy: "choose another name, or remove the file if nobody needs it",
+      what: "The output file already exists, and Baton does not overwrite it.",
+      check: "run `ls -l` on the path in the error message",
+      remedy: "choose another file name, or remove the file if it is no longer needed",
     },
     {
-      what: "The folder does not exist, or the account may not write to it.",
-      check: "ls -ld the folder in the message",
-      remedy: "create the folder, or choose another one",
+      what: "The output directory does not exist, or the current user can't write to it.",
+      check: "run `ls -ld` on the directory in the error message",
+      remedy: "create the directory, or choose another one",
     },
     {
       what: "The command can't write to standard output, because the disk is full.",
-      check: "df shows the free space in the folder of the output",
-      remedy: "free some space, or choose another folder",
+      check: "`df` shows the free space in the output directory",
+      remedy: "free some disk space, or choose another directory",
     },
     {
       what: "The AWS account has no instances or no Elastic IP in this region.",
-      check: "look for them in the console, in the region of the message",
-      remedy: "launch the servers first, allocate an Elastic IP, or give --region",
+      check: "look for the instances and Elastic IPs in the EC2 console, in the region that the error message shows",
+      remedy: "launch the servers first, allocate an Elastic IP, or specify --region",
     },
     {
-      what: "The addresses in the file do not fit into one VPC.",
-      check: "compare the addresses in the message",
-      remedy: "give the servers addresses in one /16, and NATs a subnet of their own",
+      what: "The addresses in cluster.yaml do not fit into one VPC.",
+      check: "compare the addresses in the error message",
+      remedy: "give all servers addresses in the same /16 block, and put NAT instances in a separate subnet",
     },
   ],
   commands: ["baton init", "baton cloudformation", "baton check"],

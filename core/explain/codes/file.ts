@@ -3,31 +3,31 @@ import type { CodeEntry } from "../entry.ts";
 /** 300: ours. */
 export const FILE_TEXT: CodeEntry = {
   code: 300,
-  title: "the file can't be read, or is not valid YAML",
-  meaning: "The file is missing, can't be read, or is not valid YAML. No agent starts with it. An agent that already " +
-    "runs goes " +
-    "on with the file that it has read.",
+  title: "cluster.yaml can't be read, or is not valid YAML",
+  meaning: "The configuration file is missing, unreadable or not valid YAML. An agent can't start with this file. An " +
+    "agent that is already running keeps its current configuration.",
   from: ["command line", "agent"],
   causes: [
     {
-      what: "The path is wrong, or you named no file and there is none at the default paths.",
-      check: "ls -l the path in the message; the default paths are ./cluster.yaml and /etc/baton/cluster.yaml",
-      remedy: "name the file with -c FILE, or run the command as an account that may read it",
+      what: "The path is wrong, or no configuration file was specified and none exists at the default paths.",
+      check: "run `ls -l` on the path in the error message; the default paths are ./cluster.yaml and " +
+        "/etc/baton/cluster.yaml",
+      remedy: "specify the configuration file with -c FILE, or run the command as a user who can read it",
     },
     {
-      what: "The file is indented with tabs or unevenly, or a bracket or quotation mark is not closed.",
-      check: "look at the line and column in front of the message, and at the line above",
-      remedy: "indent with two spaces; put quotes around text with a colon or a leading *, & or !",
+      what: "The YAML is indented with tabs or inconsistently, or has an unclosed bracket or quotation mark.",
+      check: "look at the line and column that the error message gives, and at the line above",
+      remedy: "indent with two spaces; quote any value that contains a colon or starts with *, & or !",
     },
     {
-      what: "An account other than root and that of the agent may change the file or a folder above it.",
-      check: "ls -ld the path in the message shows its owner and mode",
-      remedy: "run the chown or chmod command in the message",
+      what: "A user other than root or the agent's user can modify cluster.yaml or one of its parent directories.",
+      check: "run `ls -ld` on the path in the error message to see its owner and mode",
+      remedy: "run the chown or chmod command that the error message gives",
     },
     {
-      what: "The file is not encoded in UTF-8, or it is a different file.",
-      check: "the command 'file cluster.yaml' prints the encoding",
-      remedy: "save the file as UTF-8, or start from examples/vip.yaml or baton init",
+      what: "The file is not encoded in UTF-8, or is not a Baton configuration file.",
+      check: "`file cluster.yaml` prints the encoding",
+      remedy: "save the file as UTF-8, or start from examples/vip.yaml or `baton init`",
     },
   ],
   commands: ["baton check", "baton init"],
@@ -37,27 +37,25 @@ export const FILE_TEXT: CodeEntry = {
 /** 301: ours. */
 export const FILE_VALUE: CodeEntry = {
   code: 301,
-  title: "a key or a value of the file is wrong",
-  meaning:
-    "A key is missing or unknown, or its value has the wrong form. The message begins with the file, line, column " +
-    "and " +
-    "key, and ends with what is valid.",
+  title: "a key or value in cluster.yaml is invalid",
+  meaning: "A key is missing or unknown, or its value has the wrong format. The error message gives the file, line, " +
+    "column and key, followed by what would be valid.",
   from: ["command line", "agent"],
   causes: [
     {
-      what: "The key or word is misspelt, or the key is indented under the wrong section.",
-      check: "the message lists the valid keys; baton help TYPE lists the options of a type",
-      remedy: "correct it at the line and column in the message",
+      what: "A key or value is misspelt, or the key is indented under the wrong section.",
+      check: "the error message lists the valid keys; `baton help TYPE` lists the options of a type",
+      remedy: "correct cluster.yaml at the line and column that the error message gives",
     },
     {
-      what: "A time has no unit, or text that looks like a number has no quotes.",
-      check: "the message shows the value in brackets",
-      remedy: "write times as 500ms, 5s or 2m, and put quotes around text such as an account number",
+      what: "A duration has no unit, or a string that looks like a number is not quoted.",
+      check: "the error message shows the rejected value",
+      remedy: "write durations as 500ms, 5s or 2m, and quote numeric strings such as an AWS account ID",
     },
     {
       what: "A required key is missing, for all servers or for one.",
-      check: "the message names the servers without the key",
-      remedy: "set the key for all servers, or for one server under individually",
+      check: "the error message lists the servers that lack the key",
+      remedy: "set the key for all servers, or for a single server under `individually`",
     },
   ],
   commands: ["baton check", "baton help", "baton schema"],
@@ -67,27 +65,26 @@ export const FILE_VALUE: CodeEntry = {
 /** 302: ours. */
 export const FILE_NAME: CodeEntry = {
   code: 302,
-  title: "a name in the file is unknown, or used twice",
-  meaning: "The file refers to a server, group, resource or monitor that it does not contain, or two things have the " +
-    "same name " +
-    "or address although each needs its own.",
+  title: "a name in cluster.yaml is unknown or used twice",
+  meaning: "cluster.yaml refers to a server, group, resource or monitor that it does not define, or two entries " +
+    "share a name or address that must be unique.",
   from: ["command line", "agent"],
   causes: [
     {
-      what: "The name is misspelt, or its server, group, resource or monitor was renamed or removed.",
-      check: "the message lists the known names, or suggests one",
-      remedy: "correct the name, or restore the removed part",
+      what: "The name is misspelt, or the server, group, resource or monitor was renamed or removed.",
+      check: "the error message lists the defined names, or suggests one",
+      remedy: "correct the name, or restore the removed entry",
     },
     {
-      what:
-        "A group, resource, monitor or tie-breaker has the name of another one. Commands take a name without its kind.",
-      check: "the message has the line of the other one",
-      remedy: "rename one of them, also where the file refers to it",
+      what: "Two groups, resources, monitors or tie-breakers have the same name. Names must be unique across all of " +
+        "these, because commands identify them by name alone.",
+      check: "the error message gives the line number of the other entry",
+      remedy: "rename one of the entries, and update all references to it",
     },
     {
-      what: "An address or id was copied from another server and not changed.",
-      check: "compare the two servers that the message names",
-      remedy: "give each server its own; options of a type go under individually",
+      what: "An address or ID was copied from another server's entry and not changed.",
+      check: "compare the entries of the two servers in the error message",
+      remedy: "give each server its own value; per-server options of a type go under `individually`",
     },
   ],
   commands: ["baton check"],
@@ -97,22 +94,21 @@ export const FILE_NAME: CodeEntry = {
 /** 303: ours. */
 export const FILE_TIMES: CodeEntry = {
   code: 303,
-  title: "times in the file don't fit together",
-  meaning:
-    "With these times, two servers could carry a group at once, or a healthy server would lose its lease. Baton " +
-    "refuses " +
-    "the file. The message shows which times it compares.",
+  title: "the timing settings in cluster.yaml are inconsistent",
+  meaning: "With these timing settings, two servers could run a group at once, or a healthy server could lose its " +
+    "lease, so Baton rejects the configuration. The error message shows the conflicting values.",
   from: ["command line", "agent"],
   causes: [
     {
-      what: "The file sets one of the times that follow from the detection time.",
-      check: "baton check prints all times and their formulas when the file is valid",
-      remedy: "set only timing: fast, standard or relaxed, or { detection: 8s }, and let the rest follow",
+      what: "cluster.yaml overrides a timing value that is normally derived from the detection time.",
+      check: "once the configuration is valid, `baton check` prints all timing values and their formulas",
+      remedy:
+        "set `timing` to just fast, standard, relaxed or `{ detection: 8s }`, and let Baton derive the other values",
     },
     {
-      what: "A tie-breaker, a witness or the watchdog takes longer than the lease of a server lasts.",
-      check: "the message has both times, and a valid one",
-      remedy: "shorten its interval or timeout, or lengthen the detection time",
+      what: "The interval or timeout of a tie-breaker, a witness or the watchdog is too long for the lease duration.",
+      check: "the error message shows both durations, and a value that would be valid",
+      remedy: "shorten that interval or timeout, or increase the detection time",
     },
   ],
   commands: ["baton check", "baton simulate"],
@@ -122,34 +118,37 @@ export const FILE_TIMES: CodeEntry = {
 /** 304: ours. */
 export const FILE_TYPE: CodeEntry = {
   code: 304,
-  title: "a type can't be used, or refuses its options",
-  meaning: "A type in the file is unknown, is of another kind, can't be loaded, or refuses its options.",
+  title: "a type in cluster.yaml can't be used, or rejects its options",
+  meaning: "A resource, monitor, quorum or fence type in cluster.yaml is unknown, is used in the wrong section, " +
+    "can't be loaded, or rejects its options.",
   from: ["command line", "agent"],
   causes: [
     {
-      what: "The type is misspelt, or it is in the wrong section.",
-      check: "the message lists the types for this section; baton help TYPE describes a type",
-      remedy: "correct the type, or move the entry to groups, monitors, quorum or fence",
+      what: "The type is misspelt, or is used in the wrong section of cluster.yaml.",
+      check: "the error message lists the valid types for this section; `baton help TYPE` describes a type",
+      remedy: "correct the type, or move the entry to the right section: `groups`, `monitors`, `quorum` or `fence`",
     },
     {
-      what: "The file of a drop-in is missing.",
-      check: "the message lists the folders; the file is plugins/TYPE.ts or .js beside cluster.yaml or the executable",
-      remedy: "copy the file to this folder on every server",
+      what: "The drop-in file for a custom type is missing.",
+      check: "the error message lists the directories searched; Baton expects plugins/TYPE.ts or plugins/TYPE.js " +
+        "next to cluster.yaml or the executable",
+      remedy: "copy the drop-in file to the plugins directory on every server",
     },
     {
-      what: "The file of a drop-in can't be loaded.",
-      check: "baton plugin test FILE runs the drop-in alone and names the line",
-      remedy: "correct the file; if it needs permissions, add them with plugins: { TYPE: { allow } }",
+      what: "A drop-in file can't be loaded.",
+      check: "`baton plugin test FILE` runs the drop-in on its own and reports the failing line",
+      remedy: "fix the drop-in; if it needs permissions, grant them with `plugins: { TYPE: { allow } }`",
     },
     {
-      what: "An account other than root and that of the agent may change the file of a drop-in.",
-      check: "ls -ld the path in the message: the file, an import, or a folder above it",
-      remedy: "run the chown or chmod command in the message",
+      what: "A user other than root or the agent's user can modify a drop-in file.",
+      check: "run `ls -ld` on the path in the error message, which is the drop-in, a file that it imports, or a " +
+        "parent directory",
+      remedy: "run the chown or chmod command that the error message gives",
     },
     {
-      what: "The options of the type contradict each other.",
-      check: "the message comes from the type; docs/types.md lists its options",
-      remedy: "correct the options as the message says",
+      what: "The options set for the type contradict each other.",
+      check: "the error message describes the conflict; docs/types.md lists the options of each type",
+      remedy: "correct the options as the error message describes",
     },
   ],
   commands: ["baton check", "baton help", "baton plugin"],
@@ -159,23 +158,24 @@ export const FILE_TYPE: CodeEntry = {
 /** 305: ours. */
 export const FILE_SENSE: CodeEntry = {
   code: 305,
-  title: "two parts of the file contradict each other",
-  meaning: "Each part is valid alone. Together, one of them would have no effect, or another effect than it says.",
+  title: "two settings in cluster.yaml contradict each other",
+  meaning:
+    "Each setting is valid on its own, but in combination one of them would have no effect, or an unintended effect.",
   from: ["command line", "agent"],
   causes: [
     {
-      what: "Groups or resources wait for each other in a circle.",
-      check: "the message lists the circle in its order",
-      remedy: "remove one entry from startAfter, stopAfter or dependsOn",
+      what: "Groups or resources have a circular dependency.",
+      check: "the error message lists the members of the cycle in order",
+      remedy: "break the cycle by removing one entry from `startAfter`, `stopAfter` or `dependsOn`",
     },
     {
-      what: "A recovery has a step that its target does not support, or a script before a step that never runs.",
-      check: "compare target, reactivations, failovers and finalAction of the monitor",
-      remedy: "name a group or resource as target, or set the count to 0 and remove the script",
+      what: "A monitor's recovery has a step that its target does not support, or a script for a step that never runs.",
+      check: "compare the monitor's `target`, `reactivations`, `failovers` and `finalAction` settings",
+      remedy: "set `target` to a group or resource, or set the step's count to 0 and remove its script",
     },
     {
-      what: "The file has a witness and a tie-breaker. A cluster uses one or the other.",
-      check: "look at the entries under quorum",
+      what: "cluster.yaml defines both a witness and a tie-breaker. A cluster can use only one or the other.",
+      check: "look at the entries under `quorum`",
       remedy: "remove the witness or the tie-breakers",
     },
   ],

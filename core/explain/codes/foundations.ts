@@ -6,21 +6,20 @@ import type { CodeEntry } from "../entry.ts";
 export const CREDENTIALS: CodeEntry = {
   code: 46,
   title: "the AWS credentials will expire",
-  meaning:
-    "The credentials work now. But they are keys in a file or in the environment instead of an instance role, or " +
-    "they " +
-    "expire and nothing renews them.",
+  meaning: "The AWS credentials work now, but they are static keys in a file or in the environment rather than an " +
+    "instance role, or they will expire without being renewed.",
   from: ["agent"],
   causes: [
     {
-      what: "The agent uses the keys of a user, or the login of a person, instead of a role.",
-      check: "look in the environment of the service and in ~/.aws of its account",
+      what: "The agent uses an IAM user's access keys, or a personal login, instead of an IAM role.",
+      check: "look for credentials in the environment of the Baton service and in ~/.aws of the agent's user",
       remedy: "attach a role to the instance and remove the keys",
     },
     {
-      what: "The credentials belong to a session that ends.",
-      check: "the message has the time",
-      remedy: "use credentials that the SDK renews: an instance role, or assume-role in the shared files",
+      what: "The credentials belong to a temporary session that will expire.",
+      check: "the message shows the expiry time",
+      remedy: "use credentials that the AWS SDK renews: an instance role, or an assume-role profile in the shared " +
+        "AWS configuration files",
     },
   ],
   commands: ["baton check"],
@@ -30,27 +29,25 @@ export const CREDENTIALS: CodeEntry = {
 /** 47: ours. */
 export const WAY_OUT: CodeEntry = {
   code: 47,
-  title: "the path to AWS depends on an address that moves",
-  meaning:
-    "This server reaches the endpoint of its region through an address or route that a failover changes, or can't " +
-    "reach " +
-    "it. A standby server without a path to AWS can't take over.",
+  title: "access to the AWS API depends on an address that moves in a failover",
+  meaning: "This server reaches the regional AWS endpoint through an address or route that a failover changes, or " +
+    "can't reach the endpoint at all. A standby without access to AWS can't take over.",
   from: ["agent"],
   causes: [
     {
-      what: "The server reaches the internet only through the Elastic IP, and that moves.",
+      what: "The server reaches the internet only through the Elastic IP, which moves with the group.",
       check: "find out whether the instance has another public address",
-      remedy: "give each server a public address at launch, a NAT, or a VPC endpoint for EC2",
+      remedy: "give each server its own public address at launch, a route through a NAT, or a VPC endpoint for EC2",
     },
     {
-      what: "The HTTP proxy does not connect to the endpoint.",
-      check: "curl -x PROXY https://ec2.REGION.amazonaws.com/ on this server",
-      remedy: "correct aws.proxy (or HTTPS_PROXY), allow this server on the proxy, or add the endpoint to NO_PROXY",
+      what: "The HTTP proxy does not connect to the AWS endpoint.",
+      check: "run `curl -x PROXY https://ec2.REGION.amazonaws.com/` on this server",
+      remedy: "correct `aws.proxy` (or HTTPS_PROXY), allow this server on the proxy, or add the endpoint to NO_PROXY",
     },
     {
-      what: "The route to the NAT has the state blackhole.",
-      check: "look at 0.0.0.0/0 in the route table of this server's subnet",
-      remedy: "start the NAT, or change the route to one that runs",
+      what: "The route to the NAT is in the blackhole state.",
+      check: "look at the 0.0.0.0/0 route in the route table of this server's subnet",
+      remedy: "start the NAT, or point the route at a running NAT",
     },
   ],
   commands: ["baton check"],
@@ -60,22 +57,21 @@ export const WAY_OUT: CodeEntry = {
 /** 48: ours. */
 export const ROUTE_ROW: CodeEntry = {
   code: 48,
-  title: "a route table does not lead to the VIP",
-  meaning:
-    "Clients in the subnets of this table can't reach the VIP, whichever server carries the group. Other tables " +
-    "have a " +
-    "route to it.",
+  title: "a route table has no working route for the VIP",
+  meaning: "Clients in the subnets that use this route table can't reach the VIP, whichever server is active. Other " +
+    "route tables do have a route for the VIP.",
   from: ["resource aws-vip"],
   causes: [
     {
-      what: "The table has no route for the VIP.",
-      check: "look for the VIP as /32 (IPv6: /128) in the table in the message",
-      remedy: "add the route once, with the ENI of any server as its target",
+      what: "The route table has no route for the VIP.",
+      check: "look for a /32 route (IPv6: /128) for the VIP in the route table that the message shows",
+      remedy: "add the route once, with any server's ENI as its target",
     },
     {
-      what: "The route leads to an interface that does not exist any more.",
-      check: "the console shows the state blackhole",
-      remedy: "delete the route and add it again; if the group is about to start, its activation corrects the route",
+      what: "The route points to a network interface that no longer exists.",
+      check: "the VPC console shows the route's state as blackhole",
+      remedy:
+        "delete the route and add it again; if the group is about to start, Baton corrects the route during the start",
     },
   ],
   commands: ["baton check"],
@@ -85,17 +81,15 @@ export const ROUTE_ROW: CodeEntry = {
 /** 49: ours. */
 export const CONDITIONS: CodeEntry = {
   code: 49,
-  title: "the store ignores conditions",
-  meaning:
-    "The store of the witness accepts conditional writes but ignores the condition. So the witness could give its " +
-    "vote to " +
-    "both sides of a partition. Do not use this store.",
+  title: "the witness store does not enforce conditional writes",
+  meaning: "The witness store accepts conditional writes but ignores their conditions, so the witness could vote for " +
+    "both sides of a network partition. Do not use this store.",
   from: ["quorum s3", "quorum dynamodb", "quorum etcd"],
   causes: [
     {
-      what: "The store supports only a part of S3, or a proxy removes headers.",
-      check: "the message names the write that the store should have refused",
-      remedy: "use S3, DynamoDB, etcd, or a store that respects conditions",
+      what: "The store implements only part of the S3 API, or a proxy strips request headers.",
+      check: "the message shows the write that the store should have rejected",
+      remedy: "use S3, DynamoDB, etcd, or another store that enforces conditional writes",
     },
   ],
   commands: ["baton check"],
@@ -105,14 +99,15 @@ export const CONDITIONS: CodeEntry = {
 /** 50: ours. */
 export const AUTOSTART: CodeEntry = {
   code: 50,
-  title: "a service starts by itself at boot",
-  meaning: "A service of a group is enabled, so after a reboot it runs on a server that does not carry the group.",
+  title: "a group's service starts automatically at boot",
+  meaning: "A service that belongs to a group is enabled at boot, so after a reboot it runs even on a server that is " +
+    "not active for the group.",
   from: ["resource service"],
   causes: [
     {
-      what: "Its package has enabled the service, as most packages do.",
-      check: "systemctl is-enabled SERVICE; on Windows sc qc SERVICE",
-      remedy: "systemctl disable SERVICE; on Windows sc.exe config SERVICE start= demand",
+      what: "The service was enabled when its package was installed, as most packages do by default.",
+      check: "run `systemctl is-enabled SERVICE` (Windows: `sc qc SERVICE`)",
+      remedy: "run `systemctl disable SERVICE` (Windows: `sc.exe config SERVICE start= demand`)",
     },
   ],
   commands: ["baton check"],
@@ -122,38 +117,39 @@ export const AUTOSTART: CodeEntry = {
 /** 52: ours. */
 export const UNIT: CodeEntry = {
   code: 52,
-  title: "the service of the agent has unsafe settings, or can't be set up",
-  meaning:
-    "systemd decides which processes end together with the agent. With these settings, it may kill a stop script, " +
-    "or the " +
-    "dead man's switch, which must stop the groups of a dead agent.",
+  title: "the Baton system service has unsafe settings, or can't be set up",
+  meaning: "The systemd unit determines which processes are killed together with the agent. With the current " +
+    "settings, systemd may kill a stop script, or the dead man's switch, which must survive to stop the groups if " +
+    "the agent dies.",
   from: ["agent"],
   causes: [
     {
-      what: "The unit has the defaults of systemd, which do not suit Baton.",
-      check: "systemctl show baton.service --property=KillMode,OOMPolicy,TimeoutStopUSec,RuntimeMaxUSec",
-      remedy: "copy the lines of examples/baton.service, then type systemctl daemon-reload; no restart is needed",
+      what: "Baton's unit uses the systemd defaults, which are unsuitable for Baton.",
+      check: "run `systemctl show baton.service --property=KillMode,OOMPolicy,TimeoutStopUSec,RuntimeMaxUSec`",
+      remedy: "copy the settings from examples/baton.service into the unit, and run `systemctl daemon-reload`; no " +
+        "restart is needed",
     },
     {
-      what: "The agent runs as an account that may not move a process out of the cgroup of its service.",
-      check: "systemctl show baton.service --property=User; the journal says what the agent has tried",
-      remedy: "run it as root",
+      what: "The agent runs as a user who is not allowed to move a process out of the service's cgroup.",
+      check: "run `systemctl show baton.service --property=User`; the journal shows what the agent tried",
+      remedy: "run the agent as root",
     },
     {
-      what: "After a final action, the unit restarts the agent, and the fault begins again.",
-      check: "systemctl show baton.service --property=Restart,RestartPreventExitStatus",
-      remedy: "systemctl edit baton.service, and write RestartPreventExitStatus=3 under [Service]",
+      what: "systemd restarts the agent after a final action has deliberately stopped it, so the failure repeats.",
+      check: "run `systemctl show baton.service --property=Restart,RestartPreventExitStatus`",
+      remedy: "run `systemctl edit baton.service`, and add RestartPreventExitStatus=3 under [Service]",
     },
     {
-      what: "baton install or baton uninstall can't change the service.",
+      what: "`baton install` or `baton uninstall` can't modify the system service.",
       symptoms: ["system-unsupported", "no-rights", "file-unusable", "command-failed"],
-      check: "systemctl cat baton.service, or on Windows: sc.exe qc baton",
-      remedy: "type the command as root or an administrator; move a unit of your own away first",
+      check: "run `systemctl cat baton.service` (Windows: `sc.exe qc baton`)",
+      remedy:
+        "run the command as root or as an administrator; if you wrote your own unit file, move it out of the way first",
     },
     {
-      what: "systemd does not answer.",
-      check: "systemctl show baton.service, as the account of the agent",
-      remedy: "repair what the command reports",
+      what: "systemd does not respond.",
+      check: "run `systemctl show baton.service` as the agent's user",
+      remedy: "fix the error that systemctl reports",
     },
   ],
   commands: ["baton check --here"],

@@ -2,42 +2,42 @@ import type { Cause, CodeEntry } from "../entry.ts";
 import { ANSWER_STRANGE } from "./aws_access.ts";
 
 const FAILED: Cause = {
-  what: "The program found something wrong.",
+  what: "The script or program reported a failure.",
   symptoms: ["program-failed"],
-  check: "run it by hand, as the account of the agent, with the variables that docs/configuration.md lists",
-  remedy: "repair what the program reports",
+  check: "run the program by hand as the agent's user, with the environment variables that docs/configuration.md lists",
+  remedy: "fix the error that the program reports",
 };
 
 const MISSING: Cause = {
-  what: "A program is missing, or its folder is not in PATH.",
+  what: "A program is missing, or its directory is not in PATH.",
   symptoms: ["program-missing"],
-  check: "run command -v PROGRAM with the PATH of the service (a service manager has a short one of its own)",
-  remedy: "install the package that has it, write its absolute path, or set PATH in the unit of the agent",
+  check: "run `command -v PROGRAM` with the Baton service's PATH (service managers set their own, shorter PATH)",
+  remedy:
+    "install the package that provides the program, specify its absolute path, or set PATH in the agent's systemd unit",
 };
 
 const NOT_EXECUTABLE: Cause = {
-  what: "A program may not be executed.",
+  what: "A program is not executable.",
   symptoms: ["program-not-executable"],
-  check: "ls -l shows its mode; check the mount options of its file system for noexec",
-  remedy: "chmod +x the program",
+  check: "`ls -l` shows the program's mode; also check whether its file system is mounted with noexec",
+  remedy: "make the program executable with `chmod +x`",
 };
 
 const NO_RIGHTS: Cause = {
-  what: "The agent lacks rights.",
+  what: "The agent lacks the required privileges.",
   symptoms: ["no-rights"],
-  check: "find out which account the agent runs as",
-  remedy: "run it as root, or as an administrator; for addresses alone, CAP_NET_ADMIN and CAP_NET_RAW are enough",
+  check: "find out which user the agent runs as",
+  remedy: "run the agent as root or as an administrator; if it only manages IP addresses, CAP_NET_ADMIN and " +
+    "CAP_NET_RAW are enough",
 };
 
 /** 1: ours. A program of the operator has reported an error. */
 export const PROGRAM: CodeEntry = {
   code: 1,
-  title: "a program of your own failed",
-  meaning:
-    "A start, stop or fence script ended with a status other than 0, or an OCF agent reported that it failed or " +
-    "that its " +
-    "resource does not run. The message has the last output. The number of a monitoring script is the one that it " +
-    "reports, or its exit status.",
+  title: "a script or OCF agent failed",
+  meaning: "A start, stop or fence script exited with a non-zero status, or an OCF agent reported a failure or that " +
+    "its resource is not running. The error message includes the program's last output. For a monitor script, the " +
+    "code is the one that the script reports, or else its exit status.",
   from: [
     "resource script",
     "resource exec",
@@ -51,14 +51,14 @@ export const PROGRAM: CodeEntry = {
   causes: [
     FAILED,
     {
-      what: "The start script does not end. It must end with status 0 when the service runs.",
-      check: "run the script by hand and measure its time",
-      remedy: "let the script start the service in the background, or use the type service",
+      what: "The start script does not exit. It must exit with status 0 once the service is running.",
+      check: "run the script by hand and measure how long it takes",
+      remedy: "make the script start the service in the background, or use a resource of type `service`",
     },
     {
       what: "A stop script fails when there is nothing to stop.",
       check: "run the script twice in a row",
-      remedy: "let the script end with status 0 if the service does not run",
+      remedy: "make the script exit with status 0 if the service is not running",
     },
     MISSING,
     NOT_EXECUTABLE,
@@ -71,71 +71,70 @@ export const PROGRAM: CodeEntry = {
 export const INTERNAL: CodeEntry = {
   code: 99,
   title: "something that Baton needs on this machine is missing or broken",
-  meaning: "A program of the operating system, a file, a right or a device is missing or broken. In the guide, this " +
-    "number means " +
-    "that Python or the AWS CLI is missing. Baton needs neither, but ip (iproute2), ping, and systemctl for the type " +
-    "service.",
+  meaning: "A system program, file, privilege or device that Baton needs is missing or broken. In the EXPRESSCLUSTER " +
+    "guide, this code means that Python or the AWS CLI is missing. Baton needs neither; it needs `ip` (iproute2), " +
+    "`ping` and, for the `service` type, `systemctl`.",
   from: ["every"],
   causes: [
     MISSING,
     NOT_EXECUTABLE,
     NO_RIGHTS,
     {
-      what: "A command of the operating system failed, or its output was unexpected.",
+      what: "A system command failed, or printed unexpected output.",
       symptoms: ["command-failed"],
-      check: "run the command in the message by hand",
-      remedy:
-        "repair what the command reports: systemctl must know the service, and the NIC must support the address family",
+      check: "run the command from the error message by hand",
+      remedy: "fix the error that the command reports; for example, systemd must know the service, and the NIC must " +
+        "support the address family",
     },
     {
-      what: "A file that cluster.yaml names can't be read, or is not a certificate.",
+      what: "A file specified in cluster.yaml can't be read, or does not contain the expected certificate.",
       symptoms: ["file-unusable"],
-      check: "ls -l the file as the account of the agent",
-      remedy: "create the file, or let this account read it",
+      check: "run `ls -l` on the file as the agent's user",
+      remedy: "create the file, or make it readable by the agent's user",
     },
     {
-      what: "An account other than root and that of the agent may change a program that the agent runs.",
+      what: "A user other than root or the agent's user can modify a program that the agent runs.",
       symptoms: ["file-exposed"],
-      check: "ls -ld the path in the message shows its owner and mode",
-      remedy: "run the chown or chmod command in the message",
+      check: "run `ls -ld` on the path in the error message to see its owner and mode",
+      remedy: "run the chown or chmod command that the error message gives",
     },
     {
-      what: "The dead man's switch, the watchdog or the way to turn the machine off does not work.",
+      what: "The dead man's switch, the watchdog or the mechanism for powering off the machine does not work.",
       symptoms: ["safeguard-failed"],
-      check: "the journal names the device or the time that causes the problem",
-      remedy: "do what the message says after the semicolon, for example set a longer detection time",
+      check: "the journal shows the device or the timing value that causes the problem",
+      remedy: "follow the advice at the end of the error message, for example to increase the detection time",
     },
     {
       what: "A drop-in failed, or returned no valid result.",
       symptoms: ["plugin-failed"],
-      check: "baton run --verbose logs what plugins say",
-      remedy: "repair the file in plugins/",
+      check: "`baton run --verbose` logs the messages of drop-ins",
+      remedy: "fix the drop-in file in plugins/",
     },
     {
-      what: "A drop-in tried something that cluster.yaml does not allow, or that only the agent may do.",
+      what: "A drop-in attempted an operation that cluster.yaml does not allow, or that only the agent may perform.",
       symptoms: ["not-allowed"],
-      check: "baton status shows the attempt; docs/plugins.md says what each function may use",
-      remedy: "if you trust the drop-in, allow it with plugins: { TYPE: { allow } }",
+      check: "`baton status` shows the denied operation; docs/plugins.md lists what each drop-in function may use",
+      remedy: "if you trust the drop-in, grant the permission with `plugins: { TYPE: { allow } }`",
     },
-    { ...FAILED, what: "An OCF agent can't work here." },
+    { ...FAILED, what: "An OCF agent can't run on this server." },
     {
-      what: "The agent runs with --no-power, so it ends no machine.",
+      what: "The agent runs with --no-power, so it does not shut down, reboot or fence any machine.",
       symptoms: ["no-power"],
-      check: "baton status says so",
-      remedy: "start the agent without --no-power when the trial is over",
+      check: "`baton status` shows whether the agent runs with --no-power",
+      remedy: "restart the agent without --no-power when you have finished evaluating Baton",
     },
     {
-      what: "Baton does not run on this operating system.",
+      what: "Baton does not support this operating system.",
       symptoms: ["system-unsupported"],
-      check: "uname",
+      check: "run `uname`",
       remedy: "use Linux or Windows",
     },
     { area: "aws", ...ANSWER_STRANGE },
     {
       what: "Baton has a bug.",
       symptoms: ["baton-failed"],
-      check: "read the lines before it in the journal",
-      remedy: "report it with these lines and the output of baton version",
+      check: "read the journal lines that precede the error",
+      remedy: "report the bug, and include those journal lines and the output of `baton version`",
     },
   ],
   commands: ["baton status", "baton check", "baton version"],

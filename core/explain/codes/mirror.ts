@@ -3,77 +3,83 @@ import type { CodeEntry } from "../entry.ts";
 /** 25: ours. */
 export const MIRROR: CodeEntry = {
   code: 25,
-  title: "a mirror disk has only one good copy, or none that this server may use",
-  meaning:
-    "The data of a group has a copy on each of two servers. Baton lets a server use its copy only if it has every " +
-    "confirmed write. The message says which copy is good.",
+  title: "a mirror disk is degraded, or this server's replica can't be used",
+  meaning: "A mirror disk keeps a replica of the group's data on each of two servers. Baton lets a server use its " +
+    "replica only if the replica contains every acknowledged write. The error message states which replica is up to " +
+    "date.",
   from: ["resource mirror-disk", "monitor mirror-disk"],
   causes: [
     {
-      what: "The other server, or the path between the mirrors, is down.",
+      what: "The other server, or the replication link to it, is down.",
       symptoms: ["one-copy"],
-      check: "baton status; ping the interconnect address of the other server; is the port of the mirror open?",
-      remedy: "repair it; the mirror then copies by itself what is missing",
+      check:
+        "run `baton status`, ping the other server's interconnect address, and check that the mirror's port is open",
+      remedy: "restore the server or the link; the mirror then resynchronizes automatically",
     },
     {
-      what: "The copy is being brought up to date.",
+      what: "The replica is being resynchronized.",
       symptoms: ["copying"],
-      check: "baton status: the monitor of the mirror says how much is missing",
-      remedy: "wait; until then only the other server can carry the group",
+      check: "in `baton status`, the mirror's monitor shows how much data remains to be copied",
+      remedy: "wait for the resynchronization to finish; until then, only the server with the up-to-date replica can " +
+        "run the group",
     },
     {
-      what: "The copy of this server lacks writes that the other one has.",
+      what: "This server's replica is outdated: it lacks writes that the other replica has.",
       symptoms: ["copy-old"],
-      check: "baton status on both servers",
-      remedy: "start the server that has the latest copy; the mirror then copies by itself what is missing",
+      check: "run `baton status` on both servers",
+      remedy: "start the server that has the up-to-date replica; the mirror then resynchronizes automatically",
     },
     {
-      what: "A disk has failed, so its copy is out of use.",
+      what: "A disk has failed, so its replica is out of service.",
       symptoms: ["disk-failed"],
-      check: "dmesg on that server, and the state of its EBS volume",
-      remedy: "on that server: baton mirror recover after a repair of the disk, baton mirror create for a new one",
+      check: "run `dmesg` on the server with the failed disk, and check the state of its EBS volume",
+      remedy: "on the affected server, run `baton mirror recover` after repairing the disk, or `baton mirror create` " +
+        "after replacing it",
     },
     {
-      what: "DRBD 8.4 has lost track of a flush when it held writes back, or a disk hangs.",
+      what: "DRBD 8.4 lost track of a disk flush while writes were suspended, or a disk is hung.",
       symptoms: ["write-stuck"],
-      check: "cat /proc/drbd: the number after ap: never returns to 0",
-      remedy: "restart that server; no confirmed write is lost",
+      check: "in `cat /proc/drbd`, the count of pending application writes (ap:) never returns to 0",
+      remedy: "reboot the affected server; no acknowledged write is lost",
     },
     {
-      what: "Each copy has writes that the other one lacks, because somebody has used both.",
+      what: "The replicas have diverged (split brain): both were written to separately, so each has writes that the " +
+        "other lacks.",
       symptoms: ["two-histories"],
-      check: "baton mirror status: how much each server has changed, and since when",
-      remedy: "choose the server whose writes are given up: baton mirror recover --discard SERVER",
+      check: "`baton mirror status` shows how much data each server has changed, and since when",
+      remedy: "choose the server whose writes to discard, and run `baton mirror recover --discard SERVER`",
     },
     {
-      what: "The mirror does not run on this server, or was never created.",
+      what: "The mirror is not running on this server, or was never created.",
       symptoms: ["mirror-down"],
-      check: "drbdadm status; lsmod | grep drbd",
-      remedy: "start the agent, which brings it up; baton mirror create --dry-run says what the partition holds",
+      check: "run `drbdadm status` and `lsmod | grep drbd`",
+      remedy: "start the agent, which brings the mirror up; `baton mirror create --dry-run` shows what the partition " +
+        "contains",
     },
     {
-      what: "baton mirror create would destroy data, or a copy that may be the latest one.",
+      what: "`baton mirror create` would destroy existing data, or a replica that may be the most recent one.",
       symptoms: ["has-data"],
-      check: "the message names the serial number, the size and the content of the partition",
-      remedy: "correct dataPartition; --keep-data makes a mirror of a file system, and --overwrite DESTROYS it",
+      check: "the error message shows the partition's serial number, size and contents",
+      remedy: "correct `dataPartition`, add --keep-data to mirror the existing file system, or add --overwrite to " +
+        "DESTROY the existing data",
     },
     {
-      what: "A command of DRBD or of the file system did not do what it was asked for.",
+      what: "A DRBD or file system command failed.",
       symptoms: ["command-failed"],
-      check: "the message has the command; dmesg has the words of the kernel",
-      remedy: "repair what the message names; the agent tries again by itself",
+      check: "the error message shows the command; `dmesg` shows the kernel's messages",
+      remedy: "fix the reported error; the agent retries automatically",
     },
     {
-      what: "DRBD is not installed, or this server lacks a partition or folder.",
+      what: "DRBD is not installed, or a configured partition or directory does not exist on this server.",
       symptoms: ["system-unsupported", "not-on-server"],
-      check: "modprobe drbd; drbdadm --version; ls -l of the partition and the folder",
-      remedy: "install the module and drbd-utils, or correct the options",
+      check: "run `modprobe drbd` and `drbdadm --version`, and run `ls -l` on the partition and the directory",
+      remedy: "install the DRBD kernel module and drbd-utils, or correct the resource's options",
     },
     {
-      what: "A file in /etc/drbd.d is in the way.",
+      what: "An existing file in /etc/drbd.d conflicts with the file that Baton generates for the mirror.",
       symptoms: ["file-unusable"],
-      check: "the message names it",
-      remedy: "move it away, or rename the resource",
+      check: "the error message shows the file's path",
+      remedy: "move the file out of /etc/drbd.d, or rename the resource",
     },
   ],
   commands: ["baton mirror status", "baton check --here"],

@@ -3,22 +3,21 @@ import type { CodeEntry } from "../entry.ts";
 /** 21: ours. */
 export const ADDRESS_TAKEN: CodeEntry = {
   code: 21,
-  title: "another machine has the address",
-  meaning:
-    "Another machine on the network answers for the address. So Baton did not add it here: two machines with one " +
-    "address " +
-    "are worse than none.",
+  title: "another machine is already using the address",
+  meaning: "Another machine on the network responds at the floating IP address. To avoid an address conflict, Baton " +
+    "did not add the address on this server.",
   from: ["resource floating-ip"],
   causes: [
     {
-      what: "The former carrier still has the address, because it is cut off or was not stopped.",
+      what: "The previously active server still has the address, because that server is isolated or the group was " +
+        "not stopped there.",
       symptoms: ["address-taken"],
-      check: "type baton status and ip -j addr on the other server",
-      remedy: "stop the group there, or fence that server; Baton tries again by itself",
+      check: "run `baton status` and `ip -j addr` on the other server",
+      remedy: "stop the group on the other server, or fence that server; Baton retries automatically",
     },
     {
       what: "The address belongs to another machine, or a DHCP server has assigned it.",
-      check: "look up the hardware address of the message with arp -n, on the switch, or in the DHCP leases",
+      check: "look up the MAC address from the error message with `arp -n`, on the switch, or in the DHCP leases",
       remedy: "choose an unused address, and exclude it from the DHCP range",
     },
   ],
@@ -30,14 +29,15 @@ export const ADDRESS_TAKEN: CodeEntry = {
 export const NO_LINK: CodeEntry = {
   code: 22,
   title: "the NIC has no link",
-  meaning: "The network interface of the address has no connection, so no client can reach it.",
+  meaning: "The network interface that holds the address has no link, so clients can't reach the address.",
   from: ["monitor floating-ip"],
   causes: [
     {
-      what: "The cable, the switch port or the virtual network is down, or somebody has set the interface down.",
+      what:
+        "The cable, the switch port or the virtual network is down, or the interface was administratively disabled.",
       symptoms: ["no-link"],
-      check: "ip link show NIC: the state must be UP, with the flag LOWER_UP",
-      remedy: "repair the link; the recovery moves the group to a server with a link",
+      check: "`ip link show NIC` must show the state UP and the flag LOWER_UP",
+      remedy: "restore the link; the monitor's recovery moves the group to a server that has a link",
     },
   ],
   commands: ["baton status", "baton move GROUP SERVER"],
@@ -47,22 +47,22 @@ export const NO_LINK: CodeEntry = {
 /** 23: ours. */
 export const RECORD_CHANGED: CodeEntry = {
   code: 23,
-  title: "the DNS record has another address",
-  meaning: "The DNS record does not have the address of the server that carries the group.",
+  title: "the DNS record points to the wrong address",
+  meaning: "The DNS record does not point to the group's active server.",
   from: ["monitor aws-dns"],
   causes: [
     {
-      what: "Another cluster or a person has changed the record.",
+      what: "Another cluster or a user has changed the DNS record.",
       symptoms: ["record-changed"],
-      check:
-        "CloudTrail shows who called ChangeResourceRecordSets; look for another cluster with the same name and zone",
-      remedy: "give each cluster its own name; the recovery writes this record again by itself",
+      check: "CloudTrail shows who called ChangeResourceRecordSets; look for another cluster with the same DNS name " +
+        "and hosted zone",
+      remedy: "give each cluster its own DNS name; the monitor's recovery rewrites the record automatically",
     },
     {
-      what: "The change has not reached all name servers yet, or a resolver still has the old record.",
+      what: "The change has not reached all name servers yet, or a resolver has cached the old record.",
       symptoms: ["record-outdated"],
-      check: "dig NAME @NAMESERVER for each name server of the zone",
-      remedy: "wait; if this happens after each failover, use a longer startDelay for the monitor",
+      check: "run `dig NAME @NAMESERVER` for each name server of the zone",
+      remedy: "wait; if this happens after every failover, increase the monitor's `startDelay`",
     },
   ],
   commands: ["baton status", "baton explain NAME"],
@@ -72,40 +72,42 @@ export const RECORD_CHANGED: CodeEntry = {
 /** 24: ours. */
 export const FILE_SYSTEM: CodeEntry = {
   code: 24,
-  title: "a file system has a problem",
-  meaning:
-    "Baton could not mount or unmount the file system, or it is not mounted on the carrier, or it does not answer.",
+  title: "a file system can't be mounted, unmounted or accessed",
+  meaning: "Baton could not mount or unmount the file system, or the file system is not mounted on the active server " +
+    "or does not respond.",
   from: ["resource filesystem", "monitor filesystem", "resource aws-ebs"],
   causes: [
     {
-      what: "A process, or another mount inside it, still uses the file system.",
+      what: "The file system is busy: a process is using it, or another file system is mounted inside it.",
       symptoms: ["still-used"],
-      check: "the message names the processes and mounts; fuser -vmM PATH shows more",
-      remedy: "start and stop them with a later resource of the group, which stops first",
+      check: "the error message lists the processes and mounts; `fuser -vmM PATH` shows more detail",
+      remedy: "manage those processes and mounts with a resource listed later in the group, so that they stop before " +
+        "the unmount",
     },
     {
-      what: "The disk or its server does not answer, or reports errors.",
+      what: "The disk or the file server does not respond, or reports errors.",
       symptoms: ["disk-failed"],
-      check: "journalctl -k shows errors of the disk; for NFS, test the connection to the server",
-      remedy: "repair it; the recovery moves the group to another server, which may reach the disk",
+      check: "`journalctl -k` shows disk errors; for NFS, test the connection to the file server",
+      remedy: "fix the disk or the file server; the monitor's recovery moves the group to another server, which may " +
+        "still have access",
     },
     {
       what: "The file system is not mounted.",
       symptoms: ["not-mounted"],
-      check: "findmnt PATH; the system journal shows who has unmounted it",
-      remedy: "let only Baton mount and unmount this file system; the recovery mounts it again",
+      check: "run `findmnt PATH`; the system log shows who unmounted the file system",
+      remedy: "let only Baton mount and unmount this file system; the monitor's recovery mounts it again",
     },
     {
-      what: "The system refuses to mount the file system, or another one is mounted there.",
+      what: "The mount failed, or a different file system is already mounted at the mount point.",
       symptoms: ["mount-failed"],
-      check: "the message has the output of mount; findmnt PATH shows the present mount",
-      remedy: "correct device, fsType, path or mountOptions, or repair the file system",
+      check: "the error message includes the output of `mount`; `findmnt PATH` shows what is currently mounted",
+      remedy: "correct the `device`, `fsType`, `path` or `mountOptions` option, or repair the file system",
     },
     {
-      what: "This server does not have the disk.",
+      what: "The disk is not attached to this server.",
       symptoms: ["not-on-server"],
-      check: "lsblk -o NAME,SERIAL,UUID",
-      remedy: "attach the disk to every server, or add an aws-ebs before this resource",
+      check: "run `lsblk -o NAME,SERIAL,UUID`",
+      remedy: "attach the disk to every server, or add an aws-ebs resource before this resource",
     },
   ],
   commands: ["baton status", "baton explain NAME"],

@@ -6,22 +6,23 @@ import { AWS_THINGS } from "./aws_things.ts";
 /** Answers of a witness's store. */
 const STORES: readonly Cause[] = [
   {
-    what: "The bucket or table of the witness does not exist in this region.",
+    what: "The witness's bucket or table does not exist in this region.",
     symptoms: ["no-store"],
-    check: "look for it in the console, in the region of the option region",
-    remedy: "create it, or correct bucket, table or region of the witness",
+    check:
+      "look for the bucket or table in the AWS console, in the region that the witness's `region` option specifies",
+    remedy: "create the bucket or table, or correct the witness's `bucket`, `table` or `region` option",
   },
   {
-    what: "The object is not a record of Baton.",
+    what: "An object in the witness store is not a Baton witness record.",
     symptoms: ["not-a-record"],
-    check: "look at the object or item in the message",
-    remedy: "choose another prefix; stop all servers before you remove the object",
+    check: "inspect the object or item that the error message mentions",
+    remedy: "choose another `prefix`; if you delete the object instead, stop all servers first",
   },
   {
-    what: "etcd refuses the user, or lacks its JSON gateway or its majority.",
+    what: "etcd rejects the user, has its JSON gateway disabled, or has lost quorum.",
     symptoms: ["store-refuses"],
-    check: "etcdctl endpoint status, etcdctl alarm list, and the role of the user",
-    remedy: "do what the message says after the semicolon",
+    check: "run `etcdctl endpoint status` and `etcdctl alarm list`, and review the etcd user's role",
+    remedy: "follow the advice at the end of the error message",
   },
 ];
 
@@ -30,62 +31,62 @@ const NETWORK: readonly Cause[] = [
   {
     what: "No program listens on this port.",
     symptoms: ["connection-refused"],
-    check: "on that machine, ss -ltn (Windows: netstat -an) shows the programs and addresses that listen",
-    remedy: "start the service, or correct host, port or url",
+    check: "on the target machine, `ss -ltn` (Windows: `netstat -an`) lists the listening addresses and ports",
+    remedy: "start the service, or correct the `host`, `port` or `url` option",
   },
   {
-    what: "This server has no route to the address, or can't resolve the name.",
+    what: "This server has no route to the address, or can't resolve the host name.",
     symptoms: ["unreachable"],
-    check: "ip route get ADDRESS, and getent hosts NAME, on this server",
-    remedy: "correct the route table of the subnet, the name, or the name service",
+    check: "run `ip route get ADDRESS` and `getent hosts NAME` on this server",
+    remedy: "correct the subnet's route table, the host name, or the DNS configuration",
   },
   {
-    what: "The answer of the service is not the expected one.",
+    what: "The service returned an unexpected response.",
     symptoms: ["answer-wrong"],
-    check: "send the same request from this server, for example with curl -i URL",
-    remedy: "repair the service, or correct status, contains, method, url, expect or query",
+    check: "send the same request from this server, for example with `curl -i URL`",
+    remedy: "fix the service, or correct the check's `status`, `contains`, `method`, `url`, `expect` or `query` option",
   },
   {
-    what: "The service says that it is starting or recovering.",
+    what: "The service reports that it is starting or recovering.",
     symptoms: ["starting"],
-    check: "the log of the service shows its progress",
+    check: "the service's log shows its progress",
     remedy: "wait; recovery after a crash can take minutes",
   },
   {
-    what: "The service is running, but has no free connection.",
+    what: "The service is running, but has reached its connection limit.",
     symptoms: ["overloaded"],
-    check: "compare the number of its connections with its limit",
+    check: "compare the number of open connections with the service's limit",
     remedy: "close idle connections, use a connection pool, or raise the limit",
   },
   {
     what: "The service rejects the check's login, or the secret can't be read.",
     symptoms: ["login-refused"],
-    check: "log in from this server with the user and the password of the check",
-    remedy: "correct the secret, or grant the user access; a restart of the service does not help",
+    check: "log in from this server with the check's user name and password",
+    remedy: "correct the secret, or grant the user access; restarting the service does not help",
   },
   {
     what: "The database is a replica where a primary is expected, or the reverse.",
     symptoms: ["role-wrong"],
-    check: "SELECT pg_is_in_recovery() on PostgreSQL, SELECT @@read_only on MySQL",
-    remedy: "promote or demote the database, or correct role",
+    check: "run `SELECT pg_is_in_recovery()` on PostgreSQL, or `SELECT @@read_only` on MySQL",
+    remedy: "promote or demote the database, or correct the check's `role` option",
   },
   {
-    what: "The check can't log in to confirm the role of the database.",
+    what: "The check can't log in to confirm whether the database is a primary or a replica.",
     symptoms: ["role-unknown"],
-    check: "the message says why the login fails",
-    remedy: "correct the secret or the certificate, or free a connection",
+    check: "the error message shows why the login failed",
+    remedy: "correct the secret or the certificate, or free a database connection",
   },
   {
     what: "The URL is invalid.",
     symptoms: ["url-invalid"],
-    check: "it must begin with http:// or https://",
-    remedy: "correct url",
+    check: "the URL must begin with http:// or https://",
+    remedy: "correct the `url` option",
   },
   {
-    what: "The agent can't verify the certificate.",
+    what: "The agent can't verify the service's TLS certificate.",
     symptoms: ["certificate-invalid"],
-    check: "openssl s_client -connect HOST:PORT shows its issuer and its expiry date",
-    remedy: "renew the certificate, or set caFile to your own CA",
+    check: "`openssl s_client -connect HOST:PORT` shows the certificate's issuer and expiry date",
+    remedy: "renew the certificate, or set `caFile` to your own CA certificate",
   },
 ];
 
@@ -93,10 +94,9 @@ const NETWORK: readonly Cause[] = [
 export const REQUEST: CodeEntry = {
   code: 5,
   title: "a request was refused, or its target does not exist",
-  meaning:
-    "EC2, a store, a web server or this machine has refused a request: something in cluster.yaml does not exist, " +
-    "may not " +
-    "be used, or is in the wrong state. As a warning (105), Baton does not know whether this is so.",
+  meaning: "EC2, a witness store, a web server or this machine refused a request, because something that " +
+    "cluster.yaml refers to does not exist, is not accessible, or is in the wrong state. As a warning (105), the " +
+    "code means that Baton could not determine the actual state.",
   from: [
     "resource aws-vip",
     "resource aws-eip",

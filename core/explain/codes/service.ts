@@ -3,22 +3,22 @@ import type { CodeEntry } from "../entry.ts";
 /** 27: ours. */
 export const SERVICE: CodeEntry = {
   code: 27,
-  title: "a service does not run",
-  meaning: "The service manager says that a service has ended, or that it keeps restarting it. As a warning: the " +
-    "service is on its way up or down.",
+  title: "a service is not running",
+  meaning: "The service manager reports that a service has stopped, or is being restarted repeatedly. As a warning " +
+    "(127), the code means that the service is starting or stopping.",
   from: ["monitor service"],
   causes: [
     {
-      what: "The service has crashed, or somebody has stopped or restarted it.",
+      what: "The service crashed, or was stopped or restarted outside Baton.",
       symptoms: ["service-down"],
-      check: "systemctl status SERVICE and journalctl -u SERVICE say why; on Windows, the event log",
-      remedy: "repair the service; to work on it by hand, type baton freeze first",
+      check: "`systemctl status SERVICE` and `journalctl -u SERVICE` show the reason; on Windows, see the event log",
+      remedy: "fix the service; before you work on it by hand, run `baton freeze GROUP`",
     },
     {
-      what: "The service crashes again and again, and systemd restarts it each time.",
+      what: "The service crashes repeatedly, and systemd restarts it each time.",
       symptoms: ["service-restarts"],
-      check: "journalctl -u SERVICE shows each end",
-      remedy: "repair the service, or raise restarts of its monitor if it ends by design",
+      check: "`journalctl -u SERVICE` shows each exit",
+      remedy: "fix the service or, if it exits by design, increase its monitor's `restarts` option",
     },
   ],
   commands: ["baton status", "baton why"],

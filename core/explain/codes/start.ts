@@ -3,37 +3,37 @@ import type { CodeEntry } from "../entry.ts";
 /** 306: ours. */
 export const KEY: CodeEntry = {
   code: 306,
-  title: "the key of the interconnect can't be used",
-  meaning:
-    "The key signs the heartbeats. An agent starts only with a key that is long enough and that no other account " +
-    "can read.",
+  title: "the cluster key can't be used",
+  meaning: "The cluster key authenticates the heartbeats between servers. An agent starts only if the key is long " +
+    "enough and no other user can read it.",
   from: ["agent"],
   causes: [
     {
-      what: "The key file is missing. Its path is relative to cluster.yaml, and baton.key by default.",
-      check: "ls -l the path in the message, as the account of the agent",
-      remedy: "copy the file from another server; for a new cluster, type baton key > baton.key",
+      what: "The key file is missing. Its path is relative to cluster.yaml, and defaults to baton.key.",
+      check: "run `ls -l` on the path in the error message, as the agent's user",
+      remedy: "copy the key file from another server; for a new cluster, run `baton key > baton.key`",
     },
     {
-      what: "Other accounts can read the key file.",
-      check: "ls -l shows more than -rw-------",
-      remedy: "chmod 600 the file; if somebody may have read it, replace the key on all servers",
+      what: "Other users can read the key file.",
+      check: "`ls -l` shows more permissions than -rw-------",
+      remedy: "run `chmod 600` on the key file; if the key may have been exposed, replace it on all servers",
     },
     {
-      what: "An account other than root and that of the agent may replace the key file.",
-      check: "ls -ld the path in the message",
-      remedy:
-        "run the chown or chmod command in the message; if somebody may have read the key, replace it on all servers",
+      what: "A user other than root or the agent's user can replace the key file.",
+      check: "run `ls -ld` on the path in the error message",
+      remedy: "run the chown or chmod command that the error message gives; if the key may have been exposed, " +
+        "replace it on all servers",
     },
     {
-      what: "The key file has more than two lines. Each line is a key; two are valid only while you change the key.",
-      check: "wc -l counts the lines",
-      remedy: "keep the key that all servers have; baton key --retire ends a change of the key",
+      what: "The key file has more than two lines. Each line is a key, and a second key is allowed only during a key " +
+        "rotation.",
+      check: "count the lines in the key file with `wc -l`",
+      remedy: "keep only the key that all servers share; `baton key --retire` completes a key rotation",
     },
     {
-      what: "The key is too short.",
-      check: "wc -c counts the characters; a key needs 32 or more",
-      remedy: "create a key with baton key, and copy it to every server",
+      what: "The cluster key is too short.",
+      check: "count the characters with `wc -c`; a key needs at least 32",
+      remedy: "create a key with `baton key`, and copy it to every server",
     },
   ],
   commands: ["baton key", "baton check --here"],
@@ -44,24 +44,27 @@ export const KEY: CodeEntry = {
 export const IDENTITY: CodeEntry = {
   code: 307,
   title: "this machine can't be identified as one of the servers",
-  meaning: "An agent finds its server in cluster.yaml by --server, then by the host name, then by the interconnect " +
-    "address of " +
-    "the machine. Here, none of these fits exactly one server.",
+  meaning: "An agent identifies its own entry in cluster.yaml by the --server option, then by host name, and then by " +
+    "the machine's interconnect address. On this machine, none of these matches exactly one server.",
   from: ["agent", "command line"],
   causes: [
     {
-      what: "The host name is not the name in the file, and no interconnect address of the file is on this machine.",
-      check: "compare hostname and ip -br addr with servers in the file; the message shows both",
-      remedy: "correct interconnect, set hostname of the server in the file, or start it with --server NAME",
+      what: "The host name matches no server in cluster.yaml, and this machine has none of the configured " +
+        "interconnect addresses.",
+      check: "compare the output of `hostname` and `ip -br addr` with `servers` in cluster.yaml; the error message " +
+        "shows both sides",
+      remedy: "correct the server's `interconnect` or set its `hostname` in cluster.yaml, or start the agent with " +
+        "--server NAME",
     },
     {
-      what: "The file belongs to another cluster, or this machine is not one of its servers.",
-      check: "read the name of the cluster in the file, and the servers in the message",
-      remedy: "name the right file with -c",
+      what: "The configuration file belongs to another cluster, or this machine is not one of its servers.",
+      check: "look at the cluster name in the configuration file, and at the servers that the error message lists",
+      remedy: "specify the correct configuration file with -c",
     },
     {
-      what: "The machine has the interconnect addresses of two servers, for example in a trial on one machine.",
-      check: "ip -br addr",
+      what:
+        "The machine has the interconnect addresses of two servers, for example in a test cluster on a single machine.",
+      check: "list this machine's addresses with `ip -br addr`",
       remedy: "start each agent with --server NAME",
     },
   ],
@@ -72,45 +75,51 @@ export const IDENTITY: CodeEntry = {
 /** 308: ours. */
 export const STATE_FOLDER: CodeEntry = {
   code: 308,
-  title: "the folder for state and journal can't be used",
-  meaning:
-    "A server stores its votes in this folder. Without them, two servers could carry a group. So an agent starts " +
-    "only if " +
-    "it can read and write the folder, and no other agent uses it.",
+  title: "the state directory can't be used",
+  meaning: "A server persists its votes and its journal in the state directory. Without the stored votes, two " +
+    "servers could run a group at once, so an agent starts only if it can read and write the directory and no other " +
+    "agent is using it.",
   from: ["agent"],
   causes: [
     {
-      what: "The account of the agent may not write there, or the file system is full or read-only.",
-      check: "create a file in the folder as this account; df -h and df -i show the free space",
-      remedy: "run the agent as root, free some space, or set state in cluster.yaml to a folder of the account",
+      what: "The agent's user can't write to the state directory, or the file system is full or read-only.",
+      check:
+        "try to create a file in the directory as the agent's user; `df -h` and `df -i` show the free space and inodes",
+      remedy: "run the agent as root, free some disk space, or set `state` in cluster.yaml to a directory that the " +
+        "agent's user owns",
     },
     {
-      what: "Other accounts may write to the folder, or it contains a link. They could redirect what the agent writes.",
-      check: "ls -la the folder in the message shows the owners",
-      remedy: "run the command in the message, or let the agent create a new folder",
+      what: "Other users can write to the state directory, or it contains a link. Either could be used to redirect " +
+        "the agent's writes.",
+      check: "run `ls -la` on the directory in the error message to see the owners",
+      remedy: "run the command that the error message gives, or let the agent create a new directory",
     },
     {
-      what: "Another agent uses the folder.",
-      check: "baton status and the service manager show which agents run",
-      remedy: "stop the other agent, or give each its own folder with state",
+      what: "Another agent is using the state directory.",
+      check: "`baton status` and the service manager show which agents are running",
+      remedy: "stop the other agent, or give each agent its own directory with the `state` key",
     },
     {
-      what: "Another version of Baton has written the state, and this one would forget a part of it.",
-      check: "the message names the file and both versions; baton check --here of a new version warns before",
-      remedy:
-        "start the version that wrote it. Or make certain that no group is frozen or online here, and remove the folder; the " +
-        "server then votes only after it has heard every other server",
+      what: "The state was written by another version of Baton, and this version would lose part of it.",
+      check: "the error message shows the file and both versions; running `baton check --here` with a new version " +
+        "warns of this in advance",
+      remedy: "start the Baton version that wrote the state. Alternatively, make sure that no group is frozen or " +
+        "online on this server, and remove the state directory; the server then votes only after it has been in " +
+        "contact with every other server",
     },
     {
-      what: "The files in the folder belong to another server or cluster, or are damaged.",
-      check: "the message names the file; find out whether the folder was copied from another machine",
-      remedy: "give this server an empty folder of its own; it then votes only after it has heard every other server",
+      what: "The files in the state directory belong to another server or cluster, or are corrupt.",
+      check: "the error message shows the file; find out whether the directory was copied from another machine",
+      remedy: "give this server its own empty state directory; the server then votes only after it has been in " +
+        "contact with every other server",
     },
     {
-      what: "The disk is slow. A server writes each vote to its disk before it sends it, so claims wait.",
-      check: "iostat -x 1 shows await and util; EC2 shows the burst balance and queue length of the volume",
-      remedy: "reduce the load on the disk, give the volume more IOPS, or set state in cluster.yaml to a folder on " +
-        "another disk",
+      what: "The disk is slow. A server writes each vote to disk before sending it, so a slow disk delays group " +
+        "starts and failovers.",
+      check: "`iostat -x 1` shows the disk's latency (await) and utilization; EC2 shows the volume's burst balance " +
+        "and queue length",
+      remedy: "reduce the load on the disk, give the volume more IOPS, or set `state` in cluster.yaml to a directory " +
+        "on another disk",
     },
   ],
   commands: ["baton status", "baton check --here"],
@@ -121,24 +130,24 @@ export const STATE_FOLDER: CodeEntry = {
 export const PORT: CodeEntry = {
   code: 309,
   title: "the agent can't listen on an address or port",
-  meaning:
-    "The interconnect (UDP and TCP) or the status endpoint (TCP) can't open its port, so the agent does not start.",
+  meaning: "The agent can't open the port for the interconnect (UDP and TCP) or for the status endpoint (TCP), so it " +
+    "does not start.",
   from: ["agent"],
   causes: [
     {
       what: "Another program uses the port, usually another agent.",
-      check: "ss -lntup shows the program (Windows: netstat -anob)",
-      remedy: "stop that program, or choose another port in interconnect or status",
+      check: "`ss -lntup` (Windows: `netstat -anob`) shows which program is using the port",
+      remedy: "stop that program, or set another port under `interconnect` or `status` in cluster.yaml",
     },
     {
-      what: "This server does not have the address.",
-      check: "ip -br addr",
-      remedy: "correct interconnect of this server; on EC2 use the private address, not the Elastic IP",
+      what: "The configured address is not assigned to this server.",
+      check: "list this machine's addresses with `ip -br addr`",
+      remedy: "correct this server's `interconnect` address; on EC2, use the private address, not the Elastic IP",
     },
     {
       what: "The port is below 1024 and the agent does not run as root.",
-      check: "the message has the port",
-      remedy: "choose a port from 1024 upwards",
+      check: "the error message shows the port",
+      remedy: "choose a port of 1024 or higher",
     },
   ],
   commands: ["baton check", "baton status"],
@@ -149,23 +158,24 @@ export const PORT: CodeEntry = {
 export const WATCHDOG: CodeEntry = {
   code: 310,
   title: "the watchdog can't be used",
-  meaning: "The device that resets this machine is missing, in use, or does not support the required timeout.",
+  meaning: "The watchdog device, which resets this machine if the agent hangs, is missing, is in use, or does not " +
+    "support the required timeout.",
   from: ["agent"],
   causes: [
     {
-      what: "No driver is loaded, so there is no /dev/watchdog.",
-      check: "ls -l /dev/watchdog*; wdctl shows what the device can do",
-      remedy: "load the driver of the machine, or softdog, with modprobe; or remove watchdog from the file",
+      what: "No watchdog driver is loaded, so /dev/watchdog does not exist.",
+      check: "run `ls -l /dev/watchdog*`; `wdctl` shows the device's capabilities",
+      remedy: "load the machine's watchdog driver, or softdog, with `modprobe`; or remove `watchdog` from cluster.yaml",
     },
     {
       what: "Another program uses the watchdog, usually systemd.",
-      check: "RuntimeWatchdogSec in /etc/systemd/system.conf; fuser /dev/watchdog",
-      remedy: "let only one program use the device",
+      check: "look for RuntimeWatchdogSec in /etc/systemd/system.conf, and run `fuser /dev/watchdog`",
+      remedy: "let only one program use the watchdog device",
     },
     {
-      what: "The device does not support the requested timeout.",
-      check: "the message has both times",
-      remedy: "choose a timeout that the device supports, or a longer detection time",
+      what: "The watchdog device does not support the requested timeout.",
+      check: "the error message shows both timeouts",
+      remedy: "choose a timeout that the device supports, or increase the detection time",
     },
   ],
   commands: ["baton check", "baton check --here"],

@@ -4,71 +4,70 @@ import { TOO_EARLY } from "./aws_access.ts";
 /** 6: the guide's "Timeout occurred". */
 export const TIMEOUT: CodeEntry = {
   code: 6,
-  title: "no answer in time",
-  meaning:
-    "There was no answer before the timeout. For a monitor of AWS this is a warning (106), because the state is " +
-    "unknown; " +
-    "a recovery starts only with onUnknown: recover. For a ping, a port or a web page it is an error, because the " +
-    "monitor looks for exactly that.",
+  title: "a request or operation timed out",
+  meaning: "No response arrived before the timeout. For an AWS monitor, this is a warning (106), because the actual " +
+    "state is unknown; recovery starts only with `onUnknown: recover`. For a ping, port or HTTP check, it is an " +
+    "error, because a missing response is the very failure that the check tests for.",
   from: ["every"],
   causes: [
     { area: "aws", ...TOO_EARLY },
     {
-      what:
-        "The regional endpoint can't be reached: the NAT or its route is gone, or the instance has no public address.",
+      what: "The regional AWS endpoint is unreachable: the NAT or its route is gone, or the instance has no public " +
+        "address.",
       symptoms: ["endpoint-silent"],
       area: "aws",
-      check: "from this server, curl -m 5 https://ec2.REGION.amazonaws.com/ must give any answer",
-      remedy: "start the NAT, repair its route, assign a public address if there is no NAT, or add a VPC endpoint",
+      check: "on this server, `curl -m 5 https://ec2.REGION.amazonaws.com/` must get a response of any kind",
+      remedy: "start the NAT, fix its route, assign a public address if there is no NAT, or add a VPC endpoint",
     },
     {
       what: "A security group, a network ACL or a firewall drops the packets.",
       symptoms: ["silent", "ping-silent"],
       area: "network",
-      check: "look for rules for outgoing TCP 443 (AWS), ICMP echo (ping) or the port in the message",
-      remedy: "add the rule; a network ACL needs one for each direction",
+      check: "look for rules that allow outbound TCP 443 (AWS), ICMP echo (ping) or the port in the error message",
+      remedy: "add the missing rule; a network ACL needs a rule for each direction",
     },
     {
-      what: "The service hangs, or is too busy to answer in time.",
+      what: "The service hangs, or is too busy to respond in time.",
       symptoms: ["silent"],
       area: "network",
-      check: "connect with its own client from this server, and look at its log and the load",
-      remedy: "fix the service; if it is only slow, raise the timeouts or retries of the check",
+      check: "connect to the service from this server with its usual client, and look at its log and load",
+      remedy: "fix the service; if it is merely slow, increase the check's timeouts or retries",
     },
     {
-      what: "The pinged machine is off, or does not answer pings. NAT gateways never answer them.",
+      what: "The ping target is off, or does not respond to pings. NAT gateways never respond to pings.",
       symptoms: ["ping-silent"],
       area: "network",
-      check: "ping it from this server by hand; the console shows whether the instance runs",
-      remedy: "start the machine; for a NAT gateway, use the type tcp",
+      check: "ping the target from this server by hand; the EC2 console shows whether the instance is running",
+      remedy: "start the target machine; for a NAT gateway, use the `tcp` type instead",
     },
     {
       what: "A script, a service or a drop-in takes longer than its timeout.",
       symptoms: ["too-slow"],
-      check: "run it by hand and measure the time; baton status --json shows how long each check took",
-      remedy: "make it faster, or raise its timeout; a resource has one for activation and one for deactivation",
+      check: "run the script or operation by hand and time it; `baton status --json` shows how long each check took",
+      remedy: "speed it up, or increase its `timeout`; a resource has separate timeouts under `activation` and " +
+        "`deactivation`",
     },
     {
-      what: "The metadata service of the instance does not answer.",
+      what: "The instance metadata service does not respond.",
       symptoms: ["metadata-silent"],
       area: "aws",
-      check: "curl -m 2 -sX PUT 169.254.169.254/latest/api/token -H X-aws-ec2-metadata-token-ttl-seconds:60",
-      remedy: "enable it, and remove firewall rules for 169.254.169.254",
+      check: "run `curl -m 2 -sX PUT 169.254.169.254/latest/api/token -H X-aws-ec2-metadata-token-ttl-seconds:60`",
+      remedy: "enable the metadata service, and remove any firewall rules that block 169.254.169.254",
     },
     {
-      what: "Baton has told a server to stop, but does not know yet that it is off.",
+      what: "Baton has requested that a server be stopped (fencing), but has no confirmation yet that it is off.",
       symptoms: ["not-off-yet"],
       area: "aws",
-      check: "the EC2 console shows the state of its instance",
-      remedy: "raise the timeout of the fence; if you are certain that the server is off, type baton confirm-stopped " +
-        "SERVER --yes",
+      check: "the EC2 console shows the state of that server's instance",
+      remedy: "increase the fence's timeout; if you are certain that the server is off, run `baton confirm-stopped " +
+        "SERVER --yes`",
     },
     {
-      what: "The store of the witness does not answer.",
+      what: "The witness store does not respond.",
       symptoms: ["store-silent"],
       area: "stores",
-      check: "test the endpoint from this server, and whether a known CA has signed its certificate",
-      remedy: "repair the connection; running groups go on as long as the servers are a majority without it",
+      check: "test the store's endpoint from this server, and verify that a trusted CA signed its certificate",
+      remedy: "restore the connection; groups keep running as long as the servers have quorum without the witness",
     },
   ],
   commands: ["baton status", "baton explain NAME", "baton check"],
