@@ -1,4 +1,4 @@
-# Puts cluster.yaml and its drop-ins on servers that run Baton, and applies them. It stops no group.
+# Copies cluster.yaml and its drop-ins to servers that already run Baton, and applies them without stopping any group.
 #   ansible-playbook -i INVENTORY ansible.yaml
 - hosts: baton
   become: true
@@ -15,8 +15,8 @@
     - name: Copy the configuration
       ansible.builtin.copy: { src: cluster.yaml, dest: "{{ folder }}/cluster.yaml", mode: "0644" }
 
-    # It runs each time, so that a run that was refused or interrupted is finished by the next one.
-    - name: Apply them
+    # This task always runs, so that the next playbook run completes a reload that was refused or interrupted.
+    - name: Apply the configuration and the drop-ins
       ansible.builtin.command:
         argv: ["{{ baton }}", reload, --config, "{{ folder }}/cluster.yaml", --json]
       register: reloaded

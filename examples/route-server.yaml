@@ -1,5 +1,5 @@
-# Two servers announce a virtual address to a VPC Route Server, so a failover needs no call to EC2.
-# `baton cloudformation` prints the network for this file. Its outputs replace routeServer and the peers.
+# Two servers announce a virtual IP to a VPC Route Server over BGP, so a failover needs no EC2 API call.
+# `baton cloudformation` prints a template for this network. Replace routeServer and peers with the stack's outputs.
 cluster: routed
 aws: { watchInstances: true }
 
@@ -19,7 +19,7 @@ groups:
         routeServer: rs-0123456789abcdef0
         asn: 65001
         peerAsn: 65000
-        # Each server has two endpoints in its own subnet, because AWS maintains one at a time.
+        # Each server has two endpoints in its own subnet, because AWS takes one at a time down for maintenance.
         individually:
           server1: { peers: [10.0.110.250, 10.0.110.251] }
           server2: { peers: [10.0.120.250, 10.0.120.251] }

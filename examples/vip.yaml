@@ -1,51 +1,51 @@
 # yaml-language-server: $schema=cluster.schema.json
 # A cluster whose clients are in the same VPC and reach it through a virtual IP address (VIP).
-# Two servers in two availability zones; exactly one of them carries the group failover1, whatever the network does.
-# The same file lies on both servers. Check it with:  baton check vip.yaml
+# Two servers in two Availability Zones; only one of them runs the group failover1, even during a network partition.
+# Use the same file on both servers. Validate it with:  baton check vip.yaml
 
 cluster: cluster
-key: baton.key # the key all servers share; `baton key` makes one
+key: baton.key # the cluster key, shared by all servers; generate it with `baton key`
 
-# How fast a failure is noticed: fast 3 s, standard 10 s, relaxed 30 s, or { detection: 8s }.
+# Failure detection time: fast 3 s, standard 10 s, relaxed 30 s, or { detection: 8s }.
 timing: standard
 
 aws: { region: ap-northeast-1 }
 
-servers: # one address per path between the servers, the preferred path first
+servers: # one address for each network path between the servers, the preferred path first
   server1: { interconnect: 10.0.110.10 } # zone a, subnet 2A
   server2: { interconnect: 10.0.120.20 } # zone b, subnet 2B
 
-# Network partition resolution. When the servers no longer hear each other, the one that has the vote of the witness goes
-# on: a small object in a bucket, which only one side can replace. `baton cloudformation` makes what it needs.
+# Quorum. When the servers can't reach each other, only the one that wins the witness's vote may run the group. The
+# witness is a small S3 object that only one side can update. `baton cloudformation` prints a template for its bucket.
 quorum:
-  witness: { type: s3, bucket: baton-votes-of-mine } # a name of your own: no two buckets in the world share one
-# The guide's own way is weaker, because both sides of a partition may reach a NAT instance, and then both carry:
+  witness: { type: s3, bucket: baton-votes-of-mine } # choose your own name: bucket names are globally unique
+# The EXPRESSCLUSTER guide's tie-breaker is weaker: both sides of a partition may reach a NAT and run the group:
 # nat: { type: ping, addresses: [10.0.10.100, 10.0.20.100] }
 
 groups:
-  failover1: # servers: all of them, server1 preferred
-    resources: # activated in this order, deactivated in reverse
+  failover1: # may run on any server; server1 is preferred
+    resources: # started in this order, stopped in reverse order
       awsvip1:
         type: aws-vip
-        ip: 10.1.0.20 # outside the CIDR of the VPC; the route tables need a route 10.1.0.20/32
+        ip: 10.1.0.20 # outside the VPC's CIDR block; the route tables need a route for 10.1.0.20/32
         vpc: vpc-1234abcd
-        eni: eni-4bc00502 # of server1; its source/destination check must be off
+        eni: eni-4bc00502 # the ENI of server1; its source/destination check must be off
         individually:
           server2: { eni: eni-5a3a7902 }
-      # What the address is for comes here, for example a service of the operating system:
+      # Add your service here, for example a systemd unit or a Windows service:
       # web: { type: service, service: nginx }
 
-# The monitor awsvipw1 of the VIP comes by itself with awsvip1.
+# Baton automatically adds the monitor awsvipw1 for the resource awsvip1.
 monitors:
-  awsazw1: # is the availability zone in order? Only reported.
+  awsazw1: # checks that the Availability Zone is healthy; a failure is only reported
     type: aws-az
     zone: ap-northeast-1a
     individually:
       server2: { zone: ap-northeast-1b }
     recovery: { target: LocalServer, finalAction: none }
 
-  # Can this server leave its subnet, by the NAT instances? If not, it shuts down; with finalAction none it would only be
-  # reported.
+  # Checks connectivity beyond this server's subnet by pinging the NAT instances, and shuts the server down on a
+  # failure. With finalAction none, the failure would only be reported.
   ipw1:
     type: ip
     addresses: [10.0.10.100, 10.0.20.100]

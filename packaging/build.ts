@@ -49,9 +49,7 @@ async function build(options: BuildOptions): Promise<void> {
       const output = join(out, fileName(target));
       await compile(folder, [...bundled.files, BUILD_NOTE], target, output, { ...plan, telemetry: options.telemetry });
       const size = ((await Deno.stat(output)).size / 1e6).toFixed(1);
-      const said = target === hostTarget()
-        ? await firstWords(output)
-        : "built for another kind of machine, so it was not run";
+      const said = target === hostTarget() ? await firstWords(output) : "built for another platform, so it was not run";
       console.log(`${output}: ${size} MB; ${said}`);
     }
     const pages = await writeManPages(join(out, "man"), TASKS, VERSION);
@@ -75,7 +73,7 @@ async function registryPlan({ targets }: BuildOptions, env: Record<string, strin
     deno: await cached(REGISTRY_COMPILER, console.log),
     runtimeFor: (target) => cached(registryRuntime(target), console.log),
     env,
-    description: `Deno ${REGISTRY_VERSION} out of npm and PyPI; for trying out, not for production`,
+    description: `Deno ${REGISTRY_VERSION} from npm and PyPI; for evaluation, not for production`,
     note: "from a registry, for trials",
   };
 }
@@ -93,14 +91,14 @@ async function officialPlan({ targets }: BuildOptions, env: Record<string, strin
     };
   }
   const machine = await machineOf(named).catch((error: Error) => {
-    throw new BuildError(`DENORT_BIN names ${named}, which can't be read: ${error.message}`);
+    throw new BuildError(`DENORT_BIN points to ${named}, which can't be read: ${error.message}`);
   });
   if (machine === undefined) {
-    throw new BuildError(`DENORT_BIN names ${named}, which is not a runtime for ${anyTarget()}`);
+    throw new BuildError(`DENORT_BIN points to ${named}, which is not a runtime for ${anyTarget()}`);
   }
   const wrong = targets.find(({ name }) => name !== machine);
   if (wrong) {
-    throw new BuildError(`DENORT_BIN names a runtime for ${machine}, which can't be used for ${wrong.name}`);
+    throw new BuildError(`DENORT_BIN points to a runtime for ${machine}, which can't be used for ${wrong.name}`);
   }
   return {
     targets: [targetOf(machine)!],

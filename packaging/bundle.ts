@@ -103,7 +103,7 @@ function eagerFiles(texts: ReadonlyMap<string, string>): string[] {
     match[1]!
   );
   const agents = [...texts].filter(([, text]) => AGENT.test(text)).map(([name]) => name);
-  if (agents.length === 0) throw new BuildError("the command that runs an agent is in no file");
+  if (agents.length === 0) throw new BuildError("no file of the bundle contains the command that runs an agent");
   const eager = [...new Set([ENTRY, ...started, ...agents])];
   for (const name of eager) {
     for (const match of (texts.get(name) ?? "").matchAll(STATIC)) {

@@ -72,7 +72,7 @@ export function peEnd(bytes: Uint8Array): number | undefined {
 /** Returns the runtime of an executable that `deno compile` has made. Throws a {@linkcode BuildError} for others. */
 export function withoutProgram(bytes: Uint8Array): Uint8Array {
   const end = elfEnd(bytes) ?? peEnd(bytes);
-  if (end === undefined) throw new BuildError("the file is not an executable that Deno has compiled");
+  if (end === undefined) throw new BuildError("the file is not an executable compiled by Deno");
   const runtime = bytes.slice(0, end);
   const view = new DataView(runtime.buffer);
   const [peAt, last] = [peHeaderAt(view), lastSectionAt(view)];

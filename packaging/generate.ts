@@ -13,7 +13,7 @@ const STEP_MS = 5 * 60_000;
 
 async function deno(args: string[], env: Record<string, string> = {}): Promise<string> {
   const ran = await run(Deno.execPath(), args, { cwd: ROOT, env, timeoutMs: STEP_MS });
-  if (ran.status !== 0) throw new BuildError(`deno ${args.join(" ")} has failed:\n${lastWords(ran)}`);
+  if (ran.status !== 0) throw new BuildError(`deno ${args.join(" ")} failed:\n${lastWords(ran)}`);
   return ran.stdout;
 }
 

@@ -33,12 +33,21 @@ export async function referencePages(api: Api): Promise<Record<string, string>> 
   return {
     "file.md": page(
       "The keys of cluster.yaml",
-      "[Configuration](../configuration.md) explains them. The options of a [type](../types.md) stand beside `type`.",
+      "This page lists every key; [Configuration](../configuration.md) explains how to use them. The options of a " +
+        "[type](../types.md) go at the same level as the `type` key.",
       keyLines(CLUSTER_SHAPE, "").join("\n"),
     ),
     "commands.md": page("Commands", ...commands.flat()),
-    "api.md": page("Requests", "[The OpenAPI document](../openapi.json) has their fields.", requests.join("\n")),
-    "codes.md": page("Codes", "`baton explain` has the causes of each, and what to do.", codes.join("\n")),
+    "api.md": page(
+      "Requests",
+      "This page lists the requests of the HTTP API. [The OpenAPI document](../openapi.json) describes their fields.",
+      requests.join("\n"),
+    ),
+    "codes.md": page(
+      "Codes",
+      "This page lists the numeric codes in Baton's messages. `baton explain CODE` shows a code's causes and remedies.",
+      codes.join("\n"),
+    ),
   };
 }
 

@@ -34,7 +34,7 @@ const STEP_MS = 15 * 60_000;
 export function cacheFolder(env: (name: string) => string | undefined): string {
   const base = env("XDG_CACHE_HOME") || (env("HOME") ? join(env("HOME")!, ".cache") : undefined);
   if (base === undefined) {
-    throw new BuildError("neither XDG_CACHE_HOME nor HOME is set, so there is no folder for the cache");
+    throw new BuildError("neither XDG_CACHE_HOME nor HOME is set, so there is no cache directory");
   }
   return join(base, "baton-build");
 }
@@ -72,7 +72,7 @@ async function download({ spec, wheel, sha256, path }: PinnedFile["from"], folde
     await step("python3", "-m", "pip", "download", ...only, spec);
   }
   const archive = (await Array.fromAsync(Deno.readDir(folder))).find(({ name }) => /\.(?:tgz|whl)$/.test(name))?.name;
-  if (archive === undefined) throw new BuildError(`the download of ${spec} has left no package in ${folder}`);
+  if (archive === undefined) throw new BuildError(`the download of ${spec} produced no package in ${folder}`);
   await expectHash(join(folder, archive), sha256, spec);
   if (wheel === undefined) await step("tar", "-xzf", archive, path);
   else await step("python3", "-m", "zipfile", "--extract", archive, ".");

@@ -94,13 +94,13 @@ export function licencesText(components: readonly Component[]): string {
 export async function componentIn(folder: string): Promise<Component> {
   const { name, version, license } = JSON.parse(await Deno.readTextFile(join(folder, "package.json")));
   if (typeof license !== "string") {
-    throw new BuildError(`the package ${name} names no licence, so it can't be released`);
+    throw new BuildError(`the package ${name} declares no licence, so it can't be released`);
   }
   const files = [...Deno.readDirSync(folder)].filter((file) =>
     file.isFile && /^(?:licen[cs]e|notice)/i.test(file.name)
   );
   const text = files.map((file) => Deno.readTextFileSync(join(folder, file.name)).trim()).join("\n\n") ||
-    `The package has no text of its licence; see https://spdx.org/licenses/${license}`;
+    `The package does not include its licence text; see https://spdx.org/licenses/${license}`;
   return { name, version, license, purl: `pkg:npm/${name.replace("@", "%40")}@${version}`, text };
 }
 

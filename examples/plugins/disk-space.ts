@@ -1,7 +1,7 @@
 /**
- * A monitor of one's own: how full a file system is, and when it will be full if it goes on like this.
+ * A custom monitor: checks how full a file system is, and estimates when it will be full at the current rate.
  *
- * Put this file into a folder `plugins` beside `cluster.yaml` and write
+ * Put this file in a `plugins` directory next to `cluster.yaml`, and add to the configuration:
  *
  *     plugins:
  *       disk-space: { allow: { run: df } }
@@ -17,20 +17,20 @@ interface Context {
 
 export default {
   kind: "monitor" as const,
-  description: "Checks how full the file system of a path is.",
+  description: "Checks the usage of the file system that contains a path.",
   options: {
     path: { type: "path" as const, required: true, description: "a path on the file system" },
-    warning: { type: "integer" as const, default: 80, min: 1, max: 100, description: "percent used that is a warning" },
-    error: { type: "integer" as const, default: 95, min: 1, max: 100, description: "percent used that is an error" },
+    warning: { type: "integer" as const, default: 80, min: 1, max: 100, description: "warning threshold, in percent" },
+    error: { type: "integer" as const, default: 95, min: 1, max: 100, description: "error threshold, in percent" },
   },
   defaults: { intervalMs: 60_000, timeoutMs: 10_000, retries: 0, timing: "always" as const },
 
   async check({ options, exec, state }: Context) {
-    // A file system that hangs makes df hang: the deadline ends it, and the check is "unknown".
+    // If the file system hangs, so does df. Baton kills df at the timeout, and the result is "unknown".
     const { status, stdout, stderr } = await exec(["df", "-kP", options.path]);
     const [, totalKb = 0, usedKb = 0, freeKb = 0] = (stdout.trim().split("\n").at(-1) ?? "").split(/\s+/).map(Number);
     if (status !== 0 || totalKb <= 0) {
-      return { status: "unknown" as const, code: 99, message: `df says nothing of ${options.path}: ${stderr.trim()}` };
+      return { status: "unknown" as const, code: 99, message: `df failed for ${options.path}: ${stderr.trim()}` };
     }
     const usedPercent = Math.ceil(100 * usedKb / (usedKb + freeKb));
     const fullInHours = await trend(state, usedKb, freeKb);
@@ -42,7 +42,7 @@ export default {
   },
 };
 
-/** Hours until it is full, if it grows as it did since the check before; nothing when it does not grow. */
+/** Estimates the hours until the file system is full from its growth since the last check. Empty if it didn't grow. */
 async function trend(state: Context["state"], usedKb: number, freeKb: number): Promise<{ fullInHours?: number }> {
   const before = await state.get() as { atMs: number; usedKb: number } | null;
   const atMs = Date.now();

@@ -1,7 +1,7 @@
 /**
- * A monitor of one's own: what a service says of its own health.
+ * A custom monitor: queries a service's HTTP health endpoint.
  *
- * Put this file into a folder `plugins` beside `cluster.yaml` and write
+ * Put this file in a `plugins` directory next to `cluster.yaml`, and add to the configuration:
  *
  *     monitors:
  *       healthw1: { type: http-health, url: "http://127.0.0.1:8080/health" }
@@ -15,10 +15,10 @@ interface Context {
 
 export default {
   kind: "monitor" as const,
-  description: "Asks a service for its health, a JSON object: status ok is normal, degraded a warning.",
+  description: "Queries a JSON health endpoint. The status ok is normal, and degraded is a warning.",
   options: {
-    url: { type: "string" as const, required: true, description: "URL to ask, such as http://127.0.0.1/health" },
-    slowMs: { type: "integer" as const, default: 1_000, min: 1, description: "a slower answer is a warning, in ms" },
+    url: { type: "string" as const, required: true, description: "URL to query, such as http://127.0.0.1/health" },
+    slowMs: { type: "integer" as const, default: 1_000, min: 1, description: "warn if a response takes longer, in ms" },
   },
   defaults: { intervalMs: 10_000, timeoutMs: 5_000, retries: 1, timing: "active" as const },
 
@@ -27,7 +27,7 @@ export default {
     try {
       answer = await http.request(url);
     } catch (error) {
-      // Called off, or not even tried: that says nothing about the service, so it is thrown on and becomes "unknown".
+      // A request that was cancelled or never sent says nothing about the service. Rethrow, so the result is "unknown".
       if (signal.aborted || (error as { uncertain?: boolean }).uncertain) throw error;
       return { status: "error" as const, code: 5, message: (error as Error).message };
     }
@@ -35,14 +35,14 @@ export default {
     const measurements = { answerMs };
     const said = healthIn(text);
     if (status >= 400 || (said !== "ok" && said !== "degraded")) {
-      const message = `the service answered ${status} and calls itself ${said ?? "nothing"}`;
+      const message = `the service returned HTTP ${status} with the health status ${said ?? "missing"}`;
       return { status: "error" as const, code: 5, message, measurements };
     }
     if (said === "degraded" || answerMs > slowMs) {
-      const message = said === "degraded" ? "the service calls itself degraded" : "the service answers slowly";
+      const message = said === "degraded" ? "the service reports the status degraded" : "the service responds slowly";
       return { status: "warning" as const, code: 5, message, measurements };
     }
-    return { status: "normal" as const, message: "the service calls itself ok", measurements };
+    return { status: "normal" as const, message: "the service reports the status ok", measurements };
   },
 };
 

@@ -1,6 +1,6 @@
 /**
- * A resource of one's own: a file system that is mounted where the group is. Baton's own type for that is `filesystem`;
- * this is how one is written.
+ * A custom resource: mounts a file system on the group's active server. Baton's built-in type `filesystem` already
+ * does this; the example shows how to write a resource type.
  *
  *     plugins:
  *       mount: { allow: { run: [mount, umount, findmnt] } }
@@ -24,23 +24,23 @@ interface Context {
 }
 
 /**
- * Only findmnt's 1 says that nothing is mounted there: one that is missing or was killed has not looked. The path is
- * `$0`, so nothing of `cluster.yaml` is text of the shell.
+ * Only exit status 1 of findmnt means that nothing is mounted; a missing or killed findmnt proves nothing. The path
+ * is passed as `$0`, so the shell never interprets a value from `cluster.yaml` as code.
  */
 const UNMOUNT = 'findmnt --mountpoint "$0" >/dev/null; [ $? = 1 ] && exit 0; exec umount "$0"';
 
 export default {
   kind: "resource" as const,
-  description: "Mounts a file system on the server that carries the group.",
+  description: "Mounts a file system on the group's active server.",
   claims: [
     { what: "mount point", options: ["path"], within: "server" as const },
     { what: "block device", options: ["device"], within: "server" as const },
   ],
   options: {
     device: { type: "string" as const, required: true, description: "the block device, such as /dev/nvme1n1" },
-    path: { type: "path" as const, required: true, description: "mount point; the folder must exist" },
+    path: { type: "path" as const, required: true, description: "mount point; the directory must exist" },
     fsType: { type: "string" as const, required: true, description: "file system type, such as xfs" },
-    mountOptions: { type: "strings" as const, default: ["defaults"], description: "options of mount, such as noatime" },
+    mountOptions: { type: "strings" as const, default: ["defaults"], description: "mount options, such as noatime" },
   },
   defaults: { activateTimeoutMs: 60_000, deactivateTimeoutMs: 60_000, activateRetries: 0 },
 
@@ -55,7 +55,7 @@ export default {
   async deactivate(context: Context) {
     const { device, path } = context.options;
     const found = await mountedAt(context);
-    // Only its own: somebody else's file system stays.
+    // Unmount only the configured device, never another file system at the same path.
     if (found === undefined || found !== device) return;
     await run(context, ["umount", "--", path]);
   },
@@ -63,8 +63,8 @@ export default {
   guard: ({ options }: Context) => Promise.resolve([["sh", "-c", UNMOUNT, options.path]] as [string, ...string[]][]),
 
   /**
-   * A process that still uses it keeps it from being unmounted. Without `-M`, fuser would kill all processes of the
-   * file system around the path when nothing is mounted there.
+   * Kills the processes that prevent the unmount. Without `-M`, if nothing is mounted at the path, fuser would kill
+   * every process that uses the parent file system.
    */
   kill: ({ options }: Context) => Promise.resolve([["fuser", "-kmM", options.path]] as [string, ...string[]][]),
 };
@@ -81,11 +81,11 @@ async function mountedAt(context: Context): Promise<string | undefined> {
     context.options.path,
   ]);
   if (status === 1) return undefined;
-  if (status !== 0) throw new Error(`findmnt ended with status ${status}: ${stderr.trim().slice(0, 300)}`);
+  if (status !== 0) throw new Error(`findmnt exited with status ${status}: ${stderr.trim().slice(0, 300)}`);
   return stdout.trim().split("\n")[0];
 }
 
 async function run(context: Context, command: [string, ...string[]]): Promise<void> {
   const { status, stderr } = await context.exec(command);
-  if (status !== 0) throw new Error(`${command[0]} ended with status ${status}: ${stderr.trim().slice(0, 300)}`);
+  if (status !== 0) throw new Error(`${command[0]} exited with status ${status}: ${stderr.trim().slice(0, 300)}`);
 }

@@ -1,13 +1,13 @@
 /**
- * A monitor of one's own: does port 443 of the regional EC2 endpoint listen?
+ * A custom monitor: checks that the regional EC2 endpoint accepts connections on port 443.
  *
- * Put this file into a folder `plugins` beside `cluster.yaml` and write
+ * Put this file in a `plugins` directory next to `cluster.yaml`, and add to the configuration:
  *
  *     monitors:
  *       endpoint:
  *         type: port443
  *
- * It imports nothing, so it works wherever it lies. The file's name is the type's name.
+ * The file has no imports, so it works in any location. Its name determines the name of the type.
  */
 
 interface Context {
@@ -36,7 +36,7 @@ export default {
       default: "5s",
       min: 10,
       max: 60_000,
-      description: "how long the connection may take",
+      description: "time limit for connecting",
     },
   },
   defaults: { intervalMs: 60_000, timeoutMs: 30_000, retries: 1, timing: "always" as const },
@@ -45,19 +45,19 @@ export default {
     const host = options.host ?? endpointOf(options.region ?? await imds.region({ signal }));
     const deadline = new AbortController();
     const timer = setTimeout(
-      () => deadline.abort(new DOMException("no answer", "TimeoutError")),
+      () => deadline.abort(new DOMException("no response", "TimeoutError")),
       options.connectTimeout,
     );
     try {
       const connectMs = await tcp.connect(host, options.port, { signal: AbortSignal.any([signal, deadline.signal]) });
-      const message = `port ${options.port} of ${host} listens`;
+      const message = `port ${options.port} of ${host} accepts connections`;
       return { status: "normal" as const, message, measurements: { connectMs } };
     } catch (error) {
-      // The check as a whole was called off: that says nothing about the endpoint.
+      // If the whole check was cancelled, the error says nothing about the endpoint.
       signal.throwIfAborted();
-      // What this server could not even try (its name service is down, say) is thrown on and becomes "unknown".
+      // If this server could not even try to connect (for example, DNS is down), rethrow, so the result is "unknown".
       if ((error as { uncertain?: boolean }).uncertain) throw error;
-      const message = `port ${options.port} of ${host} does not listen: ${(error as Error).message}`;
+      const message = `port ${options.port} of ${host} is unreachable: ${(error as Error).message}`;
       return { status: "error" as const, code: 6, message };
     } finally {
       clearTimeout(timer);

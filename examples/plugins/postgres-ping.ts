@@ -1,8 +1,9 @@
 /**
- * A monitor of one's own: does PostgreSQL answer a query, and is it the primary?
+ * A custom monitor: checks that PostgreSQL responds to a query, and whether it is the primary.
  *
- * An open port is not enough: a server that recovers, or whose disk hangs, has one too. So it asks by `psql`, which
- * does encryption and every kind of authentication; the password lies in a file that only the agent's account can read.
+ * An open port is not enough, because the port is also open during recovery or while the disk hangs. So the monitor
+ * runs `psql`, which supports encryption and every authentication method. Keep the password in a file that only the
+ * agent's user can read.
  *
  *     plugins:
  *       postgres-ping: { allow: { run: psql } }
@@ -33,11 +34,11 @@ const QUERY = "select case when pg_is_in_recovery() then 'standby' else 'primary
 
 export default {
   kind: "monitor" as const,
-  description: "Runs a query on PostgreSQL to see if it works, and if it is the primary or a standby.",
+  description: "Runs a query on PostgreSQL to check that it works, and whether it is the primary or a standby.",
   options: {
-    host: { type: "string" as const, default: "127.0.0.1", description: "host name, address, or folder of the socket" },
+    host: { type: "string" as const, default: "127.0.0.1", description: "host name, address, or socket directory" },
     port: { type: "integer" as const, default: 5432, min: 1, max: 65_535, description: "TCP port" },
-    user: { type: "string" as const, default: "postgres", description: "user of the query; needs no privileges" },
+    user: { type: "string" as const, default: "postgres", description: "database user; needs no privileges" },
     database: { type: "string" as const, default: "postgres", description: "the database to connect to" },
     role: {
       type: "string" as const,
@@ -66,19 +67,19 @@ export default {
     const { status, stdout, stderr, elapsedMs } = await exec(command, { env });
     const where = `PostgreSQL at ${host}:${port}`;
     const measurements = { queryMs: Math.round(elapsedMs) };
-    // 2 is psql's word for a connection that failed; everything else is an answer of the server.
+    // psql exits with status 2 if the connection failed; other statuses mean that the server returned an error.
     if (status !== 0) {
       const said = stderr.trim().split("\n").at(-1)?.slice(0, 200) ?? "";
-      // A password that is wrong says nothing about the service.
+      // A wrong password says nothing about the service.
       const denied = /password|authentication|pg_hba|role ".*" does not exist/.test(stderr);
-      // Nor does a psql that could not run (126, 127) or was ended by a signal (128 and its number).
+      // Nor does a psql that could not run (126, 127) or was killed by a signal (128 plus the signal number).
       const verdict = denied || status > 125 ? "unknown" as const : "error" as const;
-      return { status: verdict, code: 5, message: `${where} does not answer the query: ${said}`, measurements };
+      return { status: verdict, code: 5, message: `the query on ${where} failed: ${said}`, measurements };
     }
     const found = stdout.trim();
     if (role !== "any" && found !== role) {
       return { status: "error" as const, code: 5, message: `${where} is a ${found}, not the ${role}`, measurements };
     }
-    return { status: "normal" as const, message: `${where} answers as ${found}`, measurements };
+    return { status: "normal" as const, message: `${where} responds as ${found}`, measurements };
   },
 };

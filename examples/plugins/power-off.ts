@@ -1,6 +1,6 @@
 /**
- * A fence of one's own: turns a server off by the management controller of its board (IPMI). For machines of your own
- * beside EC2.
+ * A custom fence: powers a server off through its baseboard management controller (IPMI). Use it for your own
+ * machines outside EC2.
  *
  *     plugins:
  *       power-off: { allow: { run: ipmitool } }
@@ -28,12 +28,12 @@ interface Context {
   exec(command: [string, ...string[]]): Promise<{ status: number; stdout: string; stderr: string }>;
 }
 
-/** Between two questions whether it is off. In milliseconds. */
+/** The interval at which the power state is polled, in milliseconds. */
 const POLL_MS = 500;
 
 export default {
   kind: "fence" as const,
-  description: "Turns a silent server off through its management controller (IPMI), and waits until it is off.",
+  description: "Powers off an unreachable server through its management controller (IPMI), and waits until it is off.",
   options: {
     controller: {
       type: "address" as const,
@@ -41,7 +41,7 @@ export default {
       distinct: true,
       description: "address of the management controller of the server",
     },
-    user: { type: "string" as const, required: true, description: "user that may turn it off" },
+    user: { type: "string" as const, required: true, description: "IPMI user that may power off the server" },
     passwordFile: {
       type: "path" as const,
       required: true,
@@ -53,23 +53,28 @@ export default {
 
   async ready(context: Context) {
     const state = await powerOf(context);
-    return { status: "normal" as const, message: `the controller of ${context.target} answers: it is ${state}` };
+    return {
+      status: "normal" as const,
+      message: `the controller of ${context.target} responds: the power is ${state}`,
+    };
   },
 
   async stop(context: Context) {
     if (await powerOf(context) === "on") await ask(context, ["power", "off"]);
-    // Told to stop is not stopped.
+    // An accepted power-off command does not prove that the server is off, so poll until it is.
     while (await powerOf(context) === "on") await pause(POLL_MS, context.signal);
-    return `the controller ${context.targetOptions.controller} says that ${context.target} is off`;
+    return `the controller ${context.targetOptions.controller} reports that ${context.target} is off`;
   },
 };
 
 async function powerOf(context: Context): Promise<"on" | "off"> {
   const said = await ask(context, ["power", "status"]);
   const [, state] = /is (on|off)\s*$/i.exec(said) ?? [];
-  // What is neither is no proof of anything.
+  // Any other output proves nothing about the power state.
   if (state === undefined) {
-    throw new Error(`the controller of ${context.target} said ${JSON.stringify(said.slice(0, 80))}`);
+    throw new Error(
+      `unexpected response from the controller of ${context.target}: ${JSON.stringify(said.slice(0, 80))}`,
+    );
   }
   return state.toLowerCase() as "on" | "off";
 }
@@ -77,10 +82,10 @@ async function powerOf(context: Context): Promise<"on" | "off"> {
 async function ask({ targetOptions, exec, signal }: Context, words: string[]): Promise<string> {
   signal.throwIfAborted();
   const { controller, user, passwordFile, program } = targetOptions;
-  // The password is read from the file by the program itself: arguments are seen by everybody.
+  // ipmitool reads the password from the file, because command-line arguments are visible to all users.
   const how = ["-I", "lanplus", "-H", controller, "-U", user, "-f", passwordFile];
   const { status, stdout, stderr } = await exec([program, ...how, "chassis", ...words]);
-  if (status !== 0) throw new Error(`${program} ended with status ${status}: ${stderr.trim().slice(0, 300)}`);
+  if (status !== 0) throw new Error(`${program} exited with status ${status}: ${stderr.trim().slice(0, 300)}`);
   return stdout;
 }
 

@@ -1,11 +1,12 @@
-# nginx behind an address that moves. Keep its settings and pages the same on all servers.
-# On all servers, as root:
+# nginx behind a floating address. Keep its configuration and content identical on all servers.
+# On Amazon Linux, which baton cloudformation uses by default, replace apt-get with dnf.
+# On all servers, as root (Debian or Ubuntu):
 #   apt-get install -y nginx
 #   systemctl disable nginx
 cluster: web
 servers: { a: 10.0.1.10, b: 10.0.2.10 }
 quorum: { witness: { type: s3, bucket: my-votes } }
-emergencyStop: reboot # the last resort; on EC2, the default shutdown leaves the instance stopped
+emergencyStop: reboot # if self-fencing fails; the default, shutdown, leaves an EC2 instance stopped
 groups:
   main:
     resources:
@@ -15,8 +16,8 @@ groups:
         check:
           type: http
           url: http://127.0.0.1/ # choose a page that is cheap to serve
-          statusBelow: 500 # a redirect, 403 or 404 also shows that it answers
+          statusBelow: 500 # a redirect, 403 or 404 also shows that the service responds
           interval: 1s
-          timeout: 3500ms # a hang fails two checks in a row within 8 s
+          timeout: 3500ms # a hung service fails two consecutive checks within 8 s
           retries: 1
       vip: { type: aws-vip, ip: 10.1.0.20 }

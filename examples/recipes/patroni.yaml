@@ -1,9 +1,9 @@
-# The address follows the leader of Patroni. Patroni runs on all servers and chooses the leader
-# itself: Baton starts and stops nothing but the address. Move with patronictl switchover.
+# A floating address that follows the Patroni leader. Patroni runs on all servers and elects the
+# leader itself; Baton manages only the address. For a switchover, run patronictl switchover.
 cluster: db
 servers: { a: 10.0.1.10, b: 10.0.2.10 }
 quorum: { witness: { type: s3, bucket: my-votes } }
-emergencyStop: reboot # the last resort; on EC2, the default shutdown leaves the instance stopped
+emergencyStop: reboot # if self-fencing fails; the default, shutdown, leaves an EC2 instance stopped
 groups:
   main:
     healthy: { monitors: [leader] }
@@ -13,8 +13,8 @@ monitors:
   leader:
     type: http
     url: http://127.0.0.1:8008/primary
-    contains: '"location"' # only reported while PostgreSQL itself answers
+    contains: '"location"' # Patroni includes this field only while PostgreSQL itself responds
     interval: 1s
-    requestTimeout: 3500ms # a hang fails two checks in a row within 8 s
+    requestTimeout: 3500ms # a hung service fails two consecutive checks within 8 s
     retries: 1
     recovery: { target: main, reactivations: 0 }

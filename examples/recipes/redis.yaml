@@ -1,9 +1,10 @@
-# Redis runs on all servers, as a replica of the address that moves. Baton promotes the one on the
-# active server. Redis replicates asynchronously, so ACKNOWLEDGED WRITES CAN BE LOST: those that the
-# standby has not received, in a planned move too. Usually these are the last milliseconds; after
-# the standby was away, it is all that it has not caught up with. Use WAIT for writes that matter.
-# First give redis.conf the same requirepass and masterauth on all servers.
-# On all servers, as root:
+# Redis runs on all servers, as a replica of the floating address. Baton promotes the instance on
+# the active server. Redis replicates asynchronously, so ACKNOWLEDGED WRITES CAN BE LOST, even in a
+# planned switchover: any write that the standby has not received. Usually that is the last few
+# milliseconds of writes; after an outage of the standby, it is everything that the standby has not
+# caught up on. Use WAIT for important writes.
+# First set the same requirepass and masterauth in redis.conf on all servers.
+# On all servers, as root (Debian or Ubuntu):
 #   apt-get install -y redis-server
 #   printf '%s\n' 'bind *' 'appendonly yes' 'replicaof 10.1.0.20 6379' >>/etc/redis/redis.conf
 #   systemctl enable redis-server && systemctl restart redis-server
@@ -12,7 +13,7 @@
 cluster: cache
 servers: { a: 10.0.1.10, b: 10.0.2.10 }
 quorum: { witness: { type: s3, bucket: my-votes } }
-emergencyStop: reboot # the last resort; on EC2, the default shutdown leaves the instance stopped
+emergencyStop: reboot # if self-fencing fails; the default, shutdown, leaves an EC2 instance stopped
 groups:
   main:
     stopTime: 5s
@@ -20,7 +21,7 @@ groups:
       primary:
         type: script
         start: [sh, /root/redis, replicaof, "no", one]
-        stop: # a Redis that does not answer is killed, and systemd restarts it as a replica
+        stop: # if Redis does not respond, it is killed, and systemd restarts it as a replica
           - sh
           - -c
           - >-
@@ -30,7 +31,7 @@ groups:
           type: script
           command: [sh, -c, "sh /root/redis role | grep -qx master"]
           interval: 1s
-          timeout: 3500ms # a hang fails two checks in a row within 8 s
+          timeout: 3500ms # a hung service fails two consecutive checks within 8 s
           retries: 1
-          recovery: { reactivations: 0 } # after a crash, the standby has the later data
+          recovery: { reactivations: 0 } # fail over: after a crash, the standby has newer data
       vip: { type: aws-vip, ip: 10.1.0.20 }

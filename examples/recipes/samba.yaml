@@ -1,12 +1,12 @@
-# Samba behind an address that moves. For shares that clients write to, add a mirror-disk before
-# app, as the recipe postgresql does. Keep smb.conf and the accounts the same on all servers.
-# On all servers, as root:
+# Samba behind a floating address. For writable shares, add a mirror-disk resource before app, as in
+# the postgresql recipe. Keep smb.conf and the user accounts identical on all servers.
+# On all servers, as root (Debian or Ubuntu):
 #   apt-get install -y samba
 #   systemctl disable smbd
 cluster: files
 servers: { a: 10.0.1.10, b: 10.0.2.10 }
 quorum: { witness: { type: s3, bucket: my-votes } }
-emergencyStop: reboot # the last resort; on EC2, the default shutdown leaves the instance stopped
+emergencyStop: reboot # if self-fencing fails; the default, shutdown, leaves an EC2 instance stopped
 groups:
   main:
     resources:
@@ -23,6 +23,6 @@ groups:
             00000000 00000000 00000000 00000000 00000000 02021002 00030203
           expect: SMB
           interval: 1s
-          timeout: 3500ms # a hang fails two checks in a row within 8 s
+          timeout: 3500ms # a hung service fails two consecutive checks within 8 s
           retries: 1
       vip: { type: aws-vip, ip: 10.1.0.20 }

@@ -1,17 +1,17 @@
-# SQL Server on a mirror disk, behind an address that moves. Neither it nor WinDRBD has been tested
-# with Baton. Each of the two servers needs WinDRBD, sqlcmd, and an unformatted partition E: of the
-# same size. Keep your databases on E:, attach them once on each server while it is active, and give
-# both servers the same logins. Open TCP 1433 in the firewall.
+# SQL Server on a mirror disk, behind a floating address. Neither SQL Server nor WinDRBD has been
+# tested with Baton. Each of the two servers needs WinDRBD, sqlcmd, and an unformatted partition E:
+# of the same size. Keep your databases on E:, attach them once on each server while that server is
+# active, and create the same logins on both servers. Open TCP port 1433 in the firewall.
 # On all servers, in PowerShell as administrator:
 #   Set-Service SQLSERVERAGENT -StartupType Disabled
 #   Set-Service MSSQLSERVER -StartupType Manual
-# On both, after baton install --now, one after the other:
+# On both servers, one after the other, after baton install --now:
 #   baton mirror create --yes
 cluster: db
-timing: relaxed # Windows may need ten seconds to eject a mirror
+timing: relaxed # Windows may need ten seconds to eject a mirror disk
 servers: { a: 10.0.1.10, b: 10.0.2.10 }
 quorum: { witness: { type: s3, bucket: my-votes } }
-emergencyStop: reboot # the last resort; on EC2, the default shutdown leaves the instance stopped
+emergencyStop: reboot # if self-fencing fails; the default, shutdown, leaves an EC2 instance stopped
 groups:
   main:
     stopTime: 30s
@@ -24,6 +24,6 @@ groups:
           type: script # a real query, because the port stays open when the server hangs
           command: [sqlcmd, -S, "tcp:127.0.0.1", -E, -b, -Q, SELECT 1] # sqlcmd 18 also needs -C
           interval: 1s
-          timeout: 3500ms # a hang fails two checks in a row within 8 s
+          timeout: 3500ms # a hung service fails two consecutive checks within 8 s
           retries: 1
       vip: { type: aws-vip, ip: 10.1.0.20 }

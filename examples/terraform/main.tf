@@ -1,5 +1,5 @@
-# The network and the servers of a cluster.yaml, as one stack that Terraform creates, updates and destroys.
-# docs/setup.md says what it has. First type: baton cloudformation -c cluster.yaml --instances > stack.yaml
+# Manages the network and the servers of a cluster.yaml from Terraform, as one CloudFormation stack.
+# docs/setup.md describes the stack. First run: baton cloudformation -c cluster.yaml --instances > stack.yaml
 
 terraform {
   required_providers {
@@ -13,7 +13,8 @@ variable "parameters" {
   default     = {}
 }
 
-# Baton moves routes and addresses. As resources of Terraform, each apply would move them back; in a stack they stay.
+# Baton changes routes and address associations during a failover. If they were Terraform resources, each terraform
+# apply would revert those changes. Inside a CloudFormation stack, Terraform leaves them alone.
 resource "aws_cloudformation_stack" "cluster" {
   name          = "cluster"
   template_body = file("${path.module}/stack.yaml")
@@ -22,6 +23,6 @@ resource "aws_cloudformation_stack" "cluster" {
 }
 
 output "ids" {
-  description = "The ids to write into cluster.yaml"
+  description = "The AWS IDs to copy into cluster.yaml"
   value       = aws_cloudformation_stack.cluster.outputs
 }

@@ -13,7 +13,7 @@ function runtime() {
     const found = require.resolve(`${name}/package.json`, { paths: [dirname(require.resolve("deno/package.json"))] });
     return join(dirname(found), platform === "win32" ? "deno.exe" : "deno");
   } catch {
-    process.stderr.write(`error: npm has not installed the runtime ${name}; install again, with --include=optional\n`);
+    process.stderr.write(`error: npm did not install the runtime ${name}; reinstall Baton with --include=optional\n`);
     return process.exit(1);
   }
 }

@@ -20,7 +20,8 @@ export interface PackageParts {
 }
 
 export const SUMMARY = "High availability for services on EC2";
-export const DESCRIPTION = "Keeps a service running on exactly one of several servers, and lets clients follow it.";
+export const DESCRIPTION =
+  "Keeps a service running on exactly one of several servers, and redirects clients after a failover.";
 
 /** The unit that `baton install` writes. */
 const UNIT = new URL("../../examples/baton.service", import.meta.url);
@@ -35,7 +36,7 @@ const LIVE = '[ -z "${DPKG_ROOT:-}" ] && [ -d /run/systemd/system ]';
 export const SCRIPTS = {
   installed: `if ${LIVE}; then systemctl daemon-reload; fi`,
   upgraded: `if ${LIVE} && systemctl --quiet is-active baton; then
-  baton restart || echo "baton: the new version is installed, but may not run yet; see above" >&2
+  baton restart || echo "baton: the new version is installed, but the agent may not be running it yet; see above" >&2
 fi`,
   removing: `if ${LIVE}; then
   systemctl disable --now baton
@@ -53,7 +54,7 @@ export async function writeContents({ folder }: PackageParts, root: string): Pro
   await cp(join(folder, "baton"), join(root, "usr/bin/baton"));
   await Deno.chmod(join(root, "usr/bin/baton"), 0o755);
   const unit = (await Deno.readTextFile(UNIT)).replace("/usr/local/bin/baton", "/usr/bin/baton")
-    .replace(/^#.*/, "# For your own settings: systemctl edit baton");
+    .replace(/^#.*/, "# To override settings, run: systemctl edit baton");
   await write("usr/lib/systemd/system/baton.service", unit);
   for (const { name } of Deno.readDirSync(join(folder, "man"))) {
     await write(`usr/share/man/man1/${name}.gz`, gzipSync(await Deno.readFile(join(folder, "man", name))));

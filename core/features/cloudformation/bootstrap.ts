@@ -55,7 +55,7 @@ export function keySection({ url }: Bootstrap): Section {
     ...object ? [allow("s3:GetObject", sub(`arn:\${AWS::Partition}:s3:::${object.bucket}/${object.key}`))] : [],
   ];
   return {
-    comment: "The key of the cluster. It is made in AWS, and only the servers read it",
+    comment: "The cluster key. Secrets Manager generates it, and the servers' role may read it",
     entries: {
       ClusterKey: {
         Type: "AWS::SecretsManager::Secret",
@@ -100,27 +100,32 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
     ids.test(String(one)) && !lacksIds({ eni: one, vpc: one })
   );
   if (id !== undefined) {
-    refuse(`${id} would not exist in the stack; leave it out, and add what needs it with baton apply`);
+    refuse(`${id} would not exist in the stack; remove it from the configuration, and add it later with baton apply`);
   }
   const secret = [...secretOptions(config)].find((name) => all.some((options) => options[name] !== undefined));
-  if (secret !== undefined) refuse(`${secret} is secret, and user data is not; add it later with baton apply`);
+  if (secret !== undefined) {
+    refuse(`the option ${secret} is a secret, and EC2 user data is not protected; add it later with baton apply`);
+  }
   const told = notify.find(({ to }) =>
     (to.kind === "webhook" && typeof to.url === "string") || secretsOf(to).some((source) => !("aws" in source))
   );
   if (told !== undefined) {
-    refuse(`the receiver ${told.name} needs its URL and its secrets from Secrets Manager (aws:NAME)`);
+    refuse(`the notification receiver ${told.name} must get its URL and secrets from Secrets Manager (aws:NAME)`);
   }
   const other = await neighbourOf(config) ??
     (dirname(keyFile) !== dirname(path) || basename(keyFile) !== "baton.key" ? keyFile : undefined);
-  if (other !== undefined) refuse(`the instances would not have ${other}`);
+  if (other !== undefined) refuse(`the configuration needs ${other}, which the instances would not have`);
   const odd = config.servers.flatMap(({ name }) => servicesOn(config, name)).find((name) => /[<>\p{C}]/u.test(name));
-  if (odd !== undefined) refuse(`${JSON.stringify(odd)} is not the name of a service`);
-  if (layout.dataVolumes.length > 0) refuse("a mirror disk needs DRBD and baton mirror create; use --instances alone");
+  if (odd !== undefined) refuse(`${JSON.stringify(odd)} is not a valid service name`);
+  if (layout.dataVolumes.length > 0) {
+    refuse("a mirror disk needs DRBD and baton mirror create; use --instances instead of --install");
+  }
   if (
     isNewNetwork && layout.allocations.length > 0 && layout.servers.some(({ secondaries }) => secondaries.length === 0)
   ) {
     refuse(
-      "without the Elastic IP a server could download nothing; give aws-eip a second address of each as privateIp",
+      "a server that does not hold the Elastic IP would have no Internet access for downloads; set privateIp of " +
+        "aws-eip to a secondary address of each server",
     );
   }
 }

@@ -28,35 +28,38 @@ export const cloudformation: Command = {
                      [--json]
 baton cloudformation [-c FILE] --witness [--json]
 
-Prints a CloudFormation template with:
+Prints a CloudFormation template for the AWS resources that cluster.yaml needs:
 - VPC, subnets, gateways, NATs, and route tables with a route for each VIP;
-- security groups with only the rules that are needed;
-- network interfaces (for a VIP without source/destination check), Elastic IPs;
+- security groups with only the required rules;
+- network interfaces (source/destination check off for a VIP), Elastic IPs;
 - the VPC Route Server of a bgp resource, with its endpoints and peers;
-- the bucket of an S3 witness, with an endpoint in the VPC;
-- a role with the policy of \`baton iam-policy\`.
-If the file has ids, the outputs of the stack are those to write there.
+- the bucket of an S3 witness, with a VPC endpoint;
+- an IAM role with the policy that \`baton iam-policy\` prints.
+If cluster.yaml contains AWS IDs, replace them with the outputs of the stack.
 
 ${CONFIG_HELP}
-                     Only its addresses count; its ids may still be invented
-  --network HOW      new (default): create everything; existing: take VPC,
-                     subnets and route tables as parameters
+                     The template is derived from its IP addresses; its AWS IDs
+                     may be placeholders
+  --network HOW      new (default): create the whole network; existing: take the
+                     VPC, subnets and route tables as stack parameters
   --tables N         with --network existing: number of route tables that get
-                     the route; default ${TABLES}
-  --instances        create the servers too, with shells by Session Manager
-  --os SYSTEM        of these servers: amazon-linux, debian or windows; default:
-                     windows for an .exe or paths of Windows, debian for a
-                     mirror disk, else amazon-linux
-  --install URL      also let them download this executable (s3:// or https://),
-                     get a new key and the file, and form the cluster. The stack
-                     succeeds when the service is served. The parameter Packages
-                     names what the service needs
-  --sha256 HEX       the checksum of that executable
-  --witness          only what an S3 witness needs, for servers that exist:
-                     bucket, endpoint and policy
-  --json             print the template as JSON; CloudFormation takes both
+                     the route for the virtual IP; default ${TABLES}
+  --instances        also create the EC2 instances, with shell access through
+                     Session Manager
+  --os SYSTEM        operating system of the instances: amazon-linux, debian or
+                     windows; default: windows for an .exe or Windows paths,
+                     debian for a mirror disk, otherwise amazon-linux
+  --install URL      also have the instances download the Baton executable from
+                     URL (s3:// or https://), get cluster.yaml and a new cluster
+                     key, and form the cluster. The stack completes when your
+                     service is online. List the packages that your service
+                     needs in the stack parameter Packages
+  --sha256 HEX       SHA-256 checksum of the executable for --install
+  --witness          include only what an S3 witness needs, for existing
+                     servers: bucket, VPC endpoint and IAM policy
+  --json             print the template as JSON instead of YAML
 
-Exit status: 0 success, 1 the file needs nothing in AWS, 2 usage error.`,
+Exit status: 0 success, 1 the configuration needs nothing in AWS, 2 usage error.`,
   options: {
     string: ["config", "network", "tables", "install", "sha256", "os"],
     boolean: ["instances", "witness"],
@@ -75,11 +78,11 @@ Exit status: 0 success, 1 the file needs nothing in AWS, 2 usage error.`,
     }
     const network = options.string("network") ?? "new";
     if (network !== "new" && network !== "existing") {
-      throw new UsageError(`--network ${network}: give new or existing`);
+      throw new UsageError(`--network ${network}: must be new or existing`);
     }
     const tables = Number(options.string("tables") ?? TABLES);
     if (!Number.isInteger(tables) || tables < 1 || tables > MAX_TABLES) {
-      throw new UsageError(`--tables ${options.string("tables")}: give a number from 1 to ${MAX_TABLES}`);
+      throw new UsageError(`--tables ${options.string("tables")}: must be a number from 1 to ${MAX_TABLES}`);
     }
     const given = await openConfig(options.string("config"));
     const bootstrap = await bootstrapOf(options, given);
@@ -99,11 +102,11 @@ async function bootstrapOf(options: Options, config: ClusterConfig): Promise<Boo
   if (url === undefined && sha256 === undefined) return undefined;
   if (!/^(?:https:\/\/[\w.:/%+~=-]+|s3:\/\/[a-z0-9.-]+\/[\w./+=-]+)$/.test(url ?? "")) {
     throw new UsageError(
-      "--install: give the executable as s3://BUCKET/KEY, or https:// without a password or a query",
+      "--install: specify the executable as s3://BUCKET/KEY, or as an https:// URL without a password or query string",
     );
   }
   if (!/^[0-9a-f]{64}$/.test(sha256 ?? "")) {
-    throw new UsageError("--sha256: give what sha256sum prints for the executable");
+    throw new UsageError("--sha256: specify the SHA-256 checksum of the executable, as printed by sha256sum");
   }
   return { url: url!, sha256: sha256!, file: withOwnPrefix(await readConfigText(config.path), config) };
 }
@@ -112,11 +115,14 @@ function systemOf(options: Options, config: ClusterConfig, hasInstances: boolean
   const [named, url] = [options.string("os"), options.string("install")];
   if (named !== undefined && !hasInstances) throw new UsageError("--os needs --instances or --install");
   if (named !== undefined && !Object.hasOwn(SYSTEMS, named)) {
-    throw new UsageError(`--os ${named}: give one of ${Object.keys(SYSTEMS).join(", ")}`);
+    throw new UsageError(`--os ${named}: must be one of ${Object.keys(SYSTEMS).join(", ")}`);
   }
   const system = named as System | undefined ?? likelySystem(config, url);
   if (url !== undefined && /\.exe$/i.test(url) !== (system === "windows")) {
-    throw new UsageError(`--install: the servers run ${system}, and only Windows takes an .exe; give another, or --os`);
+    throw new UsageError(
+      `--install: the executable does not match the servers' operating system, ${system} (an .exe is for Windows ` +
+        "only, and Windows requires one); specify another executable, or change --os",
+    );
   }
   return system;
 }

@@ -6,13 +6,13 @@ export default {
     {
       name: "cloudformation",
       task: "set up",
-      summary: "print a template of what cluster.yaml needs in AWS",
+      summary: "print a CloudFormation template for cluster.yaml",
       load: async () => (await import("./command.ts")).cloudformation,
     },
     {
       name: "iam-policy",
       task: "set up",
-      summary: "print the least IAM policy for cluster.yaml",
+      summary: "print the least-privilege IAM policy for cluster.yaml",
       load: async () => (await import("./policy_command.ts")).iamPolicyCommand,
     },
   ],

@@ -96,16 +96,16 @@ function clusterPermissions({ servers, ...config }: ClusterConfig): Permission[]
     servers.some(({ interconnect }) => interconnect.some(({ host }) => !isLoopback(host)));
   if (!uses || !apart) return [];
   return [
-    everywhere("ec2:DescribeNetworkInterfaces", "preflight: which server has an interconnect address"),
-    everywhere("ec2:DescribeSecurityGroups", "preflight: blocked traffic between the servers"),
-    everywhere("ec2:DescribeNetworkAcls", "preflight: blocked traffic between the servers"),
+    everywhere("ec2:DescribeNetworkInterfaces", "preflight: finding the interface of each interconnect address"),
+    everywhere("ec2:DescribeSecurityGroups", "preflight: detecting blocked traffic between the servers"),
+    everywhere("ec2:DescribeNetworkAcls", "preflight: detecting blocked traffic between the servers"),
   ];
 }
 
 /** Returns the permissions on keys of KMS. S3, SNS and Secrets Manager use data keys, and EC2 makes a grant for a volume. */
 function kmsPermissions({ aws: { kmsKeys: resources } }: ClusterConfig): Permission[] {
   if (resources === undefined) return [];
-  const purpose = "the keys in aws.kmsKeys";
+  const purpose = "using the KMS keys in aws.kmsKeys";
   const actions = ["kms:Decrypt", "kms:GenerateDataKey*", "kms:ReEncrypt*", "kms:DescribeKey"];
   const condition = { Bool: { "kms:GrantIsForAWSResource": "true" } };
   return [
@@ -118,9 +118,11 @@ function kmsPermissions({ aws: { kmsKeys: resources } }: ClusterConfig): Permiss
 function notifyPermissions({ notify }: ClusterConfig): Permission[] {
   return notify.flatMap(({ name, to }) => {
     const secrets = secretsOf(to).flatMap((source) => "aws" in source ? [source.aws] : []).map((id) =>
-      secretPermission(id, `a secret of the receiver ${name}`)
+      secretPermission(id, `reading a secret of the notification receiver ${name}`)
     );
-    return to.kind === "sns" ? [{ action: "sns:Publish", resources: [to.topic], purpose: `notify ${name}` }] : secrets;
+    return to.kind === "sns"
+      ? [{ action: "sns:Publish", resources: [to.topic], purpose: `sending notifications to ${name}` }]
+      : secrets;
   });
 }
 

@@ -30,12 +30,12 @@ export function launchParameters(
     [image]: {
       Type: "String",
       Default: defaults.image,
-      Description: `Image of the ${whose}, by its id or by the name of an SSM parameter; only for the creation`,
+      Description: `AMI of the ${whose}, as an AMI ID or an SSM parameter name; used only when they are created`,
     },
     [type]: {
       Type: "String",
       Default: defaults.instanceType,
-      Description: `Type of new ${whose}; existing ones keep theirs`,
+      Description: `Instance type of new ${whose}; existing instances keep their type`,
     },
   };
 }

@@ -109,7 +109,8 @@ export function layoutOf(config: ClusterConfig): Layout {
   const announced = resources.filter(({ type, options }) => type === "bgp" && first(options).routeServer !== undefined);
   if (vips.length + eips.length + announced.length === 0) {
     throw new WorkError(
-      "the file has no resource of the type aws-vip or aws-eip, and no bgp with a routeServer, so there is no network to create",
+      "the configuration has no resource of the type aws-vip or aws-eip, and no bgp resource with a routeServer, so " +
+        "there is no network to create",
       FAULT_CODES.output,
     );
   }
@@ -117,7 +118,8 @@ export function layoutOf(config: ClusterConfig): Layout {
   const odd = addresses.find((ip) => !cidrContains(block, ip));
   if (odd !== undefined) {
     throw new WorkError(
-      `${odd} is not in ${block} as ${addresses[0]} is: a template for one VPC needs IPv4 addresses in one /16`,
+      `the server address ${odd} is not in ${block}, the network of ${addresses[0]}; the template creates one VPC, ` +
+        "so all servers need IPv4 addresses in the same /16",
       FAULT_CODES.output,
     );
   }
@@ -127,7 +129,7 @@ export function layoutOf(config: ClusterConfig): Layout {
   );
   if (inside !== undefined) {
     throw new WorkError(
-      `the virtual address ${inside} is in ${block}, the network of the servers`,
+      `the virtual IP ${inside} is in ${block}, the CIDR block of the servers' VPC; it must be outside that block`,
       FAULT_CODES.address,
     );
   }
@@ -144,7 +146,7 @@ export function layoutOf(config: ClusterConfig): Layout {
     const paths = [...hosts].slice(1).map((ip) => {
       if (!cidrContains(block, ip)) {
         throw new WorkError(
-          `${ip} of ${name} is not in ${block}, so the stack can't make its path`,
+          `the interconnect address ${ip} of ${name} is not in ${block}, so the stack can't create an interface for it`,
           FAULT_CODES.output,
         );
       }
@@ -170,7 +172,8 @@ export function layoutOf(config: ClusterConfig): Layout {
   const nats = [...new Set(pinged)].map((ip, at) => {
     if (serverSubnets.some((subnet) => cidrContains(subnet.block, ip))) {
       throw new WorkError(
-        `${ip} is pinged as a NAT instance, but is in a subnet of the servers; a NAT needs a public one`,
+        `the template would create a NAT instance at the ping target ${ip}, but that address is in a server subnet; ` +
+          "a NAT instance needs a separate public subnet",
         FAULT_CODES.output,
       );
     }
@@ -213,7 +216,7 @@ function destinationsOf(config: ClusterConfig, block: string): Pick<Layout, "ser
   const told = config.notify.map(({ name, to }) =>
     to.kind === "smtp"
       ? to.server.host
-      : to.kind === "webhook" && (typeof to.url === "string" ? to.url : `the receiver ${name}`)
+      : to.kind === "webhook" && (typeof to.url === "string" ? to.url : `the notification receiver ${name}`)
   );
   const named = [...hosts, ...told].filter((one) => typeof one === "string")
     .map((one) => /^https?:/.test(one) && URL.canParse(one) ? new URL(one).hostname : one)
@@ -235,8 +238,8 @@ export function refuseImpossible({ servers, nats, serverSubnets, allocations, be
   const fourth = serverSubnets.find(({ zone, number }) => zone === undefined && number > 2);
   if (fourth !== undefined) {
     throw new WorkError(
-      `${fourth.block} would need a fourth zone, which many regions lack; name the zone of each server in a monitor ` +
-        "of the type aws-az",
+      `the subnet ${fourth.block} would need a fourth Availability Zone, which many regions lack; specify the zone ` +
+        "of each server in a monitor of the type aws-az",
       FAULT_CODES.output,
     );
   }
@@ -244,8 +247,8 @@ export function refuseImpossible({ servers, nats, serverSubnets, allocations, be
     servers.find(({ secondaries }) => secondaries.length === 0);
   if (shut) {
     throw new WorkError(
-      `without the Elastic IP, ${shut.name} could not reach ${beyond.join(", ")}. Give aws-eip a second address of ` +
-        "each server as privateIp: then each gets a public address of its own. Or use --network existing",
+      `without the Elastic IP, ${shut.name} could not reach ${beyond.join(", ")}. Set privateIp of aws-eip to a ` +
+        "secondary address of each server, so that each server gets its own public IP, or use --network existing",
       FAULT_CODES.output,
     );
   }
@@ -254,7 +257,7 @@ export function refuseImpossible({ servers, nats, serverSubnets, allocations, be
   );
   if (reserved === undefined) return;
   throw new WorkError(
-    `AWS keeps ${reserved.ip} for itself in a subnet of /24; choose an address from .4 to .254`,
+    `AWS reserves the address ${reserved.ip} in a /24 subnet; choose an address from .4 to .254`,
     FAULT_CODES.address,
   );
 }

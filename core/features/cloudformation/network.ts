@@ -24,10 +24,10 @@ export function newNetwork(layout: Layout): Section[] {
     : [...new Map(layout.nats.map(({ subnet }) => [subnet.id, subnet])).values(), ...layout.gatewaySubnets];
   return [
     { comment: "VPC and subnets", entries: vpcAndSubnets(layout, publicSubnets, isPublic) },
-    { comment: "The route to the Internet", entries: gateway(layout) },
+    { comment: "Internet gateway", entries: gateway(layout) },
     ...(layout.nats.length > 0 ? [{ comment: NAT_COMMENT, entries: natInstances(layout) }] : []),
     ...(layout.gatewaySubnets.length > 0
-      ? [{ comment: "NAT gateways: the servers' route to the EC2 endpoint", entries: natGateways(layout) }]
+      ? [{ comment: "NAT gateways, through which the servers reach the EC2 API", entries: natGateways(layout) }]
       : []),
     { comment: TABLES_COMMENT, entries: routeTables(layout, publicSubnets, isPublic) },
     { comment: ENDPOINT_COMMENT, entries: endpoints(layout, isPublic) },
@@ -40,14 +40,14 @@ export function rowsInParameters(layout: Layout, tables: number): Section {
   return { comment: ROWS_COMMENT, entries: Object.assign({}, ...entries) };
 }
 
-const NAT_COMMENT = "NAT instances, at the addresses that the file pings: the servers' route to the EC2 endpoint";
+const NAT_COMMENT = "NAT instances at the ping targets in cluster.yaml, through which the servers reach the EC2 API";
 const ROWS_COMMENT =
-  `The row of each virtual address leads to the first server until Baton runs; from then on Baton moves it, and
-CloudFormation must not: never change these rows here while the cluster carries.`;
+  `The route for each virtual IP points to the first server until Baton starts. From then on Baton manages it, so
+never change these routes through CloudFormation while the cluster is running.`;
 const TABLES_COMMENT = `Route tables. ${ROWS_COMMENT}`;
 const ENDPOINT_COMMENT =
-  `Endpoints in the VPC: a server without the Elastic IP has no public address, and must reach AWS all
-the same; and the vote of a witness must not depend on a NAT.`;
+  `VPC endpoints. A server that does not hold the Elastic IP has no public address but must still reach the AWS APIs,
+and access to the witness must not depend on a NAT.`;
 
 function vpcAndSubnets(layout: Layout, publicSubnets: readonly Subnet[], isPublic: boolean): Section["entries"] {
   const entries: Section["entries"] = {

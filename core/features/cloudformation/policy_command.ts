@@ -13,20 +13,20 @@ import { CONFIG_HELP, JSON_HELP, readOptions } from "../../cli/options.ts";
 export const iamPolicyCommand: Command = {
   help: `baton iam-policy [-c FILE] [--account NUMBER] [--region REGION] [--json]
 
-Prints the IAM policy that the role of the servers needs: only the actions that
-the types, the witness and the fence of this file call, and only for the things
-that the file names, where AWS allows that. On standard error it says what each
-action is for.
+Prints the least-privilege IAM policy for the servers' role. The policy allows
+only the actions that the resources, monitors, witness and fence in cluster.yaml
+call. Where AWS supports it, each action is restricted to the AWS resources in
+the configuration. The purpose of each action is printed on standard error.
 
 ${CONFIG_HELP}
-  --account NUMBER   the twelve digits of the account; without it the policy
-                     says ACCOUNT, which IAM refuses
-  --region REGION    default: aws.region of the file; without that the policy
-                     says REGION
+  --account NUMBER   12-digit AWS account ID; without it, the policy contains
+                     the placeholder ACCOUNT, which IAM rejects
+  --region REGION    AWS region; default: aws.region in cluster.yaml; without
+                     either, the policy contains the placeholder REGION
 ${JSON_HELP}
 
-A role in another account (assumeRole) needs its own policy there.
-\`baton check --here\` tries each action with a dry run.
+A role in another account (assumeRole) needs its own policy in that account.
+\`baton check --here\` tests each action with a dry run.
 
 Exit status: 0 success, 2 usage error.`,
   options: { string: ["config", "account", "region"] },
@@ -35,7 +35,7 @@ Exit status: 0 success, 2 usage error.`,
     const options = readOptions("iam-policy", argv, iamPolicyCommand.options);
     const account = options.string("account");
     if (account !== undefined && !/^\d{12}$/.test(account)) {
-      throw new UsageError(`--account ${account}: an account number has twelve digits`);
+      throw new UsageError(`--account ${account}: an AWS account ID must have 12 digits`);
     }
     const config = await openConfig(options.string("config"));
     const region = options.string("region") ?? config.aws.region;
@@ -43,21 +43,25 @@ Exit status: 0 success, 2 usage error.`,
       ...defined({ account, region }),
     });
     print(JSON.stringify(document, null, 2));
-    if (actions.length === 0) printToStderr("nothing in this file uses AWS, so no policy is needed");
+    if (actions.length === 0) printToStderr("nothing in this configuration uses AWS, so no IAM policy is needed");
     const text = JSON.stringify(document);
     if (actions.length > 0 && account === undefined) {
-      printToStderr("replace ACCOUNT by the number of the account, or give it with --account");
+      printToStderr("replace ACCOUNT in the policy with your AWS account ID, or specify --account");
     }
-    if (text.includes(":REGION:")) printToStderr("replace REGION by the region, or give it with --region");
+    if (text.includes(":REGION:")) {
+      printToStderr("replace REGION in the policy with your AWS region, or specify --region");
+    }
     if (text.includes("aws:Ec2InstanceSourceVpc")) {
-      printToStderr("only an instance's own role may change routes; for other credentials, give vpc");
+      printToStderr(
+        "the policy allows route changes only with an instance role; to use other credentials, set vpc in cluster.yaml",
+      );
     }
     if (text.includes("network-interface/*")) {
-      printToStderr("the policy allows all network interfaces; to narrow it, give eni in the file");
+      printToStderr("the policy allows all network interfaces; to restrict it, set eni in cluster.yaml");
     }
     for (const { action, purposes, resourceLevel } of actions) {
       printToStderr(
-        `${action.padEnd(36)} ${purposes.join("; ")}${resourceLevel ? "" : " (AWS allows it for all or nothing)"}`,
+        `${action.padEnd(36)} ${purposes.join("; ")}${resourceLevel ? "" : " (no resource-level permissions)"}`,
       );
     }
     return 0;

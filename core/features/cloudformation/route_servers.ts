@@ -42,8 +42,8 @@ export function routeServersOf(resources: readonly ResourceConfig[], servers: re
       const beside = servers.find(({ subnet }) => cidrContains(subnet.block, address));
       if (beside === undefined) {
         throw new WorkError(
-          `the peer ${address} is in no subnet of the servers, so the template has no place for its endpoint; ` +
-            `write any address of ${server.subnet.block} until AWS has chosen one`,
+          `the BGP peer ${address} is not in any server subnet, so the template can't place its route server ` +
+            `endpoint; use any address in ${server.subnet.block} as a placeholder until AWS has assigned one`,
           FAULT_CODES.output,
         );
       }
@@ -93,7 +93,7 @@ export function routeServerSection(all: readonly LaidRouteServer[], { vpc, table
       });
     }
   }
-  return { comment: "The route server. AWS charges for each hour of each endpoint", entries };
+  return { comment: "The VPC Route Server. AWS charges hourly for each endpoint", entries };
 }
 
 /** Returns the rules of the servers' security group for BGP and BFD, in one direction. */

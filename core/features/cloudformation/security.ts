@@ -93,7 +93,7 @@ export function securityGroups(layout: Layout, ours: boolean): Section {
       },
     };
   }
-  return { comment: "Security groups: the interconnect between the servers, the service, the route to AWS", entries };
+  return { comment: "Security groups: traffic between the servers, from clients, and to the AWS APIs", entries };
 }
 
 /** Returns the group of the NAT instances, which forward traffic of the servers and answer their pings. */

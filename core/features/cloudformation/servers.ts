@@ -45,7 +45,7 @@ export function interfaces(layout: Layout, ours: boolean): Section {
       };
     }
   }
-  const off = layout.isRouted ? "; the source/destination check is off, for the virtual address" : "";
+  const off = layout.isRouted ? "; the source/destination check is off, as the virtual IP requires" : "";
   return { comment: `The servers' network interfaces${off}`, entries };
 }
 
@@ -71,7 +71,10 @@ export function elasticIps(layout: Layout, ours: boolean): Section {
       },
     };
   }
-  return { comment: "Elastic IPs. Those of the file have no association, because Baton associates them", entries };
+  return {
+    comment: "Elastic IPs. Those in cluster.yaml are left unassociated, because Baton associates them",
+    entries,
+  };
 }
 
 /** The parts that the stack creates, and the names of the route tables in it. */
@@ -135,7 +138,7 @@ export function role(
     const Properties = { PolicyName: "baton-instances", Roles: [ref("ServerRole")], PolicyDocument };
     entries.InstancePolicy = { Type: "AWS::IAM::Policy", Properties };
   }
-  return { comment: "The role of the servers: the policy of baton iam-policy, and nothing else", entries };
+  return { comment: "The servers' IAM role, with only the policy that baton iam-policy prints", entries };
 }
 
 /** Invented ids may begin like each other: i-1 and i-10. */
@@ -223,5 +226,5 @@ export function instances(
       Properties: { Handle: ref(`${id}Signal`), Timeout: String(READY_S) },
     };
   }
-  return { comment: "The servers. An update of the stack does not restart or replace them", entries };
+  return { comment: "The servers. A stack update does not restart or replace them", entries };
 }

@@ -11,17 +11,17 @@ export const SYSTEMS = {
   "amazon-linux": {
     image: "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64",
     instanceType: "t3.small",
-    packages: "Packages of the service for dnf, with blanks between them, such as nginx",
+    packages: "Space-separated packages to install with dnf for your service, such as nginx",
   },
   "debian": {
     image: "/aws/service/debian/release/12/latest/amd64",
     instanceType: "t3.small",
-    packages: "Packages of the service for apt-get, with blanks between them, such as nginx",
+    packages: "Space-separated packages to install with apt-get for your service, such as nginx",
   },
   "windows": {
     image: "/aws/service/ami-windows-latest/Windows_Server-2022-English-Full-Base",
     instanceType: "t3.medium",
-    packages: "Windows features of the service, with blanks between them, such as Web-Server",
+    packages: "Space-separated Windows features to install for your service, such as Web-Server",
   },
 } as const;
 

@@ -108,7 +108,7 @@ function witness({ bucket, table, gatewayEndpoints }: Layout, ours: boolean): Se
     ...(bucket === undefined ? [] : [bucketSection(bucket)]),
     ...(table === undefined ? [] : [tableSection(table)]),
     ...(ours ? [] : [{
-      comment: "The route to the witness, which needs no NAT",
+      comment: "VPC endpoint through which the servers reach the witness without a NAT",
       entries: Object.assign({}, ...gatewayEndpoints.map(optionalEndpoint)),
     }]),
   ];
@@ -119,7 +119,7 @@ function conditions(
   { newNetwork: ours, instances }: Options,
 ): Section[] {
   return [{
-    comment: "Created resources",
+    comment: "Conditions that select which resources are created, and how",
     entries: {
       ...(bucket === undefined ? {} : BUCKET_CONDITION),
       ...(table === undefined ? {} : TABLE_CONDITION),
@@ -131,8 +131,8 @@ function conditions(
 }
 
 function description({ cluster, isRouted, servers }: Layout): string {
-  const kind = isRouted ? "a virtual address" : "an Elastic IP";
-  return `Network and role of the cluster ${cluster}: ${servers.length} servers behind ${kind}`;
+  const kind = isRouted ? "a virtual IP" : "an Elastic IP";
+  return `Network and IAM role for the Baton cluster ${cluster}: ${servers.length} servers behind ${kind}`;
 }
 
 function parameters(layout: Layout, options: Options): Section[] {
@@ -150,7 +150,7 @@ function parameters(layout: Layout, options: Options): Section[] {
     ClientBlock: {
       Type: "String",
       Default: layout.allocations.length > 0 ? "0.0.0.0/0" : layout.block,
-      Description: "Clients of the service, as a CIDR block",
+      Description: "CIDR block from which clients may connect to the service",
     },
     ...options.bootstrap && packagesParameter(options.system),
     ...options.instances && launchParameters(SERVER_LAUNCH, SYSTEMS[options.system], "servers"),
@@ -161,7 +161,7 @@ function parameters(layout: Layout, options: Options): Section[] {
     { comment: "The mirror disks", entries: volumeParameters(layout, options.newNetwork) },
     { comment: "The witness", entries: layout.bucket ? makeBucket(isBucketNew) : layout.table ? MAKE_TABLE : {} },
     {
-      comment: "The instances, which the role may stop or give a volume",
+      comment: "The instances that the servers' role may stop or attach a volume to",
       entries: instanceParameters(layout, options),
     },
   ];
@@ -169,9 +169,9 @@ function parameters(layout: Layout, options: Options): Section[] {
     const zones = layout.zones.map((zone, at) => [`Zone${at + 1}`, {
       Type: "AWS::EC2::AvailabilityZone::Name",
       Default: zone,
-      Description: `Zone that cluster.yaml calls ${zone}`,
+      Description: `Availability Zone to use for ${zone} in cluster.yaml`,
     }]);
-    return [...sections, { comment: "The zones", entries: Object.fromEntries(zones) }];
+    return [...sections, { comment: "The Availability Zones", entries: Object.fromEntries(zones) }];
   }
   const network: Section["entries"] = {
     VpcId: { Type: "AWS::EC2::VPC::Id", Description: "VPC of the servers" },
@@ -180,7 +180,7 @@ function parameters(layout: Layout, options: Options): Section[] {
     for (const [path, { ip }] of [server, ...server.paths].entries()) {
       network[`Subnet${at + 1}${path === 0 ? "" : `Path${path + 1}`}`] = {
         Type: "AWS::EC2::Subnet::Id",
-        Description: `Subnet of ${server.name}, which must hold ${ip}`,
+        Description: `Subnet of ${server.name}, which must contain ${ip}`,
       };
     }
   }
@@ -188,7 +188,7 @@ function parameters(layout: Layout, options: Options): Section[] {
     network[`RouteTable${at}`] = {
       Type: "String",
       AllowedPattern: "^rtb-[0-9a-f]+$",
-      Description: "A route table of clients or servers, which gets the route of the virtual address",
+      Description: "Route table of the clients or servers, to which the route for the virtual IP is added",
     };
   }
   if (layout.gatewayEndpoints.length > 0) Object.assign(network, ENDPOINT_TABLES);
@@ -200,7 +200,7 @@ function instanceParameters({ servers }: Layout, { instances }: TemplateOptions)
   return Object.fromEntries(
     servers.filter(({ instance }) => instance && !instances).map(({ id, name, instance }) => [
       id,
-      { Type: "String", Default: instance!, AllowedPattern: "^i-[0-9a-z]+$", Description: `Instance of ${name}` },
+      { Type: "String", Default: instance!, AllowedPattern: "^i-[0-9a-z]+$", Description: `Instance ID of ${name}` },
     ]),
   );
 }
@@ -209,29 +209,37 @@ function outputs(layout: Layout, options: Options, tables: readonly string[]): S
   const ours = options.newNetwork;
   const entries: Section["entries"] = {};
   const put = (name: string, what: string, value: Value) => entries[name] = { Description: what, Value: value };
-  put("Vpc", "vpc of aws-vip", ref(ours ? "Vpc" : "VpcId"));
+  put("Vpc", "Value for the vpc option of the aws-vip resource", ref(ours ? "Vpc" : "VpcId"));
   for (const { name, id } of layout.servers) {
-    put(`${id}Interface`, `eni of ${name}`, ref(`${id}Interface`));
+    put(`${id}Interface`, `Value for the eni option of ${name}`, ref(`${id}Interface`));
     if (!options.instances) continue;
-    put(`${id}Instance`, `instance of ${name}`, ref(id));
-    put(`${id}Shell`, `Opens a shell on ${name}`, sub(`aws ssm start-session --target \${${id}}`));
+    put(`${id}Instance`, `Value for the instance option of ${name}`, ref(id));
+    put(`${id}Shell`, `Command that opens a shell on ${name}`, sub(`aws ssm start-session --target \${${id}}`));
   }
-  if (layout.tables.length > 0) put("Tables", "tables of aws-vip", { "Fn::Join": [", ", tables.map(ref)] });
+  if (layout.tables.length > 0) {
+    put("Tables", "Value for the tables option of the aws-vip resource", { "Fn::Join": [", ", tables.map(ref)] });
+  }
   for (const at of layout.allocations.keys()) {
-    put(`Allocation${at + 1}`, "allocation of aws-eip", attribute(`ElasticIp${at + 1}`, "AllocationId"));
+    put(
+      `Allocation${at + 1}`,
+      "Value for the allocation option of aws-eip",
+      attribute(`ElasticIp${at + 1}`, "AllocationId"),
+    );
     put(`Address${at + 1}`, "The Elastic IP", ref(`ElasticIp${at + 1}`));
   }
   for (const { id, endpoints } of layout.routeServers) {
-    put(id, "routeServer of bgp", attribute(id, "Id"));
+    put(id, "Value for the routeServer option of the bgp resource", attribute(id, "Id"));
     for (const one of endpoints) {
-      put(one.id, `peer of bgp, in place of ${one.written}`, attribute(one.id, "EniAddress"));
+      put(one.id, `Address that replaces ${one.written} in the peers option of bgp`, attribute(one.id, "EniAddress"));
     }
   }
   for (const { id, mirror, server } of layout.dataVolumes) {
-    if (options.system === "windows") put(`${id}Volume`, `volume of ${mirror} on ${server.name}`, ref(id));
-    else put(`${id}Partition`, `dataPartition of ${mirror} on ${server.name}`, partitionName(id));
+    if (options.system === "windows") put(`${id}Volume`, `EBS volume of ${mirror} on ${server.name}`, ref(id));
+    else put(`${id}Partition`, `Value for dataPartition of ${mirror} on ${server.name}`, partitionName(id));
   }
-  if (options.bootstrap) put("Status", "Shows the cluster", statusCommand(layout.servers[0]!.id, options.system));
+  if (options.bootstrap) {
+    put("Status", "Command that shows the cluster status", statusCommand(layout.servers[0]!.id, options.system));
+  }
   put("Profile", "Instance profile of the servers", ref("ServerProfile"));
   return entries;
 }
@@ -239,15 +247,15 @@ function outputs(layout: Layout, options: Options, tables: readonly string[]): S
 // The data volumes of mirror disks: one for each server, and for each mirror that it has.
 
 const COMMENT =
-  `The data volumes of the mirror disks: encrypted, and of the same size on every server. They are not deleted
-with their instance, and stay when the stack is deleted: delete them yourself when nobody needs the data any more.`;
+  `The data volumes of the mirror disks: encrypted, and the same size on every server. They are retained when their
+instance or the stack is deleted, so delete them manually when you no longer need the data.`;
 
 /** The parameters: the size, and in an existing network the zone of each server with a volume. */
 function volumeParameters({ dataVolumes }: Layout, ours: boolean): Section["entries"] {
   if (dataVolumes.length === 0) return {};
   const zones = ours ? [] : dataVolumes.filter(({ number }) => number === 1).map(({ server }) => [`${server.id}Zone`, {
     Type: "AWS::EC2::AvailabilityZone::Name",
-    Description: `Zone of the subnet of ${server.name}, for its data volume`,
+    Description: `Availability Zone of the subnet of ${server.name}, in which its data volume is created`,
   }]);
   return {
     DataSize: {

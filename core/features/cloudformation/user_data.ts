@@ -40,7 +40,7 @@ again() { for attempt in $(seq 30); do "$@" && return; sleep 10; done; return 1;
 export function userData(system: System, boot?: FirstBoot): string | undefined {
   if (boot === undefined) return system === "debian" ? PRELUDE + SESSION_AGENT : undefined;
   const packed = gzipSync(boot.file).toString("base64");
-  if (packed.length > MAX_FILE) refuse("the file is too large for the user data of an instance");
+  if (packed.length > MAX_FILE) refuse("cluster.yaml is too large for EC2 user data");
   return system === "windows" ? powerShell(boot, packed) : shell(system, boot, packed);
 }
 

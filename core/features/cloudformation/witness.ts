@@ -29,7 +29,7 @@ export const MAKE_TABLE: Section["entries"] = {
     Type: "String",
     Default: "yes",
     AllowedValues: ["yes", "no"],
-    Description: "no: the table of the witness exists already",
+    Description: "Whether to create the witness's DynamoDB table; choose no if it already exists",
   },
 };
 export const TABLE_CONDITION: Section["entries"] = { TableIsNew: { "Fn::Equals": [ref("MakeTable"), "yes"] } };
@@ -49,14 +49,14 @@ export function tableSection({ name, key }: { name: string; key: string }): Sect
     },
   };
   return {
-    comment: "The witness: a table with one item for each group. It outlives the stack.",
+    comment: "The witness: a table with one item per group. It is retained when the stack is deleted.",
     entries: { WitnessTable },
   };
 }
 
 /** Returns the parameter that says whether the stack creates the bucket. Several clusters can share one. */
 export function makeBucket(isNew: boolean): Section["entries"] {
-  const Description = "no: the bucket of the witness exists already";
+  const Description = "Whether to create the witness's S3 bucket; choose no if it already exists";
   return { MakeBucket: { Type: "String", Default: isNew ? "yes" : "no", AllowedValues: ["yes", "no"], Description } };
 }
 export const BUCKET_CONDITION: Section["entries"] = { BucketIsNew: { "Fn::Equals": [ref("MakeBucket"), "yes"] } };
@@ -67,7 +67,8 @@ export const ENDPOINT_TABLES: Section["entries"] = {
     Type: "CommaDelimitedList",
     Default: "",
     Description:
-      "Route tables of the servers' subnets, which get the endpoint; empty: they have one already, or another route",
+      "Route tables of the servers' subnets, to which the VPC endpoint for the witness is added; leave empty if they " +
+      "already have such an endpoint or another route to the witness",
   },
 };
 export const ENDPOINT_CONDITION: Section["entries"] = {
@@ -75,8 +76,8 @@ export const ENDPOINT_CONDITION: Section["entries"] = {
 };
 
 const BUCKET_COMMENT =
-  `The witness: a bucket for one small object for each group. It outlives the stack, because a cluster
-without its witness is one server away from having no majority.`;
+  `The witness: a bucket with one small object per group. It is retained when the stack is deleted, because without
+its witness the cluster would lose quorum at the next server failure.`;
 
 /** Returns the bucket of the witness: private, only accessible by TLS, and kept when the stack is deleted. */
 export function bucketSection(bucket: string): Section {
@@ -155,7 +156,7 @@ export function witnessTemplate(config: ClusterConfig): Template {
   const bucket = witnessBucket(config);
   if (bucket === undefined) {
     throw new WorkError(
-      "the file has no witness in a bucket of AWS: add one with baton witness",
+      "the configuration has no witness in an AWS S3 bucket; add one with baton witness",
       FAULT_CODES.output,
     );
   }
@@ -167,15 +168,16 @@ export function witnessTemplate(config: ClusterConfig): Template {
     ServerRoles: {
       Type: "CommaDelimitedList",
       Default: "",
-      Description: "Names of the servers' IAM roles, which get the policy; empty: you attach it yourself",
+      Description:
+        "Names of the servers' IAM roles, to which the policy is attached; leave empty to attach it yourself",
     },
     ...makeBucket(true),
   };
   return {
-    description: `The witness of the cluster ${config.cluster}: bucket, endpoint and policy`,
+    description: `S3 witness for the Baton cluster ${config.cluster}: bucket, VPC endpoint and IAM policy`,
     Parameters: [{ comment: "Existing resources", entries: parameters }],
     Conditions: [{
-      comment: "Created resources",
+      comment: "Conditions that select which resources are created, and how",
       entries: {
         ...BUCKET_CONDITION,
         ...ENDPOINT_CONDITION,
@@ -185,17 +187,17 @@ export function witnessTemplate(config: ClusterConfig): Template {
     Resources: [
       bucketSection(bucket),
       {
-        comment: "The route to it, for servers without a NAT, or when the NAT is down",
+        comment: "VPC endpoint, so that the servers reach the bucket even if they have no NAT or the NAT is down",
         entries: optionalEndpoint("s3"),
       },
       {
-        comment: "The permissions of the servers for it, and no others",
+        comment: "IAM policy with only the permissions that the servers need for the bucket",
         entries: { WitnessPolicy: policy(statements) },
       },
     ],
     Outputs: [{
       comment: "Results",
-      entries: { Policy: { Description: "Policy for the servers' role", Value: ref("WitnessPolicy") } },
+      entries: { Policy: { Description: "IAM policy to attach to the servers' role", Value: ref("WitnessPolicy") } },
     }],
   };
 }

@@ -12,13 +12,15 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
   return found.flatMap(({ group: { name, servers, resources }, services, isAdoptable }) => {
     const running = `${list(services)} ${services.length === 1 ? "is" : "are"} running here.`;
     if (isAdoptable) {
-      return `${running} Baton leaves that alone until all servers have joined. Then the first of ${
-        list(servers)
-      } on ` +
-        "which the service runs adopts it without a restart, and it is stopped on the others.";
+      return `${running} Baton leaves the service running until all servers have joined. Then the first server ` +
+        `(in the order ${list(servers)}) that is running the service adopts it without a restart, and Baton stops ` +
+        "it on the other servers.";
     }
-    const restart = `When all servers have joined, Baton stops ${name} everywhere, and starts it on one server.`;
-    if (services.length > 0) return `${running} It can't be adopted, because of the other resources. ${restart}`;
+    const restart = `When all servers have joined, Baton stops ${name} on every server, and then starts it on one.`;
+    if (services.length > 0) {
+      return `${running} Baton can't adopt the service, because the group's other resources need a fresh start. ` +
+        restart;
+    }
     const isUnseen = resources.some(({ address, plugin }) => !address && plugin.check === undefined);
     return isUnseen ? `If the service of ${name} is running, it keeps running for now. ${restart}` : [];
   });
@@ -27,7 +29,8 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
 /** Returns a sentence for each running service that the agent of an earlier installation will stop. */
 export function reinstallationNotes(found: readonly RunningServices[]): string[] {
   return found.filter(({ services }) => services.length > 0).map(({ group, services }) =>
-    `Baton has run here before, so it stops ${list(services)} now, and the cluster decides where ${group.name} runs.`
+    `Baton has run on this server before, so it stops ${list(services)} now instead of adopting the service. ` +
+    `The cluster then decides where ${group.name} runs.`
   );
 }
 
@@ -38,6 +41,6 @@ export function removalNotes({ me, groups }: View): string[] {
     const standbys = servers.filter((server) => server.name !== me && server.ready).map((server) => server.name);
     return standbys.length > 0
       ? `Stopping ${name} here; ${list(standbys)} can take it over.`
-      : `Stopping ${name} here. No other server is ready, so its clients will not be served.`;
+      : `Stopping ${name} here. No standby is eligible to take it over, so its service will be down.`;
   });
 }

@@ -39,26 +39,31 @@ const INSTALL_MS = 120_000;
 export const install: Command = {
   help: `baton install [-c FILE] [--now] [--server NAME] [--no-power] [--json]
 
-Makes the agent a service of this machine: a unit of systemd, or a service of
-Windows. It starts at each boot, and again after a failure. Type it as root or
-an administrator.
+Installs the Baton agent as a systemd unit or a Windows service. The agent then
+starts at each boot, and is restarted after a failure. Run this command as root
+or as an administrator.
 
-The command checks cluster.yaml and its key, and says how to start the service,
-which uses them and this program where they are. Type it again to change the
-options; they apply at the next start.
+The command validates cluster.yaml and the cluster key, and prints how to start
+the agent. Without --now, the agent uses those files and this executable from
+their current locations. To change the options, run the command again; they take
+effect at the agent's next start.
 
-A service that is already running keeps running until all servers have joined.
-One server then adopts it without a restart, and other copies are stopped.
+If your application's service is already running, it keeps running until all
+servers have joined. One server then adopts it without a restart, and Baton
+stops it on the other servers.
 
 ${CONFIG_HELP}
-  --now              do it all: copy the file, its key and this executable to
-                     their places with the right owner and rights, run the
-                     preflight, and start the service. On Windows also open the
-                     ports in the firewall, and add Baton to PATH. Without -c
-                     the file and its key are moved, so that later commands in
-                     this folder find the ones in force
-  --server NAME      as for baton run
-  --no-power         as for baton run
+  --now              install and start in one step: copy cluster.yaml, the key
+                     and this executable to their system locations with the
+                     correct owner and permissions, run the preflight checks,
+                     and start the agent. On Windows, also open the firewall
+                     ports and add Baton to PATH. Without -c, cluster.yaml and
+                     the key are moved instead of copied, so that later commands
+                     in this directory use the installed files
+  --server NAME      which server in cluster.yaml this machine is; default:
+                     detected from its host name and addresses
+  --no-power         for evaluation: report reboots, shutdowns and fencing
+                     instead of performing them; see baton help run
 ${JSON_HELP}
 
 Exit status: 0 success, 1 failure, 2 usage error.`,
@@ -79,7 +84,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     await readKeys(config.keyFile, SERVICE_ACCOUNT);
     const [server, names] = [options.string("server"), config.servers.map(({ name }) => name)];
     if (server !== undefined && !names.includes(server)) {
-      throw new UsageError(`${path} has no server ${server}; name one of ${names.join(", ")}`);
+      throw new UsageError(`${path} has no server ${server}; specify one of ${names.join(", ")}`);
     }
     const more = [
       ...server === undefined ? [] : ["--server", server],
@@ -90,9 +95,10 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     if (now) await start(config, options, isFirst, program);
     const moved = options.string("config") === undefined ? originals : [];
     for (const file of moved) await Deno.remove(file);
-    const whence = moved.length === 0 ? "" : ` (moved there from ${dirname(given)})`;
+    const whence = moved.length === 0 ? "" : ` (moved from ${dirname(given)})`;
     const text = now
-      ? `the service ${SERVICE_NAME} runs ${path}${whence}, now and after each boot; next: ${statusCommand(program)}`
+      ? `the service ${SERVICE_NAME} is running with ${path}${whence}, and starts at each boot; next: ` +
+        statusCommand(program)
       : `the service ${SERVICE_NAME} starts at each boot; to start it now: ${INSTALLER.startCommand}`;
     printDone(options, { about: SERVICE_NAME, state: "done", text });
     return 0;
@@ -103,14 +109,14 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
 export const uninstall: Command = {
   help: `baton uninstall [--json]
 
-Stops the agent gracefully, so that another server takes its groups, and removes
-its service and its helper units. It says first which groups it stops. The
-executable, the configuration, the key, the state, the data and the records of
-the witness stay.
+Stops the agent gracefully, so that another server takes over its groups, and
+removes the Baton service and its helper units. The command first prints which
+groups it will stop. The executable, configuration, cluster key, state, data and
+witness records are kept.
 
 ${JSON_HELP}
 
-Exit status: 0 success, also if there is no service; 1 failure; 2 usage error.`,
+Exit status: 0 success, even if not installed; 1 failure; 2 usage error.`,
   options: {},
 
   async run(argv) {
@@ -119,11 +125,14 @@ Exit status: 0 success, also if there is no service; 1 failure; 2 usage error.`,
     const signal = AbortSignal.timeout(SERVICE_STOP_MS + INSTALL_MS);
     const status = await AgentClient.find(options, true).then((client) => client.status()).catch(() => undefined);
     for (const note of status ? removalNotes(status.view) : []) printMessage(note);
-    const found = await new Waiting(options.boolean("json")).for("the service", () => INSTALLER.uninstall(signal));
+    const found = await new Waiting(options.boolean("json")).for(
+      "the agent to stop",
+      () => INSTALLER.uninstall(signal),
+    );
     if (Deno.build.os === "windows") await Promise.all([closeFirewall(signal), setInPath(dirname(SYSTEM_FILE), false)]);
     const text = found
-      ? `the service ${SERVICE_NAME} is stopped and removed; the configuration, key, state and data are kept`
-      : `there is no service ${SERVICE_NAME}`;
+      ? `the service ${SERVICE_NAME} was stopped and removed; the configuration, key, state and data are kept`
+      : `there is no service ${SERVICE_NAME} to remove`;
     printDone(options, { about: SERVICE_NAME, state: "done", text });
     return 0;
   },
@@ -151,7 +160,7 @@ async function start(config: ClusterConfig, options: Options, isFirst: boolean, 
 /** Its findings stop nothing: some can only be fixed once all servers run, and the agent keeps reporting them. */
 async function tellPreflight({ path }: ClusterConfig, options: Options): Promise<void> {
   const waiting = new Waiting(options.boolean("json"));
-  const { own } = await waiting.for("the preflight of this server", () => preflightAlone(path, options));
+  const { own } = await waiting.for("the preflight checks of this server", () => preflightAlone(path, options));
   for (const { status, subject, message, remedy } of own?.findings ?? []) {
     if (status !== "ok") printMessage(`warning: ${subject}: ${message}${remedy === "" ? "" : `; ${remedy}`}`);
   }
@@ -165,6 +174,8 @@ function statusCommand(program: string): string {
 
 function needExecutable(command: string): void {
   if (FORM === "source") {
-    throw new UsageError(`baton ${command} needs the executable, or the package of npm; see README.md`);
+    throw new UsageError(
+      `baton ${command} can't run from source; use the executable or the npm package (see README.md)`,
+    );
   }
 }

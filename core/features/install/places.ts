@@ -25,7 +25,7 @@ export async function placeFile(path: string): Promise<string[]> {
   const config = await openConfig(path);
   const other = await neighbourOf(config);
   if (other !== undefined && from !== HOME) {
-    throw new UsageError(`${path} needs ${other}: copy the whole folder to ${HOME}, and type the command there`);
+    throw new UsageError(`${path} needs ${other}: copy the whole directory to ${HOME}, and run the command there`);
   }
   const key = relative(from, config.keyFile);
   const files: [source: string, target: string][] = [[path, SYSTEM_FILE]];
@@ -33,11 +33,14 @@ export async function placeFile(path: string): Promise<string[]> {
   const missing: [path: string, text: string][] = [];
   for (const [source, target] of files) {
     const [text, there] = await Promise.all([readIfThere(source), readIfThere(target).catch(notAllowed)]);
-    if (text === undefined) throw new UsageError(`${source} is missing; copy it from where baton init has written it`);
+    if (text === undefined) {
+      throw new UsageError(`${source} is missing; copy it from the machine where you ran baton init`);
+    }
     if (there === undefined) missing.push([target, text]);
     else if (there !== text) {
       throw new WorkError(
-        `${target} is another one than ${source}. To change a cluster, type baton apply; to begin anew, remove it`,
+        `${target} already exists and differs from ${source}. To change an existing cluster, run baton apply; to ` +
+          `start over, remove ${target}`,
         FAULT_CODES.output,
       );
     }
@@ -78,5 +81,5 @@ export function isHiddenFromSudo(sudoers: string): boolean {
 
 function notAllowed(thrown: unknown): never {
   if (!(thrown instanceof Deno.errors.PermissionDenied)) throw thrown;
-  throw new WorkError(`${thrown.message}; type the command as root or an administrator`, FAULT_CODES.output);
+  throw new WorkError(`${thrown.message}; run the command as root or as an administrator`, FAULT_CODES.output);
 }

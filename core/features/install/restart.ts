@@ -39,14 +39,15 @@ export interface RestartParts {
 export const restart: Command = {
   help: `baton restart [-c FILE] [--wait SECONDS] [--json]
 
-Restarts the service of this server's agent while its groups run on, as after an
-upgrade of the executable. It freezes the groups that run here, restarts the
-service, waits until the new agent has found them, and thaws them. Groups that
-were frozen before stay frozen. Type it as root or an administrator.
+Restarts this server's agent while its groups keep running, for example after an
+upgrade of the executable. The command freezes the groups that are active here,
+restarts the Baton service, waits until the new agent has adopted the groups,
+and thaws them. Groups that were already frozen stay frozen. Run this command as
+root or as an administrator.
 
-If this executable can't use the file, the key or the state, or if a group can't
-be frozen, nothing is restarted. If the new agent does not start after all, the
-groups stay frozen and run on.
+Nothing is restarted if this executable can't use the configuration, the cluster
+key or the stored state, or if a group can't be frozen. If the new agent fails
+to start, the groups stay frozen and keep running.
 
 ${CONFIG_HELP}
   --wait SECONDS     how long to wait for each step; default 60
@@ -63,7 +64,9 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     const os = await createOs();
     const signal = AbortSignal.timeout(2 * SERVICE_STOP_MS);
     if (await os.serviceState(SERVICE_NAME, signal) !== "running") {
-      throw new WorkError(`the service ${SERVICE_NAME} does not run, so nothing was restarted; see baton help install`);
+      throw new WorkError(
+        `the service ${SERVICE_NAME} is not running, so nothing was restarted; see baton help install`,
+      );
     }
     const restartAgent = async () => {
       await os.stopService(SERVICE_NAME, signal);
@@ -71,7 +74,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     };
     const work = () => restartFrozen({ client, restartAgent, waitMs, options });
     const kept = await new Waiting(options.boolean("json")).for("the new agent", work);
-    const text = `the agent has restarted${kept.length === 0 ? "" : `; ${list(kept)} ran all the time`}`;
+    const text = `the agent has restarted${kept.length === 0 ? "" : `; ${list(kept)} kept running`}`;
     printDone(options, { about: SERVICE_NAME, state: "done", text });
     return 0;
   },
@@ -84,8 +87,8 @@ async function checkStart(path: string | undefined, { server, version, configDig
   // The next agent would commit the edit without the other servers.
   if (lacksCommittedConfiguration(version) && config.digest !== configDigest) {
     throw new WorkError(
-      `${config.path} was edited since the agent of Baton ${version} has read it. Undo the edit, restart, and then ` +
-        "use baton apply or baton reload. Nothing was restarted.",
+      `${config.path} was edited after the running agent (Baton ${version}) read it. Undo the edit, restart, and ` +
+        "then use baton apply or baton reload. Nothing was restarted.",
       FAULT_CODES.refused,
     );
   }
@@ -114,10 +117,11 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
     const left = asked.filter((group) =>
       now === undefined || now.some(({ name, frozen }) => name === group && frozen?.ending === false)
     );
-    const thaw = left.length === 0 ? "" : ` Type baton thaw for ${list(left)}, which may still be frozen.`;
+    const thaw = left.length === 0 ? "" : ` Run baton thaw for ${list(left)}, which may still be frozen.`;
     throw failure(
       thrown,
-      `Nothing was restarted. To let the groups move instead, stop and start the service itself.${thaw}`,
+      "Nothing was restarted. To restart the agent anyway and let its groups move to another server, stop and " +
+        `start the service ${SERVICE_NAME} manually.${thaw}`,
     );
   }
   try {
@@ -128,7 +132,7 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
     await all((group) => groupGoal(group, { op: "thaw" }));
   } catch (thrown) {
     if (groups.length === 0) throw thrown;
-    throw failure(thrown, `When the agent runs again, type baton thaw for ${list(groups)}.`);
+    throw failure(thrown, `When the agent is running again, run baton thaw for ${list(groups)}.`);
   }
   return groups;
 }
@@ -145,7 +149,7 @@ async function answers(client: RestartParts["client"], waitMs: number): Promise<
 function foundGoal(group: string, me: string): Goal {
   return {
     about: group,
-    missing: `the new agent has not found ${group} running`,
+    missing: `the new agent has not detected ${group} as running`,
     fate({ groups }) {
       const status = groups.find(({ name }) => name === group)?.status ?? "unknown";
       return { is: status === "online" ? "done" : "in progress", text: `${group} is ${status} on ${me}` };

@@ -28,13 +28,18 @@ export function bootTime(uptimeMs: number, agentMs: number): number | null {
 export function bootFindings(server: string, { detectionMs }: Timing, bootMs: number | null): Finding[] {
   if (bootMs === null) return [];
   if (bootMs >= detectionMs) {
-    return [fine(server, `it boots in ${measured(bootMs)}, longer than the detection time ${duration(detectionMs)}`)];
+    return [
+      fine(
+        server,
+        `the server boots in ${measured(bootMs)}, longer than the detection time of ${duration(detectionMs)}`,
+      ),
+    ];
   }
   return [doubtful(
     server,
     FAULT_CODES.boot,
-    `it boots in ${measured(bootMs)}, which is less than the detection time ${duration(detectionMs)}: after a ` +
-      "crash its groups may restart there instead of failing over",
-    "shorten timing.detection, or start the agent later after the boot",
+    `the server boots in ${measured(bootMs)}, less than the detection time of ${duration(detectionMs)}, so after a ` +
+      "crash its groups may restart on the same server instead of failing over",
+    "shorten timing.detection, or delay the agent's start at boot",
   )];
 }

@@ -73,9 +73,9 @@ export async function powerOffFindings(
   const read = (path: string) => imds.optional?.(path, { signal }).catch(() => null);
   const [cycle, group] = await Promise.all([read("instance-life-cycle"), read("autoscaling/target-lifecycle-state")]);
   if (cycle !== "spot" && !group) return [];
-  const fate = group ? "its Auto Scaling group may replace it" : "it is a Spot instance, which may be terminated";
-  const message = `as a last resort Baton powers this instance off, and then ${fate}`;
-  return [doubtful("emergencyStop", FAULT_CODES.unit, message, "set emergencyStop: reboot to keep it")];
+  const fate = group ? "its Auto Scaling group may then replace it" : "as a Spot instance it may then be terminated";
+  const message = `if self-fencing does not finish in time, Baton powers this instance off, and ${fate}`;
+  return [doubtful("emergencyStop", FAULT_CODES.unit, message, "set emergencyStop: reboot to keep the instance")];
 }
 
 async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal): Promise<Finding[]> {
@@ -83,7 +83,7 @@ async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal
   const subject = "credentials";
   const leftMs = expiresAtMs === undefined ? Infinity : expiresAtMs - Date.now();
   if (leftMs <= 0) {
-    const message = `the AWS credentials (…${hint}) ended ${localTime(expiresAtMs!)}`;
+    const message = `the AWS credentials (…${hint}) expired at ${localTime(expiresAtMs!)}`;
     return [
       broken(
         subject,
@@ -93,19 +93,21 @@ async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal
       ),
     ];
   }
-  if (kind === "role") return [fine(subject, `the credentials come from a role, which renews them (…${hint})`)];
+  if (kind === "role") {
+    return [fine(subject, `the credentials come from an IAM role and are renewed automatically (…${hint})`)];
+  }
   if (kind === "assumed") return [fine(subject, `the credentials come from an assumed role (…${hint})`)];
   if (kind === "other") {
-    const message = `the AWS credentials (…${hint}) are temporary, and nothing is known to renew them`;
-    const remedy = "attach a role to the instance instead";
+    const message = `the AWS credentials (…${hint}) are temporary, and may expire without being renewed`;
+    const remedy = "attach an IAM role to the instance instead";
     const tell = leftMs < SOON_MS ? broken : doubtful;
     return [tell(subject, FAULT_CODES.credentials, message, remedy)];
   }
   return [doubtful(
     subject,
     FAULT_CODES.credentials,
-    `an access key is used (…${hint}): it never expires, and anyone who reads it can use it from anywhere`,
-    "attach a role to the instance, and remove the key",
+    `a long-term access key is in use (…${hint}): it never expires, and anyone who obtains it can use it from anywhere`,
+    "attach an IAM role to the instance, and remove the access key",
   )];
 }
 
@@ -130,13 +132,13 @@ async function endpointFindings(
       CONNECT_MS,
       signal,
     );
-    return [fine(subject, `TCP ${port} of ${host} (${region}) answers${from} within ${measured(connectMs)}`)];
+    return [fine(subject, `connected to ${host}:${port} (${region})${from} in ${measured(connectMs)}`)];
   } catch (error) {
     signal.throwIfAborted();
     return [broken(
       subject,
       FAULT_CODES.timeout,
-      `TCP ${port} of ${host} (${region}) does not answer${from}: ${(error as Error).message}`,
+      `can't connect to ${host}:${port} (${region})${from}: ${(error as Error).message}`,
       "check the NAT or VPC endpoint and the route to it, and that security groups and network ACLs allow " +
         "outbound port 443",
     )];
@@ -148,7 +150,10 @@ async function proxiedFinding(way: Parameters<typeof tryTunnel>[0], host: string
   const subject = "EC2 endpoint";
   try {
     const connectMs = await tryTunnel(way, host, port);
-    return fine(subject, `${shownProxy(way.proxy)} connects to ${host}:${port} within ${measured(connectMs)}`);
+    return fine(
+      subject,
+      `connected to ${host}:${port} through the proxy ${shownProxy(way.proxy)} in ${measured(connectMs)}`,
+    );
   } catch (error) {
     return broken(
       subject,
@@ -175,8 +180,8 @@ async function filterFindings(
     unclear(
       `interconnect ${ip}`,
       FAULT_CODES.filter,
-      `EC2 knows no network interface with ${ip} in this region, so the filters on the way are not known`,
-      "correct the interconnect address, unless that server is not in this region",
+      `no EC2 network interface in this region has ${ip}, so its security groups and network ACLs can't be checked`,
+      "correct the interconnect address, unless that server is outside this region",
     )
   );
   if (known.length < 2) return findings;
@@ -225,7 +230,7 @@ function boundConnect(
     };
     const off = onAbort("the end of a connection", signal, () => end(() => reject(signal.reason)));
     const timer = later("the deadline of a connection", withinMs, () => {
-      end(() => reject(new Error(`no answer within ${duration(withinMs)}`)));
+      end(() => reject(new Error(`no response within ${duration(withinMs)}`)));
     });
     socket.once("connect", () => end(() => resolve(performance.now() - startedMs)));
     socket.on("error", (error) => end(() => reject(error)));
@@ -266,12 +271,12 @@ function wayFindings({ way }: Pick<AwsConfig, "way">): Finding[] {
   try {
     const found = proxySettings(way);
     trusted(found);
-    const without = found.exceptions.length === 0 ? "" : `, but ${found.exceptions.join(", ")} directly (NO_PROXY)`;
+    const without = found.exceptions.length === 0 ? "" : `, except for ${found.exceptions.join(", ")} (NO_PROXY)`;
     const asked = found.proxy === undefined
       ? "AWS is reached directly, without a proxy"
       : `AWS is reached through the proxy ${shownProxy(found.proxy)}${without}`;
     const bundles = found.bundles.map(({ file, source }) => `${file} (${source})`);
-    const also = bundles.length === 0 ? "" : ` and those of ${bundles.join(" and ")}`;
+    const also = bundles.length === 0 ? "" : ` and those in ${bundles.join(" and ")}`;
     return [fine(SUBJECT, `${asked}; the well-known CAs${also} are trusted`)];
   } catch (thrown) {
     return [findingOfThrown(SUBJECT, thrown, true)];

@@ -61,7 +61,7 @@ function tellFound(config: ClusterConfig, found: PreflightState, pace: Pace | un
     const known = found.readiness.filter(({ server }) => all || server === found.own?.server);
     return [
       ...reports.flatMap((report) => renderReport(report, style)).map((line) => folded(line)),
-      ...silent.map(({ name }) => folded(`${style.bold(name)}: ${style.warn("its agent did not answer")}`)),
+      ...silent.map(({ name }) => folded(`${style.bold(name)}: ${style.warn("its agent did not respond")}`)),
       ...pace ? [folded(paceText(pace, config.timing.detectionMs))] : [],
       ...renderReadiness(known, style),
     ].join("\n");
@@ -80,13 +80,13 @@ export async function preflightHere(config: ClusterConfig, options: Options): Pr
       return await withStoredFiles(config, found, other === undefined ? [] : await readRecords(config, other));
     } catch (error) {
       if (!(error instanceof WorkError)) throw error;
-      printMessage(`warning: the agent could not be asked: ${error.message}`);
+      printMessage(`warning: the request to the agent failed, so the checks run without it: ${error.message}`);
     }
   }
   // An installed configuration has to pass as the agent will judge it.
   if (resolve(config.path) !== SYSTEM_FILE) await trustSudoUser();
   const waiting = new Waiting(options.boolean("json"));
-  const found = await waiting.for("the preflight of this server", () => preflightAlone(config.path, options));
+  const found = await waiting.for("the preflight checks of this server", () => preflightAlone(config.path, options));
   return await withStoredFiles(config, found, []);
 }
 
@@ -95,7 +95,7 @@ export async function preflightAll(config: ClusterConfig, options: Options): Pro
   const client = await runningAgent(config, options);
   if (client === undefined) {
     throw new WorkError(
-      "no agent of this cluster runs here, and only an agent can ask the others; use --here on each server",
+      "checking all servers requires a running agent of this cluster on this machine; use --here on each server",
       FAULT_CODES.noAgent,
     );
   }
@@ -103,7 +103,7 @@ export async function preflightAll(config: ClusterConfig, options: Options): Pro
 }
 
 async function askAgent(client: AgentClient, all: boolean): Promise<PreflightState> {
-  const what = all ? "the preflights of all servers" : "the preflight of this server";
+  const what = all ? "the preflight checks of all servers" : "the preflight checks of this server";
   return await client.post("preflight", { all }, { timeoutMs: PREFLIGHT_MS, what }) as PreflightState;
 }
 
@@ -137,8 +137,10 @@ async function readRecords({ path, witness }: ClusterConfig, server: string): Pr
   try {
     return await withParts(path, server, witnessRecordFindings);
   } catch (thrown) {
-    const message = `whether this version can read its records is not known: ${(thrown as Error).message}`;
-    const remedy = "repeat the command with the account of the agent";
+    const message = `can't verify that this version of Baton can read the witness records: ${
+      (thrown as Error).message
+    }`;
+    const remedy = "run the command again as the user that runs the agent";
     return [{ ...unclear(witness.name, FAULT_CODES.requestFailed, message, remedy), group: "*" }];
   }
 }

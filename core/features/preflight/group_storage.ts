@@ -62,7 +62,10 @@ async function excused(
     const mounts = occupies?.kind === "mount" ? [mountPoint ?? occupies.name].flat().map(String) : [];
     const file = (path === undefined ? values : [path]).find((one) => mounts.some((mount) => isWithin(one, mount)));
     if (file !== undefined) {
-      return fine(finding.subject, `${file} is on ${resource.name}, and is checked where that is mounted`);
+      return fine(
+        finding.subject,
+        `${file} is stored on ${resource.name}, and is checked on the server where ${resource.name} is mounted`,
+      );
     }
     const mayMount = programs || (occupies?.kind === "service" && occupies.name.endsWith(".mount"));
     if (mayMount || (path === undefined && mounts.length > 0)) suspect ??= resource.name;
@@ -72,7 +75,7 @@ async function excused(
     ...finding,
     status: "unknown",
     message: `${finding.message}; this is expected if ${suspect} provides the files`,
-    remedy: `if it does not, ${finding.remedy}`,
+    remedy: `otherwise, ${finding.remedy}`,
   };
 }
 

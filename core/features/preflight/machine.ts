@@ -41,7 +41,7 @@ export async function machineFindings(
 /** An agent refuses to start with files that others could change. */
 async function ownedFindings(path: string): Promise<Finding[]> {
   const findings = [
-    await exposedFinding(path, path, FAULT_CODES.fileText) ?? fine(path, "only its owner can change it"),
+    await exposedFinding(path, path, FAULT_CODES.fileText) ?? fine(path, "only the owner can modify this file"),
   ];
   const folder = join(dirname(path), "plugins");
   const names: string[] = [];
@@ -94,8 +94,9 @@ async function writtenFindings(folder: string, limitMs: number, makes: boolean):
     return [broken(
       what,
       FAULT_CODES.stateFolder,
-      `the folder can't be written (${(error as Error).message}); a server that can't save its state has no vote`,
-      "let the account of the agent write there, or set state in cluster.yaml",
+      `the state directory is not writable (${(error as Error).message}); a server that can't persist its state ` +
+        "can't vote",
+      "grant the agent's user write access, or set `state` in cluster.yaml to another directory",
     )];
   } finally {
     await Deno.remove(probe).catch(() => {});
@@ -109,9 +110,9 @@ export function speedFindings(what: string, tookMs: number, limitMs: number): Fi
   return [doubtful(
     what,
     FAULT_CODES.stateFolder,
-    `a synced write took ${measured(tookMs)}, and with this timing a disk is slow above ` +
-      `${measured(limitMs)}: its votes come late, and groups prefer another server`,
-    "find out what keeps the disk busy, or set state to a folder on another disk",
+    `a synced disk write took ${measured(tookMs)}, above the limit of ${measured(limitMs)} for the configured ` +
+      "timing; this server's votes are delayed, and groups prefer another server",
+    "find out what keeps the disk busy, or set `state` in cluster.yaml to a directory on another disk",
   )];
 }
 
@@ -120,10 +121,10 @@ async function spaceFinding(what: string, folder: string): Promise<Finding> {
     const { bavail, bsize } = await promisify(statfs)(folder);
     const free = Number(bavail) * Number(bsize);
     const shown = `${Math.floor(free / 1024 / 1024)} MiB are free`;
-    const remedy = "free space on its file system, or set state to a folder on another one";
+    const remedy = "free up space, or set `state` in cluster.yaml to a directory on another file system";
     if (free < NEEDED_BYTES) return broken(what, FAULT_CODES.stateFolder, shown, remedy);
     if (free < WANTED_BYTES) return doubtful(what, FAULT_CODES.stateFolder, shown, remedy);
-    return fine(what, `the folder can be written, ${shown}`);
+    return fine(what, `the state directory is writable, ${shown}`);
   } catch (error) {
     return unclear(what, FAULT_CODES.stateFolder, `the free space can't be determined (${(error as Error).message})`);
   }
@@ -136,22 +137,22 @@ async function keyFinding(path: string): Promise<Finding> {
   try {
     const hiding = await hidingCommand(path);
     const length = (await Deno.readTextFile(path)).trim().length;
-    if (hiding !== undefined) return broken(what, FAULT_CODES.key, "other accounts can read it", hiding);
+    if (hiding !== undefined) return broken(what, FAULT_CODES.key, "other users can read the cluster key", hiding);
     if (length < KEY_CHARACTERS) {
       return broken(
         what,
         FAULT_CODES.key,
-        `it has ${length} characters, but needs at least ${KEY_CHARACTERS}`,
+        `the cluster key has ${length} characters, but needs at least ${KEY_CHARACTERS}`,
         "create one with `baton key`, and copy it to every server",
       );
     }
-    return fine(what, "only its owner can read it");
+    return fine(what, "only the owner can read the cluster key");
   } catch (error) {
     const missing = error instanceof Deno.errors.NotFound;
     return broken(
       what,
       FAULT_CODES.key,
-      missing ? "it does not exist" : `it can't be read (${(error as Error).message})`,
+      missing ? "the cluster key file does not exist" : `the cluster key can't be read (${(error as Error).message})`,
       `create one with \`baton key > ${path}\`, and copy it to every server`,
     );
   }

@@ -59,7 +59,7 @@ function addressFinding(
   return broken(
     subject,
     FAULT_CODES.port,
-    `${host} is not an address of this machine (it has ${has.join(", ") || "none"}), so no agent can start here`,
+    `${host} is not an address of this machine (it has ${has.join(", ") || "none"}), so the agent can't start`,
     "correct the interconnect address of this server, or check another server with --server NAME",
   );
 }
@@ -71,15 +71,19 @@ async function watchdogFindings({ config: { watchdog }, os, bounded }: Preflight
   const subject = `watchdog ${name}`;
   const device = os.watchdog(name);
   const remedy = required
-    ? "remove `required`, and the agent starts without it"
-    : "until then the agent runs without it";
+    ? "or remove `required` so that the agent starts without the watchdog"
+    : "until then the agent runs without a watchdog";
   const missing = (message: string, remedy: string) =>
     (required ? broken : doubtful)(subject, FAULT_CODES.watchdog, message, remedy);
   const finding = device === null
-    ? missing(`${os.name} has no watchdog devices`, "remove watchdog from the file")
+    ? missing(`${os.name} has no watchdog devices`, "remove watchdog from cluster.yaml")
     : await bounded(LOOK_MS, () => device.facts()).then(
       ({ identity, timeoutMs }) => fine(subject, `the device exists (${identity}, ${duration(timeoutMs)})`),
-      (thrown) => missing((thrown as Error).message, `load its driver (modprobe softdog without hardware); ${remedy}`),
+      (thrown) =>
+        missing(
+          (thrown as Error).message,
+          `load the watchdog driver (modprobe softdog if there is no hardware watchdog); ${remedy}`,
+        ),
     );
   return [{ ...finding, group: required ? "*" : null }];
 }

@@ -68,9 +68,7 @@ export function bornMs({ lateMs, writeMs }: Pace): number {
 
 /** Describes a pace. `detectionMs` is that of the file. */
 export function paceText(pace: Pace, detectionMs: number): string {
-  return `At its present load this machine bears a detection time of ${duration(bornMs(pace))} or more; the file has ` +
-    `${bornMs(pace) > detectionMs ? "only " : ""}${duration(detectionMs)}. Timers were up to ${
-      measured(pace.lateMs)
-    } ` +
-    `late, and a synced write took up to ${measured(pace.writeMs)}.`;
+  return `At its current load, this machine can sustain a detection time of ${duration(bornMs(pace))} or more; ` +
+    `the configured time is ${bornMs(pace) > detectionMs ? "only " : ""}${duration(detectionMs)}. Timers fired up to ` +
+    `${measured(pace.lateMs)} late, and a synced disk write took up to ${measured(pace.writeMs)}.`;
 }

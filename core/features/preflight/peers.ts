@@ -69,20 +69,21 @@ export function peerFindings(news: PeerNews): Finding[] {
  * Reports a server without an answer. Heartbeats use UDP and requests TCP, and a firewall may block only one of them.
  */
 function silenceFinding(news: PeerNews, server: string, why: string): Finding {
-  const unknown = "its clock, its file and its paths are not known";
+  const unknown = "its clock, configuration and interconnect paths can't be checked";
   if (!news.paths.some((path) => path.server === server && !isDead(news, path))) {
     return unclear(
       server,
       FAULT_CODES.path,
-      `it did not answer: ${unknown} (${why})`,
-      `check whether its agent runs: baton status on ${server}`,
+      `the server did not respond (${why}), so ${unknown}`,
+      `check whether its agent is running: run baton status on ${server}`,
     );
   }
   return doubtful(
     server,
     FAULT_CODES.path,
-    `its heartbeats arrive, but it does not answer requests: ${why}; ${unknown}, and no new file can be applied`,
-    `allow TCP to the interconnect port of ${server}, besides UDP: in security groups, network ACLs, and the ` +
+    `the server's heartbeats arrive, but it does not respond to requests: ${why}; ${unknown}, and no configuration ` +
+      "change can be applied",
+    `allow TCP as well as UDP to the interconnect port of ${server} in security groups, network ACLs, and the ` +
       "firewalls of both servers",
   );
 }
@@ -90,8 +91,9 @@ function silenceFinding(news: PeerNews, server: string, why: string): Finding {
 function unclearFindings(news: PeerNews, server: string): Finding[] {
   const why = news.unclear.get(server);
   if (why === undefined) return [];
-  const remedy = "until that is repaired, its votes do not count, and with a tie-breaker nobody takes over from it";
-  return [broken(server, FAULT_CODES.unclear, `it is there, but is not understood: ${why}`, remedy)];
+  const remedy =
+    "until this is fixed, its vote does not count, and in a cluster with a tie-breaker no server takes over its groups";
+  return [broken(server, FAULT_CODES.unclear, `packets arrive from this server but can't be used: ${why}`, remedy)];
 }
 
 function pathFindings(news: PeerNews, server: string, answer: PeerAnswer | string): Finding[] {
@@ -106,16 +108,16 @@ function pathFindings(news: PeerNews, server: string, answer: PeerAnswer | strin
   if (away) return [];
   return [...inbound, ...outbound].map(([from, to, path]) => {
     const subject = `${from} -> ${to}`;
-    const place = `path ${path.path + 1} (from ${path.address}, UDP)`;
-    if (!isDead(news, path)) return fine(subject, `${place} carries`);
+    const place = `interconnect path ${path.path + 1} (from ${path.address}, UDP)`;
+    if (!isDead(news, path)) return fine(subject, `${place} is up`);
     const since = path.silentMs === null
-      ? "nothing has ever arrived"
-      : `nothing has arrived for ${measured(path.silentMs)}`;
+      ? "no heartbeat has ever arrived"
+      : `no heartbeat has arrived for ${measured(path.silentMs)}`;
     return doubtful(
       subject,
       FAULT_CODES.path,
-      `${place} is silent: ${since}`,
-      `allow UDP to the interconnect port of ${to}: in security groups, network ACLs, and the firewalls of both ` +
+      `${place} is down: ${since}`,
+      `allow UDP to the interconnect port of ${to} in security groups, network ACLs, and the firewalls of both ` +
         "servers",
     );
   });
@@ -127,37 +129,37 @@ function isDead({ deadMs }: PeerNews, { silentMs }: HeardPath): boolean {
 
 function clockFinding({ server, offsetMs, uncertaintyMs }: PeerAnswer): Finding {
   const sureMs = Math.max(0, Math.abs(offsetMs) - uncertaintyMs);
-  const shown = `its clock is ${measured(Math.abs(offsetMs))} ${offsetMs >= 0 ? "ahead" : "behind"}`;
+  const shown = `the server's clock is ${measured(Math.abs(offsetMs))} ${offsetMs >= 0 ? "ahead" : "behind"}`;
   const remedy = "run an NTP client on both servers; on EC2 the time service is at 169.254.169.123";
   if (sureMs >= REFUSED_MS) {
     return broken(
       server,
       FAULT_CODES.clock,
-      `${shown}; AWS refuses requests from a clock that is 5 minutes off`,
+      `${shown}; AWS rejects requests from a machine whose clock is off by 5 minutes`,
       remedy,
     );
   }
   if (sureMs >= SKEWED_MS) {
-    const harmless = "decisions do not depend on it, but the times in the journals of two servers can't be compared";
+    const harmless = "Baton's decisions are not affected, but the servers' journal timestamps can't be compared";
     return doubtful(server, FAULT_CODES.clock, `${shown}; ${harmless}`, remedy);
   }
-  return fine(server, `${shown} (${measured(uncertaintyMs)} uncertain)`);
+  return fine(server, `${shown} (measurement uncertainty ${measured(uncertaintyMs)})`);
 }
 
 function sameFindings(news: PeerNews, { server, digest, version }: PeerAnswer): Finding[] {
   return [
-    digest === news.digest ? fine(server, "it has the same cluster.yaml") : doubtful(
+    digest === news.digest ? fine(server, "the server has the same cluster.yaml") : doubtful(
       server,
       FAULT_CODES.differs,
-      `it has another cluster.yaml (${digest.slice(0, 12)}; here ${news.digest.slice(0, 12)})`,
-      "copy one file to all servers and restart their agents; options that differ between servers go under " +
-        "individually",
+      `the server has a different cluster.yaml (checksum ${digest.slice(0, 12)}, local ${news.digest.slice(0, 12)})`,
+      "copy the same cluster.yaml to all servers and restart their agents; put options that differ between servers " +
+        "under `individually`",
     ),
-    version === news.version ? fine(server, `it runs the same version of Baton (${version})`) : doubtful(
+    version === news.version ? fine(server, `the server runs the same version of Baton (${version})`) : doubtful(
       server,
       FAULT_CODES.differs,
-      `it runs Baton ${version}, and this server runs ${news.version}`,
-      "finish the update: all servers should run the same version",
+      `the server runs Baton ${version}, but ${news.server} runs ${news.version}`,
+      "finish the upgrade: all servers should run the same version",
     ),
   ];
 }

@@ -71,7 +71,7 @@ async function carryOut(parts: PreflightParts, { name, group, withinMs, work }: 
   try {
     const findings: unknown = await parts.bounded(withinMs, work);
     if (!Array.isArray(findings) || !findings.every(isFinding)) {
-      throw new TypeError("preflight gave no list of findings with a status, a subject and a message");
+      throw new TypeError("the plugin's preflight must return a list of findings with a status, subject and message");
     }
     return findings.slice(0, MAX_FINDINGS).map(({ missing: _, ...finding }) => ({ ...finding, group }));
   } catch (thrown) {
@@ -201,7 +201,9 @@ export function allPermissions(config: ClusterConfig) {
   ];
   return [
     ...used.flatMap(({ plugin, options }) => [...options.values()].flatMap((one) => plugin.permissions?.(one) ?? [])),
-    ...aws.watchInstances ? [everywhere("ec2:DescribeInstanceStatus", "watching the other servers")] : [],
+    ...aws.watchInstances
+      ? [everywhere("ec2:DescribeInstanceStatus", "monitoring the instance status of the other servers")]
+      : [],
   ];
 }
 
@@ -224,7 +226,7 @@ export async function recordFindings(
     text = (await witness?.plugin.read(context, key))?.text;
   } catch (thrown) {
     const finding = findingOfThrown(context.name, thrown);
-    return [{ ...finding, status: "unknown", message: `the record ${key} was not read: ${finding.message}` }];
+    return [{ ...finding, status: "unknown", message: `the witness record ${key} can't be read: ${finding.message}` }];
   }
   if (text === undefined) return [];
   const read = readRecord(text);
@@ -232,8 +234,8 @@ export async function recordFindings(
     return [broken(
       context.name,
       FAULT_CODES.requestFailed,
-      `this version can't read the record ${key} (${read.problem}), so the witness would not vote for ${group}`,
-      "use the version of Baton that wrote it; if another program did, stop all agents and delete the record",
+      `this Baton version can't read the record ${key} (${read.problem}), so the witness would not vote for ${group}`,
+      "use the version of Baton that wrote the record; if another program did, stop all agents and delete the record",
     )];
   }
   const isOwn = read.mark === undefined ? null : isOwnMark?.(read.mark);

@@ -35,7 +35,7 @@ export function sorted<Some extends Finding>(findings: readonly Some[]): Some[] 
 /** Returns what a server's report means for a group. Does not consider what has happened to the server since. */
 export function readinessOf(group: string, server: string, report: PreflightReport | undefined): Readiness {
   if (report === undefined) {
-    return { group, server, ready: null, message: `no preflight of ${server} for ${group} is known yet` };
+    return { group, server, ready: null, message: `${server} has not yet reported a preflight result for ${group}` };
   }
   const concerned = troublesOf(report).filter((finding) => finding.group === group || finding.group === "*");
   const failing = concerned.filter(({ status }) => status === "error");
@@ -43,7 +43,7 @@ export function readinessOf(group: string, server: string, report: PreflightRepo
     const [first] = failing;
     const more = failing.length > 1 ? ` (and ${failing.length - 1} more)` : "";
     const number = first!.code === null ? "" : `${first!.code} : `;
-    const message = `${server} would fail to take ${group}: ${first!.subject} (${number}${first!.message})${more}`;
+    const message = `${server} would fail to take over ${group}: ${first!.subject} (${number}${first!.message})${more}`;
     return { group, server, ready: false, message };
   }
   const unclear = concerned.find(({ status }) => status === "unknown");
@@ -52,10 +52,10 @@ export function readinessOf(group: string, server: string, report: PreflightRepo
       group,
       server,
       ready: null,
-      message: `it is not known whether ${server} could take ${group}: ${unclear.subject} (${unclear.message})`,
+      message: `can't determine whether ${server} could run ${group}: ${unclear.subject} (${unclear.message})`,
     };
   }
-  return { group, server, ready: true, message: `${server} is ready to take ${group}` };
+  return { group, server, ready: true, message: `${server} is ready to run ${group}` };
 }
 
 /** The status asks about each group and server, and a report may have hundreds of findings that are fine. */
@@ -82,7 +82,7 @@ export function readyNow(
   const aged = ageMs === null ? foreseen : { ...foreseen, message: `${message} (checked ${ago(ageMs)})` };
   const now = group?.servers.find(({ name }) => name === server);
   if (ready === false || group === undefined || now === undefined) return aged;
-  if (group.carrier === server) return { ...aged, message: `${server} carries ${group.name}; ${aged.message}` };
+  if (group.carrier === server) return { ...aged, message: `${server} is active for ${group.name}; ${aged.message}` };
   if (now.ready && obstacle) {
     return { ...aged, ready: false, message: `${server} ${obstacleText({ group: group.name, ...obstacle })}` };
   }
@@ -90,6 +90,8 @@ export function readyNow(
   return {
     ...aged,
     ready: false,
-    message: `${server} could not take ${group.name} now: it ${now.why === null ? "is not ready" : predicate(now.why)}`,
+    message: `${server} can't take over ${group.name} now: it ${
+      now.why === null ? "is not ready" : predicate(now.why)
+    }`,
   };
 }

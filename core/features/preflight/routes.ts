@@ -7,10 +7,17 @@ const preflight = route({
   path: "/api/v1/operations/preflight",
   // It calls AWS and runs programs.
   right: "operate",
-  summary: "check whether this server, or all, could carry their groups",
-  description: "Nothing is changed. The latest result is in the status too.",
-  body: { all: z.optional(z.boolean().check(z.describe("true: all servers; default false"))) },
-  answers: { 200: json("The findings.", async () => (await import("../../http/schemas/preflight.ts")).PREFLIGHT) },
+  summary: "check whether this server, or all servers, could run their groups",
+  description: "The checks change nothing. The latest result is also included in the status.",
+  body: {
+    all: z.optional(z.boolean().check(z.describe("true to check all servers; default false (this server only)"))),
+  },
+  answers: {
+    200: json(
+      "The findings of the preflight checks.",
+      async () => (await import("../../http/schemas/preflight.ts")).PREFLIGHT,
+    ),
+  },
   handle: async ({ agent, body: { all = false } }) => reply(200, await agent.preflight(all)),
 });
 

@@ -64,9 +64,9 @@ async function idFindings({ config, discovery, inspection, bounded }: PreflightP
     if (ids.length === 0) return [];
     // Without them, a preflight takes no interface for that of a stranger.
     await bounded(OTHERS_MS, (signal) => discovery!.findOthers(config, inspection, signal)).catch(() => {});
-    return [fine("found", `this server has ${ids.join(" in ")}`)];
+    return [fine("AWS IDs", `detected ${ids.join(" in ")} for this server`)];
   } catch (thrown) {
-    return [{ ...findingOfThrown("found", thrown), status: "error" }];
+    return [{ ...findingOfThrown("AWS IDs", thrown), status: "error" }];
   }
 }
 
@@ -86,13 +86,13 @@ export function volumeFindings(own: readonly ReportedFinding[], answers: PeerNew
 
 function compare(name: string, own: VolumeSize, server: string, other: VolumeSize): Finding[] {
   const differenceKiB = own.sizeKiB - other.sizeKiB;
-  if (differenceKiB === 0) return [fine(name, `its partition is as large as that of ${server}`)];
+  if (differenceKiB === 0) return [fine(name, `the data partition is the same size as on ${server}`)];
   if (differenceKiB > 0) {
     return [doubtful(
       name,
       FAULT_CODES.mirror,
-      `its partition is ${differenceKiB} KiB larger than that of ${server}, and the mirror can't use more than both have`,
-      `make both the same size, then type: baton mirror resize`,
+      `the data partition is ${differenceKiB} KiB larger than on ${server}, and the mirror can't use the extra space`,
+      `make both partitions the same size, then run: baton mirror resize`,
     )];
   }
   // The mirror runs within the smaller partition already, and the larger one has the warning.
@@ -100,7 +100,7 @@ function compare(name: string, own: VolumeSize, server: string, other: VolumeSiz
   return [broken(
     name,
     FAULT_CODES.mirror,
-    `its partition is ${-differenceKiB} KiB smaller than that of ${server}, so it may not hold a copy of the data`,
-    `make it as large as that of ${server} before you create the mirror`,
+    `the data partition is ${-differenceKiB} KiB smaller than on ${server}, so it may be too small for a replica`,
+    `enlarge it to the size of the partition on ${server} before you create the mirror`,
   )];
 }

@@ -150,7 +150,7 @@ export class PreflightRunner {
   }
 
   async close(): Promise<void> {
-    this.#stop.abort(new DOMException("the agent stops", "AbortError"));
+    this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     await Promise.all([this.#ended, this.#running]);
   }
 

@@ -48,7 +48,8 @@ export async function stateFindings(config: ClusterConfig, server: string, versi
     // An agent that starts under a frozen group has to find the same resources.
     const isFrozen = (group: string) => isOn(state?.pins[group]?.[server] ?? NO_PIN);
     await new FrozenDefinitions(stateDir, server).check(config, isFrozen);
-    const remedy = "an agent would set the file aside, and ask the other servers for what it may have forgotten";
+    const remedy =
+      "at its next start, the agent would set the file aside and recover lost state from the other servers";
     return damage.map((problem) => doubtful(subject, FAULT_CODES.stateFolder, problem, remedy));
   } catch (thrown) {
     if (!(thrown instanceof StateError)) return unread(subject, thrown, version);
@@ -62,7 +63,7 @@ function historyFindings(stateDir: string, version: string): Finding[] {
   try {
     const strange = strangeVersionIn(stateDir);
     if (strange === undefined) return [];
-    const remedy = "this version would write no history before somebody has moved the file away";
+    const remedy = "this version of Baton would record no history until you move the file elsewhere";
     return [doubtful(subject, FAULT_CODES.stateFolder, strange, remedy)];
   } catch (thrown) {
     return unread(subject, thrown, version);
@@ -72,6 +73,6 @@ function historyFindings(stateDir: string, version: string): Finding[] {
 /** `version` has made the preflight. If it is this one, it goes on with its own files. */
 function unread(subject: string, thrown: unknown, version: string): Finding[] {
   if (thrown instanceof Deno.errors.PermissionDenied && version === VERSION) return [];
-  const message = `whether this version can go on with it is not known: ${(thrown as Error).message}`;
-  return [unclear(subject, FAULT_CODES.stateFolder, message, "repeat the command with the account of the agent")];
+  const message = `can't verify that this version of Baton can use the stored files: ${(thrown as Error).message}`;
+  return [unclear(subject, FAULT_CODES.stateFolder, message, "run the command again as the user that runs the agent")];
 }

@@ -28,7 +28,7 @@ export function renderReport(report: PreflightReport, style: Style, nowMs = Date
   const ageMs = nowMs - Date.parse(at);
   const aged = ageMs < CACHED_MS ? "" : `; ${measured(ageMs)} ago`;
   return [
-    `${style.bold(server)}: ${sum || "nothing to look at"} (${localTime(at)}, took ${measured(elapsedMs)}${aged})`,
+    `${style.bold(server)}: ${sum || "nothing to check"} (${localTime(at)}, took ${measured(elapsedMs)}${aged})`,
     ...findings.map((finding) => folded(renderFinding(finding, style), HANG)),
   ];
 }

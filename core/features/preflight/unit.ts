@@ -44,7 +44,7 @@ async function windowsFindings(os: PreflightParts["os"], signal: AbortSignal): P
   return (await os.selfStarts?.(SERVICE_NAME, signal))?.afterFailure
     ? [fine(subject, "Windows restarts the agent after a failure")]
     : [
-      doubtful(subject, FAULT_CODES.unit, "Windows would not restart an agent that fails", "type baton install again"),
+      doubtful(subject, FAULT_CODES.unit, "Windows would not restart an agent that fails", "run baton install again"),
     ];
 }
 
@@ -62,7 +62,7 @@ export async function unitFindings(
       ASK_MS,
       (signal) => os.exec(["systemctl", "show", unit, `--property=${PROPERTIES.join(",")}`], { signal }),
     );
-    if (status !== 0) throw new Error(stderr.trim().split("\n").at(-1) || `systemctl ended with status ${status}`);
+    if (status !== 0) throw new Error(stderr.trim().split("\n").at(-1) || `systemctl exited with status ${status}`);
     const longestMs = Math.max(
       0,
       ...config.groups.map(({ resources }) => resources.reduce((sum, one) => sum + one.deactivateTimeoutMs, 0)),
@@ -70,7 +70,7 @@ export async function unitFindings(
     return judgedUnit(unit, propertiesIn(stdout), longestMs);
   } catch (error) {
     return [
-      unclear(unit, FAULT_CODES.unit, `the settings of systemd can't be found out (${(error as Error).message})`),
+      unclear(unit, FAULT_CODES.unit, `the unit's settings can't be read from systemd (${(error as Error).message})`),
     ];
   }
 }
@@ -81,13 +81,20 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   const { User: user, KillMode: kill, OOMPolicy: oom, TimeoutStopUSec: stop, RuntimeMaxUSec: most } = properties;
   const wrong: Finding[] = [];
   const says = (line: string, message: string, right: string) =>
-    wrong.push(doubtful(unit, FAULT_CODES.unit, `${line}: ${message}`, `${right} in ${unit}; systemctl daemon-reload`));
+    wrong.push(
+      doubtful(
+        unit,
+        FAULT_CODES.unit,
+        `${line}: ${message}`,
+        `set ${right} in ${unit}, then run systemctl daemon-reload`,
+      ),
+    );
   if (kill === "control-group" || kill === "mixed") {
     says(
       `KillMode=${kill}`,
       kill === "mixed"
-        ? "systemd kills the processes that start scripts have left running whenever the agent ends"
-        : "a stop of the agent also kills the stop scripts that it runs for its groups",
+        ? "whenever the agent exits, systemd kills the background processes that start scripts have launched"
+        : "stopping the agent also kills the stop scripts that it runs for its groups",
       "KillMode=process",
     );
   }
@@ -95,8 +102,8 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
     says(
       `OOMPolicy=${oom}`,
       oom === "kill"
-        ? "when a program of a group uses up the memory, the kernel kills the agent and everything that it runs"
-        : "when a program of a group uses up the memory, systemd stops the agent and all its groups",
+        ? "when a process of a group runs out of memory, the kernel kills the agent and everything that it runs"
+        : "when a process of a group runs out of memory, systemd stops the agent and all its groups",
       "OOMPolicy=continue",
     );
   }
@@ -111,7 +118,7 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   if (most !== undefined && spanMs(most) !== undefined) {
     says(
       `RuntimeMaxSec=${most}`,
-      "systemd ends the agent after that time, even when nothing is wrong",
+      "systemd stops the agent after that time, even when nothing is wrong",
       "RuntimeMaxSec=infinity",
     );
   }
@@ -119,22 +126,25 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   if (RESTARTS.includes(restart) && !prevents.split(/\s+/).includes(FINAL_ACTION)) {
     says(
       `Restart=${restart}`,
-      `after the final action stop-service (exit status ${FINAL_ACTION}) systemd restarts the agent at once, ` +
-        "again and again",
+      `after the final action stop-service (exit status ${FINAL_ACTION}) systemd restarts the agent immediately, ` +
+        "which causes a restart loop",
       `RestartPreventExitStatus=${FINAL_ACTION}`,
     );
   }
   if (user !== undefined && user !== "" && user !== "root") {
     says(
       `User=${user}`,
-      "the dead man's switch can't leave the cgroup of the service: systemctl kill ends both at once, and the " +
-        "groups stay up here while another server takes them over",
+      "without root, the dead man's switch can't leave the service's cgroup, so systemctl kill would kill it " +
+        "together with the agent, and the groups would keep running here while another server takes them over",
       "User=root",
     );
   }
-  return wrong.length > 0
-    ? wrong
-    : [fine(unit, "systemd ends only the agent, gives it time to stop, and leaves it down after a final action")];
+  return wrong.length > 0 ? wrong : [
+    fine(
+      unit,
+      "systemd signals only the agent, gives it enough time to stop, and does not restart it after a final action",
+    ),
+  ];
 }
 
 function propertiesIn(text: string): UnitProperties {

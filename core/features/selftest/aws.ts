@@ -21,20 +21,22 @@ export function awsTrials(): { trials: Record<string, Trial>; close(): void } {
 
   const metadata: Trial = async ({ signal }) => {
     const [zone, own] = await Promise.all([imds.availabilityZone({ signal }), readInterfaces(imds, signal)]);
-    return `this is an instance in ${zone} with ${own.map(({ id, vpcId }) => `${id} in ${vpcId}`).join(", ")}`;
+    return `this machine is an EC2 instance in ${zone} with ${
+      own.map(({ id, vpcId }) => `${id} in ${vpcId}`).join(", ")
+    }`;
   };
 
   const reading: Trial = async ({ signal }) => {
     const { kind } = await ec2.credentials({ signal });
     const own = await ec2.interfaces({ ids: (await readInterfaces(imds, signal)).map(({ id }) => id) }, { signal });
     const checks = own.map(({ id, sourceDestCheck }) => `${sourceDestCheck ? "on" : "off"} for ${id}`);
-    return `EC2 answers to credentials of the kind ${kind}; the source/destination check is ${checks.join(", ")}`;
+    return `the EC2 API accepts the credentials (kind: ${kind}); the source/destination check is ${checks.join(", ")}`;
   };
 
   /** A role may be meant for other types, so a denial is a result and no failure. */
   const dryRuns: Trial = async ({ signal }) => {
     const [own] = await readInterfaces(imds, signal);
-    if (own === undefined) throw new Error("this machine has no interface of EC2");
+    if (own === undefined) throw new Error("this machine has no EC2 network interface");
     const tables = await ec2.tables(own.vpcId, { signal });
     const answers = await Promise.all(tables.map(async ({ id: tableId, routes }) => {
       const destination = routes.find((route) => route.destination.endsWith("/32"))?.destination;
@@ -47,7 +49,7 @@ export function awsTrials(): { trials: Record<string, Trial>; close(): void } {
         throw thrown;
       }
     }));
-    return `${answers.join(", ")}; baton check --here tries all that a file needs`;
+    return `${answers.join(", ")}; baton check --here tests all permissions that your cluster.yaml needs`;
   };
 
   return { trials: { metadata, "ec2": reading, "dry runs": dryRuns }, close: () => sdk.close() };

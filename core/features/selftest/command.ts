@@ -28,22 +28,24 @@ interface Row {
 
 /** The command. */
 export const selftest: Command = {
-  help: `baton selftest [--aws] [--dir FOLDER] [--json]
+  help: `baton selftest [--aws] [--dir DIR] [--json]
 
-Tries on this machine what Baton asks of the system, and undoes it: an address,
-a service, a tree of processes, the dead man's switch, the disk and the clock.
-It needs no cluster.yaml, and takes no power action. Type it as root or an
-administrator. Its table is made for pasting into a bug report.
+Tests the operating system features that Baton needs on this machine: adding an
+IP address, controlling a service, tracking processes, the dead man's switch,
+and disk and timer latency. Each test undoes its changes. The command needs no
+cluster.yaml, and never reboots or shuts down the machine. Run it as root or as
+an administrator. You can paste the resulting table into a bug report.
 
-The address is one of 192.0.2.0/24, which is reserved for documentation. The
-service is named baton-selftest-..., and only waits.
+The test address is in 192.0.2.0/24, which is reserved for documentation. The
+test service is named baton-selftest-... and only sleeps.
 
-  --aws          also ask the metadata service and EC2, with dry runs only
-  --dir FOLDER   a folder on the disk that will have the state; default: the
-                 one for temporary files
+  --aws              also test the instance metadata service and the EC2 API,
+                     using only reads and dry runs
+  --dir DIR          a directory on the disk that will hold Baton's state;
+                     default: the system's temporary directory
 ${JSON_HELP}
 
-Exit status: 0 all is well, 1 a trial has failed, 2 usage error.`,
+Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
   options: { string: ["dir"], boolean: ["aws"] },
 
   async run(argv) {
@@ -59,7 +61,7 @@ Exit status: 0 all is well, 1 a trial has failed, 2 usage error.`,
     const stop = () => interrupt.abort(new Error("interrupted"));
     Deno.addSignalListener("SIGINT", stop);
     const system = `${versionText()} on ${os.name} ${Deno.osRelease()}`;
-    say(`${system}\n\n| trial | result | time | what was seen |\n| --- | --- | --- | --- |`);
+    say(`${system}\n\n| test | result | time | details |\n| --- | --- | --- | --- |`);
     const rows: Row[] = [];
     try {
       await makePrivateFolder(place.folder);
@@ -73,7 +75,9 @@ Exit status: 0 all is well, 1 a trial has failed, 2 usage error.`,
       Deno.removeSignalListener("SIGINT", stop);
       aws?.close();
       // On Windows the program of a switch may not have ended yet.
-      await Deno.remove(scratch, { recursive: true }).catch(() => say(`\n${scratch} is left; remove it.`));
+      await Deno.remove(scratch, { recursive: true }).catch(() =>
+        say(`\n${scratch} could not be deleted; remove it manually.`)
+      );
     }
     printWhole(options, { system, trials: rows });
     return rows.every(({ ok }) => ok) ? 0 : 1;
@@ -92,7 +96,7 @@ async function attempt(name: string, trial: Trial, place: Place, signal: AbortSi
     .catch(fail(""));
   const ms = Math.round(performance.now() - begunMs);
   for (const step of undo.reverse()) {
-    await bounded(new AbortController().signal, TRIAL_MS, step).catch(fail("not undone: "));
+    await bounded(new AbortController().signal, TRIAL_MS, step).catch(fail("cleanup failed: "));
   }
   return { name, ok: failed.length === 0, ms, message: plainText([...said, ...failed].join(". "), 1_000) };
 }

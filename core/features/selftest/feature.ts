@@ -8,7 +8,7 @@ export default {
       name: "selftest",
       task: "set up",
       before: "init",
-      summary: "try what Baton needs of this machine",
+      summary: "test that this machine meets Baton's requirements",
       load: async () => (await import("./command.ts")).selftest,
     },
   ],

@@ -60,7 +60,7 @@ async function address({ os, signal, undo }: Context): Promise<string> {
   expect(await isThere(), `${ip} was added, but is not on ${nic.name}`);
   await os.removeAddress(ip, signal);
   expect(!await isThere(), `${ip} was removed, but is still on ${nic.name}`);
-  return `${ip} came onto ${nic.name}, and went again`;
+  return `${ip} was added to ${nic.name} and removed again`;
 }
 
 async function service(context: Context): Promise<string> {
@@ -73,7 +73,7 @@ async function service(context: Context): Promise<string> {
   await os.stopService(name, signal);
   const stopped = await os.serviceState(name, signal);
   expect(stopped === "stopped", `${name} was stopped, but is ${stopped}`);
-  return `${name} was created, ran, and stopped`;
+  return `${name} was created, started and stopped`;
 }
 
 async function makeService({ os, name, signal, undo }: Context): Promise<void> {
@@ -100,30 +100,33 @@ async function processes({ os, signal, undo }: Context): Promise<string> {
   undo.push((within) => os.killMarked(mark, within));
   const env = { [MARK_VARIABLE]: mark, [RESOURCE_VARIABLE]: "selftest" };
   const { status, stderr } = await os.exec(helper("fork"), { env, signal });
-  expect(status === 0, `a program ended with status ${status}: ${stderr}`);
-  expect((await os.marked(mark, signal)).length > 0, "a process that has left its parent is not seen");
+  expect(status === 0, `the test program exited with status ${status}: ${stderr}`);
+  expect((await os.marked(mark, signal)).length > 0, "process tracking did not find a detached process");
   const left = await os.killMarked(mark, signal);
-  expect(left.length === 0 && (await os.marked(mark, signal)).length === 0, `a kill has left ${left.join(", ")}`);
-  const by = os.cgroups ? "its cgroup" : Deno.build.os === "windows" ? "its job" : "its environment, without a cgroup";
-  return `a process that had left its parent was found by ${by}, and ended`;
+  expect(
+    left.length === 0 && (await os.marked(mark, signal)).length === 0,
+    `processes survived a kill: ${left.join(", ")}`,
+  );
+  const by = os.cgroups ? "its cgroup" : Deno.build.os === "windows" ? "its job object" : "its environment (no cgroup)";
+  return `a detached process was found by ${by} and killed`;
 }
 
 async function deadMan({ os, folder, signal }: Context): Promise<string> {
   const sandbox = Deno.env.get(SANDBOX_VARIABLE);
   const env: Record<string, string> = sandbox === undefined ? {} : { [SANDBOX_VARIABLE]: sandbox };
   const { stdout, stderr } = await os.exec(helper("die", folder), { env, signal });
-  expect(stdout.startsWith("armed"), `no switch was armed: ${stderr}`);
+  expect(stdout.startsWith("armed"), `the dead man's switch could not be armed: ${stderr}`);
   const diedMs = performance.now();
   while (await readIfThere(join(folder, "fired")) === undefined) await pause(LOOK_MS, signal);
   const tied = stdout.slice("armed".length).trim();
-  return `it ran its stop command ${measured(performance.now() - diedMs)} after the death of its process` +
-    (tied && `; but it would die with a service that is killed: ${tied}`);
+  return `the dead man's switch ran its stop command ${measured(performance.now() - diedMs)} after the watched ` +
+    "process died" + (tied && `; however, killing the whole Baton service would also kill the switch: ${tied}`);
 }
 
 async function pace({ folder }: Context): Promise<string> {
   const found = await measurePace([folder]);
-  const seen = `a synced write took up to ${measured(found.writeMs)}, timers were up to ${measured(found.lateMs)} ` +
-    `late; that bears a detection time of ${duration(bornMs(found))}`;
-  expect(bornMs(found) <= STANDARD_MS, `${seen}, which is more than that of timing: standard`);
+  const seen = `a synced disk write took up to ${measured(found.writeMs)}, and timers fired up to ` +
+    `${measured(found.lateMs)} late; this machine can sustain a detection time of ${duration(bornMs(found))} or more`;
+  expect(bornMs(found) <= STANDARD_MS, `${seen}, so it is too slow for timing: standard`);
   return seen;
 }

@@ -64,15 +64,15 @@ export class Draft {
     const { path, base, options } = this;
     if (base === null) {
       const { key } = await writeCluster(path, editedText("", values), openConfig, true);
-      return `${path} is written. Copy it and ${key} to each server. There type baton check --here, then baton install.`;
+      return `Wrote ${path}. Copy it and ${key} to each server. Then run baton check --here and baton install there.`;
     }
     if (await textIfThere(path) !== base) {
-      throw new WorkError(`${path} has changed meanwhile, and nothing was applied; start baton setup again`);
+      throw new WorkError(`${path} was modified after baton setup started, so nothing was applied; run it again`);
     }
     const url = options.string("url");
     const more = [...url === undefined ? [] : ["--url", url], ...mayRestart ? ["--allow-restart"] : []];
     await this.#tried(values, (trial) => apply.run([trial, "-c", path, "--wait", "0", ...more]));
-    return "The servers have the new file, and take it up now. baton status shows how far they are.";
+    return "The servers have received the new configuration and are applying it. Run baton status to see the progress.";
   }
 
   async #changes(after: ClusterConfig, text: string): Promise<string[]> {
@@ -101,7 +101,7 @@ async function textIfThere(path: string): Promise<string | null> {
     return await Deno.readTextFile(path);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
-    throw new WorkError(`${path} can't be read (${(error as Error).message}); type the command as its owner`);
+    throw new WorkError(`${path} can't be read (${(error as Error).message}); run the command as the file's owner`);
   }
 }
 

@@ -54,44 +54,49 @@ export const init: Command = {
   help: `baton init [--topology vip|eip] [--out FILE] [--yes] [...] [--json]
 baton init --recipe NAME [--servers a=IP,b=IP] [--ip ADDRESS] [...] [--json]
 
-Reads your AWS account (VPCs, subnets, route tables, instances, Elastic IPs) and
-changes nothing there. It asks for what it can't find, and writes a commented
-cluster.yaml with the key of the cluster, baton.key, beside it. With --yes, or
-without a terminal, it asks nothing: it takes the options and its own
-suggestions, and names the first option that is missing.
+Generates a commented cluster.yaml and, in the same directory, the cluster key
+baton.key. The command reads your AWS account (VPCs, subnets, route tables,
+instances, Elastic IPs) without changing it, and prompts for the other values.
+With --yes, or without a terminal, it does not prompt: it uses the options and
+its defaults, and reports the first required option that is missing.
 
-With --recipe it needs no account. The file runs a service, and its first lines
-say what that service needs. Of the options below, it takes --name, --servers,
---ip, --quorum (also etcd:URL), --bucket, --mirror (also one device), and
---topology (also subnet, within one subnet of a VPC; or lan, outside of EC2).
+With --recipe, no AWS account is needed. A recipe is a complete configuration
+for a common service; its opening comments explain how to prepare the servers.
+A recipe accepts these options: --name, --servers, --ip, --quorum (also
+etcd:URL), --bucket, --mirror (also a single device), and --topology (also
+subnet, for servers in one subnet of a VPC; or lan, outside EC2).
 
   --recipe NAME           postgresql, patroni, redis, nginx, samba, container;
-                          for Windows iis or sql-server
-  --topology vip|eip      clients in the VPC (vip), or on the Internet (eip)
+                          for Windows: iis or sql-server
+  --topology vip|eip      vip: a virtual IP for clients in the VPC; eip: an
+                          Elastic IP for clients on the Internet
   --name NAME             name of the cluster
   --vpc VPC               VPC of the servers
-  --servers A,B           names or ids of the instances, preferred one first;
-                          NAME=i-... gives a server another name
-  --timing WORD           fast, standard or relaxed
+  --servers A,B           instance names or IDs, the preferred server first;
+                          NAME=i-... sets the server name for an instance
+  --timing WORD           failure detection time: fast, standard or relaxed
   --interconnect IP,IP    addresses for heartbeats, in the order of the servers
-  --quorum HOW            s3: a witness, the default for an even number of
-                          servers. Weaker: ping:IP,IP (NAT instances) or tcp
-                          (port 443 of the regional endpoint). Or none
-  --bucket NAME           bucket of the witness; default: a new name. init does
-                          not create it, but prints the command that does
+  --quorum HOW            the additional vote. s3: a witness, the default for an
+                          even number of servers. Weaker tie-breakers:
+                          ping:IP,IP (NAT instances) or tcp (port 443 of the
+                          regional EC2 endpoint). none: no additional vote
+  --bucket NAME           S3 bucket of the witness; default: a generated name.
+                          init does not create the bucket, but prints the
+                          commands that do
   --group NAME            name of the failover group
-  --mirror VOLUME,VOLUME  an empty EBS volume of each server, for data that a
-                          mirror disk keeps the same; default: none
-  --ip ADDRESS            the virtual address; or the Elastic IP, by its address
-                          or its allocation id
-  --final-action ACTION   for a server that can't reach beyond its subnet; only
-                          with ping
-  --region REGION         default: the region of the SDK, on EC2 of the instance
-  --out FILE              default: cluster.yaml
-  --yes                   ask nothing
+  --mirror VOLUME,VOLUME  one empty EBS volume per server, for data that a
+                          mirror disk replicates; default: none
+  --ip ADDRESS            the virtual IP, or the address or allocation ID of the
+                          Elastic IP
+  --final-action ACTION   what a server does when it can't reach the ping
+                          targets outside its subnet; only with --quorum ping
+  --region REGION         default: the AWS SDK's configured region; on EC2, the
+                          region of this instance
+  --out FILE              file to write; default: cluster.yaml
+  --yes                   do not prompt
   --json                  print the result as JSON
 
-Exit status: 0 success, 1 failure, 2 an answer is missing or wrong.`,
+Exit status: 0 success, 1 failure, 2 a value is missing or invalid.`,
   options: { string: [...ANSWERS, "recipe", "region", "out"], boolean: ["yes"] },
 
   async run(argv) {
@@ -101,7 +106,7 @@ Exit status: 0 success, 1 failure, 2 an answer is missing or wrong.`,
     const recipe = options.string("recipe");
     if (recipe !== undefined) return await fromRecipe(recipe, path, options);
     const waiting = new Waiting(options.boolean("json"));
-    const survey = await waiting.for("your AWS account", () => look(options));
+    const survey = await waiting.for("the inventory of your AWS account", () => look(options));
     const plan = await asking(options, (prompter, show) => askPlan(prompter, survey, show));
     const text = fileText(plan);
     const written = await writeCluster(path, text, openConfig);
@@ -124,26 +129,26 @@ function asking<Answers>(
 async function fromRecipe(name: string, path: string, options: Options): Promise<number> {
   const recipe = recipeNamed(name);
   if (recipe === undefined) {
-    throw new UsageError(`there is no recipe ${name}; name one of ${Object.keys(RECIPES).join(", ")}`);
+    throw new UsageError(`there is no recipe ${name}; specify one of ${Object.keys(RECIPES).join(", ")}`);
   }
   const odd = ["vpc", "timing", "interconnect", "group", "final-action", "region"].find((one) => options.string(one));
-  if (odd !== undefined) throw new UsageError(`--${odd} can't be used with --recipe; edit the file afterwards`);
+  if (odd !== undefined) throw new UsageError(`--${odd} can't be used with --recipe; edit the generated file instead`);
   const text = cooked(recipe, await asking(options, (prompter) => askIngredients(prompter, recipe)));
   const { file, key, keptKey, config } = await writeCluster(path, text, openConfig);
   const warnings = warningLines(file, text, config.warnings);
-  printStep(options, `${file} is written; ${keptKey ? `the existing key ${key} was kept` : `its new key is ${key}`}.`);
+  printStep(options, `Wrote ${file} and ${keptKey ? "kept the existing" : "a new"} cluster key ${key}.`);
   for (const line of warnings) printMessage(`warning: ${line}`);
-  const onAws = step(`baton cloudformation -c ${file}`, "prints a stack with all that it needs in AWS");
+  const onAws = step(`baton cloudformation -c ${file}`, "prints a template for the required AWS resources");
   printResult(options, { file, key, keptKey, warnings }, () =>
     [
       `\n${text}\nNext:`,
       ...usesAws(config) ? onAws : [],
-      folded(`  copy ${file} and ${key} to the other servers, and do what the comments above say`),
+      folded(`  copy ${file} and ${key} to the other servers, and prepare the servers as the comments above describe`),
       ...step(
         `baton install --now${basename(file) === "cluster.yaml" ? "" : ` -c ${basename(file)}`}`,
-        "on each server, as root, beside them",
+        "as root on each server, in the files' directory",
       ),
-      ...step("baton status", "shows the cluster"),
+      ...step("baton status", "shows the cluster status"),
     ].join("\n"));
   return 0;
 }
@@ -159,7 +164,7 @@ async function look(options: Options): Promise<Survey> {
   } catch (error) {
     // The original message refers to a cluster.yaml, which does not exist yet.
     if (error instanceof Fault && error.symptom === "region-unknown") {
-      throw new UsageError("the region is not known; give --region");
+      throw new UsageError("the AWS region can't be determined; specify --region");
     }
     throw error;
   } finally {
@@ -174,14 +179,14 @@ function tellResult(
   { remarks, servers, cluster, witness }: InitPlan,
 ): void {
   const warnings = [...warningLines(file, text, config.warnings), ...remarks];
-  printStep(options, `${file} is written; ${keptKey ? `the existing key ${key} was kept` : `its new key is ${key}`}.`);
+  printStep(options, `Wrote ${file} and ${keptKey ? "kept the existing" : "a new"} cluster key ${key}.`);
   for (const line of warnings) printMessage(`warning: ${line}`);
   const names = servers.map(({ name }) => name).join(", ");
   const commands = witness === undefined ? [] : stackCommands(file, cluster, witness);
   const store = witness === undefined ? [] : [
     "",
-    "The witness needs a bucket, an endpoint in the VPC (it needs no NAT) and a",
-    "policy. Nothing is created yet; these commands create them:",
+    "The witness needs an S3 bucket, a VPC endpoint (so that no NAT is required) and",
+    "an IAM policy. Nothing has been created yet. To create them, run:",
     ...commands,
   ];
   printResult(options, { file, key, keptKey, warnings, ...scriptData(commands) }, () =>
@@ -189,10 +194,10 @@ function tellResult(
       ...store,
       "",
       "Next:",
-      ...step(`baton check ${file}`, "shows what the file promises, with all times"),
-      ...step(`baton iam-policy -c ${file}`, "prints the policy for the servers' role"),
-      folded(`  copy ${file} and ${key} to ${names}; chmod 600 the key`),
-      ...step("baton check --here", "on each server: is it ready for a failover?"),
+      ...step(`baton check ${file}`, "shows the failover behavior and times"),
+      ...step(`baton iam-policy -c ${file}`, "prints the IAM policy for the servers' role"),
+      folded(`  copy ${file} and ${key} to ${names}, and run chmod 600 on the key`),
+      ...step("baton check --here", "on each server: checks readiness for a failover"),
       ...step("baton install --now", "on each server, as root"),
     ].join("\n"));
 }

@@ -54,7 +54,7 @@ export function setupRoutes({ draft, start, secret, finished, wordsOf }: SetupPa
   app.get("/console/:name", (asked) => fileAnswer(asked.req.param("name"), asked.req.raw.headers) ?? asked.notFound());
   app.post("/setup/*", async (asked, next) => {
     if (hashOf(asked.req.header("Baton-Proof") ?? "") === hashOf(secret)) return await next();
-    return asked.json({ error: "Open the whole address that baton setup has printed." }, 401);
+    return asked.json({ error: "Open the complete URL that baton setup printed, including the part after #." }, 401);
   });
   app.post("/setup/start", (asked) => asked.json(start as object));
   app.post("/setup/review", async (asked) => asked.json(await draft.review((await asked.req.json()).values)));

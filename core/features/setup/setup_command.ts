@@ -20,27 +20,33 @@ import { valuesIn } from "../../config/edited_text.ts";
 export const setup: Command = {
   help: `baton setup [-c FILE [--url URL]] [--server NAME] [--port N] [--json]
 
-Prints the address of a page with a form for each key of cluster.yaml. The page
-shows mistakes and the findings of \`baton check --here\` beside their fields. At
-the end it writes a new file with its key, or shows the changes of an existing
-one and applies them to all servers. Then the command ends.
+Serves a web page with a form for editing cluster.yaml, and prints its URL. The
+page shows validation errors and the findings of \`baton check --here\` next to
+the affected fields. When you finish, the command writes a new cluster.yaml and
+cluster key, or, for an existing configuration, shows the changes and applies
+them to all servers. The command then exits.
 
-The page is only on 127.0.0.1. From another machine use ssh -L N:127.0.0.1:N.
-Its address contains a secret: with it, anybody can change the cluster.
+The page is served only on 127.0.0.1. To open it from another machine, use
+ssh -L N:127.0.0.1:N. The URL contains a secret: anyone who has it can change
+the cluster.
 
 ${CONFIG_HELP}
-  --url URL          the agent that applies it, if not that of the file
-  --server NAME      which server this is; default: by host name and address
-  --port N           the port of the page; default: any free one
-  --json             print the address as JSON
+  --url URL          status endpoint of the agent that applies the changes;
+                     default: the endpoint in cluster.yaml
+  --server NAME      which server in cluster.yaml this machine is; default:
+                     detected from its host name and addresses
+  --port N           port to serve the page on; default: any free port
+  --json             print the URL as JSON
 
-Exit status: 0 written or applied, 1 ended before that, 2 usage error.`,
+Exit status: 0 written or applied, 1 exited without saving, 2 usage error.`,
   options: { string: ["config", "url", "server", "port"] },
 
   async run(argv) {
     const options = readOptions("setup", argv, setup.options);
     const port = Number(options.string("port") ?? 0);
-    if (!Number.isInteger(port) || port < 0 || port > 65_535) throw new UsageError("--port: give a number up to 65535");
+    if (!Number.isInteger(port) || port < 0 || port > 65_535) {
+      throw new UsageError("--port: must be a number from 0 to 65535");
+    }
     const path = options.string("config") ?? await configPath(undefined).catch(() => "cluster.yaml");
     const draft = await Draft.open(path, options);
     const secret = crypto.getRandomValues(new Uint8Array(24)).toHex();
@@ -55,7 +61,7 @@ Exit status: 0 written or applied, 1 ended before that, 2 usage error.`,
     const server = listen(port, app.fetch);
     const ignore = onSignals(() => ended.resolve(undefined));
     const url = `http://127.0.0.1:${server.addr.port}/setup#${secret}`;
-    printResult(options, { url }, () => `Open this in a browser; Ctrl-C ends it without a change:\n${url}`);
+    printResult(options, { url }, () => `Open this URL in a browser, or press Ctrl-C to exit without changes:\n${url}`);
     const done = await ended.promise;
     ignore();
     await server.shutdown();
@@ -68,7 +74,7 @@ async function startOf({ path, base }: Draft): Promise<SetupStart> {
   try {
     return { schema: await jsonSchema(builtIns), path, isNew: base === null, values: valuesIn(base ?? "") };
   } catch {
-    throw new UsageError(`${path} is not YAML, so it can't fill the forms; baton check shows where`);
+    throw new UsageError(`${path} is not valid YAML and can't be loaded; run baton check to locate the error`);
   }
 }
 
@@ -79,6 +85,6 @@ function listen(
   try {
     return Deno.serve({ hostname: "127.0.0.1", port, onListen: () => {} }, answer);
   } catch (error) {
-    throw new WorkError(`the page can't listen on port ${port} (${(error as Error).message}); name another --port`);
+    throw new WorkError(`can't listen on port ${port} (${(error as Error).message}); specify another --port`);
   }
 }

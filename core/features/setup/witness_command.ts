@@ -22,19 +22,20 @@ import { withVote, witnessLines } from "../../config/quorum.ts";
 export const witness: Command = {
   help: `baton witness [-c FILE] [--bucket NAME] [--out FILE] [--json]
 
-Writes a copy of the file in which an S3 witness replaces the tie-breakers, or
-is added where there was no further vote. It also prints what the witness needs
-in AWS, and how a running cluster takes up the new file. It changes nothing else
-and creates nothing in AWS.
+Writes a copy of cluster.yaml with an S3 witness, which replaces any
+tie-breakers. The command also prints what the witness needs in AWS, and how to
+apply the new configuration to a running cluster. It changes nothing else and
+creates nothing in AWS.
 
 With two servers and a tie-breaker, both sides of a network partition may reach
-the tie-breaker, and then both carry the group. Only one side can have the vote
+the tie-breaker and run the group (split brain). Only one side can win the vote
 of a witness.
 
 ${CONFIG_HELP}
-  --bucket NAME      the bucket, which several clusters may share; default: a
-                     new name that contains the name of the cluster
-  --out FILE         default: FILE.witness.yaml beside it
+  --bucket NAME      S3 bucket, which several clusters may share; default: a
+                     generated name that contains the cluster name
+  --out FILE         file to write; default: NAME.witness.yaml next to the
+                     original NAME.yaml
 ${JSON_HELP}
 
 Exit status: 0 success, 1 failure, 2 usage error.`,
@@ -75,7 +76,7 @@ function refuseNeedless({ witness, servers }: ClusterConfig, path: string): void
   }
   if (servers.length % 2 === 1) {
     throw new WorkError(
-      `${path} has ${servers.length} servers: an odd number always has a majority, so a witness adds nothing; ` +
+      `${path} has ${servers.length} servers: an odd number of votes can't tie, so a witness adds nothing; ` +
         "remove the entries under quorum instead",
       FAULT_CODES.output,
     );
@@ -84,8 +85,8 @@ function refuseNeedless({ witness, servers }: ClusterConfig, path: string): void
 
 function refuseForm(path: string, lines: string): never {
   throw new WorkError(
-    `${path} does not have one key per line, so its vote can't be changed automatically; replace quorum, ` +
-      `tieBreaker and survivor by this: ${lines.split("\n").slice(-3, -1).map((line) => line.trim()).join(" ")}`,
+    `${path} does not have one key per line, so it can't be edited automatically; replace the keys quorum, ` +
+      `tieBreaker and survivor with: ${lines.split("\n").slice(-3, -1).map((line) => line.trim()).join(" ")}`,
     FAULT_CODES.output,
   );
 }
@@ -114,7 +115,7 @@ async function writeChecked(path: string, text: string): Promise<void> {
     await Deno.writeTextFile(path, text, { createNew: true });
   } catch (error) {
     throw new WorkError(
-      `${path} can't be written (${(error as Error).message}); name another file with --out`,
+      `${path} can't be written (${(error as Error).message}); specify another file with --out`,
       FAULT_CODES.output,
     );
   }
@@ -141,22 +142,24 @@ function nextSteps(
 ): string {
   const halves = config.servers.length / 2;
   return [
-    folded(`${out} is written: the same cluster with a sound vote. Nothing else was changed, and nothing was created.`),
+    folded(`Wrote ${out}: the same configuration with an S3 witness. Nothing else was changed or created.`),
     "",
-    "The witness needs a bucket, an endpoint in the VPC (it needs no NAT) and a",
-    "policy in AWS. To create them:",
+    "The witness needs an S3 bucket, a VPC endpoint (so that no NAT is required) and",
+    "an IAM policy. To create them, run:",
     ...script,
     "",
     "Then check on each server that it can use the witness:",
     `  baton check --here -c ${out}`,
     "",
-    ...(between === undefined ? ["To use the file in a running cluster:"] : [
-      "To use the file in a running cluster, where votes change one at a time:",
+    ...(between === undefined ? ["To apply the new configuration to a running cluster:"] : [
+      "A running cluster can change only one vote at a time, so apply it in two steps:",
       `  baton apply ${between}`,
     ]),
     `  baton apply ${out}`,
     ...(between === undefined ? [] : [
-      `Between these two the cluster does not survive a loss of ${halves === 1 ? "one server" : `${halves} servers`}.`,
+      `Between these steps, the cluster can't survive the loss of ${
+        halves === 1 ? "one server" : `${halves} servers`
+      }.`,
     ]),
   ].join("\n");
 }

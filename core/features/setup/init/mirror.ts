@@ -17,27 +17,27 @@ export async function askMirror(
   show: (text: string) => void,
 ): Promise<string[] | undefined> {
   for (const { name, instance: { dataVolumes } } of servers) {
-    if (dataVolumes.length > 0) show(`  ${name} has ${dataVolumes.join(", ")} besides the disk of its system`);
+    if (dataVolumes.length > 0) show(`  ${name} has ${dataVolumes.join(", ")} in addition to its root volume`);
   }
   const answer = await prompter.ask({
     option: "mirror",
-    text: `Data that both servers need: an empty EBS volume of each, in the order ${
-      servers.map(({ name }) => name).join(", ")
-    }, ` + "which DRBD keeps the same; or none",
+    text: "Volumes for a mirror disk, which replicates data with DRBD: one empty EBS volume per server, in the order " +
+      `${servers.map(({ name }) => name).join(", ")}; or none`,
     suggestion: "none",
-    problem: (given) =>
-      given === "none" ? undefined : problemOf(given, servers),
+    problem: (given) => given === "none" ? undefined : problemOf(given, servers),
   });
   return answer === "none" ? undefined : split(answer);
 }
 
 function problemOf(answer: string, servers: readonly PlannedServer[]): string | undefined {
-  if (servers.length !== COPIES) return `a mirror disk has ${COPIES} copies, and the cluster ${servers.length} servers`;
+  if (servers.length !== COPIES) return `a mirror disk requires exactly ${COPIES} servers, not ${servers.length}`;
   const volumes = split(answer);
-  if (volumes.length !== COPIES) return `give ${COPIES} volumes, one for each server`;
+  if (volumes.length !== COPIES) return `specify ${COPIES} volumes, one for each server`;
   for (const [at, { name, instance: { id, dataVolumes } }] of servers.entries()) {
     if (dataVolumes.includes(volumes[at]!)) continue;
-    const known = dataVolumes.length === 0 ? "it has only the disk of its system" : `it has ${dataVolumes.join(", ")}`;
+    const known = dataVolumes.length === 0
+      ? "the instance has only its root volume"
+      : `the instance has ${dataVolumes.join(", ")}`;
     return `${volumes[at]} is not attached to ${name} (${id}); ${known}`;
   }
   return undefined;
@@ -47,10 +47,10 @@ function problemOf(answer: string, servers: readonly PlannedServer[]): string | 
 export function mirrorText({ mirror, servers }: Pick<InitPlan, "mirror" | "servers">): string {
   if (mirror === undefined) return "";
   const [first, second] = servers as [PlannedServer, PlannedServer];
-  return `      md1: # DRBD keeps both volumes the same; first type on both servers: baton mirror create
+  return `      md1: # DRBD replicates the data between the two volumes; first run baton mirror create on both servers
         type: mirror-disk
         mountPoint: /data
-        dataPartition: ${partitionOf(mirror[0]!)} # of ${first.name}
+        dataPartition: ${partitionOf(mirror[0]!)} # on ${first.name}
         individually:
           ${second.name}: { dataPartition: ${partitionOf(mirror[1]!)} }
 `;
@@ -60,11 +60,11 @@ export function mirrorText({ mirror, servers }: Pick<InitPlan, "mirror" | "serve
 export function mirrorRemarks({ mirror, quorum }: Pick<InitPlan, "mirror" | "quorum">): string[] {
   if (mirror === undefined) return [];
   return [
-    "The mirror disk needs the packages of DRBD on both servers, the folder /data, and TCP 7788 between them in their " +
-    "security groups.",
+    "The mirror disk needs the DRBD packages and the directory /data on both servers. Their security groups must " +
+    "allow TCP port 7788 between them.",
     ...(quorum.type === "s3" ? [] : [
-      "Only a witness remembers which copy of the data is the latest. Without one, a server that starts alone after " +
-      "both were down waits for the other one. Add one with baton witness.",
+      "Only a witness records which replica of the mirror disk is current. Without a witness, after both servers " +
+      "were down, the first server to start waits for the other. Add a witness with baton witness.",
     ]),
   ];
 }

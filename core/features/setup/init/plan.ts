@@ -61,6 +61,6 @@ export function newBucketName(cluster: string): string {
 export function bucketNameProblem(name: string): string | undefined {
   return NAME.test(name)
     ? undefined
-    : "a bucket name has 3 to 63 lower case letters, digits, dots and dashes, and begins and ends with a letter or " +
-      "digit";
+    : "a bucket name must have 3 to 63 lowercase letters, digits, dots and dashes, and must begin and end with a " +
+      "letter or digit";
 }

@@ -32,7 +32,7 @@ export class OptionPrompter implements Prompter {
 
   ask({ option, text, suggestion, problem }: Question): Promise<string> {
     const answer = this.option(option) ?? suggestion;
-    if (answer === undefined) throw new UsageError(`--${option} is needed: ${text}`);
+    if (answer === undefined) throw new UsageError(`--${option} is required: ${text}`);
     const wrong = problem?.(answer);
     if (wrong !== undefined) throw new UsageError(`--${option} ${answer}: ${wrong}`);
     return Promise.resolve(answer);
@@ -59,11 +59,11 @@ export class LinePrompter implements Prompter {
     for (let tries = 0; tries < MAX_TRIES; tries++) {
       this.say(`${text}${suggestion === undefined ? "" : ` [${suggestion}]`}:`);
       const answer = await this.#line() || suggestion;
-      const wrong = answer === undefined ? "an answer is needed" : problem?.(answer);
+      const wrong = answer === undefined ? "a value is required" : problem?.(answer);
       if (answer !== undefined && wrong === undefined) return answer;
       this.say(`  ${wrong}`);
     }
-    throw new UsageError(`${text}: no valid answer in ${MAX_TRIES} attempts; give it with --${option}`);
+    throw new UsageError(`${text}: no valid answer in ${MAX_TRIES} attempts; specify the value with --${option}`);
   }
 
   /** Closes the input. */
@@ -74,7 +74,9 @@ export class LinePrompter implements Prompter {
   async #line(): Promise<string> {
     while (!this.#text.includes("\n")) {
       const { value, done } = await this.#reader.read();
-      if (done) throw new UsageError("the input ended before all questions were answered; give the answers as options");
+      if (done) {
+        throw new UsageError("the input ended before all questions were answered; specify the values as options");
+      }
       this.#text += this.#decoder.decode(value, { stream: true });
       if (this.#text.length > MAX_ANSWER) throw new UsageError("an answer is too long");
     }

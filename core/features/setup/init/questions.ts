@@ -35,7 +35,7 @@ export async function askPlan(prompter: Prompter, survey: Survey, show: (text: s
   const instances = await askInstances(prompter, survey, vpc.id, topology, show);
   const timing = await prompter.ask({
     option: "timing",
-    text: "Time to notice a failure: fast (3 s), standard (10 s), relaxed (30 s)",
+    text: "Failure detection time: fast (3 s), standard (10 s), relaxed (30 s)",
     suggestion: "standard",
     problem: (answer) => /^(fast|standard|relaxed)$/.test(answer) ? undefined : "choose fast, standard or relaxed",
   });
@@ -60,10 +60,12 @@ export async function askPlan(prompter: Prompter, survey: Survey, show: (text: s
     : { allocation: await askAllocation(prompter, survey, show) };
   const finalAction = quorum.type !== "ping" ? "none" : await prompter.ask({
     option: "final-action",
-    text: "Action of a server that can't leave its subnet any more: none, stop-service, shutdown, reboot",
+    text: "Action when a server loses connectivity beyond its subnet: none, stop-service, shutdown, reboot",
     suggestion: "shutdown",
     problem: (answer) =>
-      ["none", "stop-service", "shutdown", "reboot"].includes(answer) ? undefined : "that is not a final action",
+      ["none", "stop-service", "shutdown", "reboot"].includes(answer)
+        ? undefined
+        : "choose none, stop-service, shutdown or reboot",
   }) as InitPlan["finalAction"];
   const said = [...remarks(survey, { ...plan, ...address }), ...witness?.remarks ?? [], ...mirrorRemarks(plan)];
   return { ...plan, ...address, finalAction, ...(witness ? { witness: witness.place } : {}), remarks: said };
@@ -72,14 +74,14 @@ export async function askPlan(prompter: Prompter, survey: Survey, show: (text: s
 async function askTopology(prompter: Prompter): Promise<Topology> {
   return await prompter.ask({
     option: "topology",
-    text: "Place of the clients: in the VPC (vip) or on the Internet (eip)",
+    text: "Location of the clients: in the VPC (vip) or on the Internet (eip)",
     suggestion: "vip",
     problem: (answer) => answer === "vip" || answer === "eip" ? undefined : "choose vip or eip",
   }) as Topology;
 }
 
 async function askName(prompter: Prompter, option: string, text: string, suggestion: string): Promise<string> {
-  const problem = (answer: string) => NAME.test.test(answer) ? undefined : `write ${NAME.expected}`;
+  const problem = (answer: string) => NAME.test.test(answer) ? undefined : `specify ${NAME.expected}`;
   return await prompter.ask({ option, text, suggestion, problem });
 }
 
@@ -87,7 +89,7 @@ async function askVpc(prompter: Prompter, survey: Survey): Promise<InitPlan["vpc
   const { vpcs } = survey;
   if (vpcs.length === 0) {
     throw new UsageError(
-      `no VPC in ${survey.account.region} has an instance; launch the servers first, or give --region`,
+      `no VPC in ${survey.account.region} has an instance; launch the servers first, or specify --region`,
       FAULT_CODES.output,
     );
   }
@@ -124,7 +126,7 @@ async function askInstances(
   };
   const answer = await prompter.ask({
     option: "servers",
-    text: "Servers, by names or instance ids, the preferred one first",
+    text: "Servers, as instance names or IDs, the preferred server first",
     ...(proposed === undefined ? {} : { suggestion: proposed.join(",") }),
     problem,
   });
@@ -144,18 +146,18 @@ function pick(answer: string, candidates: readonly AccountInstance[]): Map<strin
     if (found.length !== 1) {
       const known = candidates.map((one) => one.name || one.id).join(", ");
       return found.length > 1
-        ? `several instances are named ${wanted}; give their ids`
-        : `there is no instance ${wanted}; known are ${known}`;
+        ? `several instances are named ${wanted}; specify instance IDs instead`
+        : `there is no instance ${wanted}; available instances: ${known}`;
     }
     const name = id === undefined ? label(found[0]!) : first;
     if (!NAME.test.test(name)) {
-      return `${JSON.stringify(name)} can't be a server name; write NAME=${found[0]!.id}`;
+      return `${JSON.stringify(name)} is not a valid server name; specify NAME=${found[0]!.id}`;
     }
-    if (chosen.has(name)) return `${name} is given twice; write NAME=INSTANCE`;
-    if ([...chosen.values()].includes(found[0]!)) return `${found[0]!.id} is given twice`;
+    if (chosen.has(name)) return `the server name ${name} is used twice; specify NAME=INSTANCE`;
+    if ([...chosen.values()].includes(found[0]!)) return `${found[0]!.id} is specified twice`;
     chosen.set(name, found[0]!);
   }
-  return chosen.size >= 2 ? chosen : "give at least two servers";
+  return chosen.size >= 2 ? chosen : "specify at least two servers";
 }
 
 /** Returns the name of an instance if it can be a server name, or else its id. */
@@ -170,11 +172,11 @@ async function askInterconnect(
   const suggestion = [...instances.values()].map(({ privateIp }) => privateIp);
   const answer = await prompter.ask({
     option: "interconnect",
-    text: `Interconnect addresses of the servers, in the order ${[...instances.keys()].join(", ")}`,
+    text: `Interconnect (heartbeat) addresses of the servers, in the order ${[...instances.keys()].join(", ")}`,
     suggestion: suggestion.join(","),
     problem: (answer) => {
       const ips = split(answer);
-      if (ips.length !== instances.size) return `give ${instances.size} addresses`;
+      if (ips.length !== instances.size) return `specify ${instances.size} addresses, one for each server`;
       const wrong = ips.find((ip) => canonicalIp(ip) === undefined);
       return wrong === undefined ? undefined : `${wrong} is not an IP address`;
     },
@@ -194,12 +196,10 @@ async function askQuorum(
   const weak = topology === "vip" && nats.length > 0 ? `ping:${nats.join(",")}` : "tcp";
   const how = await prompter.ask({
     option: "quorum",
-    text:
-      "Network partition resolution: s3 (a witness in a bucket, whose vote only one side of a partition can have), or " +
-      `weaker, because both sides may get an answer: ${
-        weak === "tcp" ? "ping:ADDRESS,ADDRESS" : weak
-      } (NAT instances) ` +
-      "or tcp (port 443 of the regional endpoint); none (for an odd number of servers)",
+    text: "Additional vote for quorum: s3 (a witness in a bucket, which only one side of a network partition can " +
+      "win); a weaker tie-breaker, which both sides may reach: " +
+      `${weak === "tcp" ? "ping:ADDRESS,ADDRESS" : weak} (NAT instances) or tcp (port 443 of the regional EC2 ` +
+      "endpoint); or none (for an odd number of servers)",
     suggestion: servers.length % 2 === 1 ? "none" : "s3",
     problem: (answer) => {
       const found = readQuorum(answer, survey.account.region);
@@ -209,7 +209,7 @@ async function askQuorum(
   if (how !== "s3") return readQuorum(how, survey.account.region) as PlannedQuorum;
   const bucket = await prompter.ask({
     option: "bucket",
-    text: "Bucket of the witness: an existing one, or a new name; nothing is created now",
+    text: "S3 bucket for the witness: an existing bucket or a new name (the bucket is not created now)",
     suggestion: newBucketName(cluster),
     problem: bucketNameProblem,
   });
@@ -221,7 +221,7 @@ function readQuorum(answer: string, region: string): PlannedQuorum | string {
   if (answer === "none") return { type: "none" };
   if (answer === "tcp") return { type: "tcp", host: ec2Host(region) };
   const addresses = answer.startsWith("ping:") ? split(answer.slice("ping:".length)) : [];
-  if (addresses.length === 0) return "give s3, ping:ADDRESS,ADDRESS, tcp or none";
+  if (addresses.length === 0) return "specify s3, ping:ADDRESS,ADDRESS, tcp or none";
   const wrong = addresses.find((ip) => canonicalIp(ip) === undefined);
   return wrong === undefined ? { type: "ping", addresses } : `${wrong} is not an IP address`;
 }
@@ -239,11 +239,11 @@ async function askVip(
     text: `Virtual IP address, outside ${vpc.blocks.join(", ")}`,
     ...(routed.length === 1 ? { suggestion: routed[0]! } : {}),
     problem: (answer) => {
-      if (!isIPv4(answer)) return "give an IPv4 address without its prefix";
+      if (!isIPv4(answer)) return "specify an IPv4 address without a prefix length";
       const block = vpc.blocks.find((one) => cidrContains(one, answer));
       return block === undefined
         ? unusable(answer)
-        : `it is inside ${block} of ${vpc.id}; choose one outside of every block`;
+        : `the address is inside ${block} of ${vpc.id}; choose an address outside all CIDR blocks of the VPC`;
     },
   });
 }
@@ -261,13 +261,13 @@ async function askAllocation(
     );
   }
   for (const { allocationId, publicIp, name, eniId } of addresses) {
-    show(`  ${publicIp}  ${allocationId}  ${name}${eniId ? `  at ${eniId}` : ""}`);
+    show(`  ${publicIp}  ${allocationId}  ${name}${eniId ? `  associated with ${eniId}` : ""}`);
   }
   const find = (answer: string) =>
     addresses.find(({ allocationId, publicIp }) => allocationId === answer || publicIp === answer);
   const answer = await prompter.ask({
     option: "ip",
-    text: "Elastic IP, by its address or allocation id",
+    text: "Elastic IP, as an address or allocation ID",
     ...(addresses.length === 1 ? { suggestion: addresses[0]!.publicIp } : {}),
     problem: (answer) => find(answer) ? undefined : "the account has no such Elastic IP in this region",
   });
@@ -281,12 +281,12 @@ function remarks(survey: Survey, plan: Pick<InitPlan, "topology" | "servers" | "
   for (const { name, instance } of plan.servers) {
     if (instance.state !== "running") found.push(`${name} (${instance.id}) is ${instance.state}; start it.`);
     if (instance.profile === undefined) {
-      found.push(`${name} (${instance.id}) has no IAM role; attach one with the policy of baton iam-policy.`);
+      found.push(`${name} (${instance.id}) has no IAM role; attach one with the policy from baton iam-policy.`);
     }
     if (plan.topology === "vip" && instance.sourceDestCheck) {
       found.push(
         `The source/destination check of ${instance.eniId} (${name}) is on; turn it off, because it blocks all ` +
-          "traffic to the virtual address.",
+          "traffic to the virtual IP.",
       );
     }
   }
@@ -296,9 +296,9 @@ function remarks(survey: Survey, plan: Pick<InitPlan, "topology" | "servers" | "
     );
     if (lacking.length > 0) {
       found.push(
-        `${lacking.map(({ id }) => id).join(", ")}: no route for ${plan.ip}/32. Clients on ` +
-          "subnets of these tables can't reach the address; add a row that leads to " +
-          `${plan.servers[0]!.instance.eniId}, Baton moves it from then on.`,
+        `${lacking.map(({ id }) => id).join(", ")}: no route for ${plan.ip}/32. Clients in subnets that use these ` +
+          "route tables can't reach the virtual IP. Add a route with the target " +
+          `${plan.servers[0]!.instance.eniId}; Baton manages the route from then on.`,
       );
     }
   }
@@ -314,8 +314,8 @@ function witnessPlace(survey: Survey, vpc: string, servers: readonly PlannedServ
   const there = tables.filter(({ routes }) => routes.some(({ target }) => target.startsWith("vpce-")));
   const roles = [...new Set(servers.flatMap(({ instance }) => instance.profile ?? []))];
   const remarks = there.length === 0 ? [] : [
-    `${there.map(({ id }) => id).join(", ")}: a route to an endpoint in the VPC exists already. If that endpoint ` +
-    "is for S3, leave the table out of EndpointTables.",
+    `${there.map(({ id }) => id).join(", ")}: a route to a VPC endpoint already exists. If that endpoint ` +
+    "is for S3, omit the route table from the stack parameter EndpointTables.",
   ];
   return { place: { vpc, tables: tables.map(({ id }) => id), ...(roles.length > 0 ? { roles } : {}) }, remarks };
 }

@@ -17,17 +17,19 @@ export async function askIngredients(prompter: Prompter, recipe: string): Promis
     option: "name",
     text: "Name of the cluster",
     suggestion: /^cluster: (.*)/m.exec(recipe)![1]!,
-    problem: (answer) => NAME.test.test(answer) ? undefined : `give ${NAME.expected}`,
+    problem: (answer) => NAME.test.test(answer) ? undefined : `specify ${NAME.expected}`,
   });
   const servers = pairsOf(
     await prompter.ask({
       option: "servers",
-      text: "Servers as NAME=ADDRESS, the preferred one first",
+      text: "Servers as NAME=ADDRESS, the preferred server first",
       suggestion: "a=10.0.1.10,b=10.0.2.10",
       problem(answer) {
         const pairs = pairsOf(answer);
         const isSound = pairs.every(([name, ip]) => NAME.test.test(name) && canonicalIp(ip) !== undefined);
-        return isSound && pairs.length >= 2 ? undefined : "give two or more, like a=10.0.1.10,b=10.0.2.10";
+        return isSound && pairs.length >= 2
+          ? undefined
+          : "specify two or more servers, such as a=10.0.1.10,b=10.0.2.10";
       },
     }),
   );
@@ -44,12 +46,12 @@ export async function askIngredients(prompter: Prompter, recipe: string): Promis
 async function askVolumes(prompter: Prompter, server: string): Promise<Pick<Ingredients, "volume" | "second">> {
   const answer = await prompter.ask({
     option: "mirror",
-    text: "Empty volumes for the data: the EBS ids of both servers, or a device that both have",
+    text: "Empty volumes for the mirror disk: one EBS volume ID per server, or a device path that both servers have",
     suggestion: SAMPLE_VOLUME,
     problem: (answer) =>
       /^(?:\/dev\/[\w./-]+|vol-[0-9a-f]+,vol-[0-9a-f]+)$/.test(answer)
         ? undefined
-        : "give two volumes, like vol-0a1,vol-0b2, or a device, like /dev/sdf",
+        : "specify two volume IDs, such as vol-0a1,vol-0b2, or a device, such as /dev/sdf",
   });
   if (answer.startsWith("/")) return { volume: answer };
   const [first, second] = answer.split(",").map(partitionOf);
@@ -81,18 +83,18 @@ async function askAddress(
     /^eipalloc-[0-9a-z]+$/.test(answer) && recipe.split(SAMPLE_ADDRESS).length === 2;
   const ip = await prompter.ask({
     option: "ip",
-    text: "Address for the clients, or the allocation id of an Elastic IP",
+    text: "IP address that clients connect to, or the allocation ID of an Elastic IP",
     suggestion: SAMPLE_ADDRESS,
-    problem: (answer) => isElastic(answer) ? undefined : isIPv4(answer) ? unusable(answer) : "give an IPv4 address",
+    problem: (answer) => isElastic(answer) ? undefined : isIPv4(answer) ? unusable(answer) : "specify an IPv4 address",
   });
   if (isElastic(ip)) return { vip: `{ type: aws-eip, allocation: ${ip} }` };
   const isNear = hosts.every((host) => cidrContains(ip.replace(/\d+$/, "0/24"), host));
   const topology = await prompter.ask({
     option: "topology",
-    text: "How the address moves: vip (a route of a VPC), subnet (in one subnet of a VPC), or lan (outside of EC2)",
+    text: "Address type: vip (a VPC route), subnet (a secondary IP in one VPC subnet), or lan (outside EC2)",
     suggestion: !isNear ? "vip" : isOnAws ? "subnet" : "lan",
     problem: (answer) =>
-      Object.hasOwn(ADDRESS_TYPES, answer) ? undefined : "choose vip, subnet or lan, or give --ip eipalloc-...",
+      Object.hasOwn(ADDRESS_TYPES, answer) ? undefined : "choose vip, subnet or lan, or specify --ip eipalloc-...",
   });
   return { vip: `{ type: ${ADDRESS_TYPES[topology]}, ip: ${ip} }`, address: ip };
 }
@@ -100,19 +102,20 @@ async function askAddress(
 async function askVote(prompter: Prompter, cluster: string, servers: number): Promise<string | undefined> {
   const how = await prompter.ask({
     option: "quorum",
-    text: "One more vote: s3 or etcd:URL (a witness), ping:ADDRESS (weaker), or none (for an odd number of servers)",
+    text: "Additional vote for quorum: s3 or etcd:URL (a witness), ping:ADDRESS (a weaker tie-breaker), or none (for " +
+      "an odd number of servers)",
     suggestion: servers % 2 === 1 ? "none" : "s3",
     problem: (answer) =>
       /^(?:s3|none|etcd:https?:\/\/[\w.:[\]-]+\/?)$/.test(answer) || (/^ping:/.test(answer) && isIPv4(answer.slice(5)))
         ? undefined
-        : "give s3, etcd:http://HOST:PORT, ping:ADDRESS or none",
+        : "specify s3, etcd:http://HOST:PORT, ping:ADDRESS or none",
   });
   if (how === "none") return undefined;
   if (how.startsWith("etcd:")) return `{ witness: { type: etcd, endpoints: ["${how.slice(5)}"] } }`;
   if (how.startsWith("ping:")) return `{ gateway: { type: ping, addresses: [${how.slice(5)}] } }`;
   const bucket = await prompter.ask({
     option: "bucket",
-    text: "Bucket of the witness: an existing one, or a new name; nothing is created now",
+    text: "S3 bucket for the witness: an existing bucket or a new name (the bucket is not created now)",
     suggestion: newBucketName(cluster),
     problem: bucketNameProblem,
   });

@@ -28,7 +28,7 @@ export async function refuseExisting(path: string): Promise<void> {
   });
   if (there) {
     throw new WorkError(
-      `${path} already exists; name another file with --out, or remove it`,
+      `${path} already exists; specify another file with --out, or remove the existing file`,
       FAULT_CODES.output,
     );
   }
@@ -54,7 +54,7 @@ export async function writeCluster(
     return { file: path, key, keptKey, config };
   } catch (error) {
     if (error instanceof Deno.errors.AlreadyExists) {
-      throw new WorkError(`${path} already exists; name another file with --out`, FAULT_CODES.output);
+      throw new WorkError(`${path} already exists; specify another file with --out`, FAULT_CODES.output);
     }
     throw error;
   } finally {
@@ -74,7 +74,7 @@ async function writeKey(path: string): Promise<boolean> {
 
 function notWritten(path: string, { message }: Error): never {
   throw new WorkError(
-    `${path} can't be written (${message}); create its folder, or name another file with --out`,
+    `${path} can't be written (${message}); create its directory, or specify another file with --out`,
     FAULT_CODES.output,
   );
 }
