@@ -16,13 +16,13 @@ export function askDirectly(url: string, ms: number): Promise<unknown> {
       answer.on("data", (part: string) => text += part);
       answer.on("end", () => {
         try {
-          if (answer.statusCode !== 200) throw new Error(`${url} answered ${answer.statusCode}`);
+          if (answer.statusCode !== 200) throw new Error(`${url} responded with ${answer.statusCode}`);
           resolve(JSON.parse(text));
         } catch (thrown) {
           reject(thrown);
         }
       });
-      answer.on("close", () => reject(new Error(`${url}: the answer broke off`)));
+      answer.on("close", () => reject(new Error(`${url}: the response was cut short`)));
     });
     question.on("error", reject);
     question.end();

@@ -30,7 +30,7 @@ export interface ToldOutage {
 export async function toldOutage(cluster: DemoCluster, asked: Machine, had: SeenOutage): Promise<ToldOutage> {
   const { story, missing } = await ask(cluster, asked);
   if (story === null || story.outageMs === null) {
-    return { toldMs: null, problem: `baton why tells no outage, and clients had one of ${spanText([had])}` };
+    return { toldMs: null, problem: `baton why reports no outage, but clients saw one of ${spanText([had])}` };
   }
   const former = missing.map(({ server }) => server).find((server) => server === story.from?.server);
   const served = former !== undefined && cluster.machine(former).pid !== undefined;
@@ -50,8 +50,8 @@ export async function toldOutage(cluster: DemoCluster, asked: Machine, had: Seen
     toldMs: Math.round(story.outageMs),
     problem: fits
       ? null
-      : `baton why tells an outage of ${spanText(spans)}, and clients had one of ${spanText([had])}` +
-        ` (the machine was ${lateMs} ms late)`,
+      : `baton why reports an outage of ${spanText(spans)}, but clients saw one of ${spanText([had])}` +
+        ` (CPU load delayed the demo by ${lateMs} ms)`,
   };
 }
 

@@ -9,9 +9,9 @@ import type { Machine } from "./machine.ts";
 /** The faults by their labels. Windows has no signal that freezes a process. */
 const FAULTS: Readonly<Record<string, (cluster: DemoCluster, machine: Machine) => Promise<void> | void>> = {
   "Kill the agent": (_, machine) => machine.kill(),
-  ...Deno.build.os === "windows" ? {} : { "Freeze the agent": (_, machine) => signal(machine, "SIGSTOP") },
-  "Cut it off": (cluster, machine) => cluster.isolate(machine),
-  "Lose its zone": (cluster, machine) => cluster.loseZone(machine),
+  ...Deno.build.os === "windows" ? {} : { "Hang the agent": (_, machine) => signal(machine, "SIGSTOP") },
+  "Isolate the server": (cluster, machine) => cluster.isolate(machine),
+  "Fail its zone": (cluster, machine) => cluster.loseZone(machine),
 };
 const [CUT, REPAIR] = ["Cut the link between the servers", "Repair everything"];
 
@@ -83,8 +83,8 @@ function pageOf(clusters: readonly DemoCluster[]): string {
     return `<h2>${kind}</h2>${rows.join("")}${form(kind, "both", "", [CUT, REPAIR])}`;
   });
   return `<!DOCTYPE html><html lang="en"><title>Baton: the demo</title><style>${STYLE}</style><main>
-    <h1>Break it</h1><p>Open the console of a server beside this page, and break the other one.</p>
-    <p>The consoles always warn that the files differ: here each server has other ports in its file.</p>${
+    <h1>Inject faults</h1><p>Open one server's console next to this page, then inject a fault on the other server.</p>
+    <p>The consoles always warn that the configurations differ, because each demo server uses its own ports.</p>${
     parts.join("")
   }</main>`;
 }

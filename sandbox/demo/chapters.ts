@@ -17,16 +17,16 @@ export async function tell(story: Story): Promise<void> {
   await begin(story);
 
   await story.step(
-    "kill -9 of the carrier",
-    `kill -9 of the agent on server1. Every EC2 call takes ${EC2_LATENCY_MS} ms.`,
+    "active server's agent killed",
+    `The agent on server1 is killed (kill -9). Every EC2 call takes ${EC2_LATENCY_MS} ms.`,
     detectionMs + moveMs,
     () => server1.kill(),
     () => story.carriedBy(server2),
   );
 
   await story.step(
-    "return of the first server",
-    "The agent on server1 starts again. Failback is manual, so the group stays.",
+    "first server returns",
+    "The agent on server1 starts again. Failback is manual, so the group stays on server2.",
     startMs,
     () => server1.start(),
     async () => {
@@ -38,7 +38,7 @@ export async function tell(story: Story): Promise<void> {
   );
 
   await story.step(
-    "planned move",
+    "switchover",
     "An operator runs: baton move failover1 server1",
     operateMs,
     async () => {
@@ -49,7 +49,7 @@ export async function tell(story: Story): Promise<void> {
   );
 
   await story.step(
-    "partition: the carrier stops itself",
+    "partition: active server self-fences",
     `server1 is cut off from server2, from the tie-breaker and from EC2.`,
     detectionMs,
     () => cluster.isolate(server1),
@@ -60,29 +60,29 @@ export async function tell(story: Story): Promise<void> {
     },
   );
   await story.step(
-    "partition: the other takes over",
+    "partition: standby takes over",
     "server2 still reaches the tie-breaker.",
     detectionMs + moveMs,
     () => {},
     () => story.carriedBy(server2),
   );
 
-  await story.step("healing", "The network is repaired.", startMs, () => cluster.heal(), async () => {
+  await story.step("network repaired", "The network is repaired.", startMs, () => cluster.heal(), async () => {
     const back = (await server2.status())?.view.groups[0]?.servers.find(({ name }) => name === server1.name);
     if (!back?.ready || await story.carriedBy(server2) === undefined) return undefined;
-    return `${server1.name} is ready again, ${stays} with ${server2.name}`;
+    return `${server1.name} is ready to take over again; ${stays} with ${server2.name}`;
   });
 
   if (cluster.kind === "eip") {
     await story.step(
-      "the drop-in monitor sends it away",
-      "Port 443 of the regional endpoint stops listening for server2 only; the drop-in port443 notices.",
+      "drop-in monitor triggers failover",
+      "Port 443 of the regional endpoint becomes unreachable from server2; the drop-in monitor port443 detects it.",
       operateMs + 2 * moveMs,
       () => cluster.endpoints.get(server2.name)!.listen(false),
       () => story.carriedBy(server1),
     );
     // The tie-breaker counts for a failover only after it has been reachable for the whole detection time.
-    await story.step("the endpoint is back", "Port 443 listens for server2 again.", startMs, () => {
+    await story.step("the endpoint is back", "server2 can reach port 443 again.", startMs, () => {
       cluster.endpoints.get(server2.name)!.listen(true);
     }, async () => {
       const back = (await server1.status())?.view.groups[0]?.servers.find(({ name }) => name === server2.name);
@@ -97,7 +97,7 @@ export async function tell(story: Story): Promise<void> {
   const survivor = cluster.other(carrier);
   await story.step(
     "loss of an availability zone",
-    `${cluster.zoneOf(carrier)} fails: ${carrier.name} loses its power.`,
+    `${cluster.zoneOf(carrier)} fails: ${carrier.name} loses power.`,
     detectionMs + moveMs,
     () => cluster.loseZone(carrier),
     () => story.carriedBy(survivor),

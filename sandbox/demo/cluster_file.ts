@@ -81,7 +81,7 @@ groups:
 
 monitors:
 ${zoneMonitor(parts)}
-  genw1: # the guide's custom monitor: a drop-in, plugins/port443.ts beside this file
+  genw1: # the EXPRESSCLUSTER guide's custom monitor: a drop-in, plugins/port443.ts beside this file
     type: port443
     host: 127.0.0.1
     port: ${parts.endpointPort}

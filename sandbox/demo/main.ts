@@ -15,9 +15,9 @@ import { table } from "./table.ts";
 import { taskOptions } from "./task_options.ts";
 
 const TITLES: Record<Exclude<Kind, "three">, string> = {
-  vip: "VIP control: a route of the VPC follows the active server (chapter 4 of the guide)",
-  eip: "EIP control: an Elastic IP follows the active server (chapter 5 of the guide)",
-  witness: "A sound vote: the same partition as before, with a witness in a bucket instead of the pinged NATs",
+  vip: "VIP control: a VPC route follows the active server (chapter 4 of the EXPRESSCLUSTER guide)",
+  eip: "EIP control: an Elastic IP follows the active server (chapter 5 of the EXPRESSCLUSTER guide)",
+  witness: "A strong vote: a network partition with a witness in an S3 bucket instead of a ping tie-breaker",
 };
 
 /** With a larger total delay than this, the machine counts as busy. In milliseconds. */
@@ -28,19 +28,18 @@ const paint = (code: number, text: string) => colour ? `\x1b[${code}m${text}\x1b
 
 const USAGE = `deno task demo [--exit|--play] [--only vip|witness|eip] [--json FILE] [--keep]
 
-Runs three clusters on this machine, with real agents and an embedded EC2 and
-S3. Lets them fail, and prints the reason and the time of each step. It needs no
-root, no AWS account and no configuration.
+Runs three clusters on this machine, with real agents and a simulated EC2 and
+S3. Injects failures, and prints the outcome and duration of each step. Needs no
+root, AWS account or configuration.
 
-  --exit       end after the last step; default: keep the clusters running
-  --play       tell no story: start one cluster, with buttons that break it
-  --only NAME  only this cluster
-  --json FILE  write the times to this file
-  --keep       keep the files of the agents
+  --exit       exit after the last step; default: keep the clusters running
+  --play       skip the steps: start one cluster, with buttons to inject faults
+  --only NAME  run only this cluster
+  --json FILE  write the measured times to this file
+  --keep       keep the agents' files
 
-BATON_DEMO_EXECUTABLE names an executable that runs in place of the source.
-
-Exit status: 0 each step was in time, 1 not so, 2 usage error.`;
+Set BATON_DEMO_EXECUTABLE to run a compiled executable instead of the source.
+Exit status: 0 all steps passed in time, 1 a step failed, 2 usage error.`;
 
 /** The choices of a user; {@linkcode USAGE} explains them. */
 export interface DemoOptions {
@@ -69,16 +68,16 @@ export async function demo(values: DemoOptions): Promise<number> {
       const cluster = await DemoCluster.make(kind, join(folder, kind));
       clusters.push(cluster);
       if (Deno.stdout.isTerminal()) {
-        console.log(`Watch it: ${cluster.machines.map(({ statusUrl }) => `${statusUrl}/console`).join(" ")}`);
+        console.log(`Web consoles: ${cluster.machines.map(({ statusUrl }) => `${statusUrl}/console`).join(" ")}`);
       }
       const story = new Story(cluster, {
         happens: (text) => console.log(`\n  ${text}`),
         came: (step) => {
           const mark = step.ok ? paint(32, "ok") : paint(31, "FAILED");
           const outage = step.outageMs > 0 ? `, clients waited ${step.outageMs} ms` : "";
-          const late = step.lateMs > 0 ? `, and ${step.lateMs} that the machine was late` : "";
+          const late = step.lateMs > 0 ? `, plus ${step.lateMs} ms for CPU load` : "";
           console.log(
-            `  ${mark} after ${step.milliseconds} ms (at most ${step.limitMs}${late})${outage}: ${step.reason}`,
+            `  ${mark} after ${step.milliseconds} ms (limit ${step.limitMs} ms${late})${outage}: ${step.reason}`,
           );
           if (step.outageMs > 0 || step.carrier === null) console.log(`\n${step.why.replaceAll(/^(?=.)/gm, "    ")}`);
         },
@@ -98,9 +97,9 @@ export async function demo(values: DemoOptions): Promise<number> {
   const ok = failure === undefined && steps.length > 0 && overlaps === 0 && steps.every((step) => step.ok);
   console.log(`\n${table(steps)}\n`);
   console.log(
-    `${steps.filter((step) => step.ok).length} of ${steps.length} steps held, EC2 latency ${EC2_LATENCY_MS} ms; ` +
-      `two carriers at once: ${overlaps} of ${looks} looks` +
-      (tolerated === 0 ? "." : `; not counted: ${tolerated} in the partition that a weak vote does not cover.`),
+    `${steps.filter((step) => step.ok).length} of ${steps.length} steps passed, EC2 latency ${EC2_LATENCY_MS} ms; ` +
+      `split brain in ${overlaps} of ${looks} samples` +
+      (tolerated === 0 ? "." : `; not counted: ${tolerated} samples in the weak vote step, where it is expected.`),
   );
   const lateMs = steps.reduce((sum, step) => sum + step.lateMs, 0);
   if (lateMs > BUSY_MS) {
@@ -134,14 +133,14 @@ export async function demo(values: DemoOptions): Promise<number> {
   }
   await Promise.all(clusters.map((cluster) => cluster.close()));
   if (!values.keep && ok) await removeFolder(folder);
-  else console.log(`Files of the demo: ${folder}`);
+  else console.log(`The demo's files are in ${folder}`);
   return ok ? 0 : 1;
 }
 
 /** Offers the buttons until `interrupted`. */
 async function play(clusters: readonly DemoCluster[], interrupted: Promise<void>): Promise<void> {
   await using buttons = serveButtons(clusters);
-  console.log(`\nThis runs until Ctrl-C. Open the consoles here, and break things yourself:\n  ${buttons.url}`);
+  console.log(`\nRunning until Ctrl-C. Open this page to reach the consoles and inject faults:\n  ${buttons.url}`);
   await interrupted;
 }
 
@@ -159,7 +158,7 @@ async function playOnly(kind: Kind, folder: string, interrupted: Promise<void>):
 
 async function tail(path: string): Promise<string> {
   const text = await Deno.readTextFile(path).catch(() => "no log");
-  return `the end of ${path}\n${text.split("\n").slice(-25).join("\n")}`;
+  return `last lines of ${path}\n${text.split("\n").slice(-25).join("\n")}`;
 }
 
 if (import.meta.main) {

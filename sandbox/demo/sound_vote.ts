@@ -17,8 +17,8 @@ export async function tellWitness(story: Story): Promise<void> {
 
   let cutMs = 0;
   await story.step(
-    "witness: one carries",
-    `The servers no longer hear each other, and both still reach the witness, for ${quietMs / 1_000} s.`,
+    "witness: one active server",
+    `For ${quietMs / 1_000} s, the servers can't reach each other, but both can still reach the witness.`,
     quietMs + moveMs,
     () => {
       cluster.cut();
@@ -29,14 +29,14 @@ export async function tellWitness(story: Story): Promise<void> {
       carrier = cluster.machine(cluster.observer.answering() ?? carrier.name);
       const waiting = (await cluster.other(carrier).status())?.view.groups[0]?.waiting;
       if (await story.carriedBy(carrier) === undefined || !waiting) return undefined;
-      return `${carrier.name} carries alone; ${cluster.other(carrier).name} waits: ${waiting.text}`;
+      return `${carrier.name} is the only active server; ${cluster.other(carrier).name} is waiting: ${waiting.text}`;
     },
   );
 
   const other = cluster.other(carrier);
   await story.step(
     "witness: failover in the partition",
-    `kill -9 of the agent on ${carrier.name}, which the other server does not hear anyway.`,
+    `The agent on ${carrier.name} is killed (kill -9) while the network is still partitioned.`,
     // The other server has to read the last record of the dead one.
     detectionMs + leaseMs + moveMs,
     () => carrier.kill(),
@@ -44,7 +44,7 @@ export async function tellWitness(story: Story): Promise<void> {
   );
 
   await story.step(
-    "witness: healing",
+    "witness: network repaired",
     `The network is repaired, and ${carrier.name} starts. No group stops, and no operator has to decide anything.`,
     startMs,
     () => {
@@ -54,7 +54,7 @@ export async function tellWitness(story: Story): Promise<void> {
     async () => {
       const back = (await other.status())?.view.groups[0]?.servers.find(({ name }) => name === carrier.name);
       if (!back?.ready || await story.carriedBy(other) === undefined) return undefined;
-      return `${carrier.name} is ready to take over, the group stays with ${other.name}`;
+      return `${carrier.name} is ready to take over; the group stays on ${other.name}`;
     },
   );
 }

@@ -80,7 +80,7 @@ export class Story {
     const { status, text } = await asked.baton("why", "--last");
     const told = had === null ? null : await toldOutage(this.cluster, asked, had);
     const problems = [
-      ...overlaps > 0 ? [`two servers carried the group at once, in ${overlaps} observations`] : [],
+      ...overlaps > 0 ? [`split brain: two servers ran the group at once in ${overlaps} samples`] : [],
       ...told?.problem ? [told.problem] : [],
     ];
     const step: Step = {
@@ -91,7 +91,7 @@ export class Story {
       limitMs,
       lateMs,
       reason: problems.length > 0 ? problems.join("; ") : reason ??
-        `the expected result did not come within ${milliseconds} ms; ${where?.why.text ?? "no agent answers"}`,
+        `the expected result did not occur within ${milliseconds} ms; ${where?.why.text ?? "no agent responds"}`,
       epoch: where?.epoch ?? 0,
       carrier: where?.carrier ?? null,
       outageMs,

@@ -6,7 +6,7 @@ const WORTH_TELLING_MS = 100;
 /** Returns the steps as a table. */
 export function table(steps: readonly Step[]): string {
   const rows = [
-    ["cluster", "step", "held", "took", "limit", "machine busy", "client outage", "told outage", "carrier", "epoch"],
+    ["cluster", "step", "passed", "took", "limit", "CPU wait", "client outage", "per baton why", "active", "epoch"],
     ...steps.map((step) => [
       step.topology,
       step.name,

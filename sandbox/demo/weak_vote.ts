@@ -16,21 +16,23 @@ export async function tellWeakVote(story: Story, carrier: Machine): Promise<void
   };
   observer.tolerates = true;
   await story.step(
-    "weak vote: both carry",
-    "The servers no longer hear each other, and both still reach the tie-breaker. A weak vote gives no guarantee " +
-      "in this case.",
+    "weak vote: split brain",
+    "The servers can't reach each other, but both can still reach the tie-breaker. A weak vote does not prevent " +
+      "a split brain in this case.",
     // The other server has just returned, and its tie-breaker counts only after it has been reachable for the whole
     // detection time.
     detectionMs + 2 * moveMs,
     () => cluster.cut(),
     async () => {
       const won = await online(other);
-      return won && await online(carrier) ? `both carry; ${story.latest(won, "won") ?? "no reason"}` : undefined;
+      return won && await online(carrier)
+        ? `both servers are active; ${story.latest(won, "won") ?? "no reason"}`
+        : undefined;
     },
   );
   await story.step(
     "weak vote: both stop",
-    "They hear each other again.",
+    "The servers can reach each other again.",
     // One heartbeat, a pause and the stop time.
     intervalMs + detectionMs - leaseMs,
     () => cluster.heal(),

@@ -8,13 +8,12 @@ import type { ClusterConfig } from "../../config/config.ts";
 import { downText } from "../../sentences/file.ts";
 
 const REACH: Readonly<Record<Change["reach"], string>> = {
-  nothing: "Nothing changes for the cluster: nothing restarts.",
-  live: "No agent and no group restarts: the running agents adopt the new file at once.",
+  nothing: "The change has no effect on the cluster, and nothing restarts.",
+  live: "No agent and no group restarts: the running agents apply the new configuration immediately.",
   groups:
-    "No agent restarts. Groups that change move once, to a server that has the new file, or stop and start where " +
-    "they are. The others run on.",
-  agent:
-    "The agents restart one after the other, first those without groups. The others move their groups away before.",
+    "No agent restarts. Each changed group moves once, to a server that has the new configuration, or restarts in " +
+    "place. Other groups keep running.",
+  agent: "The agents restart one at a time, standbys first. An active server moves its groups away before it restarts.",
 };
 
 /** Returns lines that say what the change needs, what has to be done first, and what prevents it. */
@@ -23,18 +22,21 @@ export function describeChange(before: ClusterConfig, after: ClusterConfig): str
   const named = (what: string, names: readonly string[]) => names.length === 0 ? [] : [`${what}: ${names.join(", ")}`];
   return [
     REACH[change.reach],
-    ...named("Monitors that change", change.monitors),
-    ...named("Groups that change", change.groups),
+    ...named("Changed monitors", change.monitors),
+    ...named("Changed groups", change.groups),
     ...(change.tieBreakers
-      ? ["The tie-breakers change: each server uses the new ones as soon as it reaches them."]
+      ? ["The tie-breakers change: each server switches to the new ones as soon as it can reach them."]
       : []),
-    ...named("Servers that are added (copy file and key to them, and start them afterwards)", change.added),
-    ...named("Servers that are removed (their agents end; their groups move)", change.gone),
-    ...named("Servers that get a new machine (it votes when the old one is proven gone)", change.replaced),
+    ...named("Added servers (copy cluster.yaml and the cluster key to them, then start their agents)", change.added),
+    ...named("Removed servers (their groups move away and their agents exit)", change.gone),
+    ...named("Replaced servers (the new machine votes once the old one is confirmed to be gone)", change.replaced),
     ...(change.givers.length > 0
-      ? [`${change.heirs.join(", ")} may get a resource of ${change.givers.join(", ")}: all stops come first.`]
+      ? [
+        `A resource may move from ${change.givers.join(", ")} to ${change.heirs.join(", ")}, ` +
+        "so all stops finish before any start.",
+      ]
       : []),
-    ...(change.timing ? ["The timing changes while the groups run."] : []),
+    ...(change.timing ? ["The timing changes while the groups keep running."] : []),
     ...change.down.map(({ groups, why }) => `Groups to stop first: ${groups.join(", ")}; ${downText(why)}.`),
     ...change.warnings.map((text) => `Warning: ${text}.`),
     ...change.refusals.map((text) => `Can't be applied: ${text}.`),

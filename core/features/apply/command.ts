@@ -31,34 +31,35 @@ const OPTIONS = {
 } as const;
 
 const OPTIONS_HELP = `${CONFIG_HELP}
-  --without SERVER   servers that are down; they fetch the file when they return
-  --gone SERVER      servers that are down, and whose machines never return
-  --allow-restart    allow that groups move, each of them once
+  --without SERVER   skip servers that are down; they fetch the configuration
+                     when they return
+  --gone SERVER      skip servers that are down and will never return
+  --allow-restart    allow the change to move groups, each at most once
   --dry-run          only show what would be done, or why it would be refused
-  --wait SECONDS     how long to wait until all servers run the file and all
-                     groups are online again; 0: do not wait; default 300
+  --wait SECONDS     how long to wait until all servers use the configuration
+                     and all groups are online; 0: do not wait; default 300
 ${URL_HELP}
 ${JSON_HELP}
 
-Exit status: 0 success, 1 refused or not done in time, 2 a file is wrong.`;
+Exit status: 0 success, 1 refused or timed out, 2 invalid configuration.`;
 
 /** `baton apply`. */
 export const apply: Command = {
   help: `baton apply NEW [-c FILE [--url URL]] [--without SERVER,...] [--allow-restart]
             [--gone SERVER,...] [--dry-run] [--wait SECONDS] [--json]
 
-Checks the file NEW, shows how it differs from the committed configuration and
-what has to start again, and sends it to every server, with the drop-ins that it
-names. Either all of them accept the file, or none uses it.
+Validates the configuration file NEW, shows how it differs from the committed
+configuration and what must restart, and sends it to every server together with
+its drop-ins. Either all servers accept the new configuration, or none uses it.
 
 What happens next depends on what has changed:
-- servers, times, monitors, rules, tie-breakers, new groups, drop-ins: the
-  running agents take them up, and no group moves;
-- the resources of a group, or their options: this group moves once;
-- everything else: the agents start again, one after the other, those without
-  groups first. Another server takes the groups of an agent before it leaves.
-The last two need --allow-restart when a group has to move. If a server can't
-start with the new file, all servers go back to the former one.
+- servers, timing, monitors, rules, tie-breakers, new groups, drop-ins: the
+  running agents apply the change, and no group moves;
+- the resources of a group, or their options: that group moves once;
+- anything else: the agents restart one at a time, standbys first. An active
+  server moves its groups to another server before its agent restarts.
+The last two require --allow-restart if a group must move. If an agent can't
+start with the new configuration, all servers roll back to the previous one.
 
 ${OPTIONS_HELP}`,
   options: { ...OPTIONS, args: ["NEW"] },
@@ -75,7 +76,9 @@ ${OPTIONS_HELP}`,
     }
     const { client, status } = await agentOf(options, plan.before?.config);
     if (plan.before && status.file && status.file.running !== plan.before.config.digest) {
-      printToStderr("warning: the agent here runs another configuration, so the real changes differ from those shown");
+      printToStderr(
+        "warning: the local agent runs a different configuration, so the actual changes differ from those shown",
+      );
     }
     const applied = await send(options, plan, client, status);
     const results = await follow(options, plan, { client, status, applied }, waitMs);
@@ -89,9 +92,9 @@ export const reload: Command = {
   help: `baton reload [-c FILE [--url URL]] [--without SERVER,...] [--allow-restart]
              [--gone SERVER,...] [--dry-run] [--wait SECONDS] [--json]
 
-Applies this server's cluster.yaml and its drop-ins after an edit in place, as
-baton apply does. If the cluster has them already, it changes nothing, and
---json says "changed": false. It is safe to run on all servers at once.
+Applies this server's edited cluster.yaml and its drop-ins to all servers, like
+baton apply. If the cluster already uses them, nothing changes, and --json
+reports "changed": false. It is safe to run this on all servers at once.
 systemctl reload baton does the same, but never moves a group.
 
 ${OPTIONS_HELP}`,
@@ -140,7 +143,7 @@ interface Sent {
 
 function waitOf(options: Options): number {
   const waitMs = Number(options.string("wait") ?? 300) * 1_000;
-  if (!Number.isFinite(waitMs) || waitMs < 0) throw new UsageError("--wait: give a number of seconds");
+  if (!Number.isFinite(waitMs) || waitMs < 0) throw new UsageError("--wait: specify a number of seconds");
   return waitMs;
 }
 
@@ -170,8 +173,10 @@ function printPlan(options: Options, { told, warnings, dropIns }: Plan): void {
     throw new WorkError(told.change.refusals.join("; "), FAULT_CODES.refused, told.data);
   }
   const sent = Object.keys(dropIns.files);
-  if (sent.length > 0) printStep(options, `Drop-ins that go to all servers: ${sent.join(", ")}`);
-  for (const path of dropIns.left) printMessage(`warning: ${path} is too large or no text; copy it to each server`);
+  if (sent.length > 0) printStep(options, `Drop-ins to copy to all servers: ${sent.join(", ")}`);
+  for (const path of dropIns.left) {
+    printMessage(`warning: ${path} is too large or is not text; copy it to each server yourself`);
+  }
 }
 
 /** Finds the agent. An edit may have given the file another address than the one at which it listens. */
@@ -196,7 +201,10 @@ async function send(
     ? {}
     : { gone, dropIns: plan.dropIns.files, dryRun: options.boolean("dry-run") };
   const asked = { file: plan.after.text, without, mayMove: options.boolean("allow-restart"), ...later, ...more };
-  const answer = await client.post("apply", asked, { timeoutMs: 60_000, what: "all servers to check the file" });
+  const answer = await client.post("apply", asked, {
+    timeoutMs: 60_000,
+    what: "all servers to validate the configuration",
+  });
   return (answer as { outcome: ApplyOutcome }).outcome;
 }
 
@@ -221,7 +229,7 @@ async function reloadWhenFree(options: Options, path: string): Promise<Sent & { 
         throw thrown;
       }
     }
-    waiting.tell("the apply of another server to end");
+    waiting.tell("a configuration change from another server to finish");
     await new Promise((resolve) => setTimeout(resolve, Math.random() * CONTENTION_MS.pause));
   }
 }
@@ -240,7 +248,7 @@ async function follow(
   waitMs: number,
 ): Promise<Result[] | undefined> {
   if (applied.changed !== false) {
-    printStep(options, `All servers have generation ${applied.generation}${notYet(applied)}.`);
+    printStep(options, `All servers have configuration generation ${applied.generation}${notYet(applied)}.`);
   }
   if (applied.raisesVersion) printStep(options, raiseText(applied.raisesVersion));
   // The agent may run another file than the one that was compared here.
@@ -267,19 +275,22 @@ async function rehearse(
     return { stops: outcome.stops, raisesVersion: outcome.raisesVersion ?? null };
   } catch (error) {
     if (!(error instanceof WorkError)) throw error;
-    printStep(options, `It would be refused now: ${error.message}`);
+    printStep(options, `The change would be refused now: ${error.message}`);
     return { refused: error.message };
   }
 }
 
 function printRehearsal(options: Options, { stops, raisesVersion }: ApplyOutcome): void {
   const named = stops.map(({ group, server }) => `${group} on ${server}`).join(", ");
-  printStep(options, `It can be applied now. ${named === "" ? "No group stops." : `These stop once: ${named}.`}`);
+  printStep(
+    options,
+    `The change can be applied now. ${named === "" ? "No group stops." : `These groups stop once: ${named}.`}`,
+  );
   if (raisesVersion) printStep(options, raiseText(raisesVersion));
 }
 
 function raiseText(version: number): string {
-  return `This change raises the cluster version to ${version}, so no server can go back to Baton 0.1.0.`;
+  return `This change raises the cluster version to ${version}, so no server can be downgraded to Baton 0.1.0.`;
 }
 
 /** Returns a change as words, and as data for `--json`. */
@@ -300,12 +311,13 @@ function notYet({ late }: Pick<ApplyOutcome, "late">): string {
 export const diff: Command = {
   help: `baton diff OLD NEW [--json]
 
-Shows the keys that differ, and what \`baton apply\` would have to do in a running
-cluster to get from OLD to NEW. It changes nothing.
+Compares two configuration files. Shows the keys that differ, and what
+\`baton apply\` would have to do to take a running cluster from OLD to NEW.
+This command changes nothing.
 
 ${JSON_HELP}
 
-Exit status: 0 both files mean the same, 1 they differ, 2 a file is wrong.`,
+Exit status: 0 the files are equivalent, 1 they differ, 2 a file is invalid.`,
   options: { args: ["OLD", "NEW"] },
 
   async run(argv) {

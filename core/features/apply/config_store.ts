@@ -161,7 +161,7 @@ export class ConfigStore {
       const files = [[`${this.#appliedPath}.next`, JSON.stringify(applied)], [this.#preparedPath, this.#textOf(next)]];
       for (const [path, text] of files as [string, string][]) {
         await writePrivate(path, text).catch((error: Error) => {
-          throw new Error(`the state folder can't take the note of it, ${path}: ${error.message}`);
+          throw new Error(`can't write ${path} in the state directory: ${error.message}`);
         });
       }
     });
@@ -181,7 +181,9 @@ export class ConfigStore {
   commit(applied: Applied, onTrial: boolean, unedited: string): Promise<{ committed: Committed; isSetAside: boolean }> {
     return this.#inTurn(async () => {
       const committed = await this.#preparedAs(applied);
-      if (committed === undefined) throw new Error(`${this.#preparedPath} is not the version that was prepared`);
+      if (committed === undefined) {
+        throw new Error(`${this.#preparedPath} does not contain the configuration that was prepared`);
+      }
       const old = await this.#onDisk();
       const isSetAside = old !== undefined && existsSync(`${this.path}.next`) &&
         ![committed.text, unedited].includes(old);

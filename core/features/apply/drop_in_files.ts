@@ -99,7 +99,9 @@ export async function changedDropIns(configPath: string, files: DropInFiles): Pr
 export async function stageDropIns(configPath: string, files: DropInFiles): Promise<void> {
   const staged = stagedDropIns(configPath);
   await Deno.remove(staged, { recursive: true }).catch(() => {});
-  if (!dropInFilesSchema.safeParse(files).success) throw new Error("a drop-in has a path that leaves its folder");
+  if (!dropInFilesSchema.safeParse(files).success) {
+    throw new Error("a drop-in has a path outside the plugins directory");
+  }
   if ((await changedDropIns(configPath, files)).length === 0) return;
   await writeDropIns(staged, files);
 }

@@ -124,13 +124,13 @@ export class FileChanges {
     if (await digestOf(text) === applying.news.digest) return { file: applying.versions.version };
     const { servers, version } = host.view();
     if (servers.some(({ name, status }) => name === server && status === "online")) {
-      return { refused: `${server} runs on another machine`, waits: false };
+      return { refused: `${server} is still online on another machine`, waits: false };
     }
-    if ((version?.uses ?? 0) < EDITIONS_VERSION) return { refused: "first type baton raise-version", waits: false };
+    if ((version?.uses ?? 0) < EDITIONS_VERSION) return { refused: "run baton raise-version first", waits: false };
     host.handle({ type: "joins", server });
     if (!this.engine.isGone(server)) {
-      const todo = `when it is off for good, type baton confirm-stopped ${server} --yes on ${host.server}`;
-      return { refused: `the old machine is not proven gone; ${todo}`, waits: true };
+      const todo = `once it is permanently off, run baton confirm-stopped ${server} --yes on ${host.server}`;
+      return { refused: `the old machine is not confirmed to be gone; ${todo}`, waits: true };
     }
     try {
       await this.apply({ text, without: [], gone: [server], mayMove: false, by: `the new machine of ${server}` });
@@ -149,7 +149,7 @@ export class FileChanges {
   }
 
   async close(): Promise<void> {
-    this.#stop.abort(new DOMException("the agent stops", "AbortError"));
+    this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     await this.applying.close();
   }
 }

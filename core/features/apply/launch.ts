@@ -63,7 +63,7 @@ async function runFirstThatWorks<Result>(
   } catch (thrown) {
     if (!starts.isOver && thrown instanceof ConfigError && text !== committed.text) {
       printToStderr(
-        `error: the committed configuration is invalid too; to do without it, remove ${store.committedPath}`,
+        `error: the committed configuration is also invalid; to start without it, remove ${store.committedPath}`,
       );
     }
     throw thrown;
@@ -105,13 +105,14 @@ async function runCommitted<Result>(starts: Starts<Result>, startup: Startup, tr
     }
   }
   const why = startFailureText(rejected.why);
-  printToStderr(`error: no agent can start with the applied configuration: ${why}; using the previous one`);
+  printToStderr(`error: the agent can't start with the applied configuration: ${why}; using the previous one`);
   try {
     return await starts.run({ ...startup, rejected });
   } catch (thrown) {
     if (starts.isOver) throw thrown;
     throw new WorkError(
-      `no agent can start with the applied configuration: ${why}; nor with the previous one: ${firstLineOf(thrown)}`,
+      `the agent can't start with the applied configuration: ${why}; ` +
+        `the previous configuration also fails: ${firstLineOf(thrown)}`,
     );
   }
 }
@@ -174,7 +175,7 @@ async function hasJoined(
   if (own.length === 0 || existsSync(`${config.stateDir}/state.json`)) return false;
   await Deno.mkdir(config.stateDir, { recursive: true, mode: 0o700 });
   const refused: Newcomer["refused"] = (peer, answer) => {
-    printLog("warning", `${peer} does not let this machine join as ${server}: ${answer.refused}`);
+    printLog("warning", `${peer} refused to let this machine join the cluster as ${server}: ${answer.refused}`);
     if (answer.waits) waits();
   };
   // If that fails, the start says which address of the file can't be bound.

@@ -141,7 +141,7 @@ export class Applying {
     this.#looking = Promise.resolve().then(() => this.#look()).finally(() => {
       this.#isLooking = false;
       if (this.#isAtRest || this.#closed.signal.aborted) return;
-      this.#timer = later("the look at the files", LOOK_MS, () => this.look());
+      this.#timer = later("the check of the configuration files", LOOK_MS, () => this.look());
     });
   }
 
@@ -152,7 +152,7 @@ export class Applying {
 
   async close(): Promise<void> {
     clearTimeout(this.#timer);
-    this.#closed.abort(new DOMException("the agent stops", "AbortError"));
+    this.#closed.abort(new DOMException("the agent is stopping", "AbortError"));
     await this.#looking;
     await this.versions.store.settled();
   }
@@ -216,11 +216,11 @@ export class Applying {
     if (doubt) throw new InDoubt(doubt);
     const held = this.#hold.acquire(from, applied.digest);
     try {
-      if (await digestOf(sent.text) !== applied.digest) throw new Error("the file was damaged on its way");
+      if (await digestOf(sent.text) !== applied.digest) throw new Error("the configuration was corrupted in transit");
       const version = this.#ownVariant(sent);
       const config = await this.versions.check(version);
       const prepared = await this.#changeTo(config, from, applied);
-      if (!this.#hold.has(held)) throw new Error(`${from} has given it another file meanwhile`);
+      if (!this.#hold.has(held)) throw new Error(`${from} has since sent a different configuration`);
       await this.versions.prepare(version, config);
       this.#change = prepared.change;
       this.#tell();
@@ -269,7 +269,7 @@ export class Applying {
       own?.digest === applied.digest || (applied.presented !== undefined && own?.presented === applied.presented);
     if (applied.generation <= versions.applied.generation) {
       if (isSame(versions.version.applied)) return;
-      throw new Error(`it has generation ${versions.applied.generation} already`);
+      throw new Error(`this server already has configuration generation ${versions.applied.generation}`);
     }
     const own = isSame(versions.prepared) ? { ...applied, digest: versions.prepared!.digest } : applied;
     try {
@@ -301,7 +301,7 @@ export class Applying {
     const { server } = this.host;
     const mayLeave = from !== server && edition !== undefined;
     if (!mayLeave && !config.servers.some(({ name }) => name === server)) {
-      throw new Error(`${server} is not in it; to remove this server, apply the file on another one`);
+      throw new Error(`${server} is not in the new configuration; to remove it, apply the change on another server`);
     }
     const running = this.host.running();
     const changeFrom = (before: ClusterConfig) => changeOf(before, config, presented !== undefined);
@@ -339,9 +339,9 @@ export class Applying {
   /** Throws if a group may outlive this agent. The next one could not find it with another file. */
   #assertMayCommit(): void {
     const { groups, leaving } = this.host.view();
-    if (leaving) throw new Error(`the agent of ${this.host.server} is stopping`);
+    if (leaving) throw new Error(`the agent on ${this.host.server} is stopping`);
     const group = groups.find(({ frozen }) => frozen?.server === this.host.server)?.name;
-    if (group !== undefined) throw new Error(`${group} is frozen on ${this.host.server}: type baton thaw ${group}`);
+    if (group !== undefined) throw new Error(`${group} is frozen on ${this.host.server}: run baton thaw ${group}`);
   }
 
   /** Commits a prepared file that counts, because its coordinator may be gone. */
@@ -420,11 +420,11 @@ export class Applying {
     this.#waits = { kind: "fetches", server, generation };
     const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(FETCH_MS)]);
     const sent = await this.host.ask(server, fetchFile, null, signal).catch((error: Error) => {
-      throw new Error(`the file of ${server} can't be fetched: ${error.message}`, { cause: error });
+      throw new Error(`can't fetch the configuration from ${server}: ${error.message}`, { cause: error });
     });
     if (sent.applied.generation <= versions.applied.generation) return;
     if (await digestOf(sent.text) !== sent.applied.digest) {
-      throw new Error(`the file of ${server} was damaged on its way`);
+      throw new Error(`the configuration from ${server} was corrupted in transit`);
     }
     // The apply of that generation is over, even if another server has coordinated it.
     const { prepared } = versions;
@@ -435,7 +435,9 @@ export class Applying {
       // A file that the others have taken up counts, unless this server can't read it or is not in it.
       const config = await versions.check(version);
       if (!config.servers.some(({ name }) => name === this.host.server)) {
-        throw new Error(`this server is no longer in the file of ${server}; stop this agent for good`);
+        throw new Error(
+          `this server is no longer in the configuration that ${server} has; stop this agent permanently`,
+        );
       }
       // The other servers may present the same edit on top of the fetched version.
       const { file } = this.#presenter;

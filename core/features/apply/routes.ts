@@ -6,47 +6,60 @@ import { json, reply, type Route, route } from "../../http/route.ts";
 import { text } from "../../http/schemas/reason.ts";
 
 const OUTCOME = z.object({
-  generation: z.number().check(z.describe("the number of this file")),
-  digest: text("its SHA-256"),
+  generation: z.number().check(z.describe("the generation number of this configuration")),
+  digest: text("the SHA-256 digest of the configuration"),
   reach: z.enum(["nothing", "live", "groups", "agent"]).check(
-    z.describe("what has to start again: nothing; nothing, the agents take it up; groups; agents"),
+    z.describe("the impact. nothing: no effect; live: no restart; groups: groups restart; agent: agents restart"),
   ),
-  order: z.array(text("a server; the agents take up the file in this order")),
-  late: z.array(z.object({ server: text("a server that fetches the file later"), why: text("the reason") })),
-  warnings: z.array(text("a remark about the change")),
-  stops: z.array(z.object({ group: text("a group that stops for it"), server: text("its carrier") })),
-  raisesVersion: z.nullable(z.number().check(z.describe("the cluster version to which it raises the cluster"))),
-  changed: z.boolean().check(z.describe("false if all servers had it already; see ifChangedSince")),
-}).check(z.meta({ id: "ApplyOutcome", description: "The file is on all servers; the agents take it up now." }));
+  order: z.array(text("a server; the agents apply the configuration in this order")),
+  late: z.array(
+    z.object({
+      server: text("a server that will fetch the configuration later"),
+      why: text("why the server did not confirm the commit"),
+    }),
+  ),
+  warnings: z.array(text("a warning about the change")),
+  stops: z.array(
+    z.object({ group: text("a group that stops for this change"), server: text("the group's active server") }),
+  ),
+  raisesVersion: z.nullable(z.number().check(z.describe("the new cluster version, if this change raises it"))),
+  changed: z.boolean().check(z.describe("false if all servers already had this configuration; see ifChangedSince")),
+}).check(
+  z.meta({ id: "ApplyOutcome", description: "The configuration is committed, and the agents are applying it." }),
+);
 
 const apply = route({
   id: "applyFile",
   method: "POST",
   path: "/api/v1/operations/apply",
   right: "operate",
-  summary: "give all servers a new cluster.yaml",
-  description: "All servers accept the file, or none uses it.",
+  summary: "apply a new cluster.yaml to all servers",
+  description: "Either all servers accept the new configuration, or none uses it.",
   body: {
     file: text("the text of the new cluster.yaml"),
     without: z.optional(
-      z.array(text("a server")).check(z.describe("servers that are down; they fetch the file later")),
-    ),
-    gone: z.optional(z.array(text("a server")).check(z.describe("servers whose machines never return"))),
-    dropIns: z.optional(
-      z.record(z.string(), z.string()).check(
-        z.describe("path below plugins -> text, of the drop-ins that the file names"),
+      z.array(text("a server")).check(
+        z.describe("servers that are down; they fetch the configuration when they return"),
       ),
     ),
-    dryRun: z.optional(z.boolean().check(z.describe("true: only decide, and change nothing; default false"))),
-    mayMove: z.optional(z.boolean().check(z.describe("true: groups may move, each of them once; default false"))),
+    gone: z.optional(z.array(text("a server")).check(z.describe("servers that are down and will never return"))),
+    dropIns: z.optional(
+      z.record(z.string(), z.string()).check(
+        z.describe("the drop-ins that the configuration uses: path under plugins/ -> file content"),
+      ),
+    ),
+    dryRun: z.optional(z.boolean().check(z.describe("true: only check whether the change is allowed; default false"))),
+    mayMove: z.optional(
+      z.boolean().check(z.describe("true: allow the change to move groups, each at most once; default false")),
+    ),
     ifChangedSince: z.optional(
       z.int().check(z.describe(
-        "the generation of this server before the file was read; a file that all servers have is then not applied " +
-          "again, and the request is refused if there is a later generation",
+        "this server's generation when cluster.yaml was read; if set, a configuration that all servers already have " +
+          "is not applied again, and the request is refused if a later generation exists",
       )),
     ),
   },
-  answers: { 200: json("All servers have it.", z.object({ outcome: OUTCOME })) },
+  answers: { 200: json("All servers have the configuration.", z.object({ outcome: OUTCOME })) },
   async handle({ agent, by, body: { file, without = [], gone, dropIns, dryRun, ifChangedSince, mayMove = false } }) {
     try {
       const outcome = await agent.apply({

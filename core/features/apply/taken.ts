@@ -60,7 +60,8 @@ export async function taken(
     if (seen?.file) {
       if (seen.file.digest !== digest && seen.file.generation > generation) {
         throw new WorkError(
-          `the file was replaced: all servers now have generation ${seen.file.generation}, applied by ${seen.file.by}`,
+          `a newer configuration replaced this one: all servers now have generation ${seen.file.generation}, ` +
+            `applied by ${seen.file.by}`,
           FAULT_CODES.refused,
           { results },
         );
@@ -70,11 +71,11 @@ export async function taken(
       for (const server of order) {
         if (done.has(server) || running.get(server) !== digest) continue;
         done.add(server);
-        note(server, `${server} runs the new file`);
+        note(server, `${server} uses the new configuration`);
       }
-      last = seen.file.waits ? ` ${seen.server} waits: ${seen.file.waits.text}.` : "";
+      last = seen.file.waits ? ` ${seen.server} is waiting: ${seen.file.waits.text}.` : "";
       const retimes = seen.view.files?.retimes ?? [];
-      if (retimes.length > 0) last = ` The new timing waits for ${retimes.join(", ")}.`;
+      if (retimes.length > 0) last = ` Waiting for ${retimes.join(", ")} to switch to the new timing.`;
       else if (order.every((server) => done.has(server))) {
         const now = activeServersIn(seen);
         const wanted = seen.view.groups.filter(({ name, intent }) =>
@@ -101,17 +102,17 @@ export async function taken(
   const within = `within ${duration(waitMs)}`;
   if (open.length === 0 && down.length === 0) {
     throw new WorkError(
-      `all servers run the new file, but it is not in full use ${within}.${last}`,
+      `all servers use the new configuration, but it did not take full effect ${within}.${last}`,
       FAULT_CODES.refused,
       { results },
     );
   }
   if (open.length > 0) {
-    const message = `all servers have the file, but ${open.join(", ")} did not start to use it ${within}.${last}`;
+    const message = `all servers have the new configuration, but ${open.join(", ")} did not apply it ${within}.${last}`;
     throw new WorkError(message, FAULT_CODES.refused, { results });
   }
   throw new WorkError(
-    `all servers run the new file, but ${down.join(", ")} did not come online again ${within}: see \`baton status\``,
+    `all servers use the new configuration, but ${down.join(", ")} did not come online ${within}: see \`baton status\``,
     FAULT_CODES.refused,
     { results },
   );

@@ -8,25 +8,25 @@ const CLUSTERS = ["vip", "witness", "eip"];
 export const demo: Command = {
   help: `baton demo [--exit|--play] [--only vip|witness|eip] [--keep]
 
-Runs three clusters on this machine, with real agents and an embedded EC2 and
-S3. Lets them fail, and prints the reason and the time of each step. It needs no
-root, no AWS account and no configuration, and changes nothing on this machine.
+Runs three clusters on this machine, with real agents and a simulated EC2 and
+S3. Injects failures, and prints the outcome and duration of each step. Needs no
+root, AWS account or configuration, and changes nothing on this machine.
 
-  --exit       end after the last step; default: keep the clusters running
-  --play       tell no story: start one cluster, with buttons that break it
-  --only NAME  only this cluster
-  --keep       keep the files of the agents
-  --json       is refused: the demo is for people
+  --exit       exit after the last step; default: keep the clusters running
+  --play       skip the steps: start one cluster, with buttons to inject faults
+  --only NAME  run only this cluster
+  --keep       keep the agents' files
+  --json       not supported by this command
 
-Exit status: 0 each step was in time, 1 not so, 2 usage error.`,
+Exit status: 0 all steps passed in time, 1 a step failed, 2 usage error.`,
   options: { string: ["only"], boolean: ["exit", "play", "keep"] },
 
   async run(argv) {
     const options = readOptions("demo", argv, demo.options);
-    if (options.boolean("json")) throw new UsageError("the demo is for people, so it has no --json");
+    if (options.boolean("json")) throw new UsageError("baton demo does not support --json");
     const only = options.string("only");
     if (only !== undefined && !CLUSTERS.includes(only)) {
-      throw new UsageError(`--only ${only}: give ${CLUSTERS.join(", ")}`);
+      throw new UsageError(`--only ${only}: specify one of ${CLUSTERS.join(", ")}`);
     }
     // Only now, because these reserve ports when they are loaded, and the help loads every command.
     const { runMachinesWith } = await import("../../../sandbox/demo/machine.ts");

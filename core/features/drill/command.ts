@@ -19,10 +19,10 @@ import { folded, styleFor } from "../../base/style.ts";
 
 /** The effect of each kind of drill, for the dry run. */
 const DEEDS: Readonly<Record<DrillHow, (carrier: string) => string>> = {
-  move: (carrier) => `leave ${carrier} in order`,
-  agent: (carrier) => `lose ${carrier}, whose agent would be killed`,
-  isolation: (carrier) => `lose ${carrier}, which would be isolated`,
-  power: (carrier) => `lose ${carrier}, which the fence would stop`,
+  move: (carrier) => `stop gracefully on ${carrier}`,
+  agent: (carrier) => `lose its active server ${carrier}, whose agent would be killed`,
+  isolation: (carrier) => `lose its active server ${carrier}, whose agent would be isolated`,
+  power: (carrier) => `lose its active server ${carrier}, which would be powered off by fencing`,
 };
 
 /** The shortest `--max-outage`, in milliseconds. */
@@ -33,32 +33,48 @@ export const drill: Command = {
   help: `baton drill GROUP --yes [--how move|agent|isolation|power] [--probe PROBE]
             [--max-outage TIME] [--consent-power] [-c FILE [--url URL]] [--json]
 
-Rehearses a failover: clients are without the group for a while. Measures for
-how long, tells what each part of the time was needed for, and compares it with
-what \`baton check\` promises. Without --yes it only says what would happen.
+Rehearses a failover, which causes real downtime. The drill measures the outage,
+shows how long each phase took, and compares the result with the worst case that
+\`baton check\` calculates. Without --yes, it only describes what would happen.
 
-Refused unless the cluster is well: with a critical problem, without a server
-that could take the group, with a frozen group or a drained server.
-
-  --how move         the group moves to the next server, in order; the default
-  --how agent        the agent of its server is killed, as by kill -9
-  --how isolation    that agent neither sends nor hears anything until another
-                     server has taken the group
-  --how power        the fence stops its machine; start it again yourself
-  --probe PROBE      checks from here, every 100 ms, whether clients are served:
-                     tcp:HOST:PORT, http://HOST/PATH, or a program that ends
-                     with 0. Without it, the outage comes from the history
-  --max-outage TIME  end the drill early if the outage is longer, such as 30s: a
-                     group is moved back, an isolation ends. The rest can't be
-                     undone. A longer outage also fails the drill
-  --consent-power    the machine may end: for --how power, and for other drills
-                     of a cluster with a fence or a watchdog
-  --yes              begin
+  --how move         switch the group over to the next standby; the default
+  --how agent        kill the active server's agent, as with kill -9
+  --how isolation    block that agent's cluster traffic for long enough that a
+                     standby takes over
+  --how power        power the active server off by fencing; you must start it
+                     again yourself
+  --probe PROBE      test the service from this machine every 100 ms:
+                     tcp:HOST:PORT, http://HOST/PATH, or a program that exits
+                     with status 0. Default: take the outage from the history
+  --max-outage TIME  fail the drill if the outage exceeds TIME, such as 30s. At
+                     that point a move is reversed and an isolation is lifted;
+                     agent and power drills can't be cut short
+  --consent-power    allow the active server to be powered off or reset.
+                     Required for power drills, for agent and isolation drills
+                     with fencing, and for agent drills with a watchdog
+  --yes              start the drill
 ${CONFIG_HELP}
 ${URL_HELP}
 ${JSON_HELP}
 
-Exit status: 0 the outage was within the promise; 1 it was not, or the drill was
+Every drill is refused if:
+- the cluster has a critical problem, or another drill is in progress;
+- the group is not online, is frozen, or has no eligible standby;
+- any server is drained, or the agent that you ask is shutting down;
+- the probe already fails before the drill starts.
+
+The agent, isolation and power drills fail over every group on the active
+server, so they are also refused if:
+- any of these groups is frozen, has no eligible standby, or has
+  failover: manual;
+- a server is unreachable or has left, or a server or its disk is slow;
+- the witness, the tie-breaker or fencing is not working;
+- the remaining servers would have no quorum, and the cluster has no fencing.
+
+A power drill also requires fencing, and is refused if the agent that you ask
+runs with --no-power.
+
+Exit status: 0 the outage was within the limit; 1 it was not, or the drill was
 refused; 2 usage error.`,
   options: {
     string: ["config", "url", "how", "probe", "max-outage"],
@@ -102,17 +118,19 @@ async function keepResult(
 ): Promise<void> {
   const result = { group, how, carrier, probed: probe !== null, outageMs, promisedMs, limitMs };
   await client.post("drill-ended", result).catch((thrown: Error) =>
-    printMessage(`warning: the history will not have this result: ${thrown.message}`)
+    printMessage(`warning: the drill's result could not be recorded in the history: ${thrown.message}`)
   );
 }
 
 function howOf(options: Options): DrillHow {
   const how = options.string("how") ?? "move";
   if (!Object.hasOwn(DEEDS, how)) {
-    throw new UsageError(`--how ${how}: write one of ${Object.keys(DEEDS).join(", ")}`);
+    throw new UsageError(`--how ${how}: specify one of ${Object.keys(DEEDS).join(", ")}`);
   }
   if (how === "power" && !options.boolean("consent-power")) {
-    throw new UsageError("--how power stops a machine, which somebody has to start again: add --consent-power");
+    throw new UsageError(
+      "--how power powers off a server, which you must then start again; add --consent-power to confirm",
+    );
   }
   return how as DrillHow;
 }
@@ -121,15 +139,15 @@ function maxOutageOf(options: Options): number | null {
   const text = options.string("max-outage");
   if (text === undefined) return null;
   const maxMs = durationOf("max-outage", text, 3_600_000);
-  if (maxMs < MIN_OUTAGE_MS) throw new UsageError(`--max-outage ${text}: give at least ${duration(MIN_OUTAGE_MS)}`);
+  if (maxMs < MIN_OUTAGE_MS) throw new UsageError(`--max-outage ${text}: specify at least ${duration(MIN_OUTAGE_MS)}`);
   return maxMs;
 }
 
 async function dryDrill(client: AgentClient, wish: DrillWish, options: Options): Promise<number> {
   const { group, how, consentPower, promisedMs } = wish;
   const { carrier, to } = await drillClient(client).drill({ group, how, consentPower, dryRun: true });
-  const text = `${group} would ${DEEDS[how](carrier)}, and ${to} would take it. Clients would wait for at most ` +
-    `${noLess(promisedMs)} (baton check). Nothing was done; add --yes to begin.`;
+  const text = `${group} would ${DEEDS[how](carrier)}, and ${to} would take over. The outage would last at most ` +
+    `${noLess(promisedMs)} (from baton check). Nothing was done; add --yes to start the drill.`;
   printResult(options, { group, how, promisedMs, carrier, to, begun: false, text }, () => folded(text));
   return 0;
 }

@@ -221,7 +221,7 @@ export class Drills {
       await this.ports.ask(server, drillQuestion, part, AbortSignal.timeout(withinMs));
     } catch (thrown) {
       if (thrown instanceof Declined) throw thrown;
-      throw new Error(`no answer from ${server}: ${(thrown as Error).message}`, { cause: thrown });
+      throw new Error(`no response from ${server}: ${(thrown as Error).message}`, { cause: thrown });
     }
   }
 
@@ -231,7 +231,7 @@ export class Drills {
     const { how, group, actor } = part;
     if (actor !== server) return this.#recordPart(part);
     if (how !== "power" && seen().view.groups.find(({ name }) => name === group)?.status !== "online") {
-      throw new Error(`${group} is not online on ${server} any more`);
+      throw new Error(`${group} is no longer online on ${server}`);
     }
     this.#recordPart(part);
     spawn(this.#act(part));

@@ -7,7 +7,7 @@ export default {
       name: "drill",
       task: "operate",
       before: "confirm-stopped",
-      summary: "rehearse a failover, and measure the outage",
+      summary: "rehearse a failover and measure the outage",
       load: async () => (await import("./command.ts")).drill,
     },
   ],

@@ -28,11 +28,11 @@ function askOf(text: string): Ask {
   if (/^https?:/.test(text) && URL.canParse(text)) return (signal) => request(text, signal);
   const [program = "", ...args] = text.trim().split(/\s+/);
   if (program === "" || /^(?:tcp|https?):/.test(program)) {
-    throw new UsageError(`--probe ${text}: write it like tcp:10.1.0.20:5432, http://10.1.0.20/, or /opt/probe.sh`);
+    throw new UsageError(`--probe ${text}: use a form like tcp:10.1.0.20:5432, http://10.1.0.20/ or /opt/probe.sh`);
   }
   return async (signal) => {
     const { status } = await exec([program, ...args], { signal });
-    if (status !== 0) throw new Error(`${program} has ended with ${status}`);
+    if (status !== 0) throw new Error(`${program} exited with status ${status}`);
   };
 }
 
@@ -43,7 +43,7 @@ async function request(url: string, signal: AbortSignal): Promise<void> {
       response.on("error", reject);
       response.resume();
       if (statusCode >= 200 && statusCode < 400) resolve();
-      else reject(new Error(`the answer is ${statusCode}`));
+      else reject(new Error(`the response has HTTP status ${statusCode}`));
     });
     asked.on("error", reject);
     asked.end();

@@ -104,31 +104,33 @@ export function hindranceText(hindrance: DrillHindrance): string {
       return `there is no group ${hindrance.group}; the groups are ${list(hindrance.groups)}`;
     case "other-drill": {
       const { group, by, leftMs } = hindrance;
-      return `no drill while another one lasts: ${by} has begun one of ${group}, which ends within ${measured(leftMs)}`;
+      return `drill refused: ${by} has already started a drill of ${group}, which will finish within ${
+        measured(leftMs)
+      }`;
     }
     case "problem": {
       const { what, todo } = tellProblem(hindrance.problem);
       const [next] = todo;
-      return `no drill while ${what}${next === undefined ? "" : `; first: ${next}`}`;
+      return `drill refused: ${what}${next === undefined ? "" : `; next step: ${next}`}`;
     }
     case "alone":
-      return `no drill: no other server than ${hindrance.carrier} may take ${hindrance.group} now`;
+      return `drill refused: no standby is eligible to take over ${hindrance.group} from ${hindrance.carrier}`;
     case "votes": {
       const { carrier, left, needed, total } = hindrance;
-      return `no drill: without ${carrier}, ${left.length} of ${total} votes are left, and a failover needs ${needed}`;
+      return `drill refused: without ${carrier}, ${left.length} of ${total} votes remain; a failover needs ${needed}`;
     }
     case "by-hand":
-      return `no drill: no server would take ${hindrance.group} over by itself (failover: manual)`;
+      return `drill refused: ${hindrance.group} does not fail over automatically (failover: manual)`;
     case "power": {
       const { carrier, by } = hindrance;
-      return `this drill ends the machine of ${carrier}, because ${
-        by === "fence" ? "the fence stops a silent server" : "its watchdog is not fed any more"
-      }; if you want that, add --consent-power`;
+      return `this drill would power off or reset ${carrier}, because ${
+        by === "fence" ? "an unreachable server is fenced" : "its watchdog would expire"
+      }; to allow that, add --consent-power`;
     }
     case "no-fence":
-      return "cluster.yaml has no fence, so Baton can't stop another server";
+      return "cluster.yaml has no fence, so Baton can't power off another server";
     case "no-power":
-      return "the servers run with --no-power, so nothing stops a machine";
+      return "this agent runs with --no-power, so it can't power off a server";
     case "request":
       return clause(hindrance.why);
   }

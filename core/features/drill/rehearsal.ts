@@ -80,23 +80,23 @@ export async function rehearse(
   try {
     const { epoch } = await until(stateOf(client, group), signal) ?? { epoch: 0 };
     if (probe !== undefined && !await until(probe.start(), signal)) {
-      throw new WorkError(`no drill: clients are not served now, says the probe ${probe.text}: ${probe.said}`);
+      throw new WorkError(`drill refused: the probe ${probe.text} is already failing: ${probe.said}`);
     }
     const limit = maxOutageMs === null ? {} : { maxMs: maxOutageMs };
     progress.asked = true;
     const begun = await until(client.drill({ group, how, consentPower, dryRun: false, ...limit }), signal);
     progress.begun = begun;
     const { carrier, to, isolationMs, shortened } = begun;
-    printMessage(`The drill of ${group} has begun: ${carrier} loses it, ${to} comes next.`);
+    printMessage(`The drill of ${group} has started: ${to} is expected to take over from ${carrier}.`);
     const begunMs = performance.now();
-    const what = `${group} to serve again: at most ${noLess(wish.promisedMs)}, says baton check`;
+    const what = `${group} to serve clients again (at most ${noLess(wish.promisedMs)}, according to baton check)`;
     await client.waiting.for(what, () => untilBack(client, wish, { epoch, carrier, probe, progress, signal }));
     await probe?.stop();
     // An isolated server tells its part afterwards.
     const silentMs = isolationMs === null ? 0 : begunMs + isolationMs + AFTER_MS - performance.now();
     await client.waiting.for(`the isolation of ${carrier} to end`, () => pause(silentMs, signal));
     const { told, missing } = await client.waiting.for(
-      "the histories of the servers",
+      "the servers to send their history",
       () => until(historyOf(client, group, epoch, signal), signal),
     );
     const seen = probe === undefined ? null : measuredOutage(probe.checks);
@@ -115,15 +115,15 @@ function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, moved
   const { carrier, to, isolationMs } = begun;
   const unlimited = maxOutageMs === null
     ? ""
-    : `, and nobody moves it back any more if clients are without it for ${duration(maxOutageMs)}`;
+    : `, and will not be moved back if the outage exceeds ${duration(maxOutageMs)}`;
   const goesOn: Record<DrillHow, string> = {
-    move: movedBack ? `${group} goes back to ${carrier}` : `${group} goes on to ${to}${unlimited}`,
-    agent: `${group} goes on to ${to}`,
-    isolation: `${group} goes on to ${to}, and the isolation of ${carrier} ends by itself after ` +
+    move: movedBack ? `${group} is moving back to ${carrier}` : `${group} is still moving to ${to}${unlimited}`,
+    agent: `${group} still fails over to ${to}`,
+    isolation: `${group} still fails over to ${to}, and the isolation of ${carrier} expires after ` +
       measured(isolationMs ?? 0),
-    power: `${group} goes on to ${to}, and the machine of ${carrier} stays off until you start it`,
+    power: `${group} still fails over to ${to}, and ${carrier} stays powered off until you start it`,
   };
-  return `interrupted: ${goesOn[how]}. The outage is not measured any more; baton why ${group} tells it later`;
+  return `interrupted: ${goesOn[how]}. The outage is no longer being measured; run baton why ${group} later to see it`;
 }
 
 /** A group as the asked agent sees it. */
@@ -167,7 +167,7 @@ async function untilBack(
     const downMs = nowMs - servedMs;
     if (how === "move" && !progress.movedBack && downMs > (maxOutageMs ?? Infinity)) {
       progress.movedBack = true;
-      printMessage(`Clients are without ${group} for ${measured(downMs)}. It moves back to ${carrier}.`);
+      printMessage(`${group} has been unavailable for ${measured(downMs)}. Moving it back to ${carrier}.`);
       const moved = client.operate("move", { group, to: carrier });
       await until(moved.catch((thrown: Error) => printMessage(thrown.message)), signal);
     }

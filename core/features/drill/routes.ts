@@ -9,11 +9,11 @@ import { ms, text } from "../../http/schemas/reason.ts";
 const MAX_OUTAGE_MS = 3_600_000;
 
 const BEGUN = z.object({
-  carrier: text("the server that loses the group"),
-  to: text("the server that comes next"),
-  isolationMs: z.nullable(ms("how long the carrier is isolated; null if it is not")),
-  shortened: z.boolean().check(z.describe("true: `maxMs` ends the isolation before a failover is certainly over")),
-}).check(z.meta({ id: "Drill", description: "The drill has begun; for a dry run, it could." }));
+  carrier: text("the active server, which gives up the group"),
+  to: text("the standby that is expected to take over"),
+  isolationMs: z.nullable(ms("how long the active server is isolated; null if it is not")),
+  shortened: z.boolean().check(z.describe("true: `maxMs` may lift the isolation before the failover is complete")),
+}).check(z.meta({ id: "Drill", description: "The drill has started or, in a dry run, could start." }));
 
 /** The longest time that a result may name, in milliseconds. */
 const MAX_RESULT_MS = 86_400_000;
@@ -33,14 +33,14 @@ const drill = route({
   right: "operate",
   summary: "rehearse a failover",
   description:
-    "Clients are without the group for a while. It is refused unless the cluster is well. `baton drill` also " +
-    "measures the outage.",
+    "A drill causes real downtime, and is refused unless the cluster is healthy. Use `baton drill` to also " +
+    "measure the outage.",
   body: {
     group: GROUP,
     how: z.optional(
       how(
-        "what happens to the carrier: the group moves away (default); its agent is killed; it is isolated; the fence " +
-          "stops it",
+        "what happens to the active server. move (default): a switchover; agent: its agent is killed; isolation: its " +
+          "agent is cut off; power: it is powered off by fencing",
       ),
     ),
     maxMs: z.optional(
@@ -48,14 +48,18 @@ const drill = route({
         z.minimum(1),
         z.maximum(MAX_OUTAGE_MS),
         z.describe(
-          "an isolation ends when clients are without the group for so long, in milliseconds; default: after a failover",
+          "lift an isolation once the outage has lasted this many milliseconds; default: after the failover",
         ),
       ),
     ),
-    consentPower: z.optional(z.boolean().check(z.describe("true: the machine of the carrier may end; default false"))),
-    dryRun: z.optional(z.boolean().check(z.describe("true: only say whether it would be refused; default false"))),
+    consentPower: z.optional(
+      z.boolean().check(z.describe("true: allow the active server to be powered off or reset; default false")),
+    ),
+    dryRun: z.optional(
+      z.boolean().check(z.describe("true: only check whether the drill would be refused; default false")),
+    ),
   },
-  answers: { 200: json("The servers of the drill.", BEGUN) },
+  answers: { 200: json("The servers involved in the drill.", BEGUN) },
   async handle({ agent, by, body: { group, how = "move", maxMs, consentPower = false, dryRun = false } }) {
     const begun = await agent.drills.begin({ group, how, by, consentPower, dryRun, ...defined({ maxMs }) })
       .catch((thrown: Error) => {
@@ -72,20 +76,24 @@ const drillEnded = route({
   method: "POST",
   path: "/api/v1/operations/drill-ended",
   right: "operate",
-  summary: "record what a drill has shown",
-  description: "The history keeps it, and `baton why` tells it. `baton drill` sends it by itself.",
+  summary: "record the result of a drill",
+  description: "Stores the result in the history, where `baton why` shows it. `baton drill` calls this automatically.",
   body: {
     group: GROUP,
-    how: how("what happened to the carrier, as in the request that began the drill"),
-    carrier: z.string().check(z.minLength(1), z.maxLength(256), z.describe("the server that lost the group")),
-    probed: z.boolean().check(z.describe("true: a probe has measured the outage; false: it follows from the history")),
-    outageMs: z.nullable(z.number().check(z.minimum(0), z.maximum(MAX_RESULT_MS))).check(
-      z.describe("for how long clients were without the group, in milliseconds; null: not known"),
+    how: how("the kind of drill, as in the request that started it"),
+    carrier: z.string().check(
+      z.minLength(1),
+      z.maxLength(256),
+      z.describe("the server that was active before the drill"),
     ),
-    promisedMs: time("the longest outage that `baton check` promises, in milliseconds"),
-    limitMs: time("the longest outage with which the drill has passed, in milliseconds"),
+    probed: z.boolean().check(z.describe("true: a probe measured the outage; false: it was taken from the history")),
+    outageMs: z.nullable(z.number().check(z.minimum(0), z.maximum(MAX_RESULT_MS))).check(
+      z.describe("the length of the outage, in milliseconds; null if unknown"),
+    ),
+    promisedMs: time("the worst-case outage that `baton check` calculates, in milliseconds"),
+    limitMs: time("the longest outage with which the drill passes, in milliseconds"),
   },
-  answers: { 200: json("The history has it.", z.object({}).check(z.meta({ description: "Nothing." }))) },
+  answers: { 200: json("The result was recorded.", z.object({}).check(z.meta({ description: "An empty object." }))) },
   handle({ agent, by, body: { group, how, carrier, probed, outageMs, promisedMs, limitMs } }) {
     agent.drills.end({ group, by, how, carrier, probed, outageMs, promisedMs, limitMs });
     return reply(200, {});

@@ -36,28 +36,28 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): 
   const { story } = told ?? {};
   const tooLong = maxOutageMs !== null && (outageMs ?? Infinity) > maxOutageMs;
   const limit = limitMs < promisedMs ? "--max-outage allows" : "baton check promises";
-  const found = outageMs === null ? "How long clients were without it is not known" : `It was ${exactly(outageMs)}`;
+  const found = outageMs === null ? "The actual outage is unknown" : `The actual outage was ${exactly(outageMs)}`;
   const paragraphs = [
     ...(story ? [] : [
-      `What the servers did is not known here. Type on another server, or later: baton why ${group}`,
+      `The drill's history is not available here. Run this later, or on another server: baton why ${group}`,
     ]),
     ...(probe === null ? [] : [
       `${
         probe.outageMs === null
-          ? "The probe is still not served"
+          ? "The probe is still failing"
           : probe.outageMs === 0
-          ? "The probe was served all the time"
-          : `The probe was not served for ${exactly(probe.outageMs)}`
-      }: ${probe.failed} of ${probe.checks} checks failed.`,
+          ? "The probe saw no outage"
+          : `The probe saw an outage of ${exactly(probe.outageMs)}`
+      }: ${probe.failed} of ${probe.checks} attempts failed.`,
     ]),
     ...(movedBack
       ? [`The drill ended early: after ${duration(maxOutageMs!)}, ${group} was moved back to ${carrier}.`]
       : []),
-    ...(shortened ? ["The isolation ended early, because of --max-outage."] : []),
-    ...(tooLong && (how === "agent" || how === "power") ? ["This kind of drill can't end early."] : []),
-    ...(how === "power" ? [`The machine of ${carrier} is off. Start it again.`] : []),
+    ...(shortened ? ["The isolation was lifted early because of --max-outage."] : []),
+    ...(tooLong && (how === "agent" || how === "power") ? ["--max-outage can't cut this kind of drill short."] : []),
+    ...(how === "power" ? [`${carrier} is powered off. Start it again.`] : []),
   ];
-  const verdict = `${passed ? style.good("passed") : style.bad("not passed")}: ${limit} an outage of at most ` +
+  const verdict = `${passed ? style.good("passed") : style.bad("failed")}: ${limit} an outage of at most ` +
     `${noLess(limitMs)}. ${found}.`;
   return [
     ...(story ? [renderTold(told!, missing, group, style), ""] : []),

@@ -21,7 +21,7 @@ import type { WhyAnswer } from "./why_route.ts";
 export const ALL_RECORDS = 1_000_000;
 
 /** The other servers have to be asked too. */
-const PATIENCE = { timeoutMs: 15_000, what: "the histories of the servers" } as const;
+const PATIENCE = { timeoutMs: 15_000, what: "the servers to send their history" } as const;
 
 /** Returns one answer of the agent, unchecked. Throws a {@linkcode WorkError}. */
 export async function askHistory(
@@ -61,7 +61,7 @@ export async function askedHistory(client: AgentClient, wish: JoinedQuery): Prom
       if (firstMs >= reachedMs || firstMs - aheadMs < (wish.fromMs ?? 0)) break;
       reachedMs = firstMs;
       page = await pageOf(client, { ...wish, servers: [server], toMs: firstMs - aheadMs });
-      const before = `what it wrote before ${localTime(firstMs - aheadMs)}`;
+      const before = `records before ${localTime(firstMs - aheadMs)}`;
       missing.push(...page.missing.map(({ server, why }) => ({ server, why: `${before}: ${why}` })));
       if (page.missing.length > 0) break;
       for (const record of page.records) if (!records.has(recordKey(record))) records.set(recordKey(record), record);
@@ -102,7 +102,7 @@ export function ownRecords(client: AgentClient, thrown: unknown): (wish: History
     if (here === null) throw thrown;
     if (!said) {
       printMessage(
-        `No agent answers here, so this is only what this server has written itself. (${(thrown as Error).message})`,
+        `The local agent is not responding, so only this server's own history is shown. (${(thrown as Error).message})`,
       );
     }
     said = true;

@@ -133,7 +133,7 @@ export class HistoryFile {
   }
 
   #writeIn(ms: number): void {
-    this.#again = later("the next write", ms, () => {
+    this.#again = later("the next history write", ms, () => {
       this.#again = undefined;
       this.#writing = this.#write();
     });
@@ -174,7 +174,7 @@ export class HistoryFile {
       const { slowMs = SLOW_MS, againMs = AGAIN_MS } = this.parts;
       // The thread itself has to start first, which takes a while on a busy machine.
       const patienceMs = this.#answered ? slowMs : STARTS * slowMs;
-      this.#slow = later("a slow write", patienceMs, () => this.#reportTrouble({ kind: "slow", message: "" }));
+      this.#slow = later("a slow history write", patienceMs, () => this.#reportTrouble({ kind: "slow", message: "" }));
       const answer = await this.#ask({ do: "append", records });
       clearTimeout(this.#slow);
       if (!answer.ok) {
@@ -204,7 +204,7 @@ export class HistoryFile {
     }
     return new Promise((resolve, reject) => {
       const off = signal &&
-        onAbort("a question to the history", signal, () => {
+        onAbort("a history query", signal, () => {
           this.#open.delete(id);
           reject(signal.reason);
         });

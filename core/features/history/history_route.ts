@@ -10,14 +10,14 @@ const number = (description: string) =>
   z.optional(z.string().check(z.regex(/^\d{1,15}$/), z.describe(`a whole number: ${description}`)));
 
 const RECORD = z.object({
-  server: text("the server that wrote it"),
-  incarnation: text("the life of the agent that wrote it"),
-  number: z.number().check(z.describe("its number in this incarnation")),
-  atMs: ms("the time on the clock of this incarnation"),
-  wallMs: ms("the time on the wall clock of the server, since 1970"),
-  cause: z.optional(z.number().check(z.describe("the number of the record that led to it"))),
-  event: facts("what happened; `type` determines the other facts"),
-}).check(z.meta({ id: "HistoryRecord", description: "What one server saw, decided or did." }));
+  server: text("the server that wrote the record"),
+  incarnation: text("identifies the run of the agent that wrote the record"),
+  number: z.number().check(z.describe("the record's sequence number within that run of the agent")),
+  atMs: ms("the time on that agent's monotonic clock"),
+  wallMs: ms("the server's wall-clock time, since 1970"),
+  cause: z.optional(z.number().check(z.describe("the number of the record that caused this one"))),
+  event: facts("what happened; `type` determines the other fields"),
+}).check(z.meta({ id: "HistoryRecord", description: "An observation, decision or action of one server." }));
 
 export const history = route({
   id: "getHistory",
@@ -25,22 +25,24 @@ export const history = route({
   path: "/api/v1/history",
   // It makes other servers work.
   right: "operate",
-  summary: "what happened, as all servers recorded it",
-  description: "`baton why` and `baton journal` make their text from it.",
+  summary: "the history records of all servers",
+  description: "The raw records on which `baton why` and `baton journal` are based.",
   query: {
     from: number("the earliest time, in milliseconds since 1970"),
     to: number("the latest time, in milliseconds since 1970"),
-    limit: number(`the most records of each server; default ${LIMIT}`),
-    servers: z.optional(text("names of servers with commas between them; default: all")),
+    limit: number(`the maximum number of records per server; default ${LIMIT}`),
+    servers: z.optional(text("comma-separated server names; default: all")),
   },
   answers: {
     200: json(
-      "The records.",
+      "The history records.",
       z.object({
-        server: text("the server that answers"),
-        nowMs: ms("its wall clock, since 1970"),
+        server: text("the responding server"),
+        nowMs: ms("the responding server's wall-clock time, since 1970"),
         records: z.array(RECORD),
-        missing: z.array(z.object({ server: text("a server whose records are missing"), why: text("the reason") })),
+        missing: z.array(
+          z.object({ server: text("a server whose records are missing"), why: text("why the records are missing") }),
+        ),
       }),
     ),
   },

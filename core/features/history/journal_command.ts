@@ -11,21 +11,21 @@ export const journal: Command = {
   help: `baton journal [--since TIME] [--group GROUP] [--server NAME | --all]
               [--follow] [--json] [-c FILE [--url URL]]
 
-Prints the journal of this server: every observation and decision with its
-reason. baton explain WORD explains a line, baton why tells what belongs
-together.
+Prints this server's journal: every event and decision, with its reason. Use
+baton explain WORD to look up a term or code, and baton why to see the timeline
+of one outage.
 
-  --since TIME       2h (ago), 14:12 or 2026-01-31T14:12; default: 50 lines
-  --group GROUP      only lines about this group
-  --server NAME      the journal of another server; several times for several
-  --all              of all servers, in the order in which things happened
-  --follow           go on with new lines until Ctrl-C
-  --json             one record of the history on each line, also those that are
-                     no lines of the journal: orders, their outcome, clocks
+  --since TIME       2h (ago), 14:12 or 2026-01-31T14:12; default: last 50 lines
+  --group GROUP      show only lines about this group
+  --server NAME      show the journal of another server; can be repeated
+  --all              show the journals of all servers, in chronological order
+  --follow           keep printing new lines until Ctrl-C
+  --json             print one history record per line, including resource
+                     operations, their results, and clock offsets
 ${CONFIG_HELP}
 ${URL_HELP}
 
-Exit status: 0 success, 1 there is no such journal, or no server has it.`,
+Exit status: 0 success, 1 the journal does not exist or can't be retrieved.`,
   options: {
     string: ["config", "url", "since", "group"],
     list: ["server"],
@@ -35,7 +35,7 @@ Exit status: 0 success, 1 there is no such journal, or no server has it.`,
   async run(argv) {
     const options = readOptions("journal", argv, journal.options);
     if (options.boolean("all") && options.list("server").length > 0) {
-      throw new UsageError("--all and --server exclude each other (see baton help journal)");
+      throw new UsageError("--all and --server can't be used together (see baton help journal)");
     }
     // An agent does not need this.
     const { printJournal } = await import("./journal_lines.ts");

@@ -54,7 +54,7 @@ export async function printJournal(options: Options): Promise<void> {
   };
   const first = await historyOf(client, { limit: limitOf(fromMs), ...defined({ fromMs }) }, () => ask(fromMs));
   show(first, fromMs);
-  const missing = first.missing.map(({ server, why }) => `The journal of ${server} is missing: ${why}.`);
+  const missing = first.missing.map(({ server, why }) => `The journal of ${server} is unavailable: ${why}.`);
   const follows = options.boolean("follow");
   if (missing.length > 0 && first.records.length === 0 && !follows) throw new WorkError(missing.join(" "));
   for (const line of missing) printMessage(line);
@@ -126,7 +126,7 @@ export function timeOption(option: string, text: string, nowMs = Date.now()): nu
   const iso = text.replace(/ UTC$/, "Z").replace(/ (?=[+-]\d\d:\d\d$)/, "").replace(" ", "T");
   const ms = /^\d{4}-\d\d-\d\d/.test(iso) ? new Date(iso).getTime() : NaN;
   if (Number.isFinite(ms)) return ms;
-  throw new UsageError(`--${option} ${text}: write a time like 14:12, 2h, or 2026-01-31T14:12`);
+  throw new UsageError(`--${option} ${text}: specify a time like 14:12, 2h, or 2026-01-31T14:12`);
 }
 
 /** A date, a time of the day, or both. The parts are there if the text has minutes, seconds and their fractions. */

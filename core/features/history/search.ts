@@ -20,7 +20,7 @@ const SEARCHED = 1_000;
 /** Answers the panel. */
 export const searchQuery: ConsoleQuery = async ({ agent, caller, looks }, { to = "", q = "" }) => {
   if (!may(caller, "operate") && !looks.take(performance.now())) {
-    throw new Refused(429, "too many searches at once; ask again in 5 s", { headers: { "Retry-After": "5" } });
+    throw new Refused(429, "too many searches at once; try again in 5 s", { headers: { "Retry-After": "5" } });
   }
   const toMs = /^\d{1,15}$/.test(to) ? Number(to) : Number.MAX_SAFE_INTEGER;
   const limit = Math.ceil(SEARCHED / agent.layout().servers.length);

@@ -275,8 +275,8 @@ function checkVersion(db: DatabaseSync, path: string): void {
 function strangeVersion(version: number, path: string): string | undefined {
   // A new file has none yet.
   if (version === 0 || version === VERSION) return undefined;
-  return `another version of Baton has written ${path} (its tables are of version ${version}, and this version ` +
-    `knows only ${VERSION})`;
+  return `another version of Baton wrote ${path} (it has schema version ${version}, but this release ` +
+    `supports only ${VERSION})`;
 }
 
 /** Returns what an error of SQLite, or of the file system, means. */

@@ -10,21 +10,20 @@ import { CONFIG_HELP, JSON_HELP, readOptions, URL_HELP } from "../../cli/options
 export const why: Command = {
   help: `baton why [GROUP] [--last | --at TIME] [-c FILE [--url URL]] [--json]
 
-Tells how a group changed servers or was down, from the histories of all
-servers: what it began with, what each part of the time was needed for, and for
-how long clients were without the group. Without GROUP it takes the latest
-change of all groups. It also tells why Baton last shut down or rebooted a
-machine, once the agent there runs again.
+Explains a group's latest failover, switchover or outage from the history of all
+servers: what caused it, how long each phase took, and how long clients were
+without service. Without GROUP, shows the latest change of any group. Also shows
+why Baton last shut down or rebooted a server, once its agent is running again.
 
-  --last             the latest change; the default
-  --at TIME          the change at this time, or else the latest one before it:
+  --last             show the latest change; the default
+  --at TIME          show the change at this time, or the latest one before it:
                      14:12, 2h (ago), 2026-01-31T14:12
 ${CONFIG_HELP}
 ${URL_HELP}
 ${JSON_HELP}
 
-Without an agent on this server it tells what this server has written itself.
-Exit status: 0 success, 1 nothing is known.`,
+If the local agent is not running, only this server's own history is used.
+Exit status: 0 success, 1 nothing was found in the history.`,
   options: {
     string: ["config", "url", "at"],
     boolean: ["last"],

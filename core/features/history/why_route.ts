@@ -48,7 +48,7 @@ export const why = route({
   path: "/api/v1/why",
   right: "view",
   summary: "what happened to a group, why, and how long it took",
-  description: "The latest change, or that of another time. The parts of an outage add up to its length.",
+  description: "The latest start, move or outage, or the one at a given time. The phases add up to the outage.",
   query: {
     group: z.optional(text("the name of the group; default: the one that changed last")),
     at: z.optional(
@@ -58,11 +58,11 @@ export const why = route({
       ),
     ),
   },
-  answers: { 200: json("The story.", async () => (await import("./story_schema.ts")).WHY) },
+  answers: { 200: json("The cause and timeline of the change.", async () => (await import("./story_schema.ts")).WHY) },
   async handle({ agent, caller, looks, query: { group, at } }) {
     // All servers have to read their histories for it.
     if (!may(caller, "operate") && !looks.take(performance.now())) {
-      throw new Refused(429, "too many stories at once; ask again in 5 s", { headers: { "Retry-After": "5" } });
+      throw new Refused(429, "too many history queries at once; try again in 5 s", { headers: { "Retry-After": "5" } });
     }
     const found = await agent.history.why(defined({ group, atMs: at === undefined ? undefined : Number(at) }));
     return reply(200, whyAnswer(found, group, agent.view()));

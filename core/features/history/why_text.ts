@@ -39,11 +39,11 @@ export async function printStory(options: Options): Promise<void> {
   const told = await storyOf(client, defined({ group, atMs }));
   printResult(options, told, () => {
     if (told.story === null && atMs !== undefined) {
-      const what = `no change of ${group ?? "any group"} before ${localTime(atMs)}`;
-      throw new WorkError(`the history has ${what}; without --at, baton why tells the latest one`);
+      const what = `no start, move or outage of ${group ?? "any group"} before ${localTime(atMs)}`;
+      throw new WorkError(`the history has ${what}; without --at, baton why shows the latest one`);
     }
     const actions = (told.powerActions ?? []).flatMap(({ text }) => wrapped(text, "    ", "  "));
-    const power = actions.length === 0 ? [] : ["", "The latest power actions:", ...actions];
+    const power = actions.length === 0 ? [] : ["", "Latest shutdowns and reboots by Baton:", ...actions];
     if (told.story === null && !told.present?.problems.length && power.length > 0) return power.slice(1).join("\n");
     const text = renderTold(told, told.missing, group, styleFor(Deno.stdout.isTerminal()), told.present);
     return [text, ...power, ...earlierLines(told.earlier)].join("\n");
@@ -55,7 +55,7 @@ export function earlierLines(earlier: WhyAnswer["earlier"]): string[] {
   if (earlier.length === 0) return [];
   return [
     "",
-    "Before that (baton why --at TIME tells all of it):",
+    "Earlier changes (for details, run baton why --at TIME):",
     ...earlier.flatMap(({ ms, title }) => wrapped(`${ms === null ? "" : `${localTime(ms)}: `}${title}`, "    ", "  ")),
   ];
 }
@@ -85,7 +85,7 @@ export function renderTold(
 ): string {
   const now = problemLines((present?.problems ?? []).map((problem) => ({ ...problem, since: null })), style, 0);
   if (story === null) {
-    const none = `the history has no change of ${group ?? "any group"}`;
+    const none = `the history has no start, move or outage of ${group ?? "any group"}`;
     if (now.length === 0) throw new WorkError(`${none}; baton status lists the groups`);
     return [style.bold(`T${none.slice(1)}.`), ...now].join("\n");
   }
@@ -101,7 +101,7 @@ export function renderTold(
     ...differing.flatMap((clock) => wrapped(clockText(clock, reference), "")),
     ...missing.flatMap(({ server, why }) =>
       wrapped(
-        `The history of ${server} is missing: ${why}. If ${server} runs, type baton why there for its own part.`,
+        `The history of ${server} is unavailable: ${why}. If ${server} is up, run baton why there to see its records.`,
         "",
       )
     ),
@@ -117,10 +117,10 @@ export function renderTold(
 
 function clockText({ server, aheadMs, measured }: Told["clocks"][number], reference: string): string {
   if (!measured) {
-    return `Nobody has compared the clock of ${server} with that of ${reference}, so times of the two don't fit exactly.`;
+    return `The clock offset between ${server} and ${reference} was not measured, so their times may not line up.`;
   }
   return `The clock of ${server} is ${rounded(Math.abs(aheadMs))} ${aheadMs > 0 ? "ahead of" : "behind"} that of ` +
-    `${reference}. The times above allow for that.`;
+    `${reference}. The times above are corrected for this.`;
 }
 
 /** Returns one line for each part, with its length; the lengths add up to the last line. */
@@ -149,7 +149,7 @@ function timesOf(story: Story, style: Style): string[] {
     const measured = beganMs !== undefined && (story.outageMs !== null || story.from === null);
     const total = measured ? `= ${exactly(sinceMs(servedMs))}` : bareClock(servedMs);
     const confirmedMs = (onlineMs ?? servedMs) - servedMs;
-    const confirmed = confirmedMs < CONFIRMED_MS ? "" : ` ${exactly(confirmedMs)} later this was confirmed.`;
+    const confirmed = confirmedMs < CONFIRMED_MS ? "" : ` Baton confirmed this ${exactly(confirmedMs)} later.`;
     const served = story.without.length > 0 ? `${story.group} was online` : "Clients were served";
     const again = story.from === null ? "" : " again";
     lines.push(...line(total, `${served}${again} at ${bareClock(servedMs)}.${confirmed}`));

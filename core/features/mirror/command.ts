@@ -32,39 +32,39 @@ export const mirror: Command = {
              [--keep-data] [--overwrite]
              [--discard SERVER [--no-snapshot]] [-c FILE [--url URL]]
 
-Looks after a mirror disk, on the server on which you type it. NAME is the
-resource of the type mirror-disk, or its group; you can leave it out if there
-is only one.
+Manages a mirror disk on the server where you run the command. NAME is the
+mirror-disk resource or its group; you can omit it if there is only one.
 
-  status             both copies, as this server sees them
-  create             make the partition of this server a new copy. Type it on
-                     both servers: the second time completes the mirror
-  recover            use a disk again that has failed, and connect the copies
-  verify             compare both copies, block by block
-  pause, resume      suspend recoveries, and let them go on
-  resize             use larger partitions
+  status             show the state of both replicas, as this server sees it
+  create             initialize this server's partition as a new replica. Run it
+                     on both servers; the second run completes the mirror
+  recover            reattach a failed disk and reconnect the replicas
+  verify             compare the replicas block by block
+  pause, resume      suspend or resume resynchronization
+  resize             grow the mirror after you have enlarged the partitions
 
-All but status first say what they will do, and do it with --yes.
+Every task except status describes what it will do, and requires --yes to run.
 
-  --yes              do it
-  --dry-run          only say what it will do
-  --follow           show the progress of the copy or the comparison until it
-                     has ended. It goes on if you press Ctrl-C
-  --keep-data        with create: the file system on this partition becomes the
-                     data of the mirror. Type it on that server first
-  --overwrite        with create: DESTROY what the partitions hold. A copy of
-                     the mirror only if the other server has all data
-  --discard SERVER   with recover: give up the writes that only SERVER has, if
-                     each copy has such writes, or if SERVER is lost. Type it
-                     there first, if it runs. The agents must agree
-  --no-snapshot      with --discard: take no snapshot of its EBS volume first.
-                     A snapshot needs the right to ec2:CreateSnapshot
-  --server NAME      which server this is; default: by host name and address
+  --yes              carry out the task
+  --dry-run          only describe what the task would do
+  --follow           show the progress of a synchronization or verification
+                     until it finishes. Ctrl-C does not stop the operation
+  --keep-data        with create: keep the file system on this partition as the
+                     mirror's data. Run create on this server first
+  --overwrite        with create: DESTROY the content of the partitions. An
+                     existing replica is overwritten only if the other server
+                     has all the data
+  --discard SERVER   with recover: discard the writes that only SERVER has,
+                     after a split brain or if SERVER is lost. Run it on SERVER
+                     first, if that is up. The agents must approve the request
+  --no-snapshot      with --discard: do not snapshot SERVER's EBS volume first.
+                     A snapshot requires the permission ec2:CreateSnapshot
+  --server NAME      this server's name; default: found by host name and address
 ${CONFIG_HELP}
 ${URL_HELP}
 ${JSON_HELP}
 
-Exit status: 0 success, 1 failure, 2 usage error or without --yes.`,
+Exit status: 0 success, 1 failure, 2 usage error or --yes is missing.`,
   options: {
     string: ["config", "url", "discard", "server"],
     boolean: ["yes", "dry-run", "follow", "no-snapshot", "keep-data", "overwrite"],
@@ -78,16 +78,18 @@ Exit status: 0 success, 1 failure, 2 usage error or without --yes.`,
     if (task === undefined && word !== "status") {
       const meant = nearest(word, ["status", ...Object.keys(MIRROR_TASKS)]);
       throw new UsageError(
-        `there is no task ${word}${meant ? `; did you mean ${meant}?` : ""} (see baton help mirror)`,
+        `unknown task ${word}${meant ? `; did you mean ${meant}?` : ""} (see baton help mirror)`,
       );
     }
     const victim = options.string("discard");
-    if (victim !== undefined && word !== "recover") throw new UsageError("--discard belongs to baton mirror recover");
+    if (victim !== undefined && word !== "recover") {
+      throw new UsageError("--discard is valid only with baton mirror recover");
+    }
     if (options.boolean("no-snapshot") && victim === undefined) {
-      throw new UsageError("--no-snapshot belongs to --discard");
+      throw new UsageError("--no-snapshot is valid only with --discard");
     }
     for (const flag of word === "create" ? [] : ["keep-data", "overwrite"]) {
-      if (options.boolean(flag)) throw new UsageError(`--${flag} belongs to baton mirror create`);
+      if (options.boolean(flag)) throw new UsageError(`--${flag} is valid only with baton mirror create`);
     }
     const work = async (found: Found) => {
       const { context } = found;
@@ -96,7 +98,7 @@ Exit status: 0 success, 1 failure, 2 usage error or without --yes.`,
         : task && [await carryOut(task, context, options)];
       if (options.boolean("follow")) {
         const end = await showProgress(context, options.boolean("json") ? () => {} : printToStderr);
-        said?.push(`now ${end}`);
+        said?.push(`current state: ${end}`);
       }
       if (said === undefined) await showStatus(context, options, found.sides);
       else printDone(options, { about: context.name, state: "done", text: said.join("\n") });
@@ -122,7 +124,7 @@ class Announced extends Error {}
 /** Says what will be done. Throws a {@linkcode UsageError} with these words without `--yes`. */
 function announce(will: string, options: Options): void {
   if (options.boolean("dry-run")) throw new Announced(will);
-  if (!options.boolean("yes")) throw new UsageError(`${will} To do it, repeat the command with --yes`);
+  if (!options.boolean("yes")) throw new UsageError(`${will} To proceed, repeat the command with --yes`);
   printToStderr(folded(will));
 }
 
@@ -151,15 +153,15 @@ async function hasAllData(agent: Pick<AgentClient, "status">, group: string, ser
 async function giveUp(victim: string, { context, ec2, sides }: Found, options: Options): Promise<string[]> {
   const servers = context.mirror!.servers.map((server) => server.name);
   if (!servers.includes(victim)) {
-    throw new UsageError(`${victim} has no copy of ${context.name}; name one of ${servers.join(", ")}`);
+    throw new UsageError(`${victim} has no replica of ${context.name}; specify one of ${servers.join(", ")}`);
   }
   const lost = await victimsOf(context, victim);
   const saved = options.boolean("no-snapshot") ? [] : lost.filter((one): one is Required<Victim> => "volume" in one);
   const will = [
     ...(await sides()).map(sideText),
-    `GIVES UP ALL WRITES that only the copy of ${victim} has, and copies the data of the other server over it.`,
+    `This DISCARDS ALL WRITES that exist only on ${victim}, and overwrites its replica with the other server's data.`,
     ...lost.map((one) =>
-      one.volume && saved.length > 0 ? `Before that, it takes a snapshot of ${one.volume}.` : snapshotAdvice(one)
+      one.volume && saved.length > 0 ? `A snapshot of ${one.volume} is taken first.` : snapshotAdvice(one)
     ),
   ];
   announce(will.join(" "), options);
@@ -172,7 +174,7 @@ async function giveUp(victim: string, { context, ec2, sides }: Found, options: O
   await agree(await AgentClient.find(options), context.group!, keeper, victim);
   return [
     ...snapshots,
-    `the votes let ${keeper} carry ${context.group} without the writes of ${victim}`,
+    `the cluster allows ${keeper} to run ${context.group} without the writes that only ${victim} has`,
     await waiting.for(`the disks of ${context.name}`, () => discard(context, victim)),
   ];
 }
@@ -210,7 +212,7 @@ async function withMirror(
     throw new UsageError(
       names.length === 0
         ? `${config.path} has no resource of the type mirror-disk`
-        : `name one of the mirrors ${names.join(", ")}`,
+        : `specify one of the mirror disks: ${names.join(", ")}`,
     );
   }
   const os = await createOs();
@@ -218,7 +220,7 @@ async function withMirror(
   const addresses = (await os.nics(signal)).flatMap((nic) => nic.addresses.map(({ ip }) => ip));
   const server = identify(config.servers, { hostname: os.hostname(), addresses }, options.string("server"));
   const { group, resource } = chosen;
-  if (!group.servers.includes(server)) throw new WorkError(`${server} has no copy of ${resource.name}`);
+  if (!group.servers.includes(server)) throw new WorkError(`${server} has no replica of ${resource.name}`);
   const [key] = await readKeys(config.keyFile);
   const contexts = new Contexts(server, os, config.aws, () => SILENT, () => 0);
   try {
@@ -266,7 +268,7 @@ export async function victimsOf(context: Context, server: string): Promise<Victi
 
 /** Returns how to keep the writes of a copy, as a sentence. */
 export function snapshotAdvice({ server, partition, volume }: Victim): string {
-  return `To look at these writes later, first take a snapshot of the volume behind ${partition} of ${server} ` +
+  return `To inspect these writes later, first take a snapshot of the volume behind ${partition} on ${server} ` +
     `(on EC2: aws ec2 create-snapshot --volume-id ${volume ?? "VOLUME"}).`;
 }
 
@@ -282,11 +284,11 @@ export async function takeSnapshot(
 ): Promise<string> {
   try {
     const about = `Baton: ${name} of ${server}, before its writes are given up`;
-    return `${await (await ec2()).createSnapshot(volume, about, { signal })} is a snapshot of ${volume}`;
+    return `created snapshot ${await (await ec2()).createSnapshot(volume, about, { signal })} of ${volume}`;
   } catch (thrown) {
     const why = thrown instanceof Error ? thrown.message : String(thrown);
     throw new WorkError(
-      `nothing is given up, because there is no snapshot of ${volume}: ${why}. Take it with an account that may do so ` +
+      `nothing was discarded, because the snapshot of ${volume} failed: ${why}. Take it with authorized credentials ` +
         `(aws ec2 create-snapshot --volume-id ${volume}), and repeat the command with --no-snapshot`,
       FAULT_CODES.refused,
     );

@@ -148,10 +148,14 @@ async function remove(name: string, { folder, exec }: RemovedMirrors, signal: Ab
   const program = join(folder, name, REMOVAL);
   const { status, stderr } = await exec(REMOVAL === REMOVAL_BATCH ? [program] : ["/bin/sh", program], signal);
   if (status === 0) return;
-  throw new Fault(FAULT_CODES.mirror, stderr.trim().slice(0, 300) || `its removal ended with status ${status}`, {
-    symptom: "command-failed",
-    remedy: "stop what uses its data, or name it in cluster.yaml again",
-  });
+  throw new Fault(
+    FAULT_CODES.mirror,
+    stderr.trim().slice(0, 300) || `the removal script exited with status ${status}`,
+    {
+      symptom: "command-failed",
+      remedy: "stop whatever uses the mirror disk, or add the mirror disk to cluster.yaml again",
+    },
+  );
 }
 
 async function formerIn({ folder, isNamed }: RemovedMirrors): Promise<string[]> {

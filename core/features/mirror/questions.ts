@@ -72,7 +72,7 @@ export class Questions {
       while (await elapsed(UNWATCHED_MS, signal)) if ((await this.pending()).length > 0) changed();
       return;
     }
-    const off = onAbort("the end of a watch", signal, () => watcher.close());
+    const off = onAbort("the end of a directory watch", signal, () => watcher.close());
     try {
       // A look reads the folder too, and must not ask for the next one by that.
       for await (const { kind } of watcher) if (kind !== "access") changed();

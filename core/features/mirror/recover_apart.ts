@@ -37,7 +37,7 @@ export async function recoverApart({ config, server, url }: Typist, asked: Mirro
     ...asked.discard === undefined ? [] : [`--discard=${asked.discard}`, ...asked.snapshot ? [] : ["--no-snapshot"]],
   ];
   if (recovering.has(group.name)) {
-    throw new Refused(409, `a recovery of ${group.name} still runs here; see baton mirror status`);
+    throw new Refused(409, `a recovery of ${group.name} is still running on this server; see baton mirror status`);
   }
   recovering.add(group.name);
   const signal = AbortSignal.timeout(COMMAND_MS);
@@ -46,11 +46,11 @@ export async function recoverApart({ config, server, url }: Typist, asked: Mirro
   const { status, stdout } = await exec(ownCommand(args, ownProgram()), { env, signal, spared: true }).catch(
     (error) => {
       throw signal.aborted
-        ? new Refused(409, `it has not ended within ${duration(COMMAND_MS)}; see baton mirror status`)
+        ? new Refused(409, `the recovery did not finish within ${duration(COMMAND_MS)}; see baton mirror status`)
         : error;
     },
   ).finally(() => recovering.delete(group.name));
-  const { will, results, error = `baton mirror ended with status ${status}` } = JSON.parse(stdout || "{}");
+  const { will, results, error = `baton mirror exited with status ${status}` } = JSON.parse(stdout || "{}");
   // The endpoint adds a number of its own.
   if (status !== 0) throw new Refused(409, error.replace(/ \(explain \S+\)$/, ""));
   return will ?? results[0].text;

@@ -9,15 +9,15 @@ const recoverMirror = route({
   method: "POST",
   path: "/api/v1/operations/recover-mirror",
   right: "operate",
-  summary: "do `baton mirror recover` on this server",
-  description: "With `discard`, ask the server that loses first, and then the other one.",
+  summary: "run `baton mirror recover` on this server",
+  description: "With `discard`, send this first to the server whose writes are discarded, then to the other server.",
   body: {
     group: text("the group with the mirror disk"),
-    discard: z.optional(text("the server whose own writes are given up; default: nothing is given up")),
-    snapshot: flag("false: take no snapshot of its EBS volume before that; default true"),
-    dryRun: flag("true: only say what it would do; default false"),
+    discard: z.optional(text("the server whose unreplicated writes are discarded; default: discard nothing")),
+    snapshot: flag("false: do not snapshot the EBS volume before discarding its writes; default true"),
+    dryRun: flag("true: only describe what the recovery would do; default false"),
   },
-  answers: { 200: json("It is done.", z.object({ text: text("what it has done, or would do") })) },
+  answers: { 200: json("The command has finished.", z.object({ text: text("what the recovery did, or would do") })) },
   handle: async ({ agent, by, body: { group, discard, snapshot = true, dryRun = false } }) =>
     reply(200, { text: await agent.recoverMirror({ group, discard, snapshot, dryRun, by }) }),
 });

@@ -34,8 +34,8 @@ export async function showProgress(context: Context, say: (line: string) => void
     const { samePercent, remainingKiB } = judge(state);
     say(
       isCopying(state)
-        ? `Copying: ${samePercent} % are the same, ${remainingKiB} KiB are missing.`
-        : `Comparing: ${remainingKiB} KiB differ so far.`,
+        ? `Synchronizing: ${samePercent} % in sync, ${remainingKiB} KiB remaining.`
+        : `Verifying: ${remainingKiB} KiB differ so far.`,
     );
   });
   const state = await readState(context);
@@ -56,7 +56,7 @@ export async function showStatus(context: Context, options: Options, askSides: (
       folded(`  ${message}`),
       `  ${server.padEnd(16)} ${own}${state?.role === "Primary" ? ", in use" : ""}`,
       `  ${peer.padEnd(16)} ${other}${state?.peer.role === "Primary" ? ", in use" : ""}`,
-      ...(remainingKiB > 0 ? [`  ${remainingKiB} KiB differ, ${samePercent} % are the same`] : []),
+      ...(remainingKiB > 0 ? [`  ${remainingKiB} KiB differ, ${samePercent} % in sync`] : []),
       ...sides.map((side) => folded(`  ${sideText(side)}`)),
     ].join("\n"));
 }
@@ -105,9 +105,9 @@ export async function sidesOf(
 /** Returns the sentences about one side. */
 export function sideText({ server, changedKiB, alone }: Side): string {
   const changed = changedKiB === null
-    ? `${server} does not say how much it has changed.`
-    : `${server} has changed ${changedKiB} KiB.`;
+    ? `${server} did not report how much data it has changed.`
+    : `${server} has changed ${changedKiB} KiB since the replicas were last in sync.`;
   return alone === null
-    ? `${changed} The history does not show that Baton let it go on alone.`
-    : `${changed} It went on alone at ${localTime(alone.sinceMs)}, under epoch ${alone.epoch}.`;
+    ? `${changed} The history does not show that Baton allowed it to write without the other replica.`
+    : `${changed} It continued without the other replica at ${localTime(alone.sinceMs)}, in epoch ${alone.epoch}.`;
 }

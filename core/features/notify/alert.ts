@@ -106,7 +106,7 @@ export function textOf({ cluster, server, link, alerts }: Notification): string 
     const since = `${alert.status === "event" ? "At" : "Since"} ${alert.since.slice(0, 19).replace("T", " ")} UTC.`;
     return [headline(alert), `${alert.why} ${since}`.trim(), ...alert.todo.map((step) => `To do: ${step}`)].join("\n");
   });
-  return [...paragraphs, `Sent by ${server} of the cluster ${cluster}.${link === null ? "" : `\n${link}`}`].join(
+  return [...paragraphs, `Sent by ${server} in cluster ${cluster}.${link === null ? "" : `\n${link}`}`].join(
     "\n\n",
   );
 }

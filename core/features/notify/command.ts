@@ -22,31 +22,32 @@ import { folded } from "../../base/style.ts";
 export const notify: Command = {
   help: `baton notify test [RECEIVER] [-c FILE] [--json]
 
-Sends a notification of the kind test to each receiver under notify, or to one,
-whatever its severity and kinds. It needs no agent. Type it on each server, with
-the account of the agent: each has its own secrets and its own way out.
+Sends a test notification to RECEIVER, or to every receiver under notify in
+cluster.yaml, ignoring their severity and kinds filters. No agent is required.
+Run it on each server as the agent's user, because secrets and network access
+can differ between servers.
 
 ${CONFIG_HELP}
 ${JSON_HELP}
 
-Exit status: 0 all have accepted it, 1 not all, 2 usage error.`,
+Exit status: 0 all receivers accepted the test, 1 any failed, 2 usage error.`,
   options: { string: ["config"], args: ["test", "RECEIVER?"] },
 
   async run(argv) {
     const options = readOptions("notify", argv, notify.options);
     const [task, name] = options.args;
-    if (task !== "test") throw new UsageError(`there is no baton notify ${task}; write baton notify test`);
+    if (task !== "test") throw new UsageError(`unknown command baton notify ${task}; use baton notify test`);
     const path = await configPath(options.string("config"));
     // The file names programs that this command starts.
     await trustFile(path);
     const config = await openConfig(path);
     if (config.notify.length === 0) {
-      throw new WorkError(`${path} has no receiver; add one under notify`, FAULT_CODES.notification);
+      throw new WorkError(`${path} has no notification receiver; add one under notify`, FAULT_CODES.notification);
     }
     const receivers = config.notify.filter((one) => name === undefined || one.name === name);
     if (receivers.length === 0) {
       throw new UsageError(
-        `there is no receiver ${name}; there are ${config.notify.map((one) => one.name).join(", ")}`,
+        `there is no receiver ${name}; the receivers are ${config.notify.map((one) => one.name).join(", ")}`,
       );
     }
     const results = await Promise.all(receivers.map((receiver) => sendTest(receiver, config)));
@@ -67,7 +68,7 @@ async function sendTest(receiver: ReceiverConfig, { cluster, aws }: ClusterConfi
     severity: "notice",
     subject: { kind: "cluster", name: cluster },
     what: `this is a test of the receiver ${about}`,
-    why: "Somebody has typed baton notify test. Nothing is wrong.",
+    why: "An operator ran baton notify test. Nothing is wrong.",
     todo: [],
     since,
   }]);
@@ -75,8 +76,8 @@ async function sendTest(receiver: ReceiverConfig, { cluster, aws }: ClusterConfi
     const sender = openSender(to, os, aws);
     await sender.prepare();
     await bounded(new AbortController().signal, timeoutMs, (signal) => sender.send(notification, signal));
-    return { about, state: "done", text: `${about} has accepted the test.` };
+    return { about, state: "done", text: `${about} accepted the test notification.` };
   } catch (thrown) {
-    return { about, state: "failed", text: `${about} has not got the test. ${faultText(thrown)}` };
+    return { about, state: "failed", text: `${about} did not receive the test notification. ${faultText(thrown)}` };
   }
 }

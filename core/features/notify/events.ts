@@ -101,9 +101,9 @@ export class Events {
 
 /** The final actions after which this agent can't tell anything any more. */
 const ENDS: Readonly<Record<string, { does: string; back: string }>> = {
-  "stop-service": { does: "ends its agent", back: "start its agent" },
-  "shutdown": { does: "shuts down", back: "turn it on" },
-  "reboot": { does: "reboots", back: "see that it has come back" },
+  "stop-service": { does: "is stopping its agent", back: "start its agent" },
+  "shutdown": { does: "is shutting down", back: "power the server on" },
+  "reboot": { does: "is rebooting", back: "check that the server has come back" },
 };
 
 function finalAction({ action, server, text, time }: JournalLine & { kind: "final-action" }): Alert | undefined {
@@ -114,11 +114,11 @@ function finalAction({ action, server, text, time }: JournalLine & { kind: "fina
     kind: "final-action",
     severity: "critical",
     subject: { kind: "server", name: server },
-    what: `${server} ${end.does}, as a final action`,
-    why: `${text} Its groups are down unless another server takes them.`,
+    what: `${server} ${end.does} as the final action of a recovery`,
+    why: `${text} Its groups are down unless another server takes them over.`,
     todo: [
-      "see where the groups are: baton status on another server",
-      `repair the cause on ${server}, and ${end.back}`,
+      "check where the groups are: run baton status on another server",
+      `fix the cause on ${server}, and ${end.back}`,
     ],
     since: time,
   };

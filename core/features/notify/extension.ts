@@ -31,7 +31,7 @@ export function extend(agent: ExtensionHost): Extension {
         ? info({ kind: "receiver-works", receiver })
         : warning({ kind: "receiver-fails", receiver, message: faultText(thrown) }),
     ]);
-  const background = new Background((thrown) => onTrouble("its receiver", thrown));
+  const background = new Background((thrown) => onTrouble("a receiver", thrown));
   const { signal } = stop;
   const run = async (fromStart: boolean) => {
     const { Notifier } = await import("./notifier.ts");

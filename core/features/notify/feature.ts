@@ -6,7 +6,7 @@ export default {
     {
       name: "notify",
       task: "set up",
-      summary: "send a test to the receivers of notifications",
+      summary: "send a test notification to the configured receivers",
       load: async () => (await import("./command.ts")).notify,
     },
   ],

@@ -66,9 +66,11 @@ export class StoredMemory {
     const text = await this.file.read();
     if (text === null) return NO_MEMORY;
     const read = JSON.parse(text);
-    if (read?.format !== FORMAT) throw new Error(`its format is ${read?.format}, and this version reads ${FORMAT}`);
+    if (read?.format !== FORMAT) {
+      throw new Error(`the file has format ${read?.format}, but this release reads ${FORMAT}`);
+    }
     const parsed = schema.safeParse(read);
-    if (!parsed.success) throw new Error(`${parsed.error.issues[0]?.path.join(".")} has another shape`);
+    if (!parsed.success) throw new Error(`the field ${parsed.error.issues[0]?.path.join(".")} is invalid`);
     this.#written = text;
     return parsed.data;
   }

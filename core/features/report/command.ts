@@ -13,20 +13,21 @@ import { writePrivate } from "../../base/private_files.ts";
 export const report: Command = {
   help: `baton report [--since TIME] [--out FILE] [-c FILE [--url URL]] [--json]
 
-Writes a text file for somebody who helps you: cluster.yaml without secrets and
-comments, the status as each server sees it, a preflight of all servers, the
-latest failover, the journals and histories of all servers, the paths between
-them, versions, and the network of this server. Nothing is sent anywhere. Read
-the file before you pass it on: it has names and addresses.
+Creates a support bundle: one text file with cluster.yaml (without secrets and
+comments), the status as each server sees it, a preflight of all servers, the
+latest failover, all journals and histories, the heartbeat paths, versions, and
+this server's network setup. Nothing is sent anywhere. The file contains host
+names and addresses, so review it before you share it.
 
-  --since TIME       start of the journals: 2h (ago), 14:12 or 2026-01-31T14:12;
-                     default: a day ago
-  --out FILE         default: baton-report-CLUSTER-TIME.txt in this folder
+  --since TIME       include journals since 2h (ago), 14:12 or 2026-01-31T14:12;
+                     default: one day ago
+  --out FILE         the file to create; default: baton-report-CLUSTER-TIME.txt
+                     in the current directory
 ${CONFIG_HELP}
 ${URL_HELP}
 ${JSON_HELP}
 
-What can't be had, for example because no agent runs here, is named in the file.
+The bundle notes any data that is unavailable, for example if no agent runs.
 
 Exit status: 0 success, 1 the file can't be written.`,
   options: { string: ["config", "url", "since", "out"] },
@@ -40,7 +41,7 @@ Exit status: 0 success, 1 the file can't be written.`,
     const path = options.string("out") ?? `baton-report-${cluster}-${time}.txt`;
     const contents = sections.map(({ title, text }) => `- ${title} (${text.split("\n").length} lines)`);
     const text = [
-      `Report of the cluster ${cluster}, made by baton report at ${new Date().toISOString()}`,
+      `Support bundle for cluster ${cluster}, created by baton report at ${new Date().toISOString()}`,
       "",
       ...contents,
       ...sections.flatMap(({ title, text }) => ["", `== ${title}`, "", text.trimEnd()]),
@@ -52,7 +53,11 @@ Exit status: 0 success, 1 the file can't be written.`,
       throw new WorkError(`${path} can't be written: ${(error as Error).message}`, FAULT_CODES.output);
     }
     const data = sections.map(({ title, text }) => ({ title, lines: text.split("\n").length }));
-    printResult(options, { file: path, sections: data }, () => [`${path} has:`, ...contents].join("\n"));
+    printResult(
+      options,
+      { file: path, sections: data },
+      () => [`Created the support bundle ${path} with:`, ...contents].join("\n"),
+    );
     return 0;
   },
 };

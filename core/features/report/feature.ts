@@ -7,7 +7,7 @@ export default {
       name: "report",
       task: "see",
       before: "debug",
-      summary: "write a file for somebody who helps you",
+      summary: "create a support bundle",
       load: async () => (await import("./command.ts")).report,
     },
   ],

@@ -65,11 +65,11 @@ export async function collect(options: Options): Promise<{ cluster: string; sect
       const { server: me, statuses, missing } = await all();
       const others = Object.entries(statuses).filter(([server]) => server !== me);
       return [
-        ...missing.map(({ server, why }) => `${server} did not answer: ${why}.`),
+        ...missing.map(({ server, why }) => `${server} did not respond: ${why}.`),
         ...others.map(([server, status]) => `-- ${server}\n\n${foreignText(status)}`),
       ].join("\n\n");
     }],
-    ["Status of all servers as data", async () => JSON.stringify((await all()).statuses)],
+    ["Status of all servers as JSON", async () => JSON.stringify((await all()).statuses)],
     ["Preflight of all servers", async () => {
       const { own, peers, readiness } = await preflightAll(await openConfig(path), options);
       const reports = [...(own ? [own] : []), ...Object.values(peers)];
@@ -77,21 +77,21 @@ export async function collect(options: Options): Promise<{ cluster: string; sect
         "\n",
       );
     }],
-    ["The latest change of a group", async () => {
+    ["Latest start, move or outage of a group", async () => {
       const agent = await client();
       const told = await storyOf(agent, {});
       return renderTold(told, told.missing, undefined, style, told.present);
     }],
     ["Journals of all servers", async () => {
       const { missing } = await history();
-      const lost = missing.map(({ server, why }) => `The journal of ${server} is missing: ${why}.`);
+      const lost = missing.map(({ server, why }) => `The journal of ${server} is unavailable: ${why}.`);
       return [...lost, ...journalText(await history())].join("\n");
     }],
     [
-      "History of all servers as data: orders, outcomes, clocks",
+      "History of all servers as JSON: resource operations, results, clock offsets",
       async () => (await history()).records.map((record) => JSON.stringify(record)).join("\n"),
     ],
-    ["Paths between the servers", async () => pathsText(await all())],
+    ["Heartbeat paths between the servers", async () => pathsText(await all())],
     ["Network of this server", async () => await networkText(await createOs())],
   ];
   const sections: Section[] = [];
@@ -124,7 +124,7 @@ function foreignText(status: Status): string {
   try {
     return statusText(status);
   } catch {
-    return `Its version of Baton (${status.version}) has another status. See the data below.`;
+    return `That server runs Baton ${status.version}, whose status has a different format. See the JSON below.`;
   }
 }
 
@@ -160,7 +160,7 @@ export async function networkText(os: Pick<Os, "nics" | "routes">): Promise<stri
 export function pathsText({ statuses }: AllStatuses): string {
   return Object.values(statuses).flatMap(({ server: me, paths }) =>
     paths.map(({ server, path, address, silentMs, down }) => {
-      const heard = silentMs === null ? "nothing has come from there" : `heard ${measured(silentMs)} ago`;
+      const heard = silentMs === null ? "no heartbeat received" : `last heartbeat ${measured(silentMs)} ago`;
       return `${me} - ${server}, path ${path + 1}, ${address}: ${down ? "down, " : ""}${heard}`;
     })
   ).join("\n");

@@ -34,7 +34,7 @@ const busy = new WeakSet<object>();
 export const whatIfQuery: ConsoleQuery = async ({ agent, caller, looks }, { faults: text = "", group }) => {
   const faults = faultsIn(text, agent.layout().servers.map(({ name }) => name));
   if (busy.has(agent) || (!may(caller, "operate") && !looks.take(performance.now()))) {
-    throw new Refused(429, "too many simulations at once; ask again in 5 s", { headers: { "Retry-After": "5" } });
+    throw new Refused(429, "too many simulations at once; try again in 5 s", { headers: { "Retry-After": "5" } });
   }
   busy.add(agent);
   try {
@@ -58,7 +58,7 @@ export async function askWhatIf(config: ClusterConfig, view: View, { faults, gro
     monitorIntervals: new Map(config.monitors.map(({ name, intervalMs }) => [name, intervalMs])),
   };
   const signal = AbortSignal.timeout(SIMULATION_MS);
-  const failed = (why: string) => new Refused(500, `the simulation ${why}; type baton simulate --running instead`);
+  const failed = (why: string) => new Refused(500, `the simulation ${why}; run baton simulate --running instead`);
   const { status, stdout, stderr, truncated } = await exec(ownCommand([WHAT_IF_COMMAND], ownProgram()), {
     stdin: serialize({ question, group }).toString("base64"),
     env: defined({ DENO_DIR: Deno.env.get("DENO_DIR") }),
@@ -67,7 +67,7 @@ export async function askWhatIf(config: ClusterConfig, view: View, { faults, gro
   }).catch((error: Error) => {
     throw failed(signal.aborted ? `took longer than ${duration(SIMULATION_MS)}` : `did not start: ${error.message}`);
   });
-  if (status !== 0) throw failed(`ended with status ${status}: ${stderr.trim().split("\n")[0]}`);
-  if (truncated) throw failed("has too long a result");
+  if (status !== 0) throw failed(`exited with status ${status}: ${stderr.trim().split("\n")[0]}`);
+  if (truncated) throw failed("produced too much output");
   return JSON.parse(stdout);
 }

@@ -31,55 +31,56 @@ export const simulate: Command = {
   help: `baton simulate [-c FILE] [--running] [FAULT ...] [--heal TIME]
                [--for TIME] [--json] [--trace]
 
-Runs the engine of the agents on your cluster.yaml in a simulated world. It
-shows which server carries which group and when, how long a group is down,
-whether two servers could carry it, and which line of the file to change. It
-contacts no other server. Without a fault it tries the usual ones, one after the
-other.
+Simulates faults against your cluster.yaml, using the agents' real decision
+logic. Shows which server runs each group and when, how long each outage lasts,
+whether a split brain is possible, and which setting to change. No other server
+is contacted. If you specify no fault, the standard faults are tried one by one.
 
-  --running          begin with the present state, as the agent on this server
+  --running          start from the cluster's current state, as the local agent
                      sees it: "what if server1 dies now?"
-  --url URL          the status endpoint of that agent, if not that of the file
+  --url URL          the local agent's status endpoint, if it differs from the
+                     one in cluster.yaml
 
-Faults of a server:
-  --crash SERVER             it loses power
+Server faults:
+  --crash SERVER             the server loses power
   --servers A,B              several servers lose power
-  --az ZONE                  all servers of this zone lose power; the aws-az
-                             monitors say which ones these are
-  --kill SERVER              its agent is killed (kill -9)
-  --hang SERVER=TIME         its agent hangs (kill -STOP); its services run on
-  --pause SERVER=TIME        the whole machine stands still
-  --suspend SERVER=TIME      the same, and its clock stands still too
-Faults of the network:
-  --cut A,B                  the link is cut both ways
-  --cut 'A>B'                what A sends to B is lost
-  --isolate SERVER           the server is cut off from everything
-  --third-vote SERVER|all    the server, or all, can't reach the tie-breaker or
-                             the witness
-Other faults, and what operators do:
+  --az ZONE                  all servers in this zone lose power; the aws-az
+                             monitors define the zones
+  --kill SERVER              the server's agent is killed (kill -9)
+  --hang SERVER=TIME         the agent hangs (kill -STOP); services keep running
+  --pause SERVER=TIME        the whole machine stalls
+  --suspend SERVER=TIME      the whole machine stalls, and its clock stops too
+Network faults:
+  --cut A,B                  the link between A and B fails in both directions
+  --cut 'A>B'                packets from A to B are lost
+  --isolate SERVER           the server loses all network connectivity
+  --third-vote SERVER|all    one server or all servers can't reach the
+                             tie-breaker or witness
+Other faults and operator actions:
   --witness-outage           the witness is down
-  --fence-fails              the fence does not work
-  --monitor NAME@SERVER=error  a monitor reports this at each of its checks
-  --move GROUP=SERVER, --stop GROUP, --leave SERVER
+  --fence-fails              fencing fails
+  --monitor NAME@SERVER=error  the monitor reports this status at every check
+  --move GROUP=SERVER        an operator moves the group
+  --stop GROUP               an operator stops the group
+  --leave SERVER             the server's agent shuts down gracefully
+Timing:
+  --at TIME                  when the following faults occur; default: at once
+  --after TIME               like --at, but relative to the previous fault
+  --heal TIME                when all faults are repaired and all servers start
+  --for TIME                 how long to simulate; default: until the cluster
+                             is stable
+  --activation TIME          time to start a resource; default: almost zero
+  --deactivation TIME        time to stop a resource; default: almost zero
+  --fence-time TIME          time to fence a server; default 30s
+  --seed N                   random seed for delays and for the fault's timing
+                             between heartbeats; default 1
 
-Times:
-  --at TIME                  start time of the faults after it; default: at once
-  --after TIME               the same, counted from the fault before
-  --heal TIME                when everything is repaired, and all servers are up
-  --for TIME                 how long to simulate; default: until it has settled
-  --activation TIME          time to activate a resource; default: almost none
-  --deactivation TIME        time to stop a resource; default: almost none
-  --fence-time TIME          time until the fence has stopped a server;
-                             default 30s
-
-  --seed N                   other delays, another moment between heartbeats;
-                             default 1
   --json                     print the result as JSON
-  --trace                    print everything that the engines say
+  --trace                    print every event that the simulated agents log
 ${CONFIG_HELP}
 
-Exit status: 0 never two carriers, and every group is up at the end; 1 not so;
-2 the file or the question is wrong.`,
+Exit status: 0 no split brain, and every group is up at the end; 1 otherwise;
+2 invalid configuration or usage error.`,
   options: {
     string: ["config", "url", ...FAULT_OPTIONS, ...WITHOUT_FAULTS, "seed", "activation", "deactivation", "fence-time"],
     boolean: [...FAULT_FLAGS, "running", "trace"],
@@ -127,7 +128,7 @@ export async function simulated(
   }
   const count = config.servers.length;
   const asked = askedServers(toSpec(config)).length;
-  const note = `Only ${asked} of ${count} servers were simulated; name others with --crash and similar options.`;
+  const note = `Only ${asked} of ${count} servers were simulated; select others with --crash and similar options.`;
   return { text: renderList(reports, file, style) + releases, ...(asked < count ? { note } : {}), status };
 }
 
@@ -135,7 +136,9 @@ export async function simulated(
 function releaseLines(config: ClusterConfig, questions: readonly Question[]): string[] {
   if (!questions.some(({ faults }) => faults.some(({ fault }) => fault.kind === "kill"))) return [];
   const lines = config.groups.flatMap((group) => describeRelease(config, group) ?? []);
-  return lines.length === 0 ? [] : ["", "For a killed agent the simulation always takes the longer wait.", ...lines];
+  return lines.length === 0
+    ? []
+    : ["", "After an agent is killed, the simulation always assumes the longer wait before a failover.", ...lines];
 }
 
 async function reportsOf(questions: readonly Question[], made: Set<string> | undefined): Promise<Report[]> {
@@ -157,7 +160,7 @@ function ask(argv: readonly string[], options: Options, config: ClusterConfig, p
   const spec = toSpec(config);
   const seed = Number(options.string("seed") ?? 1);
   if (!Number.isSafeInteger(seed) || seed < 0) {
-    throw new UsageError(`--seed ${options.string("seed")}: give a whole number of 0 or more`);
+    throw new UsageError(`--seed ${options.string("seed")}: specify a whole number of 0 or more`);
   }
   const base = {
     spec,
@@ -169,7 +172,7 @@ function ask(argv: readonly string[], options: Options, config: ClusterConfig, p
   const faults = readFaults(argv, config);
   if (faults.length === 0) {
     const idle = WITHOUT_FAULTS.find((name) => options.string(name) !== undefined);
-    if (idle !== undefined) throw new UsageError(`--${idle} needs a fault that it applies to`);
+    if (idle !== undefined) throw new UsageError(`--${idle} requires a fault, such as --crash SERVER`);
     return standardFaults(spec, zonesOf(config)).map((each) => ({
       ...base,
       faults: each.map((fault) => ({ atMs: 0, fault })),
@@ -180,9 +183,9 @@ function ask(argv: readonly string[], options: Options, config: ClusterConfig, p
   const last = faults.at(-1)!.atMs;
   if (runMs !== undefined && runMs <= Math.max(last, healMs ?? 0)) {
     throw new UsageError(
-      `--for ${options.string("for")}: it ends before the last thing has happened; more than ${
+      `--for ${options.string("for")}: the simulation would end before its last event; specify more than ${
         Math.max(last, healMs ?? 0) / 1_000
-      }s is needed`,
+      }s`,
     );
   }
   return [{

@@ -40,7 +40,7 @@ export async function dryMove(options: Options): Promise<number> {
   const outcome = answer(question);
   const moved = outcome.groups.find((each) => each.group === group);
   const carrier = view.groups.find(({ name }) => name === group)?.carrier ?? null;
-  const outage = moved ? outageText(moved) : "not known";
+  const outage = moved ? outageText(moved) : "unknown";
   // Lines without a server say again what the first line says.
   const course = { ...outcome, trace: outcome.trace.filter(({ server }) => server !== "") };
   const data = { group, from: carrier, to, outage, outageMs: moved?.outageMs ?? null, took, trace: traceData(course) };
@@ -48,10 +48,10 @@ export async function dryMove(options: Options): Promise<number> {
     folded([
       `${group} can move ${carrier === null ? "" : `from ${carrier} `}to ${to} now. Nothing was done.`,
       "",
-      "It would go like this:",
+      "Expected sequence of events:",
       ...traceText(course, false),
       "",
-      `Clients would wait: ${outage} (${basis(took)})`,
+      `Expected outage: ${outage} (${basis(took)})`,
     ].join("\n")));
   return 0;
 }
@@ -59,7 +59,7 @@ export async function dryMove(options: Options): Promise<number> {
 /** Says what the expected outage is computed from. */
 function basis({ startMs, stopMs }: Took): string {
   const parts = [["start", startMs], ["stop", stopMs]] as const;
-  const known = parts.flatMap(([what, ms]) => ms === null ? [] : [`its latest ${what} took ${measured(ms)}`]);
-  const unknown = parts.flatMap(([what, ms]) => ms === null ? [`a ${what} was not measured yet and counts as 0`] : []);
+  const known = parts.flatMap(([what, ms]) => ms === null ? [] : [`the group's last ${what} took ${measured(ms)}`]);
+  const unknown = parts.flatMap(([what, ms]) => ms === null ? [`no ${what} has been timed yet, so 0 is assumed`] : []);
   return [...known, ...unknown].join("; ");
 }

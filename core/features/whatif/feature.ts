@@ -8,7 +8,7 @@ export default {
       name: "simulate",
       task: "set up",
       before: "key",
-      summary: "simulate crashes and cuts of your cluster.yaml",
+      summary: "simulate server and network faults against cluster.yaml",
       load: async () => (await import("./command.ts")).simulate,
     },
   ],

@@ -45,7 +45,7 @@ export function foresee(question: Question, wanted?: string): Foreseen {
     question: sentence(nameOf(question)),
     groups: groups.map((one) => ({
       name: one.group,
-      before: one.before.join(" and ") || "nobody",
+      before: one.before.join(" and ") || "no server",
       after: afterText(one),
       outage: outageText(one),
       two: twoText(one.two),

@@ -49,7 +49,7 @@ export function readFaults(argv: readonly string[], config: ClusterConfig): Time
     else faults.push(...faultsOf(name, value, config).map((fault) => ({ atMs, fault })));
   }
   if (faults.length > MAX_FAULTS) {
-    throw new UsageError(`${faults.length} faults are too many; give at most ${MAX_FAULTS}`);
+    throw new UsageError(`${faults.length} faults are too many; specify at most ${MAX_FAULTS}`);
   }
   return faults.sort((a, b) => a.atMs - b.atMs);
 }
@@ -107,16 +107,18 @@ function faultsOf(option: string, value: string, config: ClusterConfig): Fault[]
     }
     case "third-vote":
       if (config.quorum.length === 0 && !config.witness) {
-        throw new UsageError("--third-vote: the file has no quorum, so there is no tie-breaker and no witness to lose");
+        throw new UsageError(
+          "--third-vote: cluster.yaml has no quorum section, so there is no tie-breaker or witness to lose",
+        );
       }
       return [value === "all" ? { kind: "tie-breaker" } : { kind: "tie-breaker", servers: [server(value)] }];
     case "witness-outage":
       if (!config.witness) {
-        throw new UsageError("--witness-outage: the file has no witness; for tie-breakers use --third-vote all");
+        throw new UsageError("--witness-outage: cluster.yaml has no witness; for tie-breakers use --third-vote all");
       }
       return [{ kind: "witness-outage" }];
     case "fence-fails":
-      if (!config.fence) throw new UsageError("--fence-fails: the file has no fence");
+      if (!config.fence) throw new UsageError("--fence-fails: cluster.yaml has no fence");
       return [{ kind: "fence-fails" }];
     case "monitor":
       return [monitorOf(value, config, server)];
@@ -138,31 +140,31 @@ function zoneFault(zone: string, config: ClusterConfig): Fault {
   const names = config.servers.map(({ name }) => name).join(", ");
   throw new UsageError(
     zones.size === 0
-      ? `--az ${zone}: the file does not say which servers are in which zone (a monitor of type aws-az would); ` +
-        `name them: --servers A,B of ${names}`
-      : `--az ${zone}: the aws-az monitors of the file know no such zone but ${
+      ? `--az ${zone}: cluster.yaml has no aws-az monitor that assigns servers to zones; ` +
+        `use --servers A,B instead, choosing from ${names}`
+      : `--az ${zone}: unknown zone; the aws-az monitors in cluster.yaml define ${
         [...zones].map(([name, within]) => `${name} (${within.join(", ")})`).join(" and ")
-      }; or name the servers: --servers A,B`,
+      }; alternatively, use --servers A,B`,
   );
 }
 
 function cutOf(value: string, server: (name: string) => string): Fault {
   const [a, b, ...more] = value.split(/[,>]/);
   if (!a || !b || more.length > 0) {
-    throw new UsageError(`--cut ${value}: write A,B for both directions, or 'A>B' for what A sends to B`);
+    throw new UsageError(`--cut ${value}: use A,B for both directions, or 'A>B' for packets from A to B`);
   }
   const [from, to] = [server(a), server(b)];
-  if (from === to) throw new UsageError(`--cut ${value}: a link has two ends; name two servers`);
+  if (from === to) throw new UsageError(`--cut ${value}: specify two different servers`);
   return { kind: "cut", from, to, both: value.includes(",") };
 }
 
 function monitorOf(value: string, config: ClusterConfig, server: (name: string) => string): Fault {
   const [where, status] = pair("monitor", value, "NAME@SERVER=error");
   const at = where.lastIndexOf("@");
-  if (at < 1) throw new UsageError(`--monitor ${value}: write NAME@SERVER=error`);
+  if (at < 1) throw new UsageError(`--monitor ${value}: expected NAME@SERVER=error`);
   const monitor = known("monitor", where.slice(0, at), config.monitors.map(({ name }) => name), "monitor");
   if (status !== "error" && status !== "warning" && status !== "unknown" && status !== "normal") {
-    throw new UsageError(`--monitor ${value}: the status of a monitor is error, warning, unknown or normal`);
+    throw new UsageError(`--monitor ${value}: the status must be error, warning, unknown or normal`);
   }
   const on = server(where.slice(at + 1));
   const runsOn = config.monitors.find(({ name }) => name === monitor)?.servers;
@@ -174,7 +176,7 @@ function monitorOf(value: string, config: ClusterConfig, server: (name: string) 
 
 function pair(option: string, value: string, wanted: string): [string, string] {
   const at = value.lastIndexOf("=");
-  if (at < 1 || at === value.length - 1) throw new UsageError(`--${option} ${value}: write ${wanted}`);
+  if (at < 1 || at === value.length - 1) throw new UsageError(`--${option} ${value}: expected ${wanted}`);
   return [value.slice(0, at), value.slice(at + 1)];
 }
 
@@ -183,7 +185,7 @@ function known(kind: string, name: string, names: readonly string[], option: str
   const meant = nearest(name, names);
   throw new UsageError(
     `--${option}: there is no ${kind} ${name || "without a name"}; ${
-      meant === undefined ? `known are ${names.join(", ") || "none"}` : `did you mean ${meant}?`
+      meant === undefined ? `valid names: ${names.join(", ") || "none"}` : `did you mean ${meant}?`
     }`,
   );
 }

@@ -40,15 +40,15 @@ export function renderReport(report: Report, file: SimulatedFile, style: Style, 
   ];
   const push = (...more: string[]) => lines.push(...more.map((line) => folded(line)));
   for (const [group, why] of outcome.startedByHand) {
-    push(`before: an operator started ${group}; it waited: ${why === null ? "" : clause(why)}`);
+    push(`before the fault: an operator started ${group}, which was waiting: ${why === null ? "" : clause(why)}`);
   }
   for (const group of outcome.groups) {
     push(
-      `${style.bold(group.group)}: carried by ${group.before.join(" and ") || "nobody"} before, by ${
+      `${style.bold(group.group)}: active on ${group.before.join(" and ") || "no server"} before the fault, on ${
         afterText(group)
       } after ${duration(outcome.runMs)}`,
       `  outage: ${(group.down && !group.stopped ? style.bad : style.good)(outageText(group))}`,
-      `  two carriers: ${(group.two ? style.bad : style.good)(twoText(group.two))}`,
+      `  split brain: ${(group.two ? style.bad : style.good)(twoText(group.two))}`,
       `  decided by: ${group.decides}`,
     );
   }
@@ -68,9 +68,9 @@ export function renderList(reports: readonly Report[], file: SimulatedFile, styl
     const { groups } = report.outcome;
     for (const group of groups) {
       const bad = group.two !== null || (group.down && !group.stopped);
-      const result = `${groups.length === 1 ? "" : `${group.group}: `}outage: ${outageText(group)}; two carriers: ${
+      const result = `${groups.length === 1 ? "" : `${group.group}: `}outage: ${outageText(group)}; split brain: ${
         twoText(group.two)
-      }; afterwards: ${afterText(group)}`;
+      }; active afterwards: ${afterText(group)}`;
       lines.push(folded(`  ${bad ? style.warn(result) : result}`), folded(`    ${group.decides}`, 4));
     }
     lines.push(...broken(report, style));
@@ -126,9 +126,9 @@ export function reportData(report: Report, file: SimulatedFile, trace: boolean):
 function placed({ keyPath, near }: Pick<Advice, "keyPath" | "near">, file: SimulatedFile): string {
   const place = placeOf(file.text, keyPath, near);
   const key = keyPath.join(".");
-  return `${file.label}:${place.line}: ${key}${place.keyPath === key ? "" : " (not in the file yet)"}`;
+  return `${file.label}:${place.line}: ${key}${place.keyPath === key ? "" : " (not set yet)"}`;
 }
 
 function broken({ outcome }: Report, style: Style): string[] {
-  return outcome.broken.map((text) => folded(style.bad(`A promise of the engine does not hold: ${text}.`)));
+  return outcome.broken.map((text) => folded(style.bad(`The simulation violated one of Baton's guarantees: ${text}.`)));
 }

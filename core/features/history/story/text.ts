@@ -44,22 +44,22 @@ export function beginningText({ group, began, from, because }: Story): string[] 
   const server = from?.server ?? "the server";
   switch (began?.how) {
     case "agent-ended":
-      return [`The agent on ${server} ended without a word: it was killed, it crashed, or its machine went down.`];
+      return [`The agent on ${server} exited unexpectedly: it was killed, it crashed, or its machine went down.`];
     case "silent":
-      return [`This was the last sign of life of ${server}. It may have served a little longer.`];
+      return [`${server} was last seen at this time. It may have served clients a little longer.`];
     case "ended":
       return [
-        `This was the last sign of life of ${server}. Then it was killed, it crashed, or its machine went down.`,
+        `${server} was last seen at this time. Then its agent was killed or crashed, or the machine went down.`,
       ];
     case "switch":
       if (because.length > 0) {
-        return [`The agent on ${server} did not take ${group} back after a restart, so it was stopped.`];
+        return [`The agent on ${server} did not resume control of ${group} after a restart, so the group was stopped.`];
       }
-      return [`The agent on ${server} stood still, so its dead man's switch stopped ${group}.`];
+      return [`The agent on ${server} hung, so its dead man's switch stopped ${group}.`];
     case "failed":
     case "stopped":
       // Without its history, only the fact is known.
-      if (because.length === 0) return [`${server} took ${group} down.`];
+      if (because.length === 0) return [`${server} stopped ${group}.`];
       return because.map((reason) =>
         reason.kind === "suspended"
           ? `The machine of ${server} was suspended for ${measured(reason.forMs)}.`
@@ -68,7 +68,7 @@ export function beginningText({ group, began, from, because }: Story): string[] 
           : sentenceOf(reason)
       );
     default:
-      return from === null ? ["The history has nothing about the time before."] : [];
+      return from === null ? ["The history has no earlier records of this group."] : [];
   }
 }
 
@@ -83,22 +83,22 @@ function waitText({ kind, cause, server, reason }: Phase, { group }: Story): str
   const waited = `${server} ${goesOn ? "is waiting" : "waited"} for`;
   switch (cause) {
     case "check":
-      if (reason?.kind === "service-answers") return `${group} began to answer ${reason.monitor} on ${server}.`;
+      if (reason?.kind === "service-answers") return `${group} passed the check ${reason.monitor} on ${server}.`;
       return reason?.kind === "monitor-not-yet"
-        ? `${waited} the check ${reason.monitor}. ${quoted(reason.failure)}`
-        : `${waited} the checks of ${group}.`;
+        ? `${waited} the check ${reason.monitor} to pass. ${quoted(reason.failure)}`
+        : `${waited} the checks of ${group} to pass.`;
     case "administrator":
       if (reason?.kind === "operator-starts") return `${group} stayed down until ${reason.by} started it.`;
-      return `${waited} an administrator's work on ${reason?.resource ?? group}.`;
+      return `${waited} maintenance on ${reason?.resource ?? group} to finish.`;
     case "repair":
       return `${server} repaired ${reason?.resource} in place.`;
     case "script":
-      return `${server} ran a recovery script of ${reason?.monitor}.`;
+      return `${server} ran a recovery script for ${reason?.monitor}.`;
     case "unrecovered":
       if (reason?.kind === "recovery-deferred" || (reason?.kind === "service-answers" && reason.kept)) {
         return sentenceOf(reason);
       }
-      if (kind === "start") return `${group} came back on ${server} without a restart by Baton.`;
+      if (kind === "start") return `${group} recovered on ${server} without a restart by Baton.`;
       return `${group} ${goesOn ? "keeps" : "kept"} failing on ${server}, with no restart or failover under way.`;
     case "no-server":
       return `No server was ready to start ${group}.`;
@@ -108,7 +108,7 @@ function waitText({ kind, cause, server, reason }: Phase, { group }: Story): str
 }
 
 function actionText({ kind, cause, server, resource, failure, reason }: Phase, { group, from }: Story): string {
-  const former = from?.server ?? "the former carrier";
+  const former = from?.server ?? "the previously active server";
   const failed = failure && ` ${numbered(failure.code, failure.message)}`;
   switch (kind) {
     case "stop":
@@ -119,31 +119,37 @@ function actionText({ kind, cause, server, resource, failure, reason }: Phase, {
       if (reason?.kind === "paused") return `${server} paused ${group}.`;
       if (reason?.kind === "pause-ended") return sentenceOf(reason);
       return failed
-        ? `${server} could not take all of ${group} down.${failed}`
-        : `${server} took ${group} down at once.`;
+        ? `${server} could not stop all of ${group} during self-fencing.${failed}`
+        : `${server} stopped ${group} immediately (self-fencing).`;
     case "detection": {
-      if (reason?.monitor !== undefined) return `${reason.monitor} on ${server} found that ${group} did not serve.`;
-      if (reason?.kind === "peer-died") return `The dead man's switch on ${former} stopped ${group}, and said so.`;
+      if (reason?.monitor !== undefined) {
+        return `${reason.monitor} on ${server} detected that ${group} was not serving clients.`;
+      }
+      if (reason?.kind === "peer-died") {
+        return `The dead man's switch on ${former} stopped ${group} and notified the other servers.`;
+      }
       if (reason?.kind === "restart-expired") return `${server} waited for the agent on ${former} to return.`;
       const silence = reason?.kind === "peer-silent" ? ` for ${measured(reason.forMs)}` : "";
-      return `${server} had not heard ${former}${silence}, and took it for down.`;
+      return `${server} received no heartbeat from ${former}${silence} and declared it down.`;
     }
     case "fence":
-      return `${server} made sure that ${former} was off.`;
+      return `${server} confirmed that ${former} was powered off.`;
     case "agent-start":
       return `The agent on ${server} started.`;
     case "votes": {
       if (reason?.kind === "resumed") return `Quorum returned, and ${server} resumed ${group} without a restart.`;
-      if (reason?.kind !== "won") return `${server} won the votes.`;
+      if (reason?.kind !== "won") return `${server} acquired ${group} with a majority of the votes.`;
       const { votes, total, epoch } = reason;
-      return `${server} got the votes of ${list(voters(votes))}, ${votes.length} of ${total} (epoch ${epoch}).`;
+      return `${server} acquired ${group} with the votes of ${
+        list(voters(votes))
+      }, ${votes.length} of ${total} (epoch ${epoch}).`;
     }
     case "start":
-      if (resource === undefined) return `${server} completed the start.`;
+      if (resource === undefined) return `${server} finished starting ${group}.`;
       return failed
         ? `${server} failed to start ${resource}.${failed}`
         : `${server} started ${resource}${cause === "restart" ? " again" : ""}.`;
     case "waiting":
-      return `Nothing more has happened up to now.`;
+      return `Nothing further has happened so far.`;
   }
 }

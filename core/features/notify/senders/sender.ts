@@ -28,7 +28,7 @@ export function readCaFile(path: string): Promise<string> {
     const is = error instanceof Deno.errors.NotFound ? "does not exist" : `can't be read (${error.message})`;
     throw new Fault(FAULT_CODES.notification, `the caFile ${path} ${is}`, {
       symptom: "file-unusable",
-      remedy: "copy it to every server",
+      remedy: "copy the CA file to every server",
     });
   });
 }
@@ -56,7 +56,9 @@ export class Secrets {
       ? this.#inAws.get(source.aws)!.read(signal)
       : readSecretFile(source.file, FAULT_CODES.notification, signal);
     const text = (await read).trim();
-    if (text === "") throw unusable(`the secret ${Object.values(source)[0]} is empty`, "write the secret into it");
+    if (text === "") {
+      throw unusable(`the secret ${Object.values(source)[0]} is empty`, "store the secret's value there");
+    }
     this.#texts.set(source, text);
     return text;
   }

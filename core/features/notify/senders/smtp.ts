@@ -47,7 +47,7 @@ export function smtpSender(destination: SmtpDestination, aws: StoreSettings): Se
         const next = (step: () => void) => (error?: Error | null) => error ? reject(error) : step();
         const send = () => connection.send({ from, to }, mail, next(resolve));
         connection.on("error", reject);
-        connection.on("end", () => reject(new Error("it has closed the connection")));
+        connection.on("end", () => reject(new Error("the server closed the connection")));
         connection.connect(next(auth ? () => connection.login(auth, next(send)) : send));
       });
       try {
@@ -55,9 +55,13 @@ export function smtpSender(destination: SmtpDestination, aws: StoreSettings): Se
       } catch (cause) {
         signal.throwIfAborted();
         const said = secrets.hideIn((cause as Error).message).slice(0, 300);
-        throw new Fault(FAULT_CODES.notification, `the mail server ${host}:${port} has not taken the mail: ${said}`, {
-          symptom: "not-delivered",
-        });
+        throw new Fault(
+          FAULT_CODES.notification,
+          `the mail server ${host}:${port} did not accept the message: ${said}`,
+          {
+            symptom: "not-delivered",
+          },
+        );
       } finally {
         connection.close();
       }

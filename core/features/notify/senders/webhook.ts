@@ -38,7 +38,7 @@ export function webhookSender(to: WebhookDestination, aws: StoreSettings): Sende
     async send(notification, signal) {
       const url = URL.parse(typeof to.url === "string" ? to.url : await secrets.read(to.url, signal));
       if (url === null || !/^https?:$/.test(url.protocol)) {
-        throw new Fault(FAULT_CODES.notification, "the secret of webhook.url is not a URL with https or http", {
+        throw new Fault(FAULT_CODES.notification, "the secret for webhook.url is not an https or http URL", {
           symptom: "url-invalid",
         });
       }
@@ -82,7 +82,7 @@ async function post(url: URL, init: Post, client: Deno.HttpClient, caCerts: stri
       await fetch(url, { ...init, method: "POST", client, redirect: "manual" });
     // Its words may repeat the request, and may have any length.
     await response.body?.cancel();
-    return response.ok ? undefined : `has answered ${response.status} ${response.statusText}`.trimEnd();
+    return response.ok ? undefined : `responded with ${response.status} ${response.statusText}`.trimEnd();
   } catch (thrown) {
     init.signal.throwIfAborted();
     const { message } = (thrown as Error).cause as Error | undefined ?? thrown as Error;

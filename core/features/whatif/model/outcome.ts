@@ -171,21 +171,23 @@ function decision(
     const line = trace.findLast((line) => line.ms <= untilMs && line.reason.code === code && is(line, group));
     return line && textOf(line);
   };
-  if (stopped && down) return latest("deactivating") ?? "An operator stopped it.";
+  if (stopped && down) return latest("deactivating") ?? "An operator stopped the group.";
   const [wait] = waits;
-  if (down && wait) return `${wait.server} waits: ${clause(wait.why)}.`;
+  if (down && wait) return `${wait.server} is waiting: ${clause(wait.why)}.`;
   if (down) {
-    return before.length === 0 ? `Nobody carried ${group} before either.` : "No server that runs could take it.";
+    return before.length === 0
+      ? `${group} was not running before the fault either.`
+      : `No running server could take over ${group}.`;
   }
   const won = two ? latest("won", two.fromMs) : latest("won");
   if (won !== undefined) return won;
   const keeper = after[0]!;
   const votes = stage.world.machine(keeper).engine?.view().votes;
   return votes
-    ? `${keeper} keeps ${group}: it sees ${
+    ? `${keeper} keeps ${group}: it has the votes of ${
       list(voters(votes.visible))
-    }, ${votes.visible.length} of ${votes.total} votes.`
-    : `${keeper} still serves ${group}, though its agent does not run.`;
+    }, ${votes.visible.length} of ${votes.total}.`
+    : `${keeper} still serves ${group}, although its agent is not running.`;
 }
 
 function is({ reason }: Line, group: string): boolean {

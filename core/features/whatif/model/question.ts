@@ -103,29 +103,31 @@ export function nameOf({ faults }: Pick<Question, "faults">): string {
 export function wordsOf(fault: Fault): string {
   switch (fault.kind) {
     case "kill":
-      return `agent of ${fault.server} is killed`;
+      return `the agent on ${fault.server} is killed`;
     case "crash":
       return fault.zone === undefined
         ? `${list(fault.servers)} ${fault.servers.length === 1 ? "loses" : "lose"} power`
         : `zone ${fault.zone} loses power`;
     case "cut":
-      return fault.both ? `link ${fault.from} - ${fault.to} is cut` : `what ${fault.from} sends to ${fault.to} is lost`;
+      return fault.both
+        ? `link ${fault.from} - ${fault.to} is cut`
+        : `packets from ${fault.from} to ${fault.to} are lost`;
     case "isolate":
       return `${fault.server} is isolated`;
     case "pause":
-      return `${fault.server} stands still for ${duration(fault.forMs)}`;
+      return `${fault.server} stalls for ${duration(fault.forMs)}`;
     case "suspend":
       return `${fault.server} is suspended for ${duration(fault.forMs)}`;
     case "hang":
-      return `the agent of ${fault.server} hangs for ${duration(fault.forMs)}`;
+      return `the agent on ${fault.server} hangs for ${duration(fault.forMs)}`;
     case "tie-breaker":
       return fault.servers
-        ? `${list(fault.servers)} ${fault.servers.length === 1 ? "does" : "do"} not reach the quorum vote`
-        : "no server reaches the quorum vote";
+        ? `${list(fault.servers)} can't reach the tie-breaker or witness`
+        : "no server can reach the tie-breaker or witness";
     case "witness-outage":
       return "witness is down";
     case "fence-fails":
-      return "fence does not work";
+      return "fencing fails";
     case "monitor":
       return `${fault.monitor} reports ${fault.status} on ${fault.server}`;
     case "move":
@@ -133,6 +135,6 @@ export function wordsOf(fault: Fault): string {
     case "stop":
       return `operator stops ${fault.group}`;
     case "leave":
-      return `${fault.server} leaves in order`;
+      return `${fault.server} shuts down its agent gracefully`;
   }
 }

@@ -26,7 +26,7 @@ export function witness(question: Question): Remedy {
 
 /** Adds a weak vote. */
 export function tieBreaker(question: Question): Remedy {
-  return { label: "with a tie-breaker, a weak vote", question: withSpec(question, { tieBreaker: true }) };
+  return { label: "with a tie-breaker (a weak vote)", question: withSpec(question, { tieBreaker: true }) };
 }
 
 /** Adds a server, so that their number is odd and no further vote is needed. */
@@ -37,9 +37,9 @@ export function anotherServer(question: Question): Remedy {
   const grown = withServers(spec, [...spec.servers, `server${number}`]);
   // A mirror has two copies, so the new server only votes for such a group.
   const groups = spec.groups.map((group, index) => group.mirrored ? group : grown.groups[index]!);
-  const more = spec.servers.length === 2 ? "with a third server" : "with one server more";
+  const more = spec.servers.length === 2 ? "with a third server" : "with one more server";
   return {
-    label: spec.tieBreaker || spec.witness ? `${more} in place of it` : more,
+    label: spec.tieBreaker || spec.witness ? `${more} instead of the tie-breaker or witness` : more,
     question: { ...question, spec: { ...grown, groups, tieBreaker: false, witness: false } },
   };
 }
@@ -53,7 +53,7 @@ export function secondServer(question: Question): Remedy {
 
 /** Adds a fence. */
 export function fence(question: Question, wait: "auto" | "always"): Remedy {
-  const label = wait === "auto" ? "with a fence" : "with a fence and wait: always";
+  const label = wait === "auto" ? "with fencing" : "with fencing and wait: always";
   return { label, question: withSpec(question, { fence: { wait } }) };
 }
 

@@ -48,7 +48,7 @@ const weakVote: Rule = (question, _outcome, { two }) => {
   if (two?.why !== "weak vote") return undefined;
   return {
     ...QUORUM,
-    text: "a tie-breaker is a weak vote, and both sides of the partition had it",
+    text: "a tie-breaker is a weak vote: both sides of the partition reached it and counted its vote",
     remedies: [
       remedies.witness(question),
       remedies.anotherServer(question),
@@ -67,7 +67,7 @@ const noMajority: Rule = (question, _outcome, group) => {
     return {
       keyPath: ["servers"],
       near: [],
-      text: "the servers that are left are no majority, for too many of them failed together",
+      text: "too many servers failed together, so the remaining servers have no quorum",
       remedies: [...remedies.elsewhere(question), ...(spec.fence ? [] : [remedies.fence(question, "auto")])],
     };
   }
@@ -75,8 +75,8 @@ const noMajority: Rule = (question, _outcome, group) => {
   return {
     ...QUORUM,
     text: alone
-      ? `with ${spec.servers.length} servers and no further vote, half of them are no majority`
-      : "the further vote was missing when it was needed",
+      ? `with ${spec.servers.length} servers and no witness or tie-breaker, half of the servers are not enough for quorum`
+      : "the vote of the witness or tie-breaker was unavailable when it was needed for quorum",
     remedies: [
       ...(spec.witness ? [] : [remedies.witness(question)]),
       ...(alone ? [remedies.tieBreaker(question)] : []),
@@ -96,14 +96,14 @@ const standstill: Rule = (question, _outcome, { two }) => {
     ? [remedies.withTiming(
       question,
       timingFor(10 * longestMs),
-      `with timing: { detection: ${10 * longestMs / 1_000}s }, whose pause is ${duration(longestMs)}`,
+      `with timing: { detection: ${10 * longestMs / 1_000}s }, which tolerates a stall of ${duration(longestMs)}`,
     )]
     : [];
   return {
     keyPath: ["fence"],
     near: ["timing"],
-    text: `a machine that stands still for more than ${duration(pauseMs)} still has what it had when it wakes up; ` +
-      "only a fence stops it from outside",
+    text: `a machine that stalls for more than ${duration(pauseMs)} still runs its groups when it resumes; ` +
+      "only fencing can stop it from outside",
     remedies: [remedies.fence(question, "always"), ...longer],
   };
 };
@@ -118,8 +118,8 @@ const slowDetection: Rule = (question, outcome, group) => {
   return {
     keyPath: ["timing"],
     near: ["servers"],
-    text: "most of the outage passed before another server might take over; a faster timing leaves less time for " +
-      "stopping and for pauses",
+    text: "most of the outage was the wait before a standby may take over; a faster timing shortens it, but leaves " +
+      "less time to stop groups and tolerates shorter stalls",
     remedies: remedies.fasterTimings(question),
   };
 };
@@ -131,7 +131,7 @@ const slowFence: Rule = (question, outcome, group) => {
   if (!spec.fence || group.down || waitedMs === 0 || waitedMs < group.outageMs / 2) return undefined;
   return {
     ...(spec.fence.wait === "always" ? { keyPath: ["fence", "wait"], near: ["fence"] } : QUORUM),
-    text: "most of the outage passed until the fence had confirmed that the silent server was off",
+    text: "most of the outage was the wait for fencing to confirm that the unreachable server was off",
     remedies: soundVotes(question),
   };
 };
@@ -142,7 +142,7 @@ const fenceStuck: Rule = (question, _outcome, group) => {
   return {
     keyPath: ["fence"],
     near: [],
-    text: "the failover waits for a fence that does not confirm; until it does, `baton confirm-stopped` answers for it",
+    text: "the failover waits until fencing confirms that the server is off, or until you run `baton confirm-stopped`",
     remedies: soundVotes(question),
   };
 };
@@ -151,7 +151,7 @@ const failoverByHand: Rule = (question, _outcome, group) => {
   if (!group.down || !waitsFor(group, "manual-failover")) return undefined;
   return {
     ...keyOf(group, "failover"),
-    text: "nobody takes it over before an operator says so",
+    text: "the group does not fail over until an operator starts it",
     remedies: [remedies.group(question, group.group, "with failover: auto", { failover: "auto" })],
   };
 };
@@ -160,7 +160,7 @@ const startedByHand: Rule = (question, outcome, group) => {
   if (!outcome.startedByHand.has(group.group)) return undefined;
   return {
     ...keyOf(group, "startup"),
-    text: "it did not start with the cluster; the simulated operator started it before anything happened",
+    text: "the group does not start with the cluster; the simulation started it manually before the first fault",
     remedies: [remedies.group(question, group.group, "with startup: auto", { startup: "auto" })],
     certain: true,
   };
@@ -174,8 +174,8 @@ const noServerOfIt: Rule = (question, outcome, group) => {
   if (!spec || !group.down || group.stopped || could.length === 0) return undefined;
   return {
     ...keyOf(group, "servers"),
-    text: `${list(could)} could go on with it but ${could.length === 1 ? "is" : "are"} not among its servers`,
-    remedies: [remedies.group(question, group.group, `with ${list(others)} among its servers`, {
+    text: `${list(could)} could take over but ${could.length === 1 ? "is" : "are"} not among the group's servers`,
+    remedies: [remedies.group(question, group.group, `with ${list(others)} among the group's servers`, {
       servers: [...spec.servers, ...others],
     })],
   };
@@ -187,7 +187,7 @@ const excluded: Rule = (question, _outcome, group) => {
   return {
     keyPath: ["exclusions", rule, "kind"],
     near: ["exclusions", rule],
-    text: "absolute keeps it down where there is no other server for it",
+    text: "an absolute exclusion keeps the group down when no other server is available for it",
     remedies: [remedies.normalExclusion(question, rule)],
   };
 };
@@ -198,7 +198,7 @@ const unwell: Rule = (question, _outcome, group) => {
   if (!group.down || monitor === undefined || !healthy) return undefined;
   return {
     ...keyOf(group, "healthy"),
-    text: `no server is left on which ${monitor} is not in error`,
+    text: `the monitor ${monitor} is failing on every remaining server`,
     remedies: [
       remedies.group(question, group.group, "with otherwise: any", { healthy: { ...healthy, otherwise: "any" } }),
     ],
@@ -211,7 +211,7 @@ const nobodySurvives: Rule = (question, _outcome, group) => {
   return {
     keyPath: ["survivor"],
     near: ["quorum"],
-    text: "after two carriers were found it stays down until an operator starts it",
+    text: "after a split brain, the group stays down until an operator starts it",
     remedies: [{ label: `with survivor: ${first}`, question: remedies.withSpec(question, { survivor: first }) }],
   };
 };
@@ -224,7 +224,7 @@ const switchedOff: Rule = (question, { trace }, group) => {
   return {
     keyPath: ["monitors", monitor, "recovery", "finalAction"],
     near: ["monitors", monitor],
-    text: "its final action took a server away that was needed",
+    text: "the monitor's final action took down a server that the group needed",
     remedies: [remedies.harmless(question, monitor)],
   };
 };
@@ -240,9 +240,9 @@ const slowStop: Rule = (question, { trace }, group) => {
   return {
     keyPath: ["timing"],
     near: ["emergencyStop"],
-    text: `stopping takes ${measured(needMs)}, but a server without lease has ${
+    text: `stopping takes ${measured(needMs)}, but a server that has lost its lease has only ${
       measured(spec.timing.stopMs * EMERGENCY_STOP_SHARE)
-    } for it; what is left then is answered by emergencyStop: ${spec.emergencyStop}`,
+    } for self-fencing; after that, it falls back to emergencyStop: ${spec.emergencyStop}`,
     remedies: [
       remedies.withTiming(question, timingFor(detectionMs), `with timing: { detection: ${detectionMs / 1_000}s }`),
     ],
@@ -257,7 +257,7 @@ const staysOff: Rule = (question, { trace }, group) => {
   return {
     keyPath: ["emergencyStop"],
     near: ["timing"],
-    text: "a server that could not stop in time goes down and stays off until somebody starts it",
+    text: "a server that cannot stop its groups in time goes down, and stays off until an operator starts it",
     remedies: [{
       label: "with emergencyStop: reboot",
       question: remedies.withSpec(question, { emergencyStop: "reboot" }),

@@ -104,7 +104,7 @@ export class Stage {
 
   /** Repairs everything: links, reach, fence, monitors, and servers that are down. */
   heal(): void {
-    this.world.tell("Everything is mended.");
+    this.world.tell("All faults are repaired.");
     this.world.heal();
     this.#mendFence();
     this.#isolated.clear();
@@ -198,7 +198,7 @@ export class Stage {
       this.world.after(everyMs, speak);
       const machine = this.world.machine(server);
       if (!machine.monitors.has(monitor)) return;
-      machine.deliver({ type: "verdict", monitor, verdict: { status, message: "it was asked to say so" } });
+      machine.deliver({ type: "verdict", monitor, verdict: { status, message: "simulated result" } });
     };
     // In the worst case, the last check was just over.
     this.world.after(everyMs, speak);
@@ -209,7 +209,7 @@ export class Stage {
     const { machines } = this.world;
     const machine = machines.find((each) => each.running && each.active(request.group)) ??
       machines.find(({ running }) => running);
-    if (!machine) return this.world.tell("refused: no server runs that could be asked.");
+    if (!machine) return this.world.tell("refused: no agent is running to accept the request.");
     const refused = machine.deliver({ type: "operator", request })?.refused;
     if (refused !== undefined) this.world.tell(sentence(`refused: ${clause(refused)}`));
   }

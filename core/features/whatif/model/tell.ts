@@ -46,7 +46,7 @@ export function outageText({ outages, outageMs, down, stopped, before }: GroupOu
   if (stopped && down) return "stopped";
   if (down) {
     const sinceMs = outages.at(-1)?.fromMs ?? 0;
-    return before.length === 0 && sinceMs <= 0 ? "never up" : `down from ${measured(sinceMs)} on`;
+    return before.length === 0 && sinceMs <= 0 ? "never online" : `down from ${measured(sinceMs)} to the end`;
   }
   if (outages.length === 0) return "none";
   const parts = outages.map(({ fromMs, untilMs }) => measured((untilMs ?? fromMs) - fromMs));
@@ -55,14 +55,14 @@ export function outageText({ outages, outageMs, down, stopped, before }: GroupOu
 
 /** Says which servers serve the group at the end. */
 export function afterText({ after }: GroupOutcome): string {
-  return after.length === 0 ? "nobody" : list(after);
+  return after.length === 0 ? "no server" : list(after);
 }
 
 /** Says whether two servers could carry the group, and why. */
 export function twoText(two: TwoCarriers | null): string {
   if (two === null) return "never";
-  const how = two.untilMs === null ? `from ${measured(two.fromMs)} on` : `for ${measured(two.totalMs)}`;
-  const why = two.why === "standstill" ? `${measured(two.stillMs)} of it standing still` : two.why;
+  const how = two.untilMs === null ? `from ${measured(two.fromMs)} to the end` : `for ${measured(two.totalMs)}`;
+  const why = two.why === "standstill" ? `one server stalled for ${measured(two.stillMs)} of that time` : two.why;
   return `${how} (${why})`;
 }
 
@@ -79,9 +79,9 @@ export function briefly({ groups }: Outcome, twice: readonly string[] = []): str
     const outage = outageText(group);
     const text = outage === "none" ? "no outage" : group.down ? outage : `outage ${outage}`;
     const two = group.two
-      ? `, two carriers ${twoText(group.two)}`
+      ? `, split brain ${twoText(group.two)}`
       : twice.includes(group.group)
-      ? ", never two carriers"
+      ? ", no split brain"
       : "";
     return `${groups.length === 1 ? "" : `${group.group} `}${text}${two}`;
   }).join(", ");
