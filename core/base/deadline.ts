@@ -62,10 +62,10 @@ export async function bounded<T>(
   // Registered before the work can add its own listener, so that without a grace the caller gets this reason.
   onAbort("a deadline", deadline.signal, () => {
     if (graceMs <= 0) return leave(deadline.signal.reason);
-    graceTimer ??= later("the grace after a deadline", graceMs, () => leave(deadline.signal.reason));
+    graceTimer ??= later("the grace period after a deadline", graceMs, () => leave(deadline.signal.reason));
   });
   const timer = later("a deadline", Math.max(0, Math.ceil(ms)), () => deadline.abort(timeout(ms)));
-  const off = onAbort("the end of what has a deadline", signal, passOn);
+  const off = onAbort("the abort of an operation with a deadline", signal, passOn);
   if (signal.aborted) passOn();
   try {
     // A drop-in in plain JavaScript may return no promise, or throw before it has one.
@@ -88,7 +88,7 @@ export async function until<T>(work: Promise<T>, signal: AbortSignal): Promise<T
   let off = () => {};
   const aborted = new Promise<never>((_, reject) => {
     if (signal.aborted) reject(signal.reason);
-    else off = onAbort("the end of a wait", signal, () => reject(signal.reason));
+    else off = onAbort("the abort of a wait", signal, () => reject(signal.reason));
   });
   try {
     return await Promise.race([work, aborted]);
@@ -115,7 +115,7 @@ export function isTimeout(thrown: unknown): thrown is DOMException {
 
 /** Returns the error of work that has had `ms` milliseconds. */
 export function timeoutError(ms: number): DOMException {
-  return new DOMException(`no answer within ${duration(Math.max(0, Math.ceil(ms)))}`, "TimeoutError");
+  return new DOMException(`no response within ${duration(Math.max(0, Math.ceil(ms)))}`, "TimeoutError");
 }
 
 // Waiting for time to pass. An abort makes `pause` throw its reason, and makes `elapsed` return false.
@@ -129,7 +129,7 @@ export async function pause(ms: number, signal: AbortSignal): Promise<void> {
 export function elapsed(ms: number, signal: AbortSignal): Promise<boolean> {
   if (signal.aborted) return Promise.resolve(false);
   return new Promise((resolve) => {
-    const off = onAbort("the end of a wait", signal, () => {
+    const off = onAbort("the abort of a wait", signal, () => {
       clearTimeout(timer);
       resolve(false);
     });

@@ -83,7 +83,7 @@ export async function directFetch(
     let length = 0;
     for await (const part of response.body ?? []) {
       length += part.length;
-      if (length > maxBytes) throw new TooLarge(`answer is larger than ${maxBytes} bytes`);
+      if (length > maxBytes) throw new TooLarge(`the response is larger than ${maxBytes} bytes`);
       parts.push(part);
     }
     return { status: response.status, bytes: Uint8Array.from(Buffer.concat(parts)) };
@@ -107,7 +107,7 @@ function clientFor(hostname: string, port: number, from: string | undefined): De
 /** `fetch` has no codes. Its message is a chain of causes, with the system's number of the error at its end. */
 function fateOf({ message, cause }: Error): string {
   const chain = cause instanceof Error ? cause.message : message;
-  if (/os error (111|10061)\b/.test(chain)) return "nobody listens there";
-  if (!chain.includes("(Connect)")) return "the connection was broken off";
+  if (/os error (111|10061)\b/.test(chain)) return "no process is listening on that port";
+  if (!chain.includes("(Connect)")) return "the connection was interrupted";
   return chain.split(": ").at(-1)!.replace(/ \(os error \d+\)$/, "");
 }

@@ -149,19 +149,19 @@ export class HttpConnection {
     for (let bytes = 0; length === undefined;) {
       const line = await this.#until(LINE_END, MAX_LINE_BYTES, PART_BYTES);
       const [, size] = CHUNK.exec(line?.toString("latin1") ?? "") ?? [];
-      if (size === undefined) throw new Error("the body is not in chunks");
+      if (size === undefined) throw new Error("the request body has invalid chunked encoding");
       bytes += parseInt(size, 16);
       if (bytes > maxBytes) return undefined;
       if (parseInt(size, 16) === 0) break;
       await this.#some(parseInt(size, 16), parts);
       if (!await this.#until(LINE_END, LINE_END.length, PART_BYTES)) {
-        throw new Error("a chunk has the wrong length");
+        throw new Error("a chunk of the request body has the wrong length");
       }
     }
     // Trailers after the last chunk are not used.
     while (length === undefined) {
       const line = await this.#until(LINE_END, MAX_LINE_BYTES, PART_BYTES);
-      if (!line) throw new Error("the body has no end");
+      if (!line) throw new Error("the chunked request body is not terminated");
       if (line.length === 0) break;
     }
     return Uint8Array.from(Buffer.concat(parts));
@@ -170,7 +170,7 @@ export class HttpConnection {
   /** Reads the next `bytes` bytes. */
   async #some(bytes: number, into: Buffer[]): Promise<void> {
     for (let missing = bytes; missing > 0;) {
-      if (this.#left.length === 0 && !await this.#read(PART_BYTES)) throw new Error("the body ended early");
+      if (this.#left.length === 0 && !await this.#read(PART_BYTES)) throw new Error("the request body is truncated");
       const part = this.#left.subarray(0, missing);
       this.#left = this.#left.subarray(part.length);
       missing -= part.length;

@@ -223,7 +223,7 @@ export class HttpServer {
   /** Ends the connection after `ms`, unless it is called again. */
   #within(guest: Guest, ms: number): void {
     clearTimeout(guest.timer);
-    guest.timer = later("the end of a connection", ms, () => end(guest));
+    guest.timer = later("a connection timeout", ms, () => end(guest));
   }
 }
 

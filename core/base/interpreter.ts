@@ -33,11 +33,11 @@ export function interpreterProblem(
   const [interpreter = "", option] = line.slice(2).trim().split(/\s+/);
   if (line.endsWith("\r")) {
     return {
-      said: "its first line ends with a carriage return, as Windows writes lines, " +
+      said: "its first line ends with a carriage return (a Windows line ending), " +
         (option === undefined
           ? `so its interpreter ${interpreter} is not found`
-          : `which ${interpreter} takes for a part of ${option}`),
-      remedy: `give it the line ends of Unix: sed -i 's/\\r$//' ${path}`,
+          : `which ${interpreter} reads as part of ${option}`),
+      remedy: `convert it to Unix line endings: sed -i 's/\\r$//' ${path}`,
     };
   }
   if (interpreter === "" || isThere(interpreter)) return undefined;

@@ -37,12 +37,12 @@ export function unusable(ip: string): string | undefined {
 }
 
 const UNUSABLE: readonly (readonly [cidr: string, kind: string])[] = [
-  ["0.0.0.0/8", "not the address of a machine"],
-  ["127.0.0.0/8", "the loopback address of each machine"],
+  ["0.0.0.0/8", "not a valid host address"],
+  ["127.0.0.0/8", "a loopback address"],
   ["169.254.0.0/16", "a link-local address"],
   ["224.0.0.0/4", "a multicast address"],
   ["240.0.0.0/4", "a reserved address"],
-  ["::/127", "the loopback address of each machine"],
+  ["::/127", "a loopback address"],
   ["fe80::/10", "a link-local address"],
   ["ff00::/8", "a multicast address"],
 ];

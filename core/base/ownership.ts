@@ -16,7 +16,7 @@ const GROUP = 0o020;
 const STICKY = 0o1000;
 /** Most links that are followed; a longer chain is taken for a loop. */
 const MAX_LINKS = 40;
-const MEANS = "anyone who can write there controls what the agent does with its rights";
+const MEANS = "anyone with write access to it can run code with the agent's privileges";
 
 /** The owner and the mode of a file. */
 type Mine = Pick<Deno.FileInfo, "uid" | "gid" | "mode" | "isDirectory" | "isSymlink">;
@@ -77,7 +77,7 @@ export async function exposed(path: string, self: Account = SELF): Promise<Expos
         : exposedAs(one, info, self);
       if (found !== undefined) return found;
       if (!info.isSymlink) continue;
-      if (++links > MAX_LINKS) throw new Error(`${path} leads through more than ${MAX_LINKS} links`);
+      if (++links > MAX_LINKS) throw new Error(`${path} resolves through more than ${MAX_LINKS} symbolic links`);
       // The target of the link is checked by its own path.
       const target = resolve(dirname(one), await Deno.readLink(one));
       waiting.push(one === file ? target : join(target, file.slice(one.length + 1)));
@@ -106,24 +106,23 @@ export function exposedAs(
   self: Account = SELF,
 ): Exposed | undefined {
   if (uid === null || mode === null) return undefined;
-  const shown = `${path} belongs to ${accountName(uid)} and has the mode ${
-    (mode & 0o7777).toString(8).padStart(4, "0")
-  }`;
+  const shown = `${path} is owned by ${accountName(uid)} and has mode ${(mode & 0o7777).toString(8).padStart(4, "0")}`;
   if (uid !== 0 && uid !== self.uid) {
     const owner = self.uid === 0 ? "root" : String(self.uid);
     const remedy = path === accountRow(uid)?.[5] || /^\/home\/[^/]+$/.test(path)
-      ? "move it out of that home folder, for example to /etc/baton; `baton install --now` does that for cluster.yaml"
+      ? "move the file out of that home directory, for example to /etc/baton; " +
+        "`baton install --now` does that for cluster.yaml"
       : `run \`chown ${isSymlink ? "-h " : ""}${owner} ${path}\``;
     return { message: `${shown}: ${MEANS}`, remedy };
   }
   // A link has no mode of its own.
   if (isSymlink || (isDirectory && (mode & STICKY) !== 0)) return undefined;
   if ((mode & OTHERS) !== 0) {
-    return { message: `${shown}: everybody may write there, and ${MEANS}`, remedy: `run \`chmod go-w ${path}\`` };
+    return { message: `${shown}: it is world-writable, and ${MEANS}`, remedy: `run \`chmod go-w ${path}\`` };
   }
   // The account's own group usually has no other members.
   if ((mode & GROUP) !== 0 && gid !== 0 && gid !== self.gid) {
-    return { message: `${shown}: the group ${gid} may write there, and ${MEANS}`, remedy: `run \`chmod g-w ${path}\`` };
+    return { message: `${shown}: it is writable by group ${gid}, and ${MEANS}`, remedy: `run \`chmod g-w ${path}\`` };
   }
   return undefined;
 }

@@ -9,12 +9,14 @@ export async function readSecretFile(path: string, code: FaultCode, signal: Abor
     new Fault(code, message, { symptom: "file-unusable", remedy });
   const bytes = await Deno.readFile(path, { signal }).catch((error: Error) => {
     const is = error instanceof Deno.errors.NotFound ? "does not exist" : `can't be read (${error.message})`;
-    throw unusable(`the secret ${path} ${is}`, "copy it to every server");
+    throw unusable(`the secret file ${path} ${is}`, "copy it to every server");
   });
   const open = await exposed(path);
-  if (open !== undefined) throw unusable(`the secret ${open.message}`, open.remedy);
+  if (open !== undefined) throw unusable(`the secret file ${open.message}`, open.remedy);
   const hiding = await hidingCommand(path);
-  if (hiding !== undefined) throw unusable(`the secret ${path} can be read by others`, `run \`${hiding}\``);
+  if (hiding !== undefined) {
+    throw unusable(`the secret file ${path} is readable by other accounts`, `run \`${hiding}\``);
+  }
   // Windows PowerShell writes UTF-16.
   return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
 }

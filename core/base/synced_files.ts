@@ -36,8 +36,9 @@ export async function sameRights(path: string, like: string): Promise<void> {
       await Deno.chown(path, was.uid, was.gid);
     } catch (error) {
       throw new Error(
-        `${like} belongs to user ${was.uid} and group ${was.gid}, and this agent can't give its new version to them ` +
-          `(${(error as Error).message}): let the agent run as root or as they, or chown the file to those it runs as`,
+        `${like} is owned by user ${was.uid} and group ${was.gid}, and the agent can't give the new version of the ` +
+          `file the same owner (${(error as Error).message}): run the agent as root or as that user and group, or ` +
+          "chown the file to the agent's account",
       );
     }
   }

@@ -28,7 +28,7 @@ export type Place = "itself" | "above";
 export function writerIn(path: string, { owner, allowed }: Rights, place: Place, self?: string) {
   if (!isTrusted(owner, self)) {
     return {
-      who: `belongs to ${NAMES[owner] ?? owner}`,
+      who: `is owned by ${NAMES[owner] ?? owner}`,
       remedy: `icacls ${powerShellWord(path)} /setowner *S-1-5-32-544`,
     };
   }
@@ -37,7 +37,7 @@ export function writerIn(path: string, { owner, allowed }: Rights, place: Place,
       !isTrusted(account, self) && (place === "above" ? !inheritedOnly && mask & REPLACE : mask & CHANGE)
     ) ?? {};
   if (account === undefined) return undefined;
-  return { who: `can be changed by ${NAMES[account] ?? account}`, remedy: without(account, path) };
+  return { who: `can be modified by ${NAMES[account] ?? account}`, remedy: without(account, path) };
 }
 
 /** Returns the command that keeps such accounts from reading a file; undefined if none can. */

@@ -9,11 +9,11 @@ export const AGENT_KEYS = {
   status: {
     type: "endpoint",
     default: "127.0.0.1:7711",
-    description: "where the status endpoint listens for this machine: a loopback address",
+    description: "loopback address and port on which the agent serves its status endpoint (HTTP API and console)",
   },
   statusNeedsToken: {
     type: "boolean",
     default: false,
-    description: "true: reading the status endpoint needs a token on this machine too (baton token view)",
+    description: "require a token to read the status endpoint, even from this machine (see baton token view)",
   },
 } as const satisfies ShapeKeys;

@@ -253,20 +253,22 @@ function refusals(before: ClusterConfig, after: ClusterConfig): string[] {
   const found: string[] = [];
   if (before.cluster !== after.cluster) {
     found.push(
-      `cluster: ${before.cluster} can't become ${after.cluster} while it runs, because servers of different ` +
-        "clusters ignore each other. Stop all agents, give the file another state folder, copy it, and start them",
+      `cluster: a running cluster can't be renamed from ${before.cluster} to ${after.cluster}, because servers with ` +
+        "different cluster names ignore each other. Stop all agents, set a new state directory in cluster.yaml, " +
+        "copy cluster.yaml to all servers, and start the agents",
     );
   }
   if (before.keyFile !== after.keyFile) {
     found.push(
-      "key: only an agent that starts reads another key file. To change the key itself, write the new one into " +
-        "the existing file (baton key --add). To change the path, stop all agents, copy file and key, and start " +
-        "them",
+      "key: the path of the key file can't change while the agents are running. To change the key itself, add the " +
+        "new key to the existing key file (baton key --add). To change the path, stop all agents, copy " +
+        "cluster.yaml and the key file to all servers, and start the agents",
     );
   }
   if (before.stateDir !== after.stateDir) {
     found.push(
-      "state: this folder holds the votes. Stop one agent at a time, move its folder, and change its file",
+      "state: the state directory holds the server's votes and can't change while the agent is running. On one " +
+        "server at a time, stop the agent, move the directory, and edit cluster.yaml there",
     );
   }
   for (const { name, resources } of after.groups.filter(isMirrored)) {
@@ -275,8 +277,9 @@ function refusals(before: ClusterConfig, after: ClusterConfig): string[] {
     );
     if (had === 0 || had === has) continue;
     found.push(
-      `the mirror of ${name} has ${had} volume${had === 1 ? "" : "s"} and can't get ${has}, because a copy is whole ` +
-        "only with all of them. Make a new mirror in a new group, and copy the data into it",
+      `the mirror disk of ${name} can't change from ${had} volume${had === 1 ? "" : "s"} to ${has}, because a ` +
+        "replica is complete only with all of its volumes. Create a new mirror disk in a new group, and copy the " +
+        "data to it",
     );
   }
   return found;
@@ -289,17 +292,19 @@ function voteRefusals(before: ClusterConfig, after: ClusterConfig): string[] {
   const surplus = next.filter((vote) => !old.includes(vote));
   if (missing.length + surplus.length > 1) {
     const said = [
-      ...missing.map((vote) => `without ${voteName(vote)}`),
-      ...surplus.map((vote) => `with ${voteName(vote)}`),
+      ...missing.map((vote) => `removes ${voteName(vote)}`),
+      ...surplus.map((vote) => `adds ${voteName(vote)}`),
     ];
     found.push(
-      "votes can only change one at a time, because otherwise two majorities could exist without a common " +
-        `server: this file changes ${missing.length + surplus.length} (${said.join(", ")}). Apply one file for ` +
-        "each of them",
+      "votes can only change one at a time, because otherwise two separate majorities could form, but this " +
+        `configuration changes ${missing.length + surplus.length} votes (${said.join(", ")}). Apply each change ` +
+        "separately",
     );
   }
   if (missing.length + surplus.length === 1 && differenceBetween(before, after).witness) {
-    found.push("votes can only change one at a time: apply one file for the other witness, and one for the server");
+    found.push(
+      "votes can only change one at a time: replace the witness and change the servers in separate steps",
+    );
   }
   return found;
 }
@@ -310,8 +315,8 @@ function warnings(before: ClusterConfig, after: ClusterConfig, common: readonly 
   const found: string[] = [];
   if (before.quorum.length > 0 && after.quorum.length > 0 && text(before.quorum) !== text(after.quorum)) {
     found.push(
-      "quorum: until all servers have the new file, some ask the old tie-breakers and some the new ones; in a " +
-        "partition during that time both sides could find a tie-breaker",
+      "quorum: until all servers have the new configuration, some probe the old tie-breakers and some the new ones; " +
+        "in a network partition during that time, both sides could get a tie-breaker's vote",
     );
   }
   return found;
@@ -372,7 +377,7 @@ export function secretOptions(...configs: readonly ClusterConfig[]): Set<string>
  * `ConfigError` for text that is not YAML.
  */
 export function keyChanges(before: string, after: string, secrets: ReadonlySet<string> = new Set()): KeyChange[] {
-  const [old, next] = [valuesByKey(before, "the old file"), valuesByKey(after, "the new file")];
+  const [old, next] = [valuesByKey(before, "the old configuration"), valuesByKey(after, "the new configuration")];
   const changes: KeyChange[] = [];
   for (const [key, to] of next) {
     const from = old.get(key);

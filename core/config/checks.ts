@@ -21,23 +21,28 @@ const INTERVAL_MS = 5_000;
 const TIMEOUT_MS = 20_000;
 
 const KEYS = {
-  type: { type: "string", required: true, description: "a built-in monitor type, or the name of a drop-in" },
+  type: {
+    type: "string",
+    required: true,
+    description: "monitor type of the check: a built-in type, or the name of a drop-in",
+  },
   ...COMMON_MONITOR_KEYS,
   interval: {
     ...COMMON_MONITOR_KEYS.interval,
-    description: "time between two checks; default: 5s, or that of the type if it is shorter",
+    description: "time between two runs of the check; default: 5s, or the type's default if that is shorter",
   },
   timeout: {
     ...COMMON_MONITOR_KEYS.timeout,
-    description: "time after which a check has failed; default: 20s, or that of the type if it is shorter",
+    description: "time after which a check that has not finished counts as failed; default: 20s, or the type's " +
+      "default if that is shorter",
   },
   individually: INDIVIDUALLY_SHAPE,
 } as const satisfies ShapeKeys;
 
 export const CHECK_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a monitor that must pass before the resource counts as started, and watches it from then on; write " +
-    `the options of the type beside these keys; host defaults to ${HOST}`,
+  description: "health check that must pass before the resource counts as started, and then keeps monitoring the " +
+    `resource; the options of its type go next to type, and the option host defaults to ${HOST}`,
   plugin: "monitor",
   later: ["successes"],
   filled: ["host"],
@@ -60,7 +65,7 @@ export async function readCheck(
   if (!("group" in recovery.target) || recovery.target.group !== resource.group) {
     context.problems.add(
       (recoveryAt?.get("target") ?? at).place,
-      `a check recovers its own group; set ${resource.group} or one of its resources as target`,
+      `a check can only recover its own group; set recovery.target to ${resource.group} or one of its resources`,
       FAULT_CODES.fileSense,
     );
   }

@@ -79,7 +79,7 @@ export function checkClaims(
             say(
               `port ${value}`,
               place,
-              `the interconnect of ${server} uses port ${value}, also for TCP; choose another`,
+              `${server} already uses port ${value} (UDP and TCP) for its interconnect; choose another port`,
             );
           }
           const mine: Claimed = { claim, resource: config, server, shown, place };
@@ -130,9 +130,10 @@ function twice({ claim, shown, server, resource }: Claimed, owner: Claimed): str
   const where = resource.group === owner.resource.group ? "the same group" : `the group ${owner.resource.group}`;
   const scope = claim.within === "cluster" ? "" : ` on ${server}`;
   return `the ${claim.what} ${shown}${scope} already belongs to ${owner.resource.name} of ${where} (line ` +
-    `${owner.place.line}); two resources would take it from each other: give each its own, or remove one`;
+    `${owner.place.line}); two resources can't share it: use a different value for each, or remove one resource`;
 }
 
 function interconnectProblem(ip: string, server: string): string {
-  return `${ip} is an interconnect address of ${server}, which would lose it; choose an address that no server has`;
+  return `${ip} is an interconnect address of ${server}, and a resource would take it away from that server; choose ` +
+    "an address that no server uses";
 }

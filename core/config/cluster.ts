@@ -42,13 +42,14 @@ const PREFLIGHT_KEYS = {
     min: 0,
     max: 86_400_000,
     default: "10m",
-    description: "time between two preflights, 1m or longer; 0s: only on request",
+    description: "time between two preflight checks, at least 1m; 0s runs them only on request",
   },
 } as const satisfies ShapeKeys;
 
 const PREFLIGHT_SHAPE: SectionShape<typeof PREFLIGHT_KEYS> = {
   form: "section",
-  description: "how often a running agent checks whether it could carry its groups; this never moves a group",
+  description: "periodic preflight check, in which each agent verifies that its server could run its groups; a " +
+    "preflight never moves a group",
   keys: PREFLIGHT_KEYS,
 };
 
@@ -56,19 +57,19 @@ const AWS_KEYS = {
   region: {
     type: "string",
     pattern: { test: /^[a-z]{2,4}(-[a-z]+)+-\d{1,2}$/, expected: "a region like ap-northeast-1" },
-    description: "AWS region; default: that of the SDK, on EC2 that of the instance",
+    description: "AWS region; default: the AWS SDK's default region, which on EC2 is the region of the instance",
   },
   timeout: {
     type: "duration",
     min: 100,
     max: 300_000,
     default: "5s",
-    description: "time limit of one call to EC2 or the metadata service",
+    description: "timeout for one call to the EC2 API or the instance metadata service",
   },
   watchInstances: {
     type: "boolean",
     default: false,
-    description: "ask EC2 about the instances of the other servers: their state, status checks and scheduled events",
+    description: "query EC2 for the instance state, status checks and scheduled events of the other servers",
   },
   proxy: {
     type: "string",
@@ -76,37 +77,44 @@ const AWS_KEYS = {
       test: /^(?:none|https?:\/\/[^\s/?#]+\/?)$/,
       expected: "none or the URL of a proxy such as http://proxy.example.com:3128",
     },
-    description: "HTTP proxy for calls to AWS; none: no proxy; default: HTTPS_PROXY, except for the hosts in NO_PROXY",
+    description: "URL of the HTTP proxy for calls to AWS, or none for no proxy; default: HTTPS_PROXY, except for the " +
+      "hosts in NO_PROXY",
   },
   kmsKeys: {
     type: "strings",
     single: true,
     pattern: {
       test: /^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key\/[\w-]+$/,
-      expected: "the ARN of a key, not of an alias",
+      expected: "the ARN of a KMS key, not of an alias",
     },
-    description: "your own keys of KMS that encrypt a volume, bucket, topic or secret of this file; for iam-policy",
+    description: "ARNs of the customer managed KMS keys that encrypt a volume, bucket, topic or secret in this " +
+      "configuration; baton iam-policy includes permissions for them",
   },
   caBundle: {
     type: "path",
-    description:
-      "PEM file with further trusted CA certificates, the same path on every server; default: AWS_CA_BUNDLE; " +
-      "NODE_EXTRA_CA_CERTS counts too",
+    description: "PEM file with additional CA certificates to trust for calls to AWS, at the same path on every " +
+      "server; default: AWS_CA_BUNDLE. Certificates in NODE_EXTRA_CA_CERTS are also trusted",
   },
 } as const satisfies ShapeKeys;
 
-const AWS: SectionShape<typeof AWS_KEYS> = { form: "section", description: "access to AWS", keys: AWS_KEYS };
+const AWS: SectionShape<typeof AWS_KEYS> = {
+  form: "section",
+  description: "settings for calls to AWS APIs",
+  keys: AWS_KEYS,
+};
 
 const KEYS = {
   cluster: { type: "string", required: true, pattern: NAME, description: "the name of the cluster" },
   key: {
     type: "path",
     default: "baton.key",
-    description: "file with the key that all servers share, relative to this file; default baton.key",
+    description:
+      "file with the secret cluster key that all servers share, relative to cluster.yaml; default: baton.key",
   },
   state: {
     type: "path",
-    description: "folder for state and journal; default /var/lib/baton, on Windows %ProgramData%\\baton",
+    description:
+      "directory for the agent's state and journal; default: /var/lib/baton, or %ProgramData%\\baton on Windows",
   },
   ...AGENT_KEYS,
   https: HTTPS_SHAPE,
@@ -117,9 +125,8 @@ const KEYS = {
       test: /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,254}$/,
       expected: "a host name like server1.example.internal, without a port",
     },
-    description:
-      "host names for requests to the status endpoint, besides addresses, localhost, the name of this machine " +
-      "and the names of the servers; requests for other names are refused",
+    description: "additional host names that the status endpoint accepts in requests; IP addresses, localhost, this " +
+      "machine's name and the server names are always accepted, and all other names are refused",
   },
   timing: TIMING_SHAPE,
   aws: AWS,
@@ -132,7 +139,8 @@ const KEYS = {
   tieBreaker: {
     type: "string",
     oneOf: ["any", "all"],
-    description: "with several tie-breakers: any: one answer is enough; all: each must answer; default any",
+    description: "how many of several tie-breakers must respond for a server to get their vote: any (at least one) " +
+      "or all; default: any",
   },
   fence: FENCE_SHAPE,
   exclusions: EXCLUSIONS_SHAPE,
@@ -145,7 +153,7 @@ const KEYS = {
 /** The whole file. */
 export const CLUSTER_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a failover cluster",
+  description: "configuration of a Baton failover cluster",
   keys: KEYS,
 };
 
@@ -275,8 +283,9 @@ function readAws(at: Cursor | undefined, context: FileContext): AwsConfig {
   if (values.proxy?.includes("@")) {
     // Reported without its value, which may contain a password.
     const place = (written.get("proxy") ?? at).place;
-    const why = "all servers share this file, and it is shown; put them into HTTPS_PROXY in the agent's environment";
-    context.problems.add(place, `has a user or a password: ${why}`, FAULT_CODES.fileSense);
+    const why = "cluster.yaml is copied to all servers and displayed; set HTTPS_PROXY in the agent's environment " +
+      "instead";
+    context.problems.add(place, `must not contain a user name or password, because ${why}`, FAULT_CODES.fileSense);
   }
   return {
     ...defined({ region: values.region, kmsKeys: values.kmsKeys }),
@@ -301,17 +310,26 @@ function checkLimits(
   { problems, warnings }: FileContext,
 ): void {
   const many = servers.length > 1 ? groups.length : 0;
-  const advice = `put resources that move together into one group, or make several clusters`;
+  const advice = "combine resources that move together into one group, or split the cluster";
   if (many > GROUPS.most) {
-    problems.add(written.get("groups")!.keyPlace, `${many} groups fit no heartbeat, at most ${GROUPS.most}; ${advice}`);
+    problems.add(
+      written.get("groups")!.keyPlace,
+      `${many} groups do not fit in a heartbeat (the limit is ${GROUPS.most}); ${advice}`,
+    );
   } else if (many > GROUPS.safe) {
-    warnings.push(`groups: more than ${GROUPS.safe} may not fit a heartbeat, and no server would be heard; ${advice}`);
+    warnings.push(
+      `groups: more than ${GROUPS.safe} groups may not fit in a heartbeat, which would make every server ` +
+        `appear unreachable; ${advice}`,
+    );
   }
   const mirrored = groups.filter(({ resources }) => resources.some(({ plugin }) => plugin.mirrored));
   for (const { name, hostname = name } of servers) {
     if (/^\w[\w.-]*$/.test(hostname) || !mirrored.some(({ servers }) => servers.includes(name))) continue;
     const at = written.get("servers")!.get(name)!;
-    problems.add((at.get("hostname") ?? at).place, "a mirror needs a host name of letters, digits and . _ -");
+    problems.add(
+      (at.get("hostname") ?? at).place,
+      "a mirror disk requires a host name that contains only letters, digits and . _ -",
+    );
   }
 }
 
@@ -329,7 +347,10 @@ function readPreflight(at: Cursor | undefined, context: FileContext): PreflightC
   const intervalMs = values.interval;
   if (intervalMs > 0 && intervalMs < LEAST_MS) {
     const place = (written.get("interval") ?? at).place;
-    context.problems.add(place, `is ${duration(intervalMs)}: write 1m or longer, or 0s for none`);
+    context.problems.add(
+      place,
+      `is ${duration(intervalMs)}, but must be at least 1m, or 0s to disable periodic preflights`,
+    );
   }
   return { intervalMs };
 }

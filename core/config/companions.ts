@@ -47,7 +47,7 @@ export async function readCompanions(
   for (const one of [...wanted.filter((one) => !yields(one)), ...wanted.filter(yields)]) {
     while (yields(one) && context.names.get(one.name)) one.name += "w";
     const { place } = one.resource;
-    context.names.claim(one.name, "companion monitor", { ...place, keyPath: `${place.keyPath}.monitor` });
+    context.names.claim(one.name, "automatic monitor", { ...place, keyPath: `${place.keyPath}.monitor` });
   }
   const companions: MonitorConfig[] = [];
   for (const { name, resource, asked } of wanted) {
@@ -82,7 +82,7 @@ function hasCompanion({ config, monitorAt }: ReadResource, context: FileContext)
     if (monitorAt !== undefined) {
       context.problems.add(
         monitorAt.keyPlace,
-        `the type ${config.type} has no monitor of its own; remove the key, or add a monitor under monitors`,
+        `the type ${config.type} has no automatic monitor; remove this key, or define a monitor under monitors`,
         FAULT_CODES.fileSense,
       );
     }
@@ -110,7 +110,8 @@ async function readCompanion(
   if (serversOfTarget(recovery.target, groups) === undefined) {
     context.problems.add(
       (section?.written.get("recovery") ?? resource.typeAt).place,
-      `a companion runs where its target is active; set the group ${config.group} or one of its resources as target`,
+      "a resource's automatic monitor runs only where its recovery target is active; set recovery.target to the " +
+        `group ${config.group} or one of its resources`,
       FAULT_CODES.fileSense,
     );
   }
@@ -168,7 +169,7 @@ async function askEach(
       const said = error instanceof Error ? error.message : String(error);
       context.problems.add(
         resource.typeAt.place,
-        `companion of the type ${config.type} failed: ${said}`,
+        `the companion function of the type ${config.type} failed: ${said}`,
         FAULT_CODES.fileType,
       );
       return undefined;
@@ -182,7 +183,8 @@ async function askEach(
   const [type, ...others] = types;
   if (type === undefined) return undefined;
   if (others.length > 0) {
-    const message = `the type ${config.type} has different monitors on different servers: ${[...types].join(", ")}`;
+    const message = `the type ${config.type} would add different monitor types on different servers: ` +
+      [...types].join(", ");
     context.problems.add(resource.typeAt.place, message, FAULT_CODES.fileType);
     return undefined;
   }

@@ -20,14 +20,14 @@ const TIMEOUT = { type: "duration", min: 1_000, max: DAY_MS, default: "30m" } as
 const DEFAULT_TIMEOUT_MS = 1_800_000;
 
 const START_KEYS = {
-  group: { type: "string", required: true, description: "the group that must be online first" },
+  group: { type: "string", required: true, description: "name of the group that must be online first" },
   ...START_AFTER_KEYS,
-  timeout: { ...TIMEOUT, description: "how long to wait" },
+  timeout: { ...TIMEOUT, description: "how long to wait for the other group before onTimeout applies" },
 } as const satisfies ShapeKeys;
 
 const START: SectionShape<typeof START_KEYS> = {
   form: "section",
-  description: "a group to wait for",
+  description: "a group that must be online before this group starts",
   keys: START_KEYS,
 };
 
@@ -35,33 +35,40 @@ const NAME = { type: "string", description: "the name of a group" } as const;
 
 export const START_AFTER_SHAPE = {
   form: "list",
-  description: "groups that must be online before this one starts: names, or sections with more keys",
+  description: "groups that must be online before this group starts; each entry is a group name, or a map with the " +
+    "key group and further settings",
   word: NAME,
   section: START,
 } as const satisfies ListShape;
 
 const STOP_KEYS = {
-  groups: { type: "strings", single: true, required: true, description: "the groups that must be down first" },
+  groups: { type: "strings", single: true, required: true, description: "names of the groups that must be down first" },
   at: {
     type: "strings",
     single: true,
-    description:
-      "when to wait: group (an operator stops it), server (its server leaves), cluster (all servers leave); " +
-      "default cluster",
+    description: "which stops wait for the other groups: group (an operator stops this group), server (the agent on " +
+      "its server shuts down), cluster (the whole cluster shuts down); default: cluster",
   },
-  timeout: { ...TIMEOUT, description: "how long to wait; then the group stops anyway" },
+  timeout: {
+    ...TIMEOUT,
+    description: "how long to wait for the other groups; after this time, the group stops anyway",
+  },
 } as const satisfies ShapeKeys;
 
 const STOP: SectionShape<typeof STOP_KEYS> = {
   form: "section",
-  description: "for which groups, when and how long to wait",
+  description: "which groups to wait for before stopping, on which occasions, and for how long",
   keys: STOP_KEYS,
 };
 
 export const STOP_AFTER_SHAPE = {
   form: "word-or-section",
-  description: "groups that must be down before this one stops in order",
-  word: { type: "strings", single: true, description: "names of groups; waits for them when the whole cluster stops" },
+  description: "groups that must be down before this group stops gracefully",
+  word: {
+    type: "strings",
+    single: true,
+    description: "names of the groups to wait for when the whole cluster shuts down",
+  },
   section: STOP,
 } as const satisfies WordOrSectionShape;
 
@@ -102,7 +109,10 @@ export function readStopAfter(at: Cursor | undefined, context: FileContext): Sto
   const occasions = values.at ?? ["cluster"];
   const wrong = occasions.find((occasion) => !["group", "server", "cluster"].includes(occasion));
   if (wrong !== undefined) {
-    context.problems.add((written.get("at") ?? at).place, `must be some of group, server, cluster (it is "${wrong}")`);
+    context.problems.add(
+      (written.get("at") ?? at).place,
+      `must be one or more of group, server, cluster (got "${wrong}")`,
+    );
   }
   if (values.groups === undefined) return undefined;
   return {
@@ -145,7 +155,7 @@ export function checkDependencies(at: Cursor | undefined, groups: readonly Waiti
       for (const member of path) reported.add(member);
       context.problems.add(
         place,
-        `forms a circle: ${path.join(" waits for ")}; remove one of them`,
+        `forms a dependency cycle: ${path.join(" waits for ")}; remove one of these dependencies`,
         FAULT_CODES.fileSense,
       );
     }
@@ -167,7 +177,7 @@ const RULE: SectionShape<typeof KEYS> = { form: "section", description: "an excl
 
 export const EXCLUSIONS_SHAPE = {
   form: "table",
-  description: "rules that keep groups on different servers, by name",
+  description: "exclusion rules, by name; each rule keeps a set of groups on different servers",
   of: RULE,
 } as const satisfies TableShape;
 
@@ -190,7 +200,7 @@ export function readExclusions(
     if (values.groups !== undefined && members.length < 2) {
       context.problems.add(
         listAt,
-        "a rule needs two groups or more; one alone excludes nothing",
+        "an exclusion rule requires at least two different groups",
         FAULT_CODES.fileSense,
       );
     }

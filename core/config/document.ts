@@ -57,7 +57,7 @@ export class Cursor {
     if (isAlias(node) && this.broken) {
       source.problems.add(
         this.place,
-        `*${node.source} refers to nothing; put &${node.source} before the value that it means`,
+        `the alias *${node.source} has no anchor; put &${node.source} before the value that it refers to`,
         FAULT_CODES.fileText,
       );
     }
@@ -142,8 +142,8 @@ export class Cursor {
         this.source.problems.add(
           placeAt(this.source, keyOffset, this.path),
           isMap(keyNode)
-            ? "has {{ }} of a template that was not filled in"
-            : "has a key that is not a word; write `name: value`",
+            ? "contains an unexpanded template placeholder ({{ }})"
+            : "has a key that is empty or not plain text; use the form `name: value`",
           FAULT_CODES.fileText,
         );
         continue;
@@ -154,7 +154,7 @@ export class Cursor {
       const place = placeAt(this.source, keyOffset, path);
       const first = entries.get(key);
       if (first !== undefined) {
-        const message = `is here for the second time; remove this one or the one in line ${first.place.line}`;
+        const message = `is a duplicate key; remove it here or in line ${first.place.line}`;
         this.source.problems.add(place, message);
         continue;
       }
@@ -173,7 +173,10 @@ export class Cursor {
     for (const map of merged.value.form === "list" ? merged.value.items() : [merged.value]) {
       const isSound = map.form === "map" && merges.left-- > 0;
       if (!isSound && !map.broken && merges.left >= -1) {
-        this.source.problems.add(merged.place, `can merge only other maps, up to ${MAX_MERGES}`);
+        this.source.problems.add(
+          merged.place,
+          `a YAML merge key accepts only other maps, and at most ${MAX_MERGES} of them`,
+        );
       }
       if (!isSound) continue;
       const inner = new Cursor(this.source, map.#node, this.path, map.offset, this.keyPlace);
@@ -207,8 +210,8 @@ function anchorsOf(document: Document): Source["anchored"] {
 
 /** Errors of the parser, in words that name their usual cause. */
 const CAUSES: Readonly<Record<string, string>> = {
-  MULTIPLE_DOCS: "more than one document; remove the line ---",
-  BAD_DQ_ESCAPE: "a backslash has a meaning in double quotes; put a Windows path in single quotes",
+  MULTIPLE_DOCS: "the file contains more than one YAML document; remove the line ---",
+  BAD_DQ_ESCAPE: "a backslash starts an escape sequence in double quotes; put Windows paths in single quotes",
 };
 
 /** Returns the top level of a file, or undefined when it is not YAML; `problems` then has the reasons. */
@@ -225,7 +228,7 @@ export function parseYaml(saved: string, problems: Problems): Cursor | undefined
     const said = error instanceof RangeError ? "it is nested too deeply" : (error as Error).message;
     problems.add(
       { line: 1, column: 1, keyPath: "" },
-      `is not YAML: ${said}; see examples/vip.yaml`,
+      `is not valid YAML: ${said}; see examples/vip.yaml`,
       FAULT_CODES.fileText,
     );
     return undefined;

@@ -22,19 +22,20 @@ const KEYS = {
   type: {
     type: "string",
     required: true,
-    description: "how to stop a server: a built-in type, or the name of a drop-in",
+    description: "fencing method: a built-in fence type, or the name of a drop-in",
   },
   timeout: {
     type: "duration",
     min: 1_000,
     max: 3_600_000,
-    description: "time limit for the confirmation; then Baton tries again. Default: that of the type, else 5m",
+    description: "how long to wait for confirmation that the fenced server is off before trying again; default: the " +
+      "type's default, or else 5m",
   },
   interval: {
     type: "duration",
     min: 1_000,
     max: 86_400_000,
-    description: "how often to check that the fence would work; default: that of the type, else 5m",
+    description: "how often to verify that fencing would work; default: the type's default, or else 5m",
   },
   ...FENCE_KEYS,
   individually: INDIVIDUALLY_SHAPE,
@@ -43,7 +44,8 @@ const KEYS = {
 /** The section. */
 export const FENCE_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "how to stop a silent server for certain; write the options of the type beside these keys",
+  description:
+    "fencing (STONITH): how to power off an unreachable server; the options of the fence type go next to type",
   plugin: "fence",
   keys: KEYS,
 };
@@ -61,7 +63,9 @@ export async function readFence(at: Cursor | undefined, context: FileContext): P
     commonKeys: Object.keys(KEYS),
     validate: rulesOf(plugin),
   }, context);
-  if (context.servers.length === 1) context.warnings.push("fence: there is no other server for it to stop");
+  if (context.servers.length === 1) {
+    context.warnings.push("fence: has no effect, because the cluster has only one server");
+  }
   return {
     type,
     plugin,

@@ -22,8 +22,8 @@ export const STOP_TIME_SHAPE = {
   type: "duration",
   min: 100,
   max: MAX_DETECTION_MS,
-  description: "time for the stop commands in an emergency; after a silence, the failover of this group waits that " +
-    "much longer; default: their share of timing.stop",
+  description: "time that the group's stop commands get for a graceful stop after a loss of quorum; a failover of " +
+    "this group from an unreachable server waits that much longer; default: a share of timing.stop",
 } as const;
 
 export const MAX_PAUSE_SHAPE = {
@@ -31,7 +31,8 @@ export const MAX_PAUSE_SHAPE = {
   default: "60s",
   min: 0,
   max: 3_600_000,
-  description: "how long the group stays paused without quorum before its processes are killed; 0: never pause",
+  description:
+    "how long the group stays paused after a loss of quorum before its processes are killed; 0 disables pausing",
 } as const;
 
 /**
@@ -79,9 +80,12 @@ export function stopTimeWarnings(config: ClusterConfig, isWindows = Deno.build.o
   return config.groups.filter(({ stopTimeMs }) => stopTimeMs === undefined).flatMap(({ name, resources }) => {
     const unpausable = having(resources, (one) => !isPausable(one) || (isWindows && one.fencedBy === "processes"));
     if (unpausable.length === 0) return [];
-    const machine = config.emergencyStop === "stop-service" ? "" : ", and the machine reset if its stop is late";
-    return `groups.${name}: ${namesOf(unpausable)} can't be paused, so after a loss of quorum the service may be ` +
-      `killed${machine}. Give the group the time that a graceful stop needs, for example stopTime: 30s`;
+    const machine = config.emergencyStop === "stop-service"
+      ? ""
+      : ", and reboot or shut down the server if the stop takes too long";
+    return `groups.${name}: ${namesOf(unpausable)} can't be paused, so after a loss of quorum Baton may kill the ` +
+      `service${machine}. Set the group's stopTime to the time that a graceful stop needs, for example ` +
+      "stopTime: 30s";
   });
 }
 
@@ -115,9 +119,8 @@ export function checkStopTimes(
     const mostS = Math.floor((group.stopTimeMs! - overMs) / 1_000);
     context.problems.add(
       place,
-      `with the detection time this is more than the ${duration(MAX_DETECTION_MS)} that a server waits at most; write ${
-        mostS > 0 ? `${mostS}s or less` : "a shorter detection time"
-      }`,
+      `stopTime plus the detection time exceeds the maximum failover delay of ${duration(MAX_DETECTION_MS)}; set ` +
+        `${mostS > 0 ? `stopTime to ${mostS}s or less` : "a shorter detection time"}`,
       FAULT_CODES.fileTimes,
     );
   }
@@ -128,48 +131,49 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
   const times = groupTiming(config, group);
   const { leaseMs, stopMs, detectionMs, stopTimeMs, killsFirst } = times;
   const stops = stopTimeMs > 0
-    ? `its stop commands get ${duration(stopTimeMs)} in an emergency`
+    ? `after that its stop commands get ${duration(stopTimeMs)} to stop it gracefully`
     : group.maxPauseMs !== undefined && Deno.build.os !== "windows"
-    ? `then it is paused for up to ${duration(group.maxPauseMs)}, and resumes if quorum returns (a unit that runs ` +
-      "a container or a kernel service can't be paused, and needs a stopTime)"
+    ? `after that it is paused for up to ${duration(group.maxPauseMs)}, and resumes if quorum returns (a systemd ` +
+      "unit that runs a container or a kernel service can't be paused, and needs a stopTime)"
     : killsFirst
-    ? "in an emergency it is killed at once (a unit that only starts a container has the times of the cluster); " +
-      "stopTime would let it stop first"
-    : `stopTime would give its stop commands their own time in an emergency${gain(config, times)}`;
-  return `group ${group.name}: lease ${duration(leaseMs)}, stop ${
-    duration(stopMs)
-  }, another server may take it after ` +
-    `${duration(detectionMs)}; it runs through ${noMore(blipMs(times))} without any vote; ${stops}`;
+    ? "after that it is killed immediately (a systemd unit that only starts a container uses the cluster-wide " +
+      "timing); set stopTime to let it stop gracefully"
+    : `setting stopTime would give its stop commands dedicated time during self-fencing${gain(config, times)}`;
+  return `group ${group.name}: lease ${duration(leaseMs)}, self-fencing within ${duration(stopMs)}, failover ` +
+    `possible after ${duration(detectionMs)}; the group tolerates a loss of quorum for ` +
+    `${noMore(blipMs(times))}; ${stops}`;
 }
 
 /** Returns the line about the wait after the death of a carrier's agent; undefined if no other server would follow. */
 export function describeRelease(config: ClusterConfig, group: GroupConfig): string | undefined {
   if (group.servers.length < 2 || !survivesLoss(config, group)) return undefined;
-  const head = `group ${group.name}: if its agent dies, another server`;
+  const head = `group ${group.name}: if the agent on the active server dies, a standby`;
   const wait = duration(groupTiming(config, group).detectionMs);
-  if (group.mirrored) return `${head} waits ${wait}, because its data is mirrored`;
+  if (group.mirrored) return `${head} waits ${wait}, because the group's data is mirrored`;
   if (!isReleasedBySwitch(clusterPart(config), group)) {
-    return `${head} waits ${wait}; with a witness or a third server, and no wait for a fence, it need not`;
+    return `${head} waits ${wait}; this wait can be skipped only with a witness or a third server, ` +
+      "and without wait: always under fence";
   }
   const cloud = having(group.resources, ({ needsAgent }) => needsAgent)[0] ??
     group.resources.find(({ plugin }) => isDropIn(plugin));
   if (cloud) {
     return `${head} waits ${wait}, because the dead man's switch can't ${
-      isDropIn(cloud.plugin) ? "vouch for" : "take down"
+      isDropIn(cloud.plugin) ? "verify the stop of" : "deactivate"
     } ${cloud.name}`;
   }
   const programs = namesOf(
     having(group.resources, (one) => (one.programs || one.fencedBy === "processes") && !one.probed),
   );
   const checked = namesOf(having(group.resources, ({ probed }) => probed));
-  const seen = programs && `the processes of ${programs} stay in its cgroup (no container, no su), and `;
-  const said = checked && `the monitor action of ${checked} says "not running", and `;
-  return `${head} takes it as soon as it is down, if ${seen}${said}it has no drop-in; else after ${wait}`;
+  const seen = programs && `the processes of ${programs} stay in their cgroup (no container, no su), and `;
+  const said = checked && `the monitor action of ${checked} reports "not running", and `;
+  return `${head} takes over as soon as the group is down, provided that ${seen}${said}the group has no drop-in; ` +
+    `otherwise after ${wait}`;
 }
 
 function gain(config: ClusterConfig, now: Timing): string {
   const then = groupTiming(config, { stopTimeMs: 1 });
-  return then.leaseMs > now.leaseMs ? `, and let it run through ${noMore(blipMs(then))}` : "";
+  return then.leaseMs > now.leaseMs ? `, and let the group tolerate a loss of quorum for ${noMore(blipMs(then))}` : "";
 }
 
 /** Returns the longest time without any vote that ends no lease, in milliseconds. */

@@ -29,14 +29,16 @@ const HEALTHY_SECTION_KEYS = {
     type: "strings",
     single: true,
     required: true,
-    description: "monitors; they must also run on the standby",
+    description: "names of the monitors that decide whether a server is healthy; they must also run on the standbys " +
+      "(timing: always)",
   },
   ...HEALTHY_KEYS,
 } as const satisfies ShapeKeys;
 
 const HEALTHY: SectionShape<typeof HEALTHY_SECTION_KEYS> = {
   form: "section",
-  description: "the group only goes to servers where these monitors are not in error",
+  description:
+    "health condition for placement: the group starts only on servers where the listed monitors are not in error",
   keys: HEALTHY_SECTION_KEYS,
 };
 
@@ -44,7 +46,8 @@ const KEYS = {
   servers: {
     type: "strings",
     single: true,
-    description: "servers that may carry the group, preferred one first; default: all, in the order of the file",
+    description: "servers that may run the group, in order of preference; default: all servers, in the order in " +
+      "which they are defined",
   },
   ...GROUP_KEYS,
   healthy: HEALTHY,
@@ -59,7 +62,7 @@ const GROUP: SectionShape<typeof KEYS> = { form: "section", description: "a fail
 
 export const GROUPS_SHAPE = {
   form: "table",
-  description: "the failover groups, by name",
+  description: "failover groups, by name; the resources of a group run on one server and fail over together",
   required: true,
   of: GROUP,
 } as const satisfies TableShape;
@@ -76,7 +79,7 @@ export interface ReadGroup {
 export async function readGroups(at: Cursor | undefined, context: FileContext): Promise<ReadGroup[]> {
   const groups: ReadGroup[] = [];
   const entries = readTable(at, GROUPS_SHAPE, context);
-  if (at?.form === "map" && entries.length === 0) context.problems.add(at.place, "has no group; give at least one");
+  if (at?.form === "map" && entries.length === 0) context.problems.add(at.place, "is empty; define at least one group");
   for (const entry of entries) groups.push(await readGroup(entry, context));
   checkDependencies(at, groups.map(({ config }) => config), context);
   return groups;
@@ -91,7 +94,7 @@ async function readGroup({ key: name, place, value }: Entry, context: FileContex
   const resourcesAt = written.get("resources");
   const entries = readTable(resourcesAt, RESOURCES_SHAPE, context);
   if (resourcesAt?.form === "map" && entries.length === 0) {
-    context.problems.add(resourcesAt.place, "has no resource; give at least one");
+    context.problems.add(resourcesAt.place, "is empty; define at least one resource");
   }
   for (const entry of entries) {
     context.names.claim(entry.key, "resource", entry.place);
@@ -133,21 +136,22 @@ function isMirrored(resources: readonly ReadResource[], servers: readonly string
   if (servers.length !== copies) {
     context.problems.add(
       first.typeAt.place,
-      `${type} needs ${copies} servers, one for each copy of the data, but the group has ${servers.length}; list its ` +
-        "servers with the key servers of the group",
+      `${type} requires exactly ${copies} servers, one for each replica of the data, but the group has ` +
+        `${servers.length}; list them under the group's servers key`,
       FAULT_CODES.fileSense,
     );
   }
   const counts = new Set([...first.config.options.keys()].map((server) => volumesOn(first.config, server).length));
   if (counts.size > 1) {
-    const problem = "the servers have different numbers of volumes; give each the same number in dataPartition";
+    const problem = "the servers have different numbers of volumes; list the same number in dataPartition for each " +
+      "server";
     context.problems.add(first.typeAt.place, problem, FAULT_CODES.fileSense);
   }
   for (const { typeAt } of others) {
     context.problems.add(
       typeAt.place,
-      `the data of ${first.config.name} is mirrored already, and the votes remember one set of copies for each group; ` +
-        "give that mirror both volumes: dataPartition: [A, B], mountPoint: [C, D]",
+      `a group can have only one mirror disk, and this group already has ${first.config.name}; list both volumes in ` +
+        "that resource: dataPartition: [A, B], mountPoint: [C, D]",
       FAULT_CODES.fileSense,
     );
   }
@@ -177,7 +181,8 @@ export function checkHealthy(at: Cursor | undefined, monitors: readonly MonitorC
       } else if (monitor.timing === "active") {
         context.problems.add(
           item.place,
-          `${name} runs only where its target is active, so it can't check a standby server; set its timing to always`,
+          `the monitor ${name} runs only where its recovery target is active, so it can't check a standby; set its ` +
+            "timing to always",
           FAULT_CODES.fileSense,
         );
       }

@@ -17,20 +17,20 @@ const KEYS = {
   listen: {
     type: "endpoint",
     required: true,
-    description: "the address and port for other machines, like 0.0.0.0:7712",
+    description: "address and port on which to listen for HTTPS requests, such as 0.0.0.0:7712",
   },
   certificate: {
     type: "path",
     required: true,
     description:
-      "PEM file with the certificate of this server, and those between it and its CA; read again when it changes",
+      "PEM file with this server's TLS certificate and any intermediate certificates; reloaded when it changes",
   },
-  key: { type: "path", required: true, description: "PEM file with the private key of the certificate" },
+  key: { type: "path", required: true, description: "PEM file with the private key of the TLS certificate" },
 } as const satisfies ShapeKeys;
 
 export const HTTPS_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "the status endpoint for other machines, with TLS and tokens; default: none",
+  description: "serves the status endpoint to other machines, with TLS and token authentication; default: disabled",
   keys: KEYS,
 };
 
@@ -52,7 +52,10 @@ export function checkListeners(
   const statusPlace = written.get("status")?.place;
   const taken = (one: Endpoint, other: Endpoint) => one.port === other.port && covers(one.host, other.host);
   if (statusPlace && interconnect.some((one) => taken(status, one))) {
-    problems.add(statusPlace, `the interconnect already uses port ${status.port} there, also for TCP; choose another`);
+    problems.add(
+      statusPlace,
+      `the interconnect already uses port ${status.port} (UDP and TCP) on that address; choose another port`,
+    );
   } else if (statusPlace && !isLoopback(status.host)) {
     warnings.push(openStatusWarning(endpointText(status)));
   }
@@ -61,9 +64,11 @@ export function checkListeners(
   const user = interconnect.some((one) => taken(https.at, one))
     ? "the interconnect"
     : taken(https.at, status) || taken(status, https.at)
-    ? "status"
+    ? "the status endpoint"
     : undefined;
-  if (user !== undefined) problems.add(httpsPlace, `${user} already uses port ${https.at.port} there; choose another`);
+  if (user !== undefined) {
+    problems.add(httpsPlace, `${user} already uses port ${https.at.port} on that address; choose another port`);
+  }
 }
 
 /** Returns true when a listener at `host` also covers `address`. */

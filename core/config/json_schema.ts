@@ -30,7 +30,7 @@ export async function jsonSchema(builtIns: PluginTable): Promise<JsonSchema> {
   };
   return {
     $schema: "https://json-schema.org/draft/2020-12/schema",
-    title: "cluster.yaml of Baton",
+    title: "Baton cluster.yaml",
     ...sectionSchema(CLUSTER_SHAPE, catalogue),
   };
 }

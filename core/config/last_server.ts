@@ -11,26 +11,36 @@ import type { SectionShape, ShapeKeys, WordOrSectionShape } from "./shape/shape.
 const CHOICE = { type: "string", oneOf: ["act", "keep"] } as const;
 
 const KEYS = {
-  monitor: { ...CHOICE, default: "act", description: "final actions of monitors" },
+  monitor: {
+    ...CHOICE,
+    default: "act",
+    description: "whether the last server takes (act) or only reports (keep) the final action of a failed monitor",
+  },
   activation: {
     ...CHOICE,
     default: "act",
-    description: "final actions of resources that can't be activated",
+    description:
+      "whether the last server takes (act) or only reports (keep) the final action after a resource fails to start",
   },
   deactivation: {
     ...CHOICE,
     default: "act",
-    description: "final actions of resources that can't be deactivated",
+    description:
+      "whether the last server takes (act) or only reports (keep) the final action after a resource fails to stop",
   },
 } as const satisfies ShapeKeys;
 
-const SECTION: SectionShape<typeof KEYS> = { form: "section", description: "one choice for each cause", keys: KEYS };
+const SECTION: SectionShape<typeof KEYS> = {
+  form: "section",
+  description: "a separate lastServer setting for each cause of a final action",
+  keys: KEYS,
+};
 
 export const LAST_SERVER_SHAPE = {
   form: "word-or-section",
-  description: "final actions on the last server that could carry the groups. act (default): as on any server, but " +
-    "reboot instead of shutdown; keep: only report them",
-  word: { ...CHOICE, description: "one choice for all causes" },
+  description: "whether final actions are taken on the last server that could run the groups. act (default): take " +
+    "them, but reboot instead of shutting down; keep: only report them",
+  word: { ...CHOICE, description: "whether the last server takes (act) or only reports (keep) final actions" },
   section: SECTION,
 } as const satisfies WordOrSectionShape;
 

@@ -73,7 +73,7 @@ export function defaultStateDir(os: typeof Deno.build.os, env: (name: string) =>
 async function readBytes(path: string): Promise<Uint8Array<ArrayBuffer>> {
   let file: Deno.FsFile;
   try {
-    if (!(await Deno.stat(path)).isFile) throw broken(path, "is not a regular file; give the path of a cluster.yaml");
+    if (!(await Deno.stat(path)).isFile) throw broken(path, "is not a regular file; specify the path of cluster.yaml");
     file = await Deno.open(path);
   } catch (error) {
     if (error instanceof ConfigError) throw error;
@@ -81,8 +81,8 @@ async function readBytes(path: string): Promise<Uint8Array<ArrayBuffer>> {
       ? "does not exist"
       : `can't be read (${(error as Error).message})`;
     const remedy = error instanceof Deno.errors.PermissionDenied
-      ? `type the command ${Deno.build.os === "windows" ? "as an administrator" : "with sudo"}`
-      : "give the path of a cluster.yaml";
+      ? `run the command ${Deno.build.os === "windows" ? "as an administrator" : "with sudo"}`
+      : "specify the path of cluster.yaml";
     throw broken(path, `${said}; ${remedy}`);
   }
   using opened = file;
@@ -93,7 +93,12 @@ async function readBytes(path: string): Promise<Uint8Array<ArrayBuffer>> {
     if (count === null) break;
     length += count;
   }
-  if (length > MAX_FILE_BYTES) throw broken(path, `is larger than ${MAX_FILE_BYTES / 1024} KiB; is it a cluster.yaml?`);
+  if (length > MAX_FILE_BYTES) {
+    throw broken(
+      path,
+      `exceeds the size limit of ${MAX_FILE_BYTES / 1024} KiB; check that this is the path of cluster.yaml`,
+    );
+  }
   return bytes.slice(0, length);
 }
 
@@ -102,8 +107,8 @@ function decode(path: string, bytes: Uint8Array): string {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   } catch {
     const isWide = bytes[0] === 0xff || bytes[0] === 0xfe;
-    if (isWide) throw broken(path, "is UTF-16 text, as > of PowerShell 5 writes it; save it with the encoding UTF-8");
-    throw broken(path, "is not UTF-8 text; save it with the encoding UTF-8");
+    if (isWide) throw broken(path, "is encoded as UTF-16 (the default for > in PowerShell 5); save it as UTF-8");
+    throw broken(path, "is not UTF-8 text; save it as UTF-8");
   }
 }
 

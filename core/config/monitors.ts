@@ -36,52 +36,55 @@ export const COMMON_MONITOR_KEYS = {
     type: "duration",
     min: 100,
     max: DAY_MS,
-    description: "time between two checks; default: that of the type, else 30s",
+    description: "time between two checks; default: the monitor type's default, or else 30s",
   },
   timeout: {
     type: "duration",
     min: 100,
     max: DAY_MS,
-    description: "time limit of a check, see recovery.onTimeout; default: that of the type, else 30s",
+    description: "timeout for one check (recovery.onTimeout sets what a timeout means); default: the monitor type's " +
+      "default, or else 30s",
   },
   retries: {
     type: "integer",
     min: 0,
     max: 999,
-    description: "failures in a row that are tolerated; default: that of the type, else 1",
+    description: "consecutive failed checks that are tolerated before the monitor is in error; default: the monitor " +
+      "type's default, or else 1",
   },
   successes: {
     type: "integer",
     min: 1,
     max: 999,
-    description: "passes in a row after which the monitor is normal, and its recovery starts from zero; default 1",
+    description: "consecutive passed checks after which the monitor is normal again and its recovery counters are " +
+      "reset; default: 1",
   },
   startDelay: {
     type: "duration",
     min: 0,
     max: DAY_MS,
-    description: "time before the first check after each start; default: that of the type, else 0s",
+    description:
+      "delay before the first check each time the monitor starts; default: the monitor type's default, or else 0s",
   },
   recovery: RECOVERY_SHAPE,
 } as const satisfies ShapeKeys;
 
 const KEYS = {
-  type: { type: "string", required: true, description: "a built-in type, or the name of a drop-in" },
+  type: { type: "string", required: true, description: "monitor type: a built-in type, or the name of a drop-in" },
   ...COMMON_MONITOR_KEYS,
   individually: INDIVIDUALLY_SHAPE,
   timing: {
     type: "string",
     oneOf: ["always", "active"],
-    description:
-      "always: all the time; active: only where the recovery target is active. Default: that of the type, else " +
-      "always",
+    description: "when the monitor runs. always: at all times, including on standbys; active: only where its " +
+      "recovery target is active. Default: the monitor type's default, or else always",
   },
-  servers: { type: "strings", single: true, description: "the servers it runs on; default: all" },
+  servers: { type: "strings", single: true, description: "servers on which the monitor runs; default: all" },
 } as const satisfies ShapeKeys;
 
 const MONITOR: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a monitor; write the options of the type beside these keys",
+  description: "a monitor (periodic health check); the options of its type go next to type",
   plugin: "monitor",
   later: ["successes"],
   keys: KEYS,
@@ -89,7 +92,8 @@ const MONITOR: SectionShape<typeof KEYS> = {
 
 export const MONITORS_SHAPE = {
   form: "table",
-  description: "the monitors by name; the monitors of resources need no entry",
+  description:
+    "monitors (periodic health checks), by name; the checks and automatic monitors of resources need no entry here",
   of: MONITOR,
 } as const satisfies TableShape;
 
@@ -122,7 +126,7 @@ async function readMonitor(
   if (times.timing === "active" && carriers === undefined && plugin !== undefined) {
     context.problems.add(
       (written.get("timing") ?? at).place,
-      "timing active needs a target; name a group or resource in recovery.target",
+      "timing: active requires a recovery target; set recovery.target to a group or resource",
       FAULT_CODES.fileSense,
     );
   }
@@ -221,14 +225,14 @@ export function monitorTraps(at: Cursor | undefined, { monitors, groups }: Clust
     const ofStandby = groups.some(({ healthy }) => healthy?.monitors.includes(name));
     if (timing === "always" && written.get("timing") === undefined && !ofStandby) {
       found.push(
-        `${path}: it also runs on the standby, where ${what} is down, and may be in error there all the time; set ` +
-          "timing: active, or timing: always if that is meant",
+        `${path}: this monitor also runs on standbys, where ${what} is stopped, so it may be permanently in error ` +
+          "there; set timing: active, or timing: always if this is intended",
       );
     }
     if (onTimeout === undefined && onUnknown !== "recover" && recovers(monitor.recovery) && waitsForHang(monitor)) {
       found.push(
-        `${path}: if ${what} hangs, the check only times out, and nothing is recovered; set ` +
-          "recovery.onTimeout: recover, or warn if that is meant",
+        `${path}: if ${what} hangs, the check times out but triggers no recovery; set recovery.onTimeout: recover, ` +
+          "or warn if this is intended",
       );
     }
     return found;

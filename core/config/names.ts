@@ -8,7 +8,7 @@ export type NamedKind =
   | "group"
   | "resource"
   | "monitor"
-  | "companion monitor"
+  | "automatic monitor"
   | "check"
   | "tie-breaker"
   | "witness"
@@ -36,7 +36,7 @@ export class Names {
     if (RESERVED.test(name)) {
       this.problems.add(
         place,
-        `${name} means the server itself as a recovery target; choose another name`,
+        `the name ${name} is reserved for the server itself as a recovery target; choose another name`,
         FAULT_CODES.fileName,
       );
       return;
@@ -48,7 +48,7 @@ export class Names {
     }
     this.problems.add(
       place,
-      `the ${kind} ${name} has the same name as the ${taken.kind} in line ${taken.place.line}; names are unique ` +
+      `the ${kind} ${name} has the same name as the ${taken.kind} in line ${taken.place.line}; names must be unique ` +
         "in the cluster",
       FAULT_CODES.fileName,
     );
@@ -85,5 +85,5 @@ export function unknownName(
 ): string {
   const meant = nearest(name, known);
   return `there is no ${kind} ${name}; ` +
-    `${meant === undefined ? `the known ones are ${known.join(", ") || "none"}` : `did you mean ${meant}?`}`;
+    `${meant === undefined ? `the defined ${kind}s are: ${known.join(", ") || "none"}` : `did you mean ${meant}?`}`;
 }

@@ -20,11 +20,11 @@ const SHELL_OPERATOR = /^(?:\d?>>?(?:&\d|\/\S+)?|<|&&?|\|\|?)$/;
 
 /** Characters that come with text from a web page or a word processor, and look like others or like nothing. */
 const LOOK_ALIKES: readonly [RegExp, string][] = [
-  [/[\u00a0\u2007\u202f\u3000]/, "a special space; type an ordinary one"],
-  [/[\u00ad\u200b-\u200f\u2060\ufeff]/, "an invisible character; type the line again"],
-  [/[\u2018\u2019\u201c-\u201e]/, "a typographic quote; type ' or \""],
-  [/[\u2010-\u2015\u2212]/, "a typographic dash; type -"],
-  [/\uff1a/, "a wide colon; type :"],
+  [/[\u00a0\u2007\u202f\u3000]/, "a non-standard space; replace it with an ordinary space"],
+  [/[\u00ad\u200b-\u200f\u2060\ufeff]/, "an invisible character; retype the line"],
+  [/[\u2018\u2019\u201c-\u201e]/, "a typographic quote; replace it with ' or \""],
+  [/[\u2010-\u2015\u2212]/, "a typographic dash; replace it with -"],
+  [/\uff1a/, "a full-width colon; replace it with :"],
 ];
 
 /** Returns the canonical form of a text that `spec` refuses; undefined if it has none, or several. */
@@ -46,28 +46,31 @@ export function commandDoubt(command: readonly string[]): string | undefined {
   const operator = args.find((arg) => SHELL_OPERATOR.test(arg));
   // `cmd /c` is a shell, and reads all of its arguments as one line.
   if (operator !== undefined && !/(?:^|[\\/])(?:cmd|powershell|pwsh)(?:\.exe)?$/i.test(program)) {
-    return `no shell runs this command, so the program gets ${operator} as an argument; write [sh, -c, 'the whole line']`;
+    return `this command runs without a shell, so the program receives ${operator} as a literal argument; to use a ` +
+      "shell, write [sh, -c, 'COMMAND LINE']";
   }
   // A space in a folder's name is followed by more of the path.
   if (!/\s(?:-\S*|[^\s\\/.]+)(?:\s[^\\]*)?$/.test(program) || args.length > 0) return undefined;
-  return `all of it is the name of the program; put commas between its words: [${program.split(/\s+/).join(", ")}]`;
+  return "the whole string is taken as the program name; separate the program and its arguments with commas: " +
+    `[${program.split(/\s+/).join(", ")}]`;
 }
 
 /** Returns why the value of a key will probably fail. `source`: as it stands in the file, with its quotes. */
 export function valueDoubt(key: string, value: string, source: string): string | undefined {
   if (source.startsWith('"') && /\b[A-Za-z]:\\(?!\\)/.test(source)) {
-    return "in double quotes a backslash makes a control character of the next letter; put the path in single quotes";
+    return "in double quotes, a backslash turns the next letter into a control character; put the path in single " +
+      "quotes";
   }
   if (/\{\{\s*[A-Za-z_][\w.]*\s*\}\}/.test(value.replace(/\{\{\s*(?:end|else)\s*\}\}/g, ""))) {
-    return "has {{ }} of a template that was not filled in";
+    return "contains an unexpanded template placeholder ({{ }})";
   }
   const port = key === "host" ? /^[^:]+:(\d+)$/.exec(value)?.[1] : undefined;
-  if (port !== undefined) return `a host has no port; write port: ${port} beside it`;
+  if (port !== undefined) return `host must not include a port; set port: ${port} as a separate option`;
   if (key === "region" && /^[a-z]+(?:-[a-z]+)+-\d+[a-z]$/.test(value)) {
-    return `${value} is a zone; its region is ${value.slice(0, -1)}`;
+    return `${value} is an Availability Zone, not a region; use ${value.slice(0, -1)}`;
   }
   const strange = lookAlike(value);
-  return strange && `has ${strange}`;
+  return strange && `contains ${strange}`;
 }
 
 /** Names the first character of a text that is not what it looks like, with the remedy. */

@@ -16,8 +16,8 @@ import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
 
 /** The beginning of the place of a secret. */
 const SECRET_PLACE = /^(file|aws):(?=.)/;
-const SECRET = "file:PATH, or aws:NAME in Secrets Manager";
-const ADDRESS = { test: /^[^\s@<>,]+@[^\s@<>,]+$/, expected: "a mail address like ops@example.com" } as const;
+const SECRET = "file:PATH, or aws:NAME for AWS Secrets Manager";
+const ADDRESS = { test: /^[^\s@<>,]+@[^\s@<>,]+$/, expected: "an email address such as ops@example.com" } as const;
 
 const section = <const Keys extends ShapeKeys>(description: string, keys: Keys): SectionShape<Keys> => ({
   form: "section",
@@ -25,35 +25,58 @@ const section = <const Keys extends ShapeKeys>(description: string, keys: Keys):
   keys,
 });
 
-const WEBHOOK = section("a POST request with JSON", {
-  url: { type: "string", required: true, description: `the URL; if it is a secret: ${SECRET}` },
+const WEBHOOK = section("sends each notification as JSON in an HTTP POST request", {
+  url: {
+    type: "string",
+    required: true,
+    description: `URL of the webhook; if the URL is secret, specify it as ${SECRET}`,
+  },
   format: {
     type: "string",
     oneOf: ["baton", "slack", "pagerduty", "alertmanager"],
     default: "baton",
-    description: "the format of the body",
+    description: "format of the webhook's JSON payload",
   },
-  signingKey: { type: "string", description: `signs each request as Standard Webhooks says: ${SECRET}` },
-  token: { type: "string", description: `a bearer token; for pagerduty the integration key: ${SECRET}` },
-  caFile: { type: "path", description: "PEM file with further trusted CA certificates" },
+  signingKey: {
+    type: "string",
+    description:
+      `key for signing each request according to the Standard Webhooks specification; specify it as ${SECRET}`,
+  },
+  token: {
+    type: "string",
+    description:
+      `bearer token for the webhook, or the integration key for the pagerduty format; specify it as ${SECRET}`,
+  },
+  caFile: { type: "path", description: "PEM file with additional CA certificates to trust" },
 });
 
-const SMTP = section("a mail", {
-  server: { type: "endpoint", required: true, description: "the mail server, like mail.example.com:587" },
-  from: { type: "string", required: true, pattern: ADDRESS, description: "the address of the sender" },
-  to: { type: "strings", single: true, required: true, pattern: ADDRESS, description: "the addresses to send it to" },
+const SMTP = section("sends each notification by email", {
+  server: {
+    type: "endpoint",
+    required: true,
+    description: "host and port of the SMTP server, such as mail.example.com:587",
+  },
+  from: { type: "string", required: true, pattern: ADDRESS, description: "email address of the sender" },
+  to: {
+    type: "strings",
+    single: true,
+    required: true,
+    pattern: ADDRESS,
+    description: "email addresses of the recipients",
+  },
   tls: {
     type: "string",
     oneOf: ["starttls", "implicit", "none"],
     default: "starttls",
-    description: "starttls: as on port 587; implicit: as on port 465; none: not encrypted",
+    description: "encryption of the SMTP connection. starttls: STARTTLS, usually on port 587; implicit: TLS from the " +
+      "start, usually on port 465; none: no encryption",
   },
-  user: { type: "string", description: "the name to log in with; default: no login" },
-  password: { type: "string", description: `the password of the user: ${SECRET}` },
-  caFile: { type: "path", description: "PEM file with further trusted CA certificates" },
+  user: { type: "string", description: "user name for SMTP authentication; default: no authentication" },
+  password: { type: "string", description: `password for SMTP authentication; specify it as ${SECRET}` },
+  caFile: { type: "path", description: "PEM file with additional CA certificates to trust" },
 });
 
-const SNS = section("a message in Amazon SNS", {
+const SNS = section("publishes each notification to an Amazon SNS topic", {
   topic: {
     type: "string",
     required: true,
@@ -61,21 +84,22 @@ const SNS = section("a message in Amazon SNS", {
       test: /^arn:[a-z-]+:sns:[a-z0-9-]+:\d{12}:[\w-]{1,256}$/,
       expected: "the ARN of a standard topic, like arn:aws:sns:ap-northeast-1:123456789012:ops",
     },
-    description: "the ARN of the topic",
+    description: "ARN of the SNS topic",
   },
   attributes: {
     type: "boolean",
     default: false,
-    description: "send the JSON to every subscription, with attributes for filter policies",
+    description: "send the JSON payload to all subscribers, with message attributes that SNS filter policies can match",
   },
 });
 
-const RECEIVER = section("a receiver; it has one of webhook, command, smtp and sns", {
+const RECEIVER = section("a receiver of notifications, with exactly one of the keys webhook, command, smtp and sns", {
   webhook: WEBHOOK,
   command: {
     type: "strings",
     command: true,
-    description: "a program with its arguments; it gets JSON on its standard input",
+    description: "program and arguments to run for each notification; the program receives the notification as JSON " +
+      "on standard input",
   },
   smtp: SMTP,
   sns: SNS,
@@ -83,28 +107,42 @@ const RECEIVER = section("a receiver; it has one of webhook, command, smtp and s
     type: "string",
     oneOf: ["critical", "warning", "notice"],
     default: "warning",
-    description: "the least severity that it gets",
+    description: "minimum severity of the notifications sent to this receiver",
   },
-  kinds: { type: "strings", single: true, description: "it gets only these kinds of problems and events" },
-  except: { type: "strings", single: true, description: "it never gets these kinds" },
+  kinds: {
+    type: "strings",
+    single: true,
+    description: "send only these kinds of problems and events to this receiver",
+  },
+  except: {
+    type: "strings",
+    single: true,
+    description: "never send these kinds of problems and events to this receiver",
+  },
   after: {
     type: "duration",
     min: 0,
     max: 3_600_000,
     default: "5s",
-    description: "how long a problem has to last, or to be over, before it is reported",
+    description: "how long a problem must persist, or stay resolved, before a notification is sent",
   },
-  timeout: { type: "duration", min: 1_000, max: 60_000, default: "10s", description: "time limit of one attempt" },
+  timeout: {
+    type: "duration",
+    min: 1_000,
+    max: 60_000,
+    default: "10s",
+    description: "timeout for one delivery attempt",
+  },
   link: {
     type: "string",
     pattern: { test: /^https?:\/\/\S+$/, expected: "a URL like https://wiki.example.com/baton" },
-    description: "the link in each notification; {server} stands for the name of the sender",
+    description: "URL to include in each notification; {server} is replaced by the name of the sending server",
   },
 });
 
 export const NOTIFY_SHAPE: TableShape = {
   form: "table",
-  description: "the receivers of notifications about problems and failovers; default: none",
+  description: "receivers of notifications about problems and failovers, by name; default: none",
   of: RECEIVER,
 };
 
@@ -115,7 +153,11 @@ export function readNotify(at: Cursor | undefined, context: FileContext): Receiv
     const ways = ["webhook", "command", "smtp", "sns"].filter((way) => written.has(way));
     if (ways.length !== 1 && value.form === "map") {
       const has = ways.length === 0 ? "no destination" : ways.join(" and ");
-      context.problems.add(place, `has ${has}; it needs one of webhook, command, smtp and sns`, FAULT_CODES.fileSense);
+      context.problems.add(
+        place,
+        `has ${has}; set exactly one of webhook, command, smtp and sns`,
+        FAULT_CODES.fileSense,
+      );
     }
     for (const key of ["kinds", "except"] as const) checkKinds(values[key], written.get(key), context);
     const [program, ...args] = values.command ?? [];
@@ -133,7 +175,7 @@ function checkKinds(kinds: string[] | undefined, at: Cursor | undefined, { probl
   const known: string[] = [...EVENT_KINDS, ...PROBLEM_KINDS];
   for (const kind of kinds?.filter((kind) => !known.includes(kind)) ?? []) {
     const meant = nearest(kind, known);
-    const right = meant === undefined ? `the kinds are ${known.join(", ")}` : `did you mean ${meant}?`;
+    const right = meant === undefined ? `the valid kinds are ${known.join(", ")}` : `did you mean ${meant}?`;
     problems.add(at!.place, `${kind} is not a kind of problem or event; ${right}`);
   }
 }
@@ -145,7 +187,8 @@ function readSecret(at: Cursor | undefined, context: FileContext): SecretSource 
   const [prefix, kind] = SECRET_PLACE.exec(text) ?? [];
   if (kind === "file") return { file: resolve(context.baseDir, text.slice(prefix!.length)) };
   if (kind === "aws") return { aws: text.slice(prefix!.length) };
-  const why = `is a secret, and this file is copied and shown; write where it is: ${SECRET}`;
+  const why = "is a secret and must not appear in cluster.yaml, which is copied and displayed; specify its location " +
+    `instead: ${SECRET}`;
   context.problems.add(at.place, why, FAULT_CODES.fileSense);
 }
 
@@ -154,7 +197,7 @@ function readWebhook(at: Cursor | undefined, context: FileContext): Destination 
   const { values: { url: text, format, caFile }, written } = readSection(at, WEBHOOK, context);
   const [signingKey, token] = ["signingKey", "token"].map((key) => readSecret(written.get(key), context));
   if (format === "pagerduty" && !written.has("token")) {
-    context.problems.add(at.missing("token"), `is missing: the integration key of PagerDuty: ${SECRET}`);
+    context.problems.add(at.missing("token"), `is missing: specify the PagerDuty integration key as ${SECRET}`);
   }
   if (text === undefined) return undefined;
   const parsed = URL.parse(text);
@@ -162,7 +205,7 @@ function readWebhook(at: Cursor | undefined, context: FileContext): Destination 
   const isSecret = SECRET_PLACE.test(text) || format === "slack" || (parsed !== null && parsed.password !== "");
   const url = isSecret ? readSecret(written.get("url"), context) : text;
   if (!isSecret && !/^https?:$/.test(parsed?.protocol ?? "")) {
-    context.problems.add(written.get("url")!.place, `must be a URL with https or http, or ${SECRET}`);
+    context.problems.add(written.get("url")!.place, `must be an https or http URL, ${SECRET}`);
   }
   return url === undefined ? undefined : { kind: "webhook", url, format, ...defined({ signingKey, token, caFile }) };
 }
@@ -172,7 +215,10 @@ function readSmtp(at: Cursor | undefined, context: FileContext): Destination | u
   const { values: { server, from, to, tls, user, caFile }, written } = readSection(at, SMTP, context);
   const password = readSecret(written.get("password"), context);
   if (written.has("user") !== written.has("password")) {
-    context.problems.add(at.missing(user === undefined ? "user" : "password"), "is missing: a login needs both");
+    context.problems.add(
+      at.missing(user === undefined ? "user" : "password"),
+      "is missing: SMTP authentication requires both user and password",
+    );
   } else if (password !== undefined && tls === "none") {
     const why = "would send the password in plain text; use starttls or implicit";
     context.problems.add(written.get("tls")!.place, why, FAULT_CODES.fileSense);

@@ -22,8 +22,8 @@ export class Owned {
     else if (owner.server !== server) {
       this.problems.add(
         place,
-        `${shown} is given for ${server}, but it is the ${what} of ${owner.server} (line ${owner.place.line}: ` +
-          `${owner.place.keyPath}); each server has its own`,
+        `${shown} is set for ${server}, but it is already the ${what} of ${owner.server} (line ${owner.place.line}: ` +
+          `${owner.place.keyPath}); each server needs its own`,
         FAULT_CODES.fileName,
       );
     }

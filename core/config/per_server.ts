@@ -19,7 +19,7 @@ import type { IndividuallyShape } from "./shape/shape.ts";
 
 export const INDIVIDUALLY_SHAPE = {
   form: "individually",
-  description: "options that differ, by server: { server2: { eni: eni-5a3a7902 } }",
+  description: "per-server overrides of the type's options, such as { server2: { eni: eni-5a3a7902 } }",
 } as const satisfies IndividuallyShape;
 
 /** The parameters of `readPerServer`. */
@@ -81,7 +81,7 @@ export async function readPerServer(request: PerServerRequest, context: FileCont
     const everywhere = missing.length === servers.length;
     const message = everywhere
       ? `is missing: ${description}`
-      : `is missing for ${missing.join(", ")}; give it here for all servers, or in individually.${missing[0]}: ` +
+      : `is missing for ${missing.join(", ")}; set it here for all servers, or under individually.${missing[0]}: ` +
         `${description}`;
     context.problems.add(at.missing(name), message);
   }
@@ -123,13 +123,19 @@ function readIndividually(request: PerServerRequest, context: FileContext): Map<
       continue;
     }
     if (!request.servers.includes(server)) {
-      context.warnings.push(`${place.keyPath}: ${server} never uses it; its servers are ${request.servers.join(", ")}`);
+      context.warnings.push(
+        `${place.keyPath}: has no effect, because this entry applies only to ` +
+          `${request.servers.join(", ")} and not to ${server}`,
+      );
     }
     const written = new Map<string, Cursor>();
     for (const entry of readEntries(value, "a map of options", context)) {
       if (Object.hasOwn(request.specs, entry.key)) written.set(entry.key, entry.value);
       else if (request.commonKeys.includes(entry.key)) {
-        context.problems.add(entry.place, "is the same for all servers; only options of the type can differ");
+        context.problems.add(
+          entry.place,
+          "must be the same on all servers; only the options of the type can be set under individually",
+        );
       } else unknownKey(entry, Object.keys(request.specs), context);
     }
     layers.set(server, readLayer(written, request.specs, context));
@@ -174,7 +180,7 @@ function reportSharedValues({ at, specs }: PerServerRequest, values: PerServer, 
         shared = true;
         context.problems.add(
           at.missing(name),
-          `is ${shown(value)} for both ${owner} and ${server}, but each needs its own`,
+          `is ${shown(value)} for both ${owner} and ${server}, but each server needs its own value`,
           FAULT_CODES.fileName,
         );
       } else owners.set(value, server);
@@ -218,6 +224,6 @@ async function validateSafely(request: PerServerRequest, options: Values): Promi
     return await request.validate(options);
   } catch (error) {
     // A bug in a drop-in must be reported as a problem of the file, and not end the agent.
-    return [`validate of its plugin failed: ${error instanceof Error ? error.message : String(error)}`];
+    return [`the plugin's validate function failed: ${error instanceof Error ? error.message : String(error)}`];
   }
 }

@@ -16,28 +16,30 @@ const ALLOW_KEYS = {
   net: {
     type: "strings",
     single: true,
-    description: "hosts it may connect to, such as db1 or db1:5432; or all, or none. Default: all",
+    description: "hosts that the drop-in may connect to: a list such as [db1, db2:5432], all, or none; default: all",
   },
   run: {
     type: "strings",
     single: true,
-    description: "programs it may start, written as in its calls; or all, or none. Default: none",
+    description:
+      "programs that the drop-in may run, spelled exactly as in its exec calls: a list, all, or none; default: none",
   },
   read: {
     type: "strings",
     single: true,
-    description: "absolute paths it may read besides its own folder; or all, or none. Default: none",
+    description:
+      "absolute paths that the drop-in may read in addition to its own directory: a list, all, or none; default: none",
   },
   env: {
     type: "strings",
     single: true,
-    description: "environment variables it may read; or all, or none. Default: none",
+    description: "environment variables that the drop-in may read: a list, all, or none; default: none",
   },
 } as const satisfies ShapeKeys;
 
 const ALLOW: SectionShape<typeof ALLOW_KEYS> = {
   form: "section",
-  description: "permissions of the drop-in",
+  description: "permissions granted to the drop-in",
   keys: ALLOW_KEYS,
 };
 
@@ -48,14 +50,18 @@ const KEYS = {
     min: 96,
     max: 16_384,
     default: DEFAULT_MEMORY_MB,
-    description: `memory limit of its process in MiB, including some 60 for the runtime; default ${DEFAULT_MEMORY_MB}`,
+    description:
+      `memory limit of the drop-in's process in MiB, of which the runtime uses about 60; default: ${DEFAULT_MEMORY_MB}`,
   },
 } as const satisfies ShapeKeys;
 
 export const PLUGINS_SHAPE = {
   form: "table",
-  description: "permissions of drop-ins, by type; built-in types need none",
-  of: { form: "section", description: "permissions and memory of a drop-in", keys: KEYS } as SectionShape<typeof KEYS>,
+  description:
+    "permissions and memory limits of drop-ins (your own plugins), by type name; built-in types need no entry",
+  of: { form: "section", description: "a drop-in's permissions and memory", keys: KEYS } as SectionShape<
+    typeof KEYS
+  >,
 } as const satisfies TableShape;
 
 /** The settings of each drop-in type. */
@@ -86,7 +92,7 @@ export class PluginTypes {
 
   /** Returns warnings about types that nothing uses: sentences with their key path. */
   warnings(): string[] {
-    return [...this.#unused].map((type) => `plugins.${type}: nothing in this file uses the type ${type}`);
+    return [...this.#unused].map((type) => `plugins.${type}: nothing in the configuration uses the type ${type}`);
   }
 
   #folders(): { stateDir: string } {

@@ -63,7 +63,7 @@ export class Problems {
       line: place.line,
       column: place.column,
       keyPath: place.keyPath,
-      message: cause === undefined ? line : `${line}; this line has ${cause}`,
+      message: cause === undefined ? line : `${line}; this line contains ${cause}`,
       code,
     });
   }

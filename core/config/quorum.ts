@@ -22,38 +22,37 @@ const KEYS = {
   type: {
     type: "string",
     required: true,
-    description: "how to ask the tie-breaker or witness: a built-in type, or the name of a drop-in",
+    description: "type of the tie-breaker or witness: a built-in type, or the name of a drop-in",
   },
   interval: {
     type: "duration",
     min: 50,
     max: 60_000,
     description:
-      "how often to ask a tie-breaker; default: the heartbeat interval, or that of the type if it is shorter",
+      "how often to probe a tie-breaker; default: the heartbeat interval, or the type's default if that is shorter",
   },
   timeout: {
     type: "duration",
     min: 50,
     max: 60_000,
-    description:
-      "time limit for an answer; default: for a tie-breaker the heartbeat interval, for a witness a quarter of " +
-      "the lease, or that of the type if it is shorter. A later answer of a witness still counts",
+    description: "timeout for one request; default: the heartbeat interval for a tie-breaker and a quarter of the " +
+      "lease for a witness, or the type's default if that is shorter. A late response from a witness still counts",
   },
   individually: INDIVIDUALLY_SHAPE,
 } as const satisfies ShapeKeys;
 
 const VOTE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a tie-breaker or a witness; write the options of the type beside these keys",
+  description: "a tie-breaker or a witness; the options of its type go next to type",
   plugin: "quorum",
   keys: KEYS,
 };
 
 export const QUORUM_SHAPE = {
   form: "table",
-  description:
-    "tie-breakers by name, which give one more (weak) vote to each side of a partition that reaches them; or " +
-    "one witness, whose (sound) vote only one side can have",
+  description: "sources of one additional quorum vote, by name: either one witness, whose vote only one side of a " +
+    "network partition can get (a strong vote), or tie-breakers, whose vote every side that reaches them gets (a " +
+    "weak vote)",
   of: VOTE,
 } as const satisfies TableShape;
 
@@ -94,7 +93,8 @@ export async function readQuorum(
       if (other !== undefined) {
         context.problems.add(
           place,
-          `${name} is a second witness beside ${other.name}, but a cluster can have only one; remove one of them`,
+          `${name} is a second witness in addition to ${other.name}, but a cluster can have only one; remove one of ` +
+            "them",
           FAULT_CODES.fileSense,
         );
       }
@@ -106,16 +106,16 @@ export async function readQuorum(
     const [witness, tieBreaker] = plugin.vote === "sound" ? [name, first.name] : [first.name, name];
     context.problems.add(
       place,
-      `${witness} is a witness and ${tieBreaker} a tie-breaker, but a cluster can't have both: both sides of a ` +
-        "partition could get the tie-breaker's weak vote, and the witness's vote would then prove nothing; keep " +
-        "the witness, or the tie-breakers",
+      `${witness} is a witness and ${tieBreaker} is a tie-breaker, but a cluster can't have both: both sides of a ` +
+        "network partition could get the tie-breaker's vote, so the witness could no longer prevent split brain; " +
+        "keep either the witness or the tie-breakers",
       FAULT_CODES.fileSense,
     );
   }
   if (tieBreaker !== undefined && (written.length === 0 || witnesses.length > 0)) {
     context.problems.add(
       tieBreaker.keyPlace,
-      "says how tie-breakers count together, but quorum has none; remove the key, or add tie-breakers",
+      "applies only to tie-breakers, but quorum defines none; remove this key, or add tie-breakers",
       FAULT_CODES.fileSense,
     );
   }
@@ -155,9 +155,9 @@ function readTieBreaker(
   if (intervalMs + timeoutMs + timing.intervalMs >= timing.leaseMs) {
     context.problems.add(
       entry.placeOf("interval") ?? entry.placeOf("timeout") ?? place,
-      `a server that only the tie-breaker confirms would lose its lease: interval ${duration(intervalMs)} + ` +
-        `timeout ${duration(timeoutMs)} + heartbeat interval ${duration(timing.intervalMs)} is not less than the ` +
-        `lease ${duration(timing.leaseMs)}; use ${duration(timing.intervalMs)} for each`,
+      `a server that depends on the tie-breaker for quorum would lose its lease: interval ${duration(intervalMs)} + ` +
+        `timeout ${duration(timeoutMs)} + heartbeat interval ${duration(timing.intervalMs)} must be less than the ` +
+        `lease of ${duration(timing.leaseMs)}; set both interval and timeout to ${duration(timing.intervalMs)}`,
       FAULT_CODES.fileTimes,
     );
   }
@@ -176,7 +176,7 @@ function readWitness(
   if (intervalAt !== undefined) {
     context.problems.add(
       intervalAt,
-      "has no meaning for a witness, which is asked when its vote is needed; remove it",
+      "does not apply to a witness, which is contacted whenever its vote is needed; remove this key",
       FAULT_CODES.fileSense,
     );
   }
@@ -185,8 +185,8 @@ function readWitness(
   if (timeoutMs >= timing.leaseMs / 2) {
     context.problems.add(
       entry.placeOf("timeout") ?? entry.place,
-      `a read and a write would outlive the lease: 2 * timeout ${duration(timeoutMs)} is not less than the lease ` +
-        `${duration(timing.leaseMs)}; use ${duration(quarterMs)}`,
+      `the lease could expire during one read and one write of the witness: 2 * timeout ${duration(timeoutMs)} must ` +
+        `be less than the lease of ${duration(timing.leaseMs)}; set timeout to ${duration(quarterMs)}`,
       FAULT_CODES.fileTimes,
     );
   }
@@ -199,19 +199,18 @@ export function voteWarnings(servers: number, { quorum: tieBreakers, witness }: 
   if (servers > 1 && servers % 2 === 0 && alone) {
     const half = servers / 2;
     const after = half === 1
-      ? "a crash of one server the other has no majority and takes over nothing"
-      : `a loss of ${half} servers the other ${half} have no majority and take over nothing`;
-    return [`quorum: ${servers} servers without a tie-breaker or a witness; after ${after}`];
+      ? "one server fails, the other has no quorum and can't take over"
+      : `${half} servers fail, the other ${half} have no quorum and can't take over`;
+    return [`quorum: ${servers} servers without a tie-breaker or a witness; if ${after}`];
   }
   if (servers % 2 === 1 && tieBreakers.length > 0) {
-    return [`quorum: a tie-breaker adds nothing to an odd number of servers (${servers}); remove it`];
+    return [`quorum: a tie-breaker adds no fault tolerance to an odd number of servers (${servers}); remove it`];
   }
   if (servers % 2 === 1 && witness !== undefined) {
     const votes = servers + 1;
     return [
-      `quorum: a witness adds nothing to an odd number of servers: of ${votes} votes ` +
-      `${votes / 2 + 1} are a majority, so ${(servers - 1) / 2} of them may be lost, as without ` +
-      "it; remove it",
+      `quorum: a witness adds no fault tolerance to an odd number of servers: quorum requires ${votes / 2 + 1} of ` +
+      `${votes} votes, so the cluster can lose ${(servers - 1) / 2} with or without the witness; remove it`,
     ];
   }
   return [];
@@ -229,9 +228,8 @@ interface WitnessEntry {
 /** Keys that say how tie-breakers count; they have no meaning with a witness. */
 const VOTE_KEYS = ["quorum", "tieBreaker", "survivor"];
 
-const ABOVE =
-  `# Network partition resolution: a witness, one small object for each group. Only one side of a partition can replace it,
-# so there is one carrier whatever happens to the network.
+const ABOVE = `# Network partition resolution: a witness, which stores one small object per group. Only one side of a
+# partition can update that object, so a network failure never leaves a group with two active servers.
 `;
 
 /** The lines of a top-level key, with the comment right above it: from, to (excluded). */

@@ -29,7 +29,8 @@ const COMMAND = {
     min: 100,
     max: 86_400_000,
     default: "30s",
-    description: "time limit; then the program is killed with its children, and has failed",
+    description: "timeout for the program; when it expires, the program and its child processes are killed and the " +
+      "run counts as failed",
   },
 } as const satisfies ShapeKeys;
 
@@ -40,19 +41,19 @@ const SCRIPT_KEYS = {
     min: 0,
     max: 99,
     default: 1,
-    description: "how often to run it, once for each further failure",
+    description: "maximum number of runs of the recovery script; each further failed check triggers one run",
   },
 } as const satisfies ShapeKeys;
 
 const SCRIPT_SHAPE: SectionShape<typeof SCRIPT_KEYS> = {
   form: "section",
-  description: "a program that may repair the fault; it runs before any other step",
+  description: "recovery script: a program that tries to repair the fault before any other recovery step",
   keys: SCRIPT_KEYS,
 };
 
 const STEP: SectionShape<typeof COMMAND> = {
   form: "section",
-  description: "a program that runs before the step; the step follows even if the program fails",
+  description: "program to run before this recovery step; the step is taken even if the program fails",
   keys: COMMAND,
 };
 
@@ -60,7 +61,7 @@ const BEFORE_KEYS = { reactivation: STEP, failover: STEP, finalAction: STEP } as
 
 const BEFORE_SHAPE: SectionShape<typeof BEFORE_KEYS> = {
   form: "section",
-  description: "programs that run before the steps of the recovery",
+  description: "programs to run before a reactivation (local restart), a failover or the final action",
   keys: BEFORE_KEYS,
 };
 
@@ -99,7 +100,7 @@ function scriptOf(
   if (isRelativePath(program)) {
     context.problems.add(
       at.place,
-      `begins with the relative path ${program}; write the absolute path, or a name that is in PATH`,
+      `starts with the relative path ${program}; use an absolute path, or the name of a program in PATH`,
     );
   }
   return { command: [program, ...args], timeoutMs: timeout };
@@ -108,23 +109,22 @@ function scriptOf(
 const KEYS = {
   target: {
     type: "string",
-    description:
-      "what to recover: LocalServer, all groups, or the name of a group or resource; default: for the monitor " +
-      "of a resource this resource, else LocalServer",
+    description: "what the recovery acts on: the name of a group or resource, all groups, or LocalServer (the server " +
+      "itself); default: the resource for its own check or automatic monitor, otherwise LocalServer",
   },
   script: SCRIPT_SHAPE,
   reactivations: {
     type: "integer",
     min: 0,
     max: 99,
-    description: "reactivations of the target before a failover; default: up to 3, but none after a start that " +
-      "never passed the check; for LocalServer 0",
+    description: "number of local restarts of the recovery target before a failover; default: up to 3 (0 for " +
+      "LocalServer), but none after a start whose check never passed",
   },
   failovers: {
     type: "integer",
     min: 0,
     max: 99,
-    description: "failovers before the final action; default 1, for LocalServer 0",
+    description: "number of failovers before the final action; default: 1 (0 for LocalServer)",
   },
   before: BEFORE_SHAPE,
   ...RECOVERY_KEYS,
@@ -132,8 +132,8 @@ const KEYS = {
 
 export const RECOVERY_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
-  description:
-    "what to do when the monitor fails; default: only report it; for the monitor of a resource: see the defaults",
+  description: "what to do when the monitor fails; by default, a resource's check or automatic monitor restarts the " +
+    "resource and then fails over, and any other monitor only reports the failure",
   keys: KEYS,
 };
 
@@ -182,7 +182,8 @@ export function readRecovery(
       if (count > 0 && countAt !== undefined) {
         context.problems.add(
           countAt.place,
-          `is ${count}, but a server can't be reactivated or moved; set it to 0, or name a group or resource as target`,
+          `is ${count}, but the target LocalServer can't be reactivated or failed over; set this key to 0, or set ` +
+            "target to a group or resource",
           FAULT_CODES.fileSense,
         );
       }
@@ -190,7 +191,8 @@ export function readRecovery(
     if (values.finalAction === "stop-group") {
       context.problems.add(
         (written.get("finalAction") ?? at).place,
-        "stop-group needs a group; name a group or resource as target, or use stop-service",
+        "stop-group requires a group; set target to a group or resource, or use stop-service (which stops the Baton " +
+          "agent)",
         FAULT_CODES.fileSense,
       );
     }
@@ -198,7 +200,7 @@ export function readRecovery(
   if (values.finalAction === "stop-resource" && target.kind !== "resource") {
     context.problems.add(
       (written.get("finalAction") ?? at).place,
-      "stop-resource needs a resource; name a resource as target, or use stop-group",
+      "stop-resource requires a resource; set target to a resource, or use stop-group",
       FAULT_CODES.fileSense,
     );
   }
@@ -215,7 +217,7 @@ export function readRecovery(
     if (max > 0 || scripts[step] === undefined) continue;
     context.problems.add(
       (written.get("before")?.get(step) ?? at).place,
-      `would never run, because ${key} is 0; raise that, or remove the script`,
+      `this script would never run, because ${key} is 0; raise ${key}, or remove the script`,
       FAULT_CODES.fileSense,
     );
   }
@@ -255,7 +257,9 @@ function readTarget(
   const taken = context.names.get(text);
   const candidates = ["LocalServer", "all groups", ...groups.flatMap((group) => [group.name, ...group.resources])];
   const meant = nearest(text, candidates);
-  const right = meant === undefined ? "give LocalServer, all groups, or a group or resource" : `did you mean ${meant}?`;
+  const right = meant === undefined
+    ? "use LocalServer, all groups, or the name of a group or resource"
+    : `did you mean ${meant}?`;
   const wrong = taken === undefined
     ? `there is no group or resource ${text}`
     : `${text} is not a group or resource, but the ${taken.kind} in line ${taken.place.line}`;

@@ -43,16 +43,17 @@ export function describeRecovery(monitor: MonitorConfig, groups: readonly GroupC
   if (!adaptive || maxFailovers === 0 || group?.failover !== "auto" || group.servers.length < 2) return [];
   const { errorMs, scriptsMs, restarts, restartMs, totalMs } = recoveryBound(monitor, 0);
   const parts = [
-    `error ${noLess(errorMs)}`,
+    `error detection ${noLess(errorMs)}`,
     ...scriptsMs > 0 ? [`scripts ${noLess(scriptsMs)}`] : [],
     ...restarts > 0 ? [`${restarts > 1 ? `${restarts} * ` : ""}restart ${noLess(restartMs)}`] : [],
   ];
   const promptMs = recoveryBound({ ...monitor, timeoutMs: 0 }, 0).totalMs;
   const fullMs = recoveryBound(monitor, Infinity).totalMs;
-  const bound = `monitor ${name}: a broken service fails over within ${noLess(totalMs)} (${parts.join(" + ")}), or ` +
-    `${noLess(promptMs)} if its checks fail at once, plus its stop and start commands`;
-  const longer = `monitor ${name}: a restart gets ${RESTART_BUDGET.factor} * the usual start time, at least ` +
-    `${duration(RESTART_BUDGET.leastMs)}; a slow, unmeasured or progressing start raises that bound up to ` +
+  const bound = `monitor ${name}: a failed service fails over within ${noLess(totalMs)} (${parts.join(" + ")}), or ` +
+    `within ${noLess(promptMs)} if its checks fail immediately, plus the time of its stop and start commands`;
+  const longer = `monitor ${name}: a local restart may take ${RESTART_BUDGET.factor} * the usual start time, ` +
+    `and at least ${duration(RESTART_BUDGET.leastMs)}; if the service usually starts slowly, has no measured start ` +
+    "time yet or keeps making progress, the time until failover can grow to " +
     noLess(fullMs);
   return fullMs > totalMs ? [bound, longer] : [bound];
 }

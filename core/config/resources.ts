@@ -28,68 +28,84 @@ const RESOURCE_DEFAULTS = {
 const DEADLINE = { type: "duration", min: 100, max: 86_400_000 } as const;
 
 const ACTIVATION_KEYS = {
-  timeout: { ...DEADLINE, description: "time limit of an activation; default: that of the type, else 60s" },
+  timeout: {
+    ...DEADLINE,
+    description: "timeout for one attempt to start the resource; default: the type's default, or else 60s",
+  },
   retries: {
     type: "integer",
     min: 0,
     max: 99,
-    description: "further attempts on the same server before the group fails over; default: that of the type, else 5",
+    description: "number of times a failed start is retried on the same server before the group fails over; default: " +
+      "the type's default, or else 5",
   },
   failovers: {
     type: "integer",
     min: 0,
     max: 99,
-    description: "failovers after failed activations, on each server, before the final action; default: no limit",
+    description: "number of failovers after failed starts, counted per server, before the final action is taken; " +
+      "default: unlimited",
   },
   finalAction: {
     type: "string",
     oneOf: ["none", "continue", "stop-group", "stop-service", "shutdown", "reboot"],
-    description:
-      "what to do when the failovers are used up. none: keep the resources that are active; continue: go on " +
-      "with the next resource; default none",
+    description: "what to do when the resource fails to start and no failovers are left. none (default): leave the " +
+      "started resources running; continue: skip this resource and start the next; stop-service: stop the Baton " +
+      "agent",
   },
   onTimeout: {
     type: "string",
     oneOf: ["fail", "stop-service", "shutdown", "reboot"],
     default: "fail",
-    description: "what to do at the timeout; fail: treat it as any other failure",
+    description:
+      "what to do when the start times out. fail: treat it as a failed start; stop-service: stop the Baton agent",
   },
 } as const satisfies ShapeKeys;
 
 const DEACTIVATION_KEYS = {
-  timeout: { ...DEADLINE, description: "time limit of a deactivation; default: that of the type, else 60s" },
-  retries: { type: "integer", min: 0, max: 99, default: 0, description: "further attempts before the final action" },
+  timeout: {
+    ...DEADLINE,
+    description: "timeout for one attempt to stop the resource; default: the type's default, or else 60s",
+  },
+  retries: {
+    type: "integer",
+    min: 0,
+    max: 99,
+    default: 0,
+    description: "number of times a failed stop is retried before the final action is taken",
+  },
   finalAction: {
     type: "string",
     oneOf: ["none", "stop-service", "shutdown", "reboot"],
     default: "shutdown",
-    description: "what to do if the resource can't be deactivated; without this key, a resource that has never been " +
-      "online only blocks its group",
+    description: "what to do if the resource fails to stop (stop-service stops the Baton agent); if this key is not " +
+      "set and the resource has never been online, Baton only blocks its group",
   },
   onTimeout: {
     type: "string",
     oneOf: ["fail", "stop-service", "shutdown", "reboot"],
     default: "fail",
-    description: "what to do at the timeout; fail: treat it as any other failure",
+    description:
+      "what to do when the stop times out. fail: treat it as a failed stop; stop-service: stop the Baton agent",
   },
 } as const satisfies ShapeKeys;
 
 const ACTIVATION: SectionShape<typeof ACTIVATION_KEYS> = {
   form: "section",
-  description: "time limit, retries and final action of the activation",
+  description: "timeout, retries and final action for starting the resource",
   keys: ACTIVATION_KEYS,
 };
 
 const DEACTIVATION: SectionShape<typeof DEACTIVATION_KEYS> = {
   form: "section",
-  description: "time limit, retries and final action of the deactivation",
+  description: "timeout, retries and final action for stopping the resource",
   keys: DEACTIVATION_KEYS,
 };
 
 /** Settings of the companion monitor. */
 export const COMPANION: SectionShape<typeof COMMON_MONITOR_KEYS> = {
   form: "section",
-  description: "settings of the monitor that comes with the resource, and options of its type",
+  description: "settings and type options of the monitor that Baton adds automatically for this resource",
   open: true,
   later: ["successes"],
   keys: COMMON_MONITOR_KEYS,
@@ -98,25 +114,26 @@ export const COMPANION: SectionShape<typeof COMMON_MONITOR_KEYS> = {
 /** `monitor` under a resource. */
 export const COMPANION_SHAPE = {
   form: "word-or-section",
-  description: `${COMPANION.description}; false: no such monitor`,
-  word: { type: "boolean", description: "false: the resource does without the monitor that comes with it" },
+  description: `${COMPANION.description}; false disables that monitor`,
+  word: { type: "boolean", description: "false disables the resource's automatic monitor" },
   section: COMPANION,
 } as const satisfies WordOrSectionShape;
 
 const KEYS = {
-  type: { type: "string", required: true, description: "a built-in type, or the name of a drop-in" },
+  type: { type: "string", required: true, description: "resource type: a built-in type, or the name of a drop-in" },
   individually: INDIVIDUALLY_SHAPE,
   dependsOn: {
     type: "strings",
     single: true,
-    description: "resources of the group that must be activated first; default: none, the order of the file counts",
+    description: "resources of the same group that must start before this resource; by default, resources start in " +
+      "the listed order",
   },
   leftovers: {
     type: "string",
     oneOf: ["end", "keep"],
     default: "end",
-    description: "what to do with processes of the resource that outlive its stop command. end: wait for them, then " +
-      "end them; keep: they are meant to stay",
+    description: "what to do with processes of the resource that are still running after its stop command. end: wait " +
+      "for them to exit, then kill them; keep: leave them running",
   },
   activation: ACTIVATION,
   deactivation: DEACTIVATION,
@@ -126,7 +143,7 @@ const KEYS = {
 
 const RESOURCE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a resource; write the options of the type beside these keys",
+  description: "a resource, such as a service or an IP address; the options of its type go next to type",
   plugin: "resource",
   later: ["leftovers", "check"],
   keys: KEYS,
@@ -134,7 +151,7 @@ const RESOURCE: SectionShape<typeof KEYS> = {
 
 export const RESOURCES_SHAPE = {
   form: "table",
-  description: "the resources by name, in the order of activation; they are deactivated in reverse",
+  description: "the group's resources, by name; they start in the listed order and stop in reverse order",
   required: true,
   of: RESOURCE,
 } as const satisfies TableShape;
@@ -171,7 +188,7 @@ export async function readResource(
   if (activationAt !== undefined && activation?.finalAction !== undefined && activation.failovers === undefined) {
     context.problems.add(
       activationAt.get("finalAction")?.place ?? activationAt.place,
-      "has no effect, because the group fails over as often as needed; set a number with failovers",
+      "has no effect, because the number of failovers is unlimited; set activation.failovers",
       FAULT_CODES.fileSense,
     );
   }
@@ -238,8 +255,9 @@ function checkDeactivationTime(
     const [server, { [name]: waitMs }] = late;
     context.problems.add(
       optionPlace(at, name, server),
-      `is ${duration(Number(waitMs))}, and ${duration(restMs)} more are needed after it, but the deactivation has ` +
-        `${duration(deactivateTimeoutMs)}: shorten it, or raise deactivation: { timeout }`,
+      `is ${duration(Number(waitMs))}, and stopping the resource takes another ${duration(restMs)} after that, but ` +
+        `the deactivation timeout is only ${duration(deactivateTimeoutMs)}; lower this value, or raise ` +
+        "deactivation: { timeout }",
       FAULT_CODES.fileTimes,
     );
   }
@@ -271,7 +289,7 @@ export function activationOrder(
     if (unknown !== undefined && at !== undefined) {
       context.problems.add(
         at.place,
-        `${unknownName("resource", unknown, written)} (resources of the same group)`,
+        `${unknownName("resource", unknown, written)} (dependsOn can only refer to resources of the same group)`,
         FAULT_CODES.fileName,
       );
     }
@@ -290,7 +308,7 @@ export function activationOrder(
       if (at !== undefined) {
         context.problems.add(
           at.place,
-          `forms a circle: ${path.join(" needs ")}; remove one of them`,
+          `forms a dependency cycle: ${path.join(" needs ")}; remove one of these dependencies`,
           FAULT_CODES.fileSense,
         );
       }

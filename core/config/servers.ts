@@ -27,25 +27,26 @@ const KEYS = {
     type: "strings",
     single: true,
     required: true,
-    description:
-      `IP addresses for heartbeats, preferred one first; with :port if it is not ${DEFAULT_INTERCONNECT_PORT}`,
+    description: "the server's IP addresses for heartbeats, in order of preference; append :PORT to use a port other " +
+      `than ${DEFAULT_INTERCONNECT_PORT}`,
   },
   hostname: {
     type: "string",
-    description: "host name of the server, if it differs from the name here",
+    description: "the server's operating system host name, if it differs from its name in cluster.yaml",
   },
 } as const satisfies ShapeKeys;
 
 const SERVER: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a server",
+  description: "a server of the cluster",
   keys: KEYS,
   short: "interconnect",
 };
 
 export const SERVERS_SHAPE = {
   form: "table",
-  description: `the servers, 1 to ${MAX_SERVERS}, by name; \`a: 10.0.1.10\` is short for its interconnect`,
+  description: `the 1 to ${MAX_SERVERS} servers of the cluster, by name; \`a: 10.0.1.10\` is short for ` +
+    "`a: { interconnect: 10.0.1.10 }`",
   required: true,
   of: SERVER,
 } as const satisfies TableShape;
@@ -55,10 +56,10 @@ export function readServers(at: Cursor | undefined, context: ReadContext): Serve
   if (at === undefined) return [];
   const entries = readTable(at, SERVERS_SHAPE, context);
   if (at.form === "map" && entries.length === 0) {
-    context.problems.add(at.place, `has no server; give 1 to ${MAX_SERVERS}`);
+    context.problems.add(at.place, `is empty; define 1 to ${MAX_SERVERS} servers`);
   }
   if (entries.length > MAX_SERVERS) {
-    context.problems.add(at.keyPlace, `has ${entries.length} servers; give 1 to ${MAX_SERVERS}`);
+    context.problems.add(at.keyPlace, `has ${entries.length} servers, but the limit is ${MAX_SERVERS}`);
   }
   const used = new Map<string, string>();
   return entries.map(({ key: name, value }) => {
@@ -75,7 +76,7 @@ export function readServers(at: Cursor | undefined, context: ReadContext): Serve
       if (other !== undefined) {
         context.problems.add(
           place,
-          `${shown} is already an address of ${other}; each server has its own`,
+          `${shown} is already an address of ${other}; each server needs its own address`,
           FAULT_CODES.fileName,
         );
       }
@@ -92,7 +93,7 @@ export function endpointText({ host, port }: Endpoint): string {
 }
 
 function parseInterconnect(text: string, place: Place, context: ReadContext): Endpoint | undefined {
-  const example = "write an IP address like 10.0.110.10, with a port 10.0.110.10:7710 or [fd00::1]:7710";
+  const example = "use an address such as 10.0.110.10, or with a port, 10.0.110.10:7710 or [fd00::1]:7710";
   const match = isIP(text) ? [text, text, undefined] : /^(?:\[(?=.*:)([^\]]+)\]|([^:[\]]+))(?::(\d{1,5}))?$/.exec(text);
   const host = canonicalIp(match?.[1] ?? match?.[2] ?? "");
   const port = match?.[3] === undefined ? DEFAULT_INTERCONNECT_PORT : Number(match[3]);
@@ -100,9 +101,9 @@ function parseInterconnect(text: string, place: Place, context: ReadContext): En
     // A name would make every heartbeat depend on DNS, which is among the first things to fail in a partition.
     context.problems.add(place, `${JSON.stringify(text)} is not an IP address; ${example}`);
   } else if (port < 1 || port > 65_535) {
-    context.problems.add(place, `port ${port} does not exist; give 1 to 65535`);
+    context.problems.add(place, `${port} is not a valid port; use 1 to 65535`);
   } else if (host === "0.0.0.0" || host === "::") {
-    context.problems.add(place, `other servers can't send to ${host}; ${example}`);
+    context.problems.add(place, `other servers can't send heartbeats to ${host}; ${example}`);
   } else {
     return { host, port };
   }
@@ -119,7 +120,7 @@ export function readServerNames(at: Cursor | undefined, context: FileContext): s
     if (!context.servers.includes(name)) {
       context.problems.add(item.place, unknownName("server", name, context.servers), FAULT_CODES.fileName);
     } else if (names.includes(name)) {
-      context.problems.add(item.place, `${name} is here twice; keep one of them`, FAULT_CODES.fileName);
+      context.problems.add(item.place, `${name} is listed twice; remove the duplicate`, FAULT_CODES.fileName);
     } else names.push(name);
   }
   return names.length === 0 ? undefined : names;

@@ -44,10 +44,9 @@ export function describeStopLoad(config: ClusterConfig): string[] {
   if (load === undefined) return [];
   const haveMs = stopsMsOf(config, config.timing.stopMs);
   return [
-    `stops: ${said(load)} * ${duration(STOP_COMMAND_MS)} on a busy machine = ` +
-    `${duration(load.commands * STOP_COMMAND_MS)} of ${noMore(haveMs)} (enough for ${
-      Math.floor(haveMs / STOP_COMMAND_MS)
-    })`,
+    `self-fencing load: ${said(load)} * ${duration(STOP_COMMAND_MS)} on a busy machine = ` +
+    `${duration(load.commands * STOP_COMMAND_MS)} of the available ${noMore(haveMs)} ` +
+    `(enough for ${Math.floor(haveMs / STOP_COMMAND_MS)} commands)`,
   ];
 }
 
@@ -60,13 +59,13 @@ export function stopLoadWarnings(config: ClusterConfig): string[] {
   if (needMs <= haveMs) return [];
   const detectionMs = detectionFor(config, needMs);
   const remedy = detectionMs === undefined
-    ? "put the groups on more servers"
-    : `write timing: { detection: ${Math.ceil(detectionMs / 1_000)}s }, or put the groups on more servers`;
+    ? "spread the groups over more servers"
+    : `set timing: { detection: ${Math.ceil(detectionMs / 1_000)}s }, or spread the groups over more servers`;
   return [
-    `timing: the stop time is too short for what one server may have to stop: ${said(load)} have ` +
-    `${noMore(haveMs)} when the lease ends, ${noMore(haveMs / load.commands)} each, and a busy ` +
-    `machine needs some ${duration(STOP_COMMAND_MS)} for each. If something does not stop in time, the machine ` +
-    `is ended (emergencyStop: ${config.emergencyStop}), and the next server gets all of it; ${remedy}`,
+    `timing: the stop time is too short for self-fencing: ${said(load)} must stop within ${noMore(haveMs)} after the ` +
+    `lease expires, which leaves ${noMore(haveMs / load.commands)} per command, but a busy machine needs about ` +
+    `${duration(STOP_COMMAND_MS)}. If a stop is late, Baton takes the emergencyStop action ` +
+    `(${config.emergencyStop}), and the next server inherits the same load; ${remedy}`,
   ];
 }
 

@@ -25,26 +25,29 @@ const KEYS = {
     type: "duration",
     min: MIN_DETECTION_MS,
     max: MAX_DETECTION_MS,
-    description: "detection time: silence after which another server may take over; the other times follow from it",
+    description: "how long the active server must be unreachable before another server may take over; the other " +
+      "times are derived from this one by default",
   },
   interval: { type: "duration", min: 50, max: 60_000, description: "time between two heartbeats" },
   lease: {
     type: "duration",
     min: 100,
     max: MAX_DETECTION_MS,
-    description: "how long a server may carry groups after a heartbeat that a majority has confirmed",
+    description:
+      "how long a server may keep running its groups after sending the latest heartbeat that a majority confirmed",
   },
   pause: {
     type: "duration",
     min: 10,
     max: MAX_DETECTION_MS,
-    description: "longest pause of the agent that is tolerated",
+    description: "longest stall of the agent process that Baton tolerates",
   },
   stop: {
     type: "duration",
     min: 100,
     max: MAX_DETECTION_MS,
-    description: "time for a server without a lease to stop its groups, including the final action",
+    description: "time allowed for self-fencing (stopping a server's groups after its lease has expired), including " +
+      "the emergencyStop action",
   },
 } as const satisfies ShapeKeys;
 
@@ -59,11 +62,16 @@ const CULPRITS: Readonly<Record<keyof Timing, readonly (keyof typeof KEYS)[]>> =
 
 const DEFAULT_PRESET = "standard";
 
-const SECTION: SectionShape<typeof KEYS> = { form: "section", description: "the times, one by one", keys: KEYS };
+const SECTION: SectionShape<typeof KEYS> = {
+  form: "section",
+  description: "the detection time, and overrides for the times derived from it",
+  keys: KEYS,
+};
 
 export const TIMING_SHAPE = {
   form: "word-or-section",
-  description: `how fast to detect a failure: a word, or times; default ${DEFAULT_PRESET} (10 s)`,
+  description: "how quickly a failed server is detected: fast (3 s), standard (10 s), relaxed (30 s), or individual " +
+    `times; default: ${DEFAULT_PRESET}`,
   word: {
     type: "string",
     oneOf: ["fast", "standard", "relaxed"],
@@ -126,9 +134,8 @@ export function checkMirrorTiming(
   if (at === undefined || group === undefined || detectionMs >= MIN_MIRROR_DETECTION_MS) return;
   context.problems.add(
     at.place,
-    `the mirror of ${group.name} can't notice a lost server within ${
-      duration(detectionMs)
-    }; write a detection time of ${duration(MIN_MIRROR_DETECTION_MS)} or more`,
+    `the mirror disk of ${group.name} can't detect a lost server within ${duration(detectionMs)}; set a detection ` +
+      `time of at least ${duration(MIN_MIRROR_DETECTION_MS)}`,
     FAULT_CODES.fileTimes,
   );
 }

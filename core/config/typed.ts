@@ -42,7 +42,8 @@ export async function readTyped<const Keys extends ShapeKeys, Kind extends Plugi
     if (clash !== undefined) {
       context.problems.add(
         typeAt.place,
-        `the type ${type} declares an option ${clash}, which every ${kind} has already; rename it in the plugin`,
+        `the type ${type} declares the option ${clash}, which is a reserved key of every ${kind}; rename the option ` +
+          "in the plugin",
         FAULT_CODES.fileType,
       );
     }

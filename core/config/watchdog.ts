@@ -28,25 +28,28 @@ const KEYS = {
     type: "string",
     default: "/dev/watchdog",
     pattern: { test: /^\/dev\/watchdog\d*$/, expected: "/dev/watchdog, or /dev/watchdog0, /dev/watchdog1 ..." },
-    description: "the watchdog device; Linux only",
+    description: "path of the watchdog device; Linux only",
   },
   timeout: {
     type: "duration",
     required: true,
     min: 1_000,
     max: 300_000,
-    description: "the device resets the machine when the agent has not fed it for so long; whole seconds",
+    description:
+      "time without a keepalive from the agent after which the watchdog resets the machine, in whole seconds",
   },
   required: {
     type: "boolean",
     default: true,
-    description: "without the device: true: the agent does not start; false: it only warns",
+    description:
+      "whether the agent refuses to start (true) or only warns (false) when the watchdog device is unavailable",
   },
 } as const satisfies ShapeKeys;
 
 export const WATCHDOG_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a device that resets the machine when the agent no longer controls its groups",
+  description: "kernel watchdog that resets the machine if the agent hangs or dies, or fails to stop its groups " +
+    "after a loss of quorum",
   keys: KEYS,
 };
 
@@ -62,7 +65,7 @@ export function readWatchdog(
   if (timeoutMs === undefined) return undefined;
   const { place } = written.get("timeout") ?? at;
   if (timeoutMs % 1_000 !== 0) {
-    context.problems.add(place, `is ${duration(timeoutMs)}: watchdog devices count whole seconds`);
+    context.problems.add(place, `is ${duration(timeoutMs)}, but a watchdog timeout must be a whole number of seconds`);
   }
   for (const problem of watchdogProblems(timing, timeoutMs)) {
     context.problems.add(place, problem, FAULT_CODES.fileTimes);
@@ -89,16 +92,15 @@ export function watchdogProblems(timing: Timing, timeoutMs: number): string[] {
   const sum = safetyMs(timing, timeoutMs);
   if (sum > timing.detectionMs) {
     problems.push(
-      `the reset would come too late: ${safety(timing, timeoutMs)} = ${
-        duration(sum)
-      } is more than the detection time ` +
-        `${duration(timing.detectionMs)}; ${remedy(timing)}`,
+      `the watchdog would reset the machine too late: ${safety(timing, timeoutMs)} = ${duration(sum)} exceeds the ` +
+        `detection time of ${duration(timing.detectionMs)}; ${remedy(timing)}`,
     );
   }
   if (everyMs + timing.pauseMs >= timeoutMs) {
     problems.push(
-      `a healthy server would be reset: feeding interval ${duration(everyMs)} + pause ${duration(timing.pauseMs)} = ` +
-        `${duration(everyMs + timing.pauseMs)} is not less than the timeout ${duration(timeoutMs)}; ${remedy(timing)}`,
+      `the watchdog could reset a healthy server: keepalive interval ${duration(everyMs)} + pause ` +
+        `${duration(timing.pauseMs)} = ${duration(everyMs + timing.pauseMs)} must be less than the timeout of ` +
+        `${duration(timeoutMs)}; ${remedy(timing)}`,
     );
   }
   return problems;
@@ -107,7 +109,7 @@ export function watchdogProblems(timing: Timing, timeoutMs: number): string[] {
 /** Returns the line for `check`. */
 export function describeWatchdog(timing: Timing, { device, timeoutMs }: WatchdogConfig): string {
   return `watchdog ${device}: ${safety(timing, timeoutMs)} = ${duration(safetyMs(timing, timeoutMs))} <= detection ` +
-    `${duration(timing.detectionMs)}; fed every ${duration(feedEveryMs(timing, timeoutMs))}`;
+    `${duration(timing.detectionMs)}; keepalive every ${duration(feedEveryMs(timing, timeoutMs))}`;
 }
 
 function safetyMs(timing: Timing, timeoutMs: number): number {
@@ -116,7 +118,7 @@ function safetyMs(timing: Timing, timeoutMs: number): number {
 }
 
 function safety(timing: Timing, timeoutMs: number): string {
-  return `(lease ${duration(timing.leaseMs)} + watchdog timeout ${duration(timeoutMs)} + feeding interval ` +
+  return `(lease ${duration(timing.leaseMs)} + watchdog timeout ${duration(timeoutMs)} + keepalive interval ` +
     `${duration(feedEveryMs(timing, timeoutMs))}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT}`;
 }
 
@@ -130,8 +132,8 @@ function remedy(timing: Timing): string {
   }
   const [least] = sound;
   if (least === undefined) {
-    return "no timeout in whole seconds is possible: raise the detection time or lower the lease";
+    return "no whole number of seconds is a valid timeout: raise the detection time or lower the lease";
   }
   const most = sound.at(-1);
-  return least === most ? `use ${least} s` : `use ${least} s to ${most} s`;
+  return least === most ? `use a timeout of ${least} s` : `use a timeout of ${least} s to ${most} s`;
 }

@@ -14,7 +14,9 @@ const HIDDEN = "(secret)";
  */
 export function withoutSecrets(text: string, secrets: ReadonlySet<string>): string {
   const document = parseDocument(text);
-  if (document.errors.length > 0) throw new Error("the file is not valid YAML, so its secrets can't be found");
+  if (document.errors.length > 0) {
+    throw new Error("the configuration is not valid YAML, so its secrets can't be removed");
+  }
   document.comment = document.commentBefore = null;
   visit(document, {
     Node(_, node) {

@@ -130,7 +130,7 @@ export class DropIns {
 
   /** Starts to watch the files for new versions. */
   watch(everyMs = WATCH_MS): void {
-    this.#timers.push(every("the look at the files of drop-ins", everyMs, () => {
+    this.#timers.push(every("the check for changed drop-in files", everyMs, () => {
       this.#watching = this.#watching.then(() => this.#versions.look()).catch(() => {});
     }));
   }
@@ -165,7 +165,7 @@ export class DropIns {
 
   /** Ends all hosts. */
   async close(): Promise<void> {
-    this.#stop.abort(new DOMException("the agent stops", "AbortError"));
+    this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     for (const timer of this.#timers) clearInterval(timer);
     await Promise.all([...this.#cells].map((cell) => cell.close()));
     await Promise.all([this.#watching, this.#measuring, ...this.#retiring]);
@@ -244,7 +244,7 @@ export class DropIns {
     this.#stop.signal.throwIfAborted();
     const [type = ""] = cell.types;
     const first = this.#types.get(type);
-    if (!first) throw new Error("a host without drop-ins");
+    if (!first) throw new Error("can't start a drop-in process without any drop-in");
     return await this.#startFor(first, cell);
   }
 
@@ -341,7 +341,7 @@ export class DropIns {
   #measure(): void {
     if (this.#measures) return;
     this.#measures = true;
-    this.#timers.push(every("the look at what drop-ins use", MEASURE_MS, () => {
+    this.#timers.push(every("the memory check of drop-ins", MEASURE_MS, () => {
       this.#measuring = this.#measuring.then(() => this.#measureAll()).catch(() => {});
     }));
   }
@@ -353,7 +353,7 @@ export class DropIns {
       if (!usage) continue;
       this.#usage.set(host.pid, usage);
       const { memoryMb } = host;
-      if (usage.memoryMb > memoryMb) host.fall(`it uses ${usage.memoryMb} MiB of memory; the limit is ${memoryMb} MiB`);
+      if (usage.memoryMb > memoryMb) host.fall(`it used ${usage.memoryMb} MiB of memory; the limit is ${memoryMb} MiB`);
     }
   }
 }
@@ -464,7 +464,7 @@ export class NewVersions {
       host = await start(cell);
       const { declaration, files } = await host.load(request(dropIn), within());
       const why = incompatibility(dropIn.declaration, declaration);
-      if (why !== undefined) throw new Error(`${why}; restart the agent to use it`);
+      if (why !== undefined) throw new Error(`${why}; restart the agent to use the new version`);
       dropIn.files = files;
       dropIn.fingerprint = dropIn.seen = await fingerprintOf(files);
       const isAdded = (name: string) => name in dropIn.added || !Object.hasOwn(dropIn.declaration.options, name);

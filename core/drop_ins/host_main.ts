@@ -117,7 +117,7 @@ export class HostMain {
     const thread = this.#thread = new Worker(ownScript("core/drop_ins/worker"), options as WorkerOptions);
     thread.addEventListener("error", (raised) => {
       raised.preventDefault();
-      this.fell(`its thread ended: ${raised.message}`);
+      this.fell(`the plugin thread crashed: ${raised.message}`);
     });
     const { port1, port2 } = new MessageChannel();
     this.#port = port1;
@@ -142,7 +142,7 @@ export class HostMain {
 
   #stuck(silentMs: number): void {
     const type = this.#types.get(Atomics.load(new Int32Array(this.#running), 0));
-    this.fell(`its code has blocked the event loop for ${measured(silentMs)}`, type);
+    this.fell(`plugin code blocked the event loop for ${measured(silentMs)}`, type);
   }
 
   #sendToThread(message: ToThread): void {
@@ -196,12 +196,12 @@ export class HostMain {
     try {
       const [command, options] = args as [[string, ...string[]], { env?: Record<string, string>; stdin?: string }];
       if (!Array.isArray(command) || !command.every((each) => typeof each === "string") || command.length === 0) {
-        throw new Fault(FAULT_CODES.internal, "exec takes a list of texts: the program and its arguments", {
+        throw new Fault(FAULT_CODES.internal, "exec requires an array of strings: the program and its arguments", {
           symptom: "plugin-failed",
         });
       }
       if (!mayRun(this.#permissions.run, command[0])) {
-        throw new Fault(FAULT_CODES.internal, `it may not run ${command[0]}`, {
+        throw new Fault(FAULT_CODES.internal, `the drop-in is not allowed to run ${command[0]}`, {
           symptom: "not-allowed",
           remedy: `allow it in cluster.yaml: plugins: { TYPE: { allow: { run: [${command[0]}] } } }`,
           uncertain: true,
@@ -209,11 +209,15 @@ export class HostMain {
       }
       const decisive = decisiveVariable(this.#permissions.run, options?.env ?? {});
       if (decisive !== undefined) {
-        throw new Fault(FAULT_CODES.internal, `it may not set the variable ${decisive} for ${command[0]}`, {
-          symptom: "not-allowed",
-          remedy: "remove the variable: it could turn an allowed program into any other",
-          uncertain: true,
-        });
+        throw new Fault(
+          FAULT_CODES.internal,
+          `the drop-in is not allowed to set the variable ${decisive} for ${command[0]}`,
+          {
+            symptom: "not-allowed",
+            remedy: "remove the variable from the exec call; it could be used to bypass allow.run",
+            uncertain: true,
+          },
+        );
       }
       const env = { ...this.#allowed(), ...options?.env, ...this.#environments.get(call) };
       const stdin = typeof options?.stdin === "string" ? { stdin: options.stdin } : {};

@@ -121,7 +121,9 @@ export class HostPipe {
   async close(): Promise<void> {
     this.#over = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
-    const patience = new Promise<void>((resolve) => timer = later("the end of a host", CLOSE_MS, resolve));
+    const patience = new Promise<void>((resolve) =>
+      timer = later("the shutdown of a drop-in process", CLOSE_MS, resolve)
+    );
     await Promise.race([this.#input.close().catch(() => {}).then(() => this.#child.status), patience]);
     clearTimeout(timer);
   }
@@ -141,10 +143,10 @@ export class HostPipe {
     const frames = new FrameReader(head, (bytes) => this.#strayed(bytes));
     for await (const chunk of chunksOf(this.#output)) {
       if (this.#over) continue;
-      if (!this.#bytes.take(chunk.length)) return this.#broke("it sends too many messages to its agent");
+      if (!this.#bytes.take(chunk.length)) return this.#broke("it sent too many messages to the agent");
       try {
         for (const message of frames.add(chunk)) {
-          if (!this.#messages.take(1)) return this.#broke("it sends too many messages to its agent");
+          if (!this.#messages.take(1)) return this.#broke("it sent too many messages to the agent");
           this.#receive(message as FromHost);
         }
       } catch (error) {
@@ -158,7 +160,7 @@ export class HostPipe {
   }
 
   #strayed(bytes: Uint8Array): void {
-    if (!this.#stray.take(bytes.length)) return this.#broke("it writes too much to its standard output or error");
+    if (!this.#stray.take(bytes.length)) return this.#broke("it wrote too much to standard output or standard error");
     const text = new TextDecoder().decode(bytes.subarray(0, 4_096));
     for (const line of text.split("\n")) {
       if (line.trim() === "" || !this.#lines.take(1)) continue;
@@ -187,15 +189,15 @@ export class HostPipe {
     let timer: ReturnType<typeof setTimeout> | undefined;
     await Promise.race([
       read,
-      new Promise<void>((resolve) => timer = later("the last words of a host", LAST_WORDS_MS, resolve)),
+      new Promise<void>((resolve) => timer = later("the final output of a drop-in process", LAST_WORDS_MS, resolve)),
     ]).catch(
       () => {},
     );
     clearTimeout(timer);
     if (!this.#over) {
-      const how = signal ? `it was killed by ${signal}` : `it ended with status ${code}`;
+      const how = signal ? `it was killed by ${signal}` : `it exited with status ${code}`;
       const why = TRAPS.includes(code >>> 0) || signal === "SIGTRAP" || signal === "SIGILL"
-        ? ", as happens when memory runs out"
+        ? ", which usually means that it ran out of memory"
         : "";
       this.#broke(how + why);
     }

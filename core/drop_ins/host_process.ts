@@ -139,7 +139,7 @@ export class HostProcess {
   /** Lets the host end by itself, and kills it if it does not. Resolves when it is gone. */
   async close(): Promise<void> {
     await this.#pipe.close();
-    this.kill("the host is closed");
+    this.kill("the agent shut the process down");
     await this.#pipe.ended;
   }
 
@@ -165,11 +165,11 @@ export class HostProcess {
       };
       const abort = () => {
         this.#send({ t: "abort", id, failure: failureOf(signal.reason) });
-        grace = later("the grace of a drop-in", ABORT_GRACE_MS, () => {
-          const reason = `${method} did not end after it was aborted`;
+        grace = later("the abort grace period of a drop-in", ABORT_GRACE_MS, () => {
+          const reason = `${method} did not return after it was aborted`;
           reject(lateError(type, reason, signal.reason));
           if (this.listener.shared()) {
-            grace = later("the grace of a drop-in's neighbours", SHARED_GRACE_MS, () => giveUp(reason));
+            grace = later("the abort grace period of a shared drop-in process", SHARED_GRACE_MS, () => giveUp(reason));
           } else giveUp(reason);
         });
       };
@@ -182,8 +182,9 @@ export class HostProcess {
         settle();
         if (answer.t === "loaded") {
           const { declaration, files = [], failure } = answer;
-          if (failure || !declaration) reject(errorOf(failure ?? { kind: "error", message: "no declaration" }, type));
-          else resolve({ declaration, files });
+          if (failure || !declaration) {
+            reject(errorOf(failure ?? { kind: "error", message: "the drop-in returned no declaration" }, type));
+          } else resolve({ declaration, files });
         } else if (answer.t === "done") {
           if (answer.failure) return reject(signal.aborted ? signal.reason : errorOf(answer.failure, type));
           try {
@@ -195,10 +196,10 @@ export class HostProcess {
       };
       const pending: Pending = { type, heard: false, lost, onAnswer, ...(context ? { context } : {}) };
       this.#pending.set(id, pending);
-      const off = onAbort("the end of a drop-in's call", signal, abort);
+      const off = onAbort("the abort of a drop-in call", signal, abort);
       this.#send(message(id), () => {
         settle();
-        const message = `the options of ${type} are too long to be handed over`;
+        const message = `the options of ${type} are too large to pass to the drop-in's process`;
         reject(new Fault(FAULT_CODES.internal, message, { symptom: "plugin-failed" }));
       });
     });
@@ -237,7 +238,7 @@ export class HostProcess {
     }
     const log = this.#pending.get(call)?.context?.log ?? this.listener.log;
     if (this.#lostLines > 0) {
-      log.warn(`${this.#lostLines} lines of drop-ins were dropped: more than ${MAX_LINES} a second`);
+      log.warn(`dropped ${this.#lostLines} log lines from drop-ins: the limit is ${MAX_LINES} lines per second`);
     }
     this.#lostLines = 0;
     log[level === "info" || level === "warn" ? level : "debug"](plainText(String(text), MAX_LINE));
@@ -247,9 +248,9 @@ export class HostProcess {
     const context = this.#pending.get(ask.call)?.context;
     const abort = new AbortController();
     try {
-      if (!context) throw new Error("the call has ended");
+      if (!context) throw new Error("the plugin call that made this request has already finished");
       if (this.#asked.size >= MAX_ASKED) {
-        throw new Error(`too many requests at once: ${MAX_ASKED} are still waiting for their answers`);
+        throw new Error(`too many concurrent requests from drop-ins: ${MAX_ASKED} are still pending`);
       }
       this.#asked.set(ask.id, abort);
       const signal = AbortSignal.any([context.signal, abort.signal]);
@@ -267,9 +268,13 @@ export class HostProcess {
     const problem = this.#pipe.send(message);
     if (problem === "too-long") {
       if (message.t === "reply") {
-        this.#send({ t: "reply", id: message.id, failure: failureOf("the answer is too long") });
+        this.#send({
+          t: "reply",
+          id: message.id,
+          failure: failureOf("the response is too large to pass to the drop-in"),
+        });
       } else tooLong();
-    } else if (problem === "unread") this.fall("it does not read the messages of its agent");
+    } else if (problem === "unread") this.fall("it stopped reading messages from the agent");
   }
 }
 
@@ -321,7 +326,7 @@ async function serve({ what, args }: Ask, context: PluginContext, signal: AbortS
   if (room === "os" && Object.hasOwn(OS_CALLS, name)) {
     const kinds = OS_CALLS[name]!;
     if (args.length !== kinds.length || !args.every((arg, index) => typeof arg === kinds[index])) {
-      throw new TypeError(`${what} takes ${kinds.join(", ") || "nothing"} and a signal`);
+      throw new TypeError(`${what} expects the arguments (${[...kinds, "signal"].join(", ")})`);
     }
     if (OS_CHANGES.includes(name)) refuseWhoOnlyLooks(what, context);
     return await method(context.os, name)(...args, signal);
@@ -344,7 +349,7 @@ function refuseWhoOnlyLooks(what: string, context: PluginContext): void {
   if ("reason" in context || "target" in context) return;
   throw new Fault(FAULT_CODES.internal, `a drop-in may not use ${what} here`, {
     symptom: "not-allowed",
-    remedy: "only a resource in activate and deactivate, and a fence, can change anything",
+    remedy: "only fences and a resource's activate and deactivate functions may make changes",
     uncertain: true,
   });
 }

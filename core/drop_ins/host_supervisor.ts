@@ -50,7 +50,7 @@ export class HostSupervisor {
     if (this.#host) return this.#host;
     const pauseMs = this.pauseMs;
     if (pauseMs > 0) {
-      const message = `its process was killed (${this.#reason}) and restarts in ${measured(pauseMs)}`;
+      const message = `the drop-in's process was killed (${this.#reason}) and restarts in ${measured(pauseMs)}`;
       throw new Fault(FAULT_CODES.internal, message, { symptom: "plugin-failed", uncertain: true });
     }
     this.#starting ??= this.#begin();
@@ -87,7 +87,7 @@ export class HostSupervisor {
   /** Ends the host and starts no further one. */
   async close(): Promise<void> {
     this.#notBeforeMs = Infinity;
-    this.#reason = "the agent stops";
+    this.#reason = "the agent is stopping";
     const starting = this.#starting;
     if (starting) await starting.catch(() => {});
     const host = this.#host;

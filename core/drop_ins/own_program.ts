@@ -91,7 +91,9 @@ async function made(place: string, make: () => Promise<void>, exe: string): Prom
     await make();
     const [of, runs] = await Promise.all([Deno.stat(place), Deno.stat(exe)]);
     // The path may have got another file between two checks, so the copy is compared with the running program.
-    if (of.size !== runs.size || (of.nlink! > 1 && of.ino !== runs.ino)) throw new Error(`${place} is another file`);
+    if (of.size !== runs.size || (of.nlink! > 1 && of.ino !== runs.ino)) {
+      throw new Error(`${place} differs from the running executable`);
+    }
     // Fails too when the file system does not allow programs to run.
     await access(place, constants.X_OK);
     return undefined;

@@ -66,9 +66,9 @@ const REFUSAL =
 /** Returns a text of the drop-in `type` in which each refusal of the runtime names the `allow` line that it needs. */
 export function withAllowLines(text: string, type: string): string {
   return text.replace(REFUSAL, (_, right: string, subject: string | undefined) => {
-    const refused = `it has no ${right} access${subject === undefined ? "" : ` to ${subject}`}`;
+    const refused = `the drop-in has no ${right} access${subject === undefined ? "" : ` to ${subject}`}`;
     if (right === "write") return `${refused}; a drop-in can write only to context.folder`;
-    if (!["net", "run", "read", "env"].includes(right)) return `${refused}, which no drop-in can get`;
+    if (!["net", "run", "read", "env"].includes(right)) return `${refused}, which can't be granted to drop-ins`;
     const value = subject === undefined ? "all" : `[${JSON.stringify(subject)}]`;
     return `${refused}; allow it in cluster.yaml: plugins: { ${type}: { allow: { ${right}: ${value} } } }`;
   }).replaceAll("plugins: { TYPE:", `plugins: { ${type}:`);

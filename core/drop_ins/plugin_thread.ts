@@ -117,7 +117,7 @@ export class PluginThread {
     // A plugin that exits the process would end this thread silently, so that is reported instead.
     const exit = (code?: number | string | null): never => {
       const error = new Error(`it called exit(${code ?? 0})`);
-      this.fell("an attempt to end the process", error);
+      this.fell("the drop-in tried to exit the process", error);
       throw error;
     };
     Object.assign(Deno, { exit });
@@ -164,13 +164,15 @@ export class PluginThread {
       const changed = this.#primordials.changed();
       if (changed !== undefined) {
         // Its neighbours must not be blamed for later errors.
-        this.#post({ t: "fell", reason: `it changed ${changed} while it was loaded`, type });
+        this.#post({ t: "fell", reason: `it modified ${changed} while loading`, type });
         throw new Error(
-          `${file} changes ${changed}, which all drop-ins share; keep additions in a module of your own`,
+          `${file} modifies ${changed}, which all drop-ins share; define your own helper functions instead`,
         );
       }
       const declaration = declarationOf(plugin, baseDir);
-      if (this.#stringify(declaration).length > MAX_ANSWER) throw new Error(`${file} declares more than 64 KiB`);
+      if (this.#stringify(declaration).length > MAX_ANSWER) {
+        throw new Error(`the plugin declaration in ${file} exceeds 64 KiB`);
+      }
       // Converted to text and back, so that no getter or function in it survives.
       const data = JSON.parse(this.#stringify(declaration));
       this.#post({ t: "loaded", id, declaration: data, files: await importedFiles(file) });
@@ -196,12 +198,12 @@ export class PluginThread {
       if (changed !== undefined) {
         // No answer can be trusted now. Any drop-in whose code was running may be the cause.
         const others = [...this.#calls.values()].some((each) => each.type !== type);
-        this.#post({ t: "fell", reason: `it changed ${changed}`, ...(others ? {} : { type }) });
+        this.#post({ t: "fell", reason: `it modified the shared object ${changed}`, ...(others ? {} : { type }) });
         return;
       }
       const json = value === undefined ? undefined : this.#stringify(value);
       if (json !== undefined && json.length > MAX_ANSWER) {
-        throw new Error(`it answered with ${json.length} characters of JSON; at most ${MAX_ANSWER} are allowed`);
+        throw new Error(`the drop-in returned ${json.length} characters of JSON; the limit is ${MAX_ANSWER}`);
       }
       this.#post({ t: "done", id, ...(json === undefined ? {} : { json }) });
     } catch (error) {

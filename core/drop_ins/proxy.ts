@@ -84,11 +84,11 @@ export function proxyOf(type: string, declaration: Declaration, call: CallDropIn
 }
 
 function findings(type: string, value: unknown): Finding[] {
-  if (!Array.isArray(value)) throw new TypeError(`preflight of ${type} gave no list of findings`);
+  if (!Array.isArray(value)) throw new TypeError(`the preflight function of ${type} must return an array of findings`);
   return value.slice(0, MAX_COMMANDS).map((each) => {
     const { status, code, symptom, subject, message, remedy } = fields(each);
     if (typeof message !== "string" || !["ok", "warning", "error", "unknown"].includes(status as string)) {
-      throw new TypeError(`preflight of ${type} gave a finding without a status and a message`);
+      throw new TypeError(`the preflight function of ${type} returned a finding without a valid status and message`);
     }
     return {
       status: status as Finding["status"],
@@ -107,14 +107,19 @@ function commandLines(type: string, method: string, value: unknown): GuardComman
       Array.isArray(line) && line.length > 0 && line.every((each) => typeof each === "string" && !each.includes("\0"))
     );
   if (!sound) {
-    throw new TypeError(`${method} of ${type} gave no list of at most ${MAX_COMMANDS} commands, each a list of texts`);
+    throw new TypeError(
+      `the ${method} function of ${type} must return an array of at most ${MAX_COMMANDS} commands, ` +
+        "each an array of strings",
+    );
   }
   return value as unknown as GuardCommands;
 }
 
 /** Returns the evidence of a fence that the target is off; the agent refuses an empty one. */
 function proof(type: string, value: unknown): string {
-  if (typeof value !== "string") throw new TypeError(`${type} did not say how it knows that the server is off`);
+  if (typeof value !== "string") {
+    throw new TypeError(`the stop function of ${type} must return a string with evidence that the server is off`);
+  }
   return plainText(value, MAX_MESSAGE);
 }
 
@@ -122,7 +127,7 @@ function record(type: string, value: unknown): WitnessRecordText | null {
   if (value === null) return null;
   const { version, text } = fields(value);
   if (typeof version !== "string" || typeof text !== "string") {
-    throw new TypeError(`${type} gave no version and text for the record`);
+    throw new TypeError(`the read function of ${type} must return null or a record with version and text`);
   }
   return { version, text };
 }
@@ -130,18 +135,22 @@ function record(type: string, value: unknown): WitnessRecordText | null {
 function written(type: string, value: unknown): { version: string } | "conflict" {
   if (value === "conflict") return value;
   const { version } = fields(value);
-  if (typeof version !== "string") throw new TypeError(`${type} gave no version for what it wrote`);
+  if (typeof version !== "string") {
+    throw new TypeError(`the write function of ${type} must return "conflict" or the new version of the record`);
+  }
   return { version };
 }
 
 function sentences(type: string, value: unknown): string[] {
-  if (!Array.isArray(value)) throw new TypeError(`validate of ${type} gave no list of sentences`);
+  if (!Array.isArray(value)) throw new TypeError(`the validate function of ${type} must return an array of strings`);
   return value.slice(0, 32).map((each) => plainText(String(each), MAX_MESSAGE));
 }
 
 function companion(type: string, value: unknown): CompanionMonitor {
   const { type: monitor, options } = fields(value);
-  if (typeof monitor !== "string") throw new TypeError(`companion of ${type} names no monitor type`);
+  if (typeof monitor !== "string") {
+    throw new TypeError(`the companion function of ${type} did not return a monitor type`);
+  }
   return { type: monitor, options: fields(options) };
 }
 

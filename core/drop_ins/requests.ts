@@ -19,7 +19,7 @@ export class Asking {
     return (what, args, signal) => {
       signal.throwIfAborted();
       if (this.#waiting.size >= MAX_WAITING) {
-        throw new Error(`too many requests at once: ${MAX_WAITING} are still waiting for their answers`);
+        throw new Error(`too many concurrent requests from drop-ins: ${MAX_WAITING} are still pending`);
       }
       const id = this.#next++;
       return new Promise((resolve, reject) => {

@@ -38,9 +38,9 @@ export class SpawnQueue {
     }
     const startedMs = performance.now();
     // The start has ended, and its duration is known, only when the event loop continues.
-    later("the turn of a drop-in", 0, () => {
+    later("the start of a drop-in request", 0, () => {
       const restMs = Math.min(LONGEST_REST_MS, REST * (performance.now() - startedMs));
-      later("the turn of the next drop-in", restMs, () => this.#pass());
+      later("the pause between drop-in requests", restMs, () => this.#pass());
     });
   }
 

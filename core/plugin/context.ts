@@ -134,7 +134,7 @@ async function resolveDns(
     throw new Fault(code, `${name} could not be resolved: ${said}`, {
       symptom: code === FAULT_CODES.timeout ? "silent" : "unreachable",
       uncertain: true,
-      remedy: "check the name servers of this server",
+      remedy: "check this server's DNS configuration",
       cause: error,
     });
   }

@@ -28,50 +28,50 @@ import type { OptionSpecs } from "./options.ts";
 import type { Permission } from "./permission.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** Writes lines to the agent's log, marked with the name of the resource or monitor. */
+/** Writes lines to the agent's log, tagged with the name of the resource or monitor. */
 export interface PluginLog {
   debug(message: string): void;
   info(message: string): void;
   warn(message: string): void;
 }
 
-/** Lists of names that all plugins of an agent share, and that outlive it. */
+/** Lists of names that all plugins of an agent share, and that persist across restarts of the agent. */
 export interface RememberedLists {
   get(key: string): readonly string[];
   set(key: string, list: readonly string[]): void;
 }
 
-/** The context of every call of a plugin. */
+/** The context object that Baton passes to the functions of a plugin. */
 export interface PluginContext<Options = Record<string, unknown>> {
-  /** The options of this server: the common values overlaid with the server's own, validated, with defaults. */
+  /** The plugin's options on this server: validated, with per-server overrides and defaults applied. */
   readonly options: Options;
   /** The name of the resource, monitor or tie-breaker in `cluster.yaml`. */
   readonly name: string;
   /** The name of this server. */
   readonly server: string;
-  /** The group of a resource, or of the resource that a monitor checks. */
+  /** The group that the resource, or the monitored resource, belongs to. */
   readonly group?: string;
-  /** The servers of that group, the preferred one first. Absent without a group. */
+  /** The servers of `group`, in order of preference. Absent if there is no group. */
   readonly servers?: readonly string[];
-  /** Aborts at the deadline of the call, when the lease is lost, and when the agent stops. */
+  /** Aborts when the call times out, when the group's lease is lost, or when the agent stops. */
   readonly signal: AbortSignal;
   readonly log: PluginLog;
-  /** The operating system: addresses, ping, services, processes. */
+  /** Access to the operating system: IP addresses, ping, services and processes. */
   readonly os: Os;
   /** Returns the EC2 client, which is created (and the SDK loaded) on first use. */
   ec2(): Promise<Ec2>;
   /** The instance metadata service of this server. */
   readonly imds: Imds;
-  /** The route to AWS, for built-in types with a client of their own. Absent: as the environment says. */
+  /** Connection settings for AWS, for built-in types with their own client. If absent, the environment applies. */
   readonly way?: AwsWay;
   /**
-   * Returns the milliseconds until the group's lease ends, for changes that are not made through `ec2`. Absent when
-   * there is no lease to respect.
+   * Returns the milliseconds until the group's lease expires. Check it before making a change other than through `ec2`.
+   * Absent if no lease applies to the call.
    */
   readonly leaseRemainingMs?: () => number;
-  /** TCP with a deadline. */
+  /** TCP connections that respect the call's deadline. */
   readonly tcp: {
-    /** Opens a connection and closes it. Returns the milliseconds that it took, or throws a {@linkcode Fault}. */
+    /** Opens a connection and closes it. Returns the connect time in milliseconds, or throws a {@linkcode Fault}. */
     connect(host: string, port: number, options: { signal: AbortSignal }): Promise<number>;
   };
   readonly http: HttpHelper;
@@ -79,27 +79,31 @@ export interface PluginContext<Options = Record<string, unknown>> {
   readonly files: FilesHelper;
   readonly state: PluginState;
   readonly memory: PluginMemory;
-  /** Only built-in types have it. */
+  /** Persistent lists that all plugins of the agent share. Only for built-in types. */
   readonly remembered?: RememberedLists;
-  /** The folder of a drop-in, the only one that it may write to. Built-in types have none. */
+  /** The drop-in's own directory, the only one that it may write to. Absent for built-in types. */
   readonly folder?: string;
   /**
-   * The values that a mirror needs besides its options. Only resources with {@linkcode ResourcePlugin.mirrored} have
-   * it.
+   * The cluster settings that a mirror needs in addition to its options. Present only for resources that define
+   * {@linkcode ResourcePlugin.mirrored}.
    */
   readonly mirror?: MirrorHome;
   /**
-   * How the file wants the resource stopped: its time limit in milliseconds, and whether processes that outlive the stop
-   * may stay. Only built-in resources have it.
+   * The resource's stop settings from `cluster.yaml`: the timeout in milliseconds, and whether processes may keep
+   * running after the stop command. Only for built-in resources.
    */
   readonly deactivation?: { timeoutMs: number; keepsLeftovers: boolean };
-  /** Variables for every program that is started for this call. */
+  /** Environment variables for every program that is started during this call. */
   readonly environment?: Readonly<Record<string, string>>;
   /**
-   * Is called with the last output of each program that ran for this call in another process, as those of drop-ins do.
+   * Receives the exit status and last output of each program that another process, such as a drop-in's process, ran for
+   * this call.
    */
   readonly ran?: (program: string, result: Pick<ExecResult, "status" | "lastLines">) => void;
-  /** Runs a program without a shell. Its output is bounded. It is killed with its children when the signal aborts. */
+  /**
+   * Runs a program without a shell, and captures a limited amount of its output. The program and its child processes
+   * are killed when the signal aborts.
+   */
   exec(
     command: readonly [string, ...string[]],
     options?: { env?: Record<string, string>; stdin?: string; signal?: AbortSignal },
@@ -108,284 +112,300 @@ export interface PluginContext<Options = Record<string, unknown>> {
 
 /** The context of `preflight`. It allows no changes in AWS. */
 export interface PreflightContext<Options = Record<string, unknown>> extends PluginContext<Options> {
-  /** The options of every server, including this one. */
+  /** The plugin's options on every server, including this one, by server name. */
   readonly everywhere: ReadonlyMap<string, Options>;
   /**
-   * The resources that are activated before this one in its group, with this server's options. Absent when the plugin
+   * The resources of the group that start before this resource, with their options on this server. Absent if the plugin
    * is not a resource.
    */
   readonly below?: readonly { type: string; options: Readonly<Record<string, unknown>> }[];
-  /** The resources that are activated after it, in the same way. Only built-in resources have it. */
+  /** Like `below`, for the resources that start after this resource. Only for built-in resources. */
   readonly above?: PreflightContext["below"];
   /**
-   * True when an operator waits for the result: the preflight may take longer, and may leave a trace where there is no
-   * other way to find out.
+   * True if an operator is waiting for the result. The preflight may then take longer, and may have side effects if
+   * there is no other way to verify something.
    */
   readonly thorough: boolean;
+  /** Returns an EC2 client for preflight queries and dry runs. */
   inspect(): Promise<Ec2Inspection>;
 }
 
-/** Members that every kind of plugin may have to find problems before a failover does. */
+/** Optional functions that any plugin can define to detect problems before a failover runs into them. */
 export interface Preflight<Options = Record<string, unknown>> {
   /**
-   * Checks whether this server could do what the type does, without doing it: ids, permissions, network routes,
-   * programs. By default, a monitor is checked once, a tie-breaker is probed once, and a fence is asked whether it is
-   * ready.
+   * Checks, without acting, that this server meets the plugin's prerequisites: IDs, permissions, network routes and
+   * programs. If not defined, Baton runs a monitor's `check`, a tie-breaker's `probe` or a fence's `ready` once.
    */
   preflight?(context: PreflightContext<Options>): Promise<Finding[]>;
-  /** Returns the AWS permissions that the type needs with the options of one server. */
+  /** Returns the AWS permissions that the type needs, given the options of one server. */
   permissions?(options: Options): readonly Permission[];
 }
 
-/** Why a resource is activated; scripts get it as an environment variable. */
+/** Why a resource is being started. Scripts receive the value in the environment variable `BATON_EVENT`. */
 export type ActivationReason = "start" | "failover" | "move" | "recover";
 /**
- * Why a resource is deactivated. `emergency-stop`: the lease is lost, so it has to be quick. `sweep`: the agent has
- * just started and removes what an earlier one may have left.
+ * Why a resource is being stopped. `emergency-stop` is self-fencing: the lease is lost, so the stop must be quick.
+ * `sweep` is startup cleanup: a new agent stops whatever a previous agent may have left running.
  */
 export type DeactivationReason = "stop" | "move" | "failover" | "recover" | "emergency-stop" | "sweep";
 
 /** The context of `activate`. */
 export interface ActivateContext<Options = Record<string, unknown>> extends PluginContext<Options> {
   readonly reason: ActivationReason;
-  /** Larger than the epochs of all earlier activations of this group. */
+  /** A number that increases each time a server acquires the group. */
   readonly epoch: number;
-  /**
-   * In a failover, the server that was lost while it carried the group. Absent when that server released the group in
-   * order.
-   */
+  /** In a failover, the previous active server, which was lost. Absent if that server released the group gracefully. */
   readonly lostServer?: string;
-  /** The servers whose writes an operator has given up, so that the data here can be used. Absent: none. */
+  /**
+   * The servers whose writes an operator has chosen to discard, so that this server's replica can be used. Absent if
+   * there are none.
+   */
   readonly discards?: readonly string[];
 }
 
 /** The context of `deactivate`. */
 export interface DeactivateContext<Options = Record<string, unknown>> extends PluginContext<Options> {
   readonly reason: DeactivationReason;
-  /** Only for built-in addresses. True: the clients' connections won't survive this stop, and should be closed. */
+  /** Only for built-in address types. True if client connections won't survive this stop and should be closed. */
   readonly disconnects?: boolean;
 }
 
 /**
- * The commands with which the dead man's switch stops a resource when the agent dies. They run in order and without a
- * shell; each is a program with its arguments. They must be quick, work without the agent, and succeed when there is
- * nothing to stop.
+ * The commands that the dead man's switch (a helper process) runs to stop a resource if the agent dies or hangs. Each
+ * command is a program with its arguments; they run in sequence, without a shell. They must be quick, work without the
+ * agent, and succeed when there is nothing to stop.
  */
 export type GuardCommands = readonly (readonly [string, ...string[]])[];
 
 /** How a resource of a built-in type stops. */
 export interface ResourceTraits extends StopTraits {
-  /** The thing that it occupies on its server: an IP address, a service, a mount point or an attached volume. */
+  /** What the resource occupies on its server: an IP address, a service, a mount point or an attached volume. */
   occupies?: { kind: "address" | "service" | "mount" | "volume"; name: string };
-  /** Its companion monitor asks the resource's own program whether it runs. */
+  /** True if the resource's automatic monitor runs the resource's own program to check its status. */
   monitorsItself?: true;
 }
 
 /** The commands that stop a resource of a built-in type without the agent. */
 export interface StopCommands {
   stop?: GuardCommands;
-  /** Uses force after `stop` has failed, or where there is no time for it. */
+  /** Forcibly stops the resource if `stop` has failed, or if there is no time to run `stop`. */
   kill?: GuardCommands;
-  /** Succeeds only if nothing of the resource runs. The dead man's switch then needs to see none of its processes. */
+  /**
+   * Succeeds only if the resource is completely stopped. With these commands, the dead man's switch does not need to
+   * track the resource's processes.
+   */
   probe?: GuardCommands;
 }
 
-/** Timing and recovery of a monitor when `cluster.yaml` does not set them. Times in milliseconds. */
+/** The defaults of a monitor type, used where `cluster.yaml` sets no value. Times are in milliseconds. */
 export interface MonitorDefaults {
   intervalMs?: number;
   timeoutMs?: number;
-  /** Failed checks in a row that are tolerated before the monitor reports an error. */
+  /** The number of consecutive failed checks that are tolerated before the monitor reports an error. */
   retries?: number;
   startDelayMs?: number;
-  /** `always`: on every server at all times. `active`: only where the target is active. */
+  /** `always`: the monitor runs on every server at all times. `active`: only where its recovery target is active. */
   timing?: "always" | "active";
 }
 
-/** A monitor that is added automatically for a resource, as the AWS virtual ip monitor is. */
+/** A monitor that Baton adds automatically for a resource, such as the monitor of an `aws-vip` resource. */
 export interface CompanionMonitor {
   /**
-   * The type of the monitor. Its name is the resource's with a `w` before the final digits: `awsvip1` -> `awsvipw1`.
+   * The monitor type. The monitor is named after its resource, with a `w` before any trailing digits: `awsvip1` ->
+   * `awsvipw1`.
    */
   type: string;
   options: Record<string, unknown>;
-  /** True: it runs on all servers of the group. Absent: only where its target is active. */
+  /** If true, the monitor runs on all servers of the group. By default, it runs only where its target is active. */
   everywhere?: true;
-  /** Reactivations before a failover, unless the file says how many. Absent: 3. */
+  /** The number of local restarts before a failover, unless `cluster.yaml` sets one. Default: 3. */
   reactivations?: number;
   /**
-   * False: it has no grace after a start. Its first failure counts, and the group does not wait for it to be called
-   * online. For a monitor that only sees whether something runs. Absent: it has a grace, as every other monitor.
+   * If false, the monitor has no grace period after a start: its first failure counts, and the group is reported as
+   * online without waiting for it. Use this for a monitor that only checks whether something is running. By default,
+   * the monitor has a grace period.
    */
   grace?: false;
   /**
-   * Makes it give way to the file. Unless the resource has a section `monitor`, it is left out where the file has a
-   * monitor of its type with the same values of these options. If its name is in use, it takes another one.
+   * Lets monitors defined in `cluster.yaml` take precedence. The automatic monitor is omitted if `cluster.yaml` has a
+   * monitor of the same type with the same values for the listed options, unless the resource has a `monitor` key. If
+   * its name is already taken, it gets another name.
    */
   yieldsBy?: readonly string[];
 }
 
 /**
- * Questions that are asked while the file is read, for plugins whose code runs in another process. Only proxies have
- * them.
+ * Asynchronous versions of the functions that Baton calls while it loads the configuration. Baton provides them for
+ * plugins that run in another process; do not define them in a drop-in.
  */
 export interface RemoteQuestions<Options = Record<string, unknown>> {
   validate?(options: Options): Promise<string[]>;
   companion?(options: Options, name: string): Promise<CompanionMonitor>;
 }
 
-/** A unique thing that a resource takes for itself, so that no other resource may take it. */
+/** Something that a resource uses exclusively, so that no other resource may use it. */
 export interface Claim {
   /**
-   * The kind of thing, in a word or two. Resources of all types with the same word are compared. If possible, use a
-   * word of the built-in types: IP address, secondary private IP, Elastic IP, DNS record, service, mount point, block
-   * device, TCP port.
+   * The kind of thing claimed, in a word or two. Claims of the same kind are compared across all resource types. If
+   * possible, use a kind that the built-in types use: IP address, secondary private IP, Elastic IP, DNS record,
+   * service, mount point, block device, TCP port.
    */
   what: string;
-  /** The options whose values together name the thing. If the first one is not given, nothing is claimed. */
+  /** The options whose values together identify the thing. If the first option is not set, nothing is claimed. */
   options: readonly string[];
   /** The scope in which the thing is unique: the whole cluster, or each server. */
   within: "cluster" | "server";
 }
 
-/** A type of resource, which exactly one server has active at a time: an address, a service, a script. */
+/** A resource type, such as an IP address, a service or a script. A resource is active on one server at a time. */
 export interface ResourcePlugin<Options = Record<string, unknown>> extends Preflight<Options> {
   kind: "resource";
-  /** The version of the contract. Absent: 1. */
+  /** The version of the plugin API. Default: 1. */
   api?: 1;
   remote?: RemoteQuestions<Options>;
   /** One sentence for `baton help`. */
   description: string;
   options: OptionSpecs;
   /**
-   * True when clients reach the group through this resource. When a lease ends, such resources are deactivated first.
+   * True if clients reach the group through this resource. When the lease expires, such resources are deactivated
+   * first.
    */
   address?: boolean;
   /**
-   * Only for built-in types. True when the resource exists only in a cloud: while it is deactivated, clients reach this
-   * server through it until a change there takes it away. Otherwise they may lose it at once.
+   * Only for built-in types. True if the resource exists only in the cloud, so that after its deactivation clients
+   * still reach this server until the cloud configuration changes. Otherwise clients may lose the server immediately.
    */
   cloudOnly?: boolean;
   /**
-   * The unique things that the resource takes; `check` rejects a file in which two resources take the same. Absent:
-   * none.
+   * What the resource uses exclusively. `baton check` rejects a configuration in which two resources claim the same
+   * thing. Default: no claims.
    */
   claims?: readonly Claim[];
-  /** Deadlines in milliseconds and retries when `cluster.yaml` does not set them. */
+  /** The default timeouts (in milliseconds) and retries, used where `cluster.yaml` sets no value. */
   defaults?: { activateTimeoutMs?: number; deactivateTimeoutMs?: number; activateRetries?: number };
-  /** Returns problems that the option declarations can't express, one sentence each. Must work without a network. */
+  /**
+   * Validates what the option declarations can't express, and returns one sentence for each problem. Must work without
+   * a network.
+   */
   validate?(options: Options): string[];
-  /** Is called once when the agent starts. Loads what is slow to load, so that a failover does not wait for it. */
+  /**
+   * Called once when the agent starts. Do slow initialization here, so that a failover does not have to wait for it.
+   */
   prepare?(context: PluginContext<Options>): Promise<void>;
+  /** Starts the resource on this server. Must be idempotent, even if a crash interrupted an earlier call. */
   activate(context: ActivateContext<Options>): Promise<void>;
+  /** Stops the resource on this server. Must be idempotent, and must succeed if the resource is not running. */
   deactivate(context: DeactivateContext<Options>): Promise<void>;
   /**
-   * Checks whether the resource is active on this machine, without changing anything. An agent that starts asks this
-   * while the group is frozen. If absent, the monitors that have the resource as their target are asked.
+   * Checks whether the resource is active on this server, without changing anything. A starting agent calls this for a
+   * frozen group. If not defined, Baton runs the monitors whose recovery target is the resource.
    */
   check?(context: PluginContext<Options>): Promise<Verdict>;
-  /** Returns the commands of the dead man's switch. Is called right before `activate`. */
+  /** Returns the commands that stop the resource if the agent dies or hangs. Called right before `activate`. */
   guard?(context: PluginContext<Options>): Promise<GuardCommands>;
   /**
-   * Returns the commands that stop the resource by force after `deactivate`, or the commands of the switch, have
-   * failed. Programs that the agent has started for the group are killed anyway.
+   * Returns the commands that forcibly stop the resource if `deactivate` or the `guard` commands have failed. Programs
+   * that the agent has started for the group are killed in any case.
    */
   kill?(context: PluginContext<Options>): Promise<GuardCommands>;
-  /** @deprecated Drop-ins could never have it, and built-in types use `stopPlan`. */
+  /** @deprecated Never available to drop-ins; built-in types use `stopPlan`. */
   isDown?(context: PluginContext<Options>): Promise<GuardCommands>;
-  /** Only for built-in types. `below`: the resources that start before this one in its group. */
+  /**
+   * Only for built-in types. Describes how the resource stops. `below` lists the resources of the group that start
+   * before it.
+   */
   stopTraits?(options: Options, below: readonly ResourceTraits[]): ResourceTraits;
-  /** Only for built-in types, in place of `guard` and `kill`. */
+  /** Only for built-in types. Replaces `guard` and `kill`. */
   stopPlan?(context: PluginContext<Options>): Promise<StopCommands>;
   /**
-   * Only for built-in types. Is called repeatedly while the group is paused. Returns why the resource would delay a
-   * takeover; that, or an error, ends the pause.
+   * Only for built-in types. Called repeatedly while the group is paused. Returns the reason why the resource would
+   * delay a failover, if there is one. Returning a reason or throwing an error ends the pause.
    */
   obstruction?(context: PluginContext<Options>): Promise<string | undefined>;
   /**
-   * Only for built-in types. Restores the resource in the cloud, without a stop, when its companion reports an error
-   * with one of these symptoms. It must change nothing on this machine.
+   * Only for built-in types. Repairs the resource in the cloud, without stopping it, when its automatic monitor reports
+   * an error with one of these symptoms. Must not change anything on this server.
    */
   repair?: { symptoms: readonly string[]; run(context: PluginContext<Options>): Promise<unknown> };
-  /** Only for built-in types. A warning for every resource of the type. */
+  /** Only for built-in types. A configuration warning that is printed for every resource of this type. */
   caveat?: string;
-  /** Returns the monitor that is added for a resource called `name`. */
+  /** Returns the monitor that Baton adds automatically for the resource called `name`. */
   companion?(options: Options, name: string): CompanionMonitor;
-  /** Only for built-in types whose data has a copy on each server. */
+  /** Only for built-in types that keep a replica of their data on each server. */
   mirrored?: MirroredData<PluginContext<Options>>;
 }
 
-/** A type of monitor: a periodic check. */
+/** A monitor type: a periodic health check. */
 export interface MonitorPlugin<Options = Record<string, unknown>> extends Preflight<Options> {
   kind: "monitor";
-  /** The version of the contract. Absent: 1. */
+  /** The version of the plugin API. Default: 1. */
   api?: 1;
   remote?: RemoteQuestions<Options>;
   description: string;
   options: OptionSpecs;
   defaults?: MonitorDefaults;
   validate?(options: Options): string[];
+  /** Runs one check. Return `error` only for an observed failure, and `unknown` if the state can't be determined. */
   check(context: PluginContext<Options>): Promise<Verdict>;
   /**
-   * Checks only what can be seen on this machine without a network. Runs every 5 s between the checks of a longer
-   * interval. Only an error counts; it counts like that of a check.
+   * A quick local check that must not use the network. Runs every 5 s between regular checks if their interval is
+   * longer. Only an `error` result has an effect; it counts like an `error` from `check`.
    */
   look?(context: PluginContext<Options>): Promise<Verdict>;
 }
 
-/** A tie-breaker for the resolution of network partitions. */
+/** A tie-breaker: a probe target that gives an additional quorum vote to any server that can reach it. */
 export interface TieBreakerPlugin<Options = Record<string, unknown>> extends Preflight<Options> {
   kind: "quorum";
-  /** The version of the contract. Absent: 1. */
+  /** The version of the plugin API. Default: 1. */
   api?: 1;
   remote?: RemoteQuestions<Options>;
   description: string;
   options: OptionSpecs;
-  /**
-   * `weak`: both sides of a partition can have this vote at once, so it makes a split brain unlikely, not impossible.
-   */
+  /** Both sides of a network partition can get a `weak` vote, so it makes split brain unlikely, but not impossible. */
   vote: "weak";
-  /** In milliseconds. */
+  /** The default probe interval and timeout, in milliseconds. */
   defaults?: { intervalMs?: number; timeoutMs?: number };
   validate?(options: Options): string[];
   /**
-   * Asks the tie-breaker. Only `normal` counts as a vote. A warning does not: this server may be isolated, so return
-   * `normal` only when the tie-breaker certainly answered.
+   * Probes the tie-breaker. Only `normal` counts as a vote; `warning` does not. This server may be isolated, so return
+   * `normal` only if the tie-breaker definitely responded.
    */
   probe(context: PluginContext<Options>): Promise<Verdict>;
 }
 
-/** A record of a witness. */
+/** A record stored in a witness. */
 export interface WitnessRecordText {
-  /** Opaque. Every write changes it, even a write of the same text. */
+  /** An opaque version identifier. Every write must change it, even a write of the same text. */
   version: string;
   text: string;
 }
 
 /**
- * A witness: a store with compare-and-swap that has one more vote, which only one side of a partition can get. It makes
- * no decisions. It must never lose a write, and must never let two writers replace the same version. Records are small
- * (below 1 KiB) and few, one for each group. Throw a {@linkcode Fault} when the outcome of a read or write is not
- * known.
+ * A witness: a store with compare-and-swap that provides an additional quorum vote, which only one side of a network
+ * partition can get. The witness only stores records and makes no decisions. It must never lose a write, and must never
+ * let two writers replace the same version. There is one record for each group, smaller than 1 KiB. Throw a
+ * {@linkcode Fault} if the outcome of a read or write is unknown.
  */
 export interface WitnessPlugin<Options = Record<string, unknown>> extends Preflight<Options> {
   kind: "quorum";
-  /** The version of the contract. Absent: 1. */
+  /** The version of the plugin API. Default: 1. */
   api?: 1;
   remote?: RemoteQuestions<Options>;
   description: string;
   options: OptionSpecs;
-  /** `sound`: at most one side has this vote at any time. */
+  /** `sound` means a strong vote: at most one side of a network partition has it at any time. */
   vote: "sound";
-  /** In milliseconds; `timeoutMs` applies to one read or write. */
+  /** Default times in milliseconds. `timeoutMs` applies to one read or write. */
   defaults?: { intervalMs?: number; timeoutMs?: number };
   validate?(options: Options): string[];
-  /** Is called once when the agent starts. Loads what is slow to load. */
+  /** Called once when the agent starts. Do slow initialization here. */
   prepare?(context: PluginContext<Options>): Promise<void>;
-  /** Returns the latest version of a record, never an older one, or null when it does not exist. */
+  /** Returns the latest version of a record (never a stale one), or null if the record does not exist. */
   read(context: PluginContext<Options>, key: string): Promise<WitnessRecordText | null>;
   /**
-   * Writes the record if it still has the version `expected` (null: if it does not exist). Returns the new version, or
-   * "conflict".
+   * Writes the record only if it still has the version `expected`; null means that the record must not exist yet.
+   * Returns the new version, or "conflict" if the condition does not hold.
    */
   write(
     context: PluginContext<Options>,
@@ -395,26 +415,26 @@ export interface WitnessPlugin<Options = Record<string, unknown>> extends Prefli
   ): Promise<{ version: string } | "conflict">;
 }
 
-/** One more vote: a tie-breaker that shows which side is cut off, or a store that only one side can win. */
+/** A source of an additional quorum vote: a tie-breaker or a witness. */
 export type QuorumPlugin<Options = Record<string, unknown>> = TieBreakerPlugin<Options> | WitnessPlugin<Options>;
 
-/** The context of a fence: the server to stop, and its options besides this server's own. */
+/** The context of a fence: `target` is the server to power off, and `targetOptions` are the options of that server. */
 export interface FenceContext<Options = Record<string, unknown>> extends PluginContext<Options> {
   readonly target: string;
   readonly targetOptions: Options;
 }
 
-/** Stops another server for certain, before its groups are activated elsewhere. */
+/** A fence type: powers off another server, so that its groups can safely start elsewhere. */
 export interface FencePlugin<Options = Record<string, unknown>> extends Preflight<Options> {
   kind: "fence";
-  /** The version of the contract. Absent: 1. */
+  /** The version of the plugin API. Default: 1. */
   api?: 1;
   remote?: RemoteQuestions<Options>;
   description: string;
   options: OptionSpecs;
   /**
-   * In milliseconds; `timeoutMs` applies to a whole attempt with its confirmation, `intervalMs` to the time between two
-   * calls of `ready`.
+   * Default times in milliseconds. `timeoutMs` applies to one fencing attempt including its confirmation; `intervalMs`
+   * is the time between two calls of `ready`.
    */
   defaults?: { intervalMs?: number; timeoutMs?: number };
   validate?(options: Options): string[];
@@ -422,9 +442,9 @@ export interface FencePlugin<Options = Record<string, unknown>> extends Prefligh
   /** Checks whether `stop` would work now, without stopping anything. */
   ready(context: FenceContext<Options>): Promise<Verdict>;
   /**
-   * Stops the target. Resolves only when nothing runs there any more, with the evidence ("i-0123 is stopped"); an
-   * accepted stop request is not enough. Throws a {@linkcode Fault} otherwise. A server that is itself being stopped
-   * must not fence others.
+   * Powers off the target server. Resolves only when nothing is running there any more, and returns the evidence
+   * ("i-0123 is stopped"); an accepted stop request is not enough. Otherwise throws a {@linkcode Fault}. A server that
+   * is itself being stopped must not fence other servers.
    */
   stop(context: FenceContext<Options>): Promise<string>;
 }

@@ -46,7 +46,7 @@ async function readText(path: string, signal: AbortSignal): Promise<string> {
   const { isFile, size } = await Deno.stat(path);
   // A pipe or a device may never end, and reports a size of 0.
   if (!isFile) throw new Error("it is not a regular file");
-  if (size > MAX_READ_BYTES) throw new Error(`it has ${size} bytes; at most ${MAX_READ_BYTES} are read`);
+  if (size > MAX_READ_BYTES) throw new Error(`its size of ${size} bytes exceeds the limit of ${MAX_READ_BYTES} bytes`);
   return await Deno.readTextFile(path, { signal });
 }
 
@@ -64,16 +64,16 @@ async function attempt<T>(signal: AbortSignal, path: string, work: () => Promise
 function fileFault(path: string, error: unknown): Fault {
   const details = { uncertain: true, cause: error };
   if (error instanceof Deno.errors.NotCapable) {
-    return new Fault(FAULT_CODES.internal, `a drop-in may not use ${path}`, {
+    return new Fault(FAULT_CODES.internal, `the drop-in is not allowed to access ${path}`, {
       ...details,
       symptom: "not-allowed",
       remedy:
-        `allow reading in cluster.yaml: plugins: { TYPE: { allow: { read: [${JSON.stringify(path)}] } } }; it can ` +
-        "write only to its own folder",
+        `allow reading in cluster.yaml: plugins: { TYPE: { allow: { read: [${JSON.stringify(path)}] } } }; a drop-in ` +
+        "can write only to its own directory",
     });
   }
   const said = error instanceof Error ? error.message : String(error);
-  return new Fault(FAULT_CODES.internal, `${path} can't be used: ${said}`, {
+  return new Fault(FAULT_CODES.internal, `${path} can't be accessed: ${said}`, {
     ...details,
     symptom: "file-unusable",
     remedy: "check its permissions",

@@ -8,35 +8,35 @@ import { defined } from "../base/defined.ts";
 import type { Symptom } from "../base/symptom.ts";
 import { unknownVerdict, type Verdict } from "./verdict.ts";
 
-/** `error`: whatever depends on it will fail. `unknown`: the preflight could not find out. */
+/** `error`: anything that depends on the checked item will fail. `unknown`: the item could not be checked. */
 export type FindingStatus = "ok" | "warning" | "error" | "unknown";
 
-/** The result for one thing. */
+/** The preflight result for one checked item. */
 export interface Finding {
   status: FindingStatus;
-  /** The fault code, without the 100 that is added for warnings; null when the thing is in order. */
+  /** The error code, without the 100 that is added for warnings; null if the status is `ok`. */
   code: number | null;
-  /** The symptom, as in a verdict. Absent when the code says it all, and when the thing is in order. */
+  /** The symptom, as in {@linkcode Verdict}. Absent if the code is specific enough, or if the status is `ok`. */
   symptom?: string;
-  /** The thing that was checked: the name of a resource, a server, a file. */
+  /** The checked item: the name of a resource, a server or a file. */
   subject: string;
-  /** The result as a sentence without its full stop. */
+  /** The result, as a sentence without a final period. */
   message: string;
-  /** The next step; empty if there is none. */
+  /** What the operator should do; empty if there is no advice. */
   remedy: string;
-  /** For mirrored data: this server's partition, which the others compare with theirs. */
+  /** For mirrored data: the size of this server's partition, which the other servers compare with their own. */
   volume?: VolumeSize;
   /**
-   * For an error: the path of the file that is missing, or true if some file may be. It does not count against a standby
-   * if the file is on the storage of the group.
+   * For an error: the path of the missing file, or true if an unidentified file may be missing. A file on the group's
+   * own storage does not count as a problem on a standby.
    */
   missing?: string | true;
 }
 
-/** The partition of one copy of mirrored data. */
+/** The size of the partition that holds one replica of mirrored data. */
 export interface VolumeSize {
   sizeKiB: number;
-  /** The part of it that has data of the mirror. 0: there is no copy yet. */
+  /** The part of the partition that holds mirrored data; 0 if there is no replica yet. */
   usedKiB: number;
 }
 

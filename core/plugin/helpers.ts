@@ -12,64 +12,65 @@ export interface HttpRequest {
   method?: "GET" | "HEAD" | "POST" | "PUT" | "DELETE";
   headers?: Record<string, string>;
   body?: string;
-  /** Certificates in PEM that the server's certificate must be signed by. Absent: those of the runtime. */
+  /** CA certificates in PEM format for verifying the server. Default: the runtime's CA certificates. */
   ca?: string;
   signal?: AbortSignal;
 }
 
-/** The answer to an HTTP request, whatever its status. */
+/** An HTTP response, with any status code. */
 export interface HttpResponse {
   status: number;
-  /** The names are in lower case. */
+  /** The response headers, with lowercase names. */
   headers: Record<string, string>;
   /** The first 64 KiB of the body as text. */
   text: string;
-  /** True when the body was longer. */
+  /** True if the body was longer than 64 KiB. */
   truncated: boolean;
-  /** The time from the request to the headers of the answer, in milliseconds. */
+  /** The time from sending the request to receiving the response headers, in milliseconds. */
   answerMs: number;
 }
 
-/** HTTP and HTTPS without proxies, redirects or reused connections. */
+/** An HTTP and HTTPS client that uses no proxy, follows no redirects and reuses no connections. */
 export interface HttpHelper {
   /**
-   * Sends a request. Throws a `Fault` when nobody answers, and an uncertain one when the request could not be sent at
-   * all.
+   * Sends a request. Throws a `Fault` if there is no response; the `Fault` is marked `uncertain` if the request could
+   * not be sent at all.
    */
   request(url: string, options?: HttpRequest): Promise<HttpResponse>;
 }
 
-/** The supported record types. Records with several fields are returned as one text, as `dig +short` prints them. */
+/** The supported record types. A record with several fields is returned as one string, as `dig +short` prints it. */
 export type DnsRecordType = "A" | "AAAA" | "CNAME" | "MX" | "NS" | "PTR" | "SRV" | "TXT";
 
-/** The name service. */
+/** A DNS client. */
 export interface DnsHelper {
   /**
-   * Returns the records of a name, sorted; empty when there are none. `server` is the address of the name server to
-   * ask; absent: those of the machine. Throws an uncertain `Fault` when nobody answers.
+   * Returns the sorted records of a name, or an empty array if there are none. `server` is the address of the name
+   * server to query (default: the system's name servers). Throws a `Fault` marked `uncertain` if no name server
+   * responds.
    */
   resolve(name: string, type?: DnsRecordType, options?: { server?: string; signal?: AbortSignal }): Promise<string[]>;
 }
 
-/** Facts about a file or folder. */
+/** Metadata of a file or directory. */
 export interface FileFacts {
   kind: "file" | "folder" | "other";
-  /** In bytes. */
+  /** The size in bytes. */
   size: number;
-  /** Wall clock time, in milliseconds since 1970. */
+  /** The modification time, in milliseconds since the Unix epoch. */
   modifiedMs: number;
 }
 
 /**
- * Access to files. A drop-in can read its own folder and the paths in `plugins.TYPE.allow.read`, and can write only to
- * its own folder.
+ * File access. A drop-in can read its own directory and the paths in `plugins.TYPE.allow.read`, and can write only to
+ * its own directory.
  */
 export interface FilesHelper {
-  /** Returns null when the file does not exist. */
+  /** Returns the metadata of a path, or null if it does not exist. */
   stat(path: string): Promise<FileFacts | null>;
   /** Returns the text of a file of at most 1 MiB, or null when it does not exist. */
   read(path: string): Promise<string | null>;
-  /** Replaces a file in one step: a reader sees either the old text or the new one. */
+  /** Replaces a file atomically: a reader sees either the old content or the new content. */
   write(path: string, text: string): Promise<void>;
 }
 
@@ -77,18 +78,18 @@ export interface FilesHelper {
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 
 /**
- * Objects that live as long as the agent and that all calls share, such as a client with its connection. The key is an
- * object that only one module has, so that modules can't collide. Data that must survive a restart belongs in
+ * An in-memory cache that all calls share until the agent exits, for example for a client and its connection. Use an
+ * object private to your module as the key, so that modules can't collide. Data that must survive a restart belongs in
  * {@linkcode PluginState}.
  */
 export type PluginMemory = Map<object, unknown>;
 
 /**
- * Data that one resource, monitor or tie-breaker keeps between calls. That of a drop-in survives restarts of its
- * process and of the agent. Meant for trends and counters; safety must not depend on it.
+ * Data that one resource, monitor or tie-breaker keeps between calls. A drop-in's state survives restarts of its
+ * process and of the agent. Use it for trends and counters; safety must not depend on it.
  */
 export interface PluginState {
-  /** Returns the latest value; null at first. */
+  /** Returns the stored value, or null if none has been stored. */
   get(): Promise<Json>;
   /** Stores a value of at most 16 KiB of JSON. */
   set(value: Json): Promise<void>;

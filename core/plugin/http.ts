@@ -85,10 +85,10 @@ function flat(headers: IncomingMessage["headers"]): Record<string, string> {
 
 const SILENT: Readonly<Record<string, readonly [Symptom, string]>> = {
   ECONNREFUSED: ["connection-refused", "refuses connections"],
-  ECONNRESET: ["connection-refused", "closed the connection without an answer"],
-  EPIPE: ["connection-refused", "closed the connection without an answer"],
-  ENETUNREACH: ["unreachable", "is not reachable from here"],
-  EHOSTUNREACH: ["unreachable", "is not reachable from here"],
+  ECONNRESET: ["connection-refused", "closed the connection without a response"],
+  EPIPE: ["connection-refused", "closed the connection without a response"],
+  ENETUNREACH: ["unreachable", "is unreachable from this server"],
+  EHOSTUNREACH: ["unreachable", "is unreachable from this server"],
 };
 
 /** Returns the URL without its query, which may contain a token. */
@@ -109,7 +109,7 @@ export function socketFault(place: string, error: unknown): Fault {
   const { code = "", message } = error as { code?: string; message: string };
   const cause = { cause: error };
   if (code === "ETIMEDOUT") {
-    return new Fault(FAULT_CODES.timeout, `${place} did not answer`, { symptom: "silent", ...cause });
+    return new Fault(FAULT_CODES.timeout, `${place} did not respond`, { symptom: "silent", ...cause });
   }
   const silent = SILENT[code];
   if (silent !== undefined) {
@@ -117,9 +117,9 @@ export function socketFault(place: string, error: unknown): Fault {
     return new Fault(FAULT_CODES.requestFailed, `${place} ${said}`, { symptom, ...cause });
   }
   if (/^(CERT|UNABLE_TO|DEPTH_ZERO|SELF_SIGNED|HOSTNAME|ERR_(TLS|SSL)_.*(CERT|UNKNOWN_CA))/.test(code)) {
-    return new Fault(FAULT_CODES.requestFailed, `${place} can't prove who it is: ${message}`, {
+    return new Fault(FAULT_CODES.requestFailed, `the TLS certificate of ${place} can't be verified: ${message}`, {
       symptom: "certificate-invalid",
-      remedy: "check its certificate, and set caFile if your own CA has signed it",
+      remedy: "check the certificate, and set caFile if it is signed by a private CA",
       ...cause,
     });
   }
@@ -130,13 +130,13 @@ export function socketFault(place: string, error: unknown): Fault {
     });
   }
   if (code.startsWith("HPE_")) {
-    return new Fault(FAULT_CODES.requestFailed, `${place} does not speak HTTP: ${message}`, {
+    return new Fault(FAULT_CODES.requestFailed, `${place} sent an invalid HTTP response: ${message}`, {
       symptom: "answer-wrong",
       ...cause,
     });
   }
   // Name resolution, file descriptors, permissions: the other end was never asked.
-  return new Fault(FAULT_CODES.requestFailed, `${place} could not be tried: ${message}`, {
+  return new Fault(FAULT_CODES.requestFailed, `no connection to ${place} could be attempted: ${message}`, {
     symptom: "unreachable",
     uncertain: true,
     ...cause,

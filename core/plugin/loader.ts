@@ -43,7 +43,7 @@ async function realFile(type: string, path: string): Promise<string | undefined>
     return (await Deno.stat(path)).isFile ? await Deno.realPath(path) : undefined;
   } catch (error) {
     if (error instanceof Deno.errors.NotFound || error instanceof Deno.errors.NotADirectory) return undefined;
-    throw new PluginError(type, `${path} can't be looked at: ${(error as Error).message}`, { file: path }, {
+    throw new PluginError(type, `${path} can't be accessed: ${(error as Error).message}`, { file: path }, {
       cause: error,
     });
   }

@@ -26,64 +26,73 @@ export const REMOVAL_FILE = "remove";
 /** The same on Windows. */
 export const REMOVAL_BATCH = "remove.cmd";
 
-/** The state of the copy on one server, all read at one moment. */
+/** A snapshot of the state of one server's replica. */
 export interface CopyLook {
-  /** Names the volume. One that was replaced, or restored from a snapshot, has another name. */
+  /** Identifies the volume. The value changes if the volume is replaced or restored from a snapshot. */
   volume: string;
   state: "up-to-date" | "outdated" | "inconsistent" | "diskless" | "unknown";
-  /** The other servers whose copies were connected and had every write at that moment. */
+  /** The other servers whose replicas were connected and had every write at that moment. */
   together: readonly string[];
-  /** True if the mirror confirms no write until it is told to go on. */
+  /** True if the mirror acknowledges no writes until it is told to resume. */
   frozen: boolean;
 }
 
-/** The values that a mirror needs besides its options. */
+/** The cluster settings that a mirror needs in addition to its options. */
 export interface MirrorHome {
-  /** A folder of this mirror alone, which outlives the agent. */
+  /** A directory reserved for this mirror, which persists across restarts of the agent. */
   readonly folder: string;
-  /** A secret of this mirror that all servers of the cluster know. Changes with the key of the cluster. */
+  /** A secret for this mirror that all servers share. It changes when the cluster key changes. */
   readonly secret: string;
   readonly timing: MirrorTiming;
-  /** The servers with a copy, in the order of the group, which is the same everywhere. */
+  /** The servers that hold a replica, in the group's order, which is the same on every server. */
   readonly servers: readonly MirrorServer[];
 }
 
-/** The times of the cluster from which those of a mirror follow, in milliseconds. */
+/** The cluster timing from which a mirror derives its own timeouts, in milliseconds. */
 export interface MirrorTiming {
   detectionMs: number;
   pauseMs: number;
 }
 
-/** A server with a copy. */
+/** A server that holds a replica. */
 export interface MirrorServer {
   name: string;
   /** The host name of the operating system. */
   hostname: string;
-  /** Its addresses in the interconnect, the preferred one first. */
+  /** The server's interconnect addresses, in order of preference. */
   addresses: readonly string[];
-  /** The options of the resource there. */
+  /** The resource's options on that server. */
   options: Readonly<Record<string, unknown>>;
 }
 
-/** The functions of a resource with mirrored data. `Context` is that of its other functions. */
+/** The functions of a resource with mirrored data. `Context` is the context type of the resource's other functions. */
 export interface MirroredData<Context> {
-  /** The number of copies, and so of servers of the group. */
+  /** The number of replicas, which is also the required number of servers in the group. */
   copies: number;
   /**
-   * Brings the mirror up on this server, and connects it with the other copies. Is called when the agent starts and
-   * from time to time after that, so it does only what is missing. It never lets this server use the data.
+   * Brings the mirror up on this server and connects it to the other replicas. Called when the agent starts and
+   * periodically after that, so it must be idempotent. It never gives this server access to the data.
    */
   bringUp(context: Context): Promise<void>;
-  /** Reads the state of the copy on this server. */
+  /** Reads the state of this server's replica. */
   look(context: Context): Promise<CopyLook>;
-  /** Lets writes go on when no program waits for the answer any more. Resolves when the mirror says that they do. */
+  /**
+   * Resumes writes when the mirror's handler program is no longer waiting for the agent's decision. Resolves when the
+   * mirror reports that writes have resumed.
+   */
   resumeWrites(context: Context): Promise<void>;
-  /** Marks the copy of this server as older than others, so that nobody uses it. */
+  /** Marks this server's replica as outdated, so that it is not used. */
   outdate(context: Context): Promise<void>;
-  /** Returns the options of each volume of a server, with single values in place of lists. Absent: there is one. */
+  /**
+   * Returns the options of each volume on a server, with single values instead of lists. If not defined, the mirror has
+   * one volume.
+   */
   volumes?(options: MirrorServer["options"]): MirrorServer["options"][];
-  /** Returns the path of the interconnect (from 0) and the TCP port at which a server with these options listens. */
+  /**
+   * Returns the index of the interconnect address (from 0) and the TCP port on which a server with these options
+   * listens.
+   */
   listensAt(options: MirrorServer["options"]): { path: number; port: number };
-  /** Returns the times that follow from those of the cluster, one sentence each, for `check`. */
+  /** Describes the timeouts derived from the cluster timing, one sentence each, for `baton check`. */
   describeTimes(timing: MirrorTiming): string[];
 }

@@ -29,9 +29,9 @@ export function parseOption(spec: OptionSpec, value: unknown, context: ParseOpti
     (spec.orList && Array.isArray(value) ? spec.type : undefined);
   if (element === undefined) return parseScalar(spec, value, context);
   if (!Array.isArray(value)) {
-    return { ok: false, problem: "must be a list: write one value per line, each with a dash before it" };
+    return { ok: false, problem: "must be a list: write [A, B], or one value per line with a leading dash" };
   }
-  if (value.length === 0) return { ok: false, problem: "is an empty list: give at least one value" };
+  if (value.length === 0) return { ok: false, problem: "is an empty list: specify at least one value" };
   if (value.length > MAX_LIST) {
     return { ok: false, problem: `has ${value.length} values: at most ${MAX_LIST} are allowed` };
   }
@@ -49,23 +49,27 @@ const MAP_NAME = /^[A-Za-z][A-Za-z0-9_-]{0,62}$/;
 /** Parses a map from names to single values. The values become text, because they are passed to programs. */
 function parseMap(spec: OptionSpec, value: unknown): ParsedOption {
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
-    return { ok: false, problem: "must be a map: write one name and its value per line, indented" };
+    return { ok: false, problem: "must be a map: write one indented name: value pair per line" };
   }
   const entries = Object.entries(value);
   if (entries.length > MAX_LIST) {
-    return { ok: false, problem: `has ${entries.length} names: at most ${MAX_LIST} are allowed` };
+    return { ok: false, problem: `has ${entries.length} entries: at most ${MAX_LIST} are allowed` };
   }
   const parsed: Record<string, string> = {};
   for (const [name, each] of entries) {
     if (!MAP_NAME.test(name)) {
-      return { ok: false, problem: `has the name ${JSON.stringify(name)}: a letter, then letters, digits, - and _` };
+      return {
+        ok: false,
+        problem: `has the invalid key ${JSON.stringify(name)}: a key must start with a letter, ` +
+          "followed by at most 62 letters, digits, - or _",
+      };
     }
     const text = typeof each === "string" || typeof each === "boolean" || typeof each === "number"
       ? String(each)
       : null;
     if (text === null || text.includes("\0")) {
-      const shown = spec.secret ? "" : ` (it is ${(JSON.stringify(each) ?? String(each)).slice(0, 80)})`;
-      return { ok: false, problem: `${name} must be text, a number, true or false${shown}` };
+      const shown = spec.secret ? "" : ` (got ${(JSON.stringify(each) ?? String(each)).slice(0, 80)})`;
+      return { ok: false, problem: `${name} must be a string, a number, true or false${shown}` };
     }
     parsed[name] = text;
   }
@@ -124,9 +128,9 @@ function parseByType(spec: OptionSpec, value: unknown, context: ParseOptionConte
   }
   if (typeof value !== "string") {
     const quoted = typeof value === "number" || typeof value === "boolean" ? ": put quotes around it" : "";
-    return wrong(spec, value, `must be text${quoted}`);
+    return wrong(spec, value, `must be a string${quoted}`);
   }
-  if (value === "") return problem("is empty: give a value or remove the option");
+  if (value === "") return problem("is empty: set a value or remove the option");
   if (value.includes("\0")) return problem("contains a NUL character, which no program accepts: remove it");
   if (spec.secretSource && value.startsWith("file:")) return ok(resolve(context.baseDir, value.slice("file:".length)));
   switch (spec.type) {
@@ -142,7 +146,7 @@ function parseByType(spec: OptionSpec, value: unknown, context: ParseOptionConte
 }
 
 function parseDuration(spec: OptionSpec, value: unknown): ParsedOption {
-  const example = "write a number with its unit, like 500ms, 5s or 2m";
+  const example = "use a number with a unit, such as 500ms, 5s or 2m";
   if (value === 0 && spec.min === 0) return ok(0);
   if (typeof value === "number") return wrong(spec, value, `has no unit: ${example}`);
   const ms = typeof value === "string" ? writtenMs(value.trim()) : undefined;
@@ -152,21 +156,21 @@ function parseDuration(spec: OptionSpec, value: unknown): ParsedOption {
 function parseAddress(spec: OptionSpec, value: string): ParsedOption {
   const [bare = "", prefix] = value.split("/", 2);
   const ip = canonicalIp(bare);
-  if (ip === undefined) return wrong(spec, value, "is not an IP address: write one like 10.1.0.20 or fd00::20");
-  if (prefix !== undefined) return problem(`write the address without its prefix: ${ip}`);
+  if (ip === undefined) return wrong(spec, value, "is not an IP address such as 10.1.0.20 or fd00::20");
+  if (prefix !== undefined) return problem(`must be an address without a prefix length: ${ip}`);
   return ok(ip);
 }
 
 function parseEndpoint(spec: OptionSpec, value: string): ParsedOption {
   const match = /^(?:\[([^\]]+)\]|([^:\s[\]]+)):(\d{1,5})$/.exec(value);
   if (match === null) {
-    return wrong(spec, value, "is not an endpoint: write host:port, like 10.0.0.1:443 or [fd00::1]:443");
+    return wrong(spec, value, "must have the form host:port, such as 10.0.0.1:443 or [fd00::1]:443");
   }
   const [, v6, host, portText] = match;
   const port = Number(portText);
-  if (port < 1 || port > 65_535) return wrong(spec, value, "has no valid port: it must be from 1 to 65535");
+  if (port < 1 || port > 65_535) return wrong(spec, value, "has an invalid port: it must be from 1 to 65535");
   if (v6 !== undefined && !canonicalIp(v6)?.includes(":")) {
-    return wrong(spec, value, "has no IPv6 address between its brackets: write one like [fd00::1]:443");
+    return wrong(spec, value, "must have an IPv6 address between the brackets, as in [fd00::1]:443");
   }
   return ok({ host: v6 === undefined ? host ?? "" : canonicalIp(v6) ?? "", port } satisfies Endpoint);
 }
@@ -174,8 +178,8 @@ function parseEndpoint(spec: OptionSpec, value: string): ParsedOption {
 function checkLimits(spec: OptionSpec, written: unknown, value: unknown): ParsedOption {
   if (typeof value === "number") {
     const unit = spec.type === "duration" ? " ms" : "";
-    if (spec.min !== undefined && value < spec.min) return wrong(spec, written, `is less than ${spec.min}${unit}`);
-    if (spec.max !== undefined && value > spec.max) return wrong(spec, written, `is more than ${spec.max}${unit}`);
+    if (spec.min !== undefined && value < spec.min) return wrong(spec, written, `must be at least ${spec.min}${unit}`);
+    if (spec.max !== undefined && value > spec.max) return wrong(spec, written, `must be at most ${spec.max}${unit}`);
   }
   if (spec.oneOf !== undefined && !spec.oneOf.includes(value as string | number)) {
     return wrong(spec, written, `must be one of ${spec.oneOf.join(", ")}`);
@@ -200,5 +204,5 @@ function problem(sentence: string): ParsedOption {
 function wrong(spec: OptionSpec, value: unknown, sentence: string): ParsedOption {
   if (spec.secret) return problem(sentence);
   const shown = (JSON.stringify(value) ?? String(value)).slice(0, 80);
-  return problem(`${sentence} (it is ${shown})`);
+  return problem(`${sentence} (got ${shown})`);
 }

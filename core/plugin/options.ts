@@ -1,6 +1,6 @@
 /**
- * The declaration of one option of a plugin. It validates the configuration, is the source of the JSON Schema for
- * editors, and is printed by `baton help TYPE`.
+ * The declaration of one plugin option. Baton uses it to validate the configuration, to generate the JSON Schema for
+ * editors, and to print `baton help TYPE`.
  */
 export interface OptionSpec {
   /**
@@ -9,9 +9,9 @@ export interface OptionSpec {
    * - `duration` is written `500ms`, `5s`, `2m` and becomes milliseconds.
    * - `address` is an IPv4 or IPv6 address without a prefix.
    * - `endpoint` is `host:port` and becomes `{ host, port }`.
-   * - `path` is relative to the folder of `cluster.yaml`.
+   * - `path` is relative to the directory of `cluster.yaml`.
    * - `strings`, `addresses`, `endpoints` and `integers` are lists with at least one value.
-   * - `map` is a map from names to single values, which become text.
+   * - `map` is a map from names to single values, which become strings.
    */
   type:
     | "string"
@@ -27,39 +27,41 @@ export interface OptionSpec {
     | "endpoints"
     | "integers"
     | "map";
-  /** One sentence: the meaning of the option, with its unit. */
+  /** One sentence that describes the option, including its unit. */
   description: string;
-  /** True for a required option. Absent: optional. */
+  /** True if the option is required. Default: false. */
   required?: boolean;
-  /** The default, as it would be written in the file. */
+  /** The default value, as it would be written in `cluster.yaml`. */
   default?: unknown;
   /** The allowed values. */
   oneOf?: readonly (string | number)[];
-  /** The smallest and the largest number (durations: in milliseconds). */
+  /** `min` and `max` are the smallest and largest allowed values (in milliseconds for durations). */
   min?: number;
   max?: number;
   /**
-   * For a duration that a resource waits while it is deactivated: the milliseconds that it needs after that. `check`
-   * refuses a time limit of the deactivation that is too short for both.
+   * For a duration that the resource waits during deactivation: how many more milliseconds the deactivation needs after
+   * that wait. `baton check` rejects a deactivation timeout that is too short for both.
    */
   deactivationRestMs?: number;
-  /** The format of a text, and its description for people. */
+  /** A regular expression that a string value must match, and a description of the format for error messages. */
   pattern?: { test: RegExp; expected: string };
   /**
-   * True when no two servers may have the same value, because it names something that each server has for itself. A
-   * word for that thing, such as `network interface`, compares the value with all options of the file that have the
-   * same word.
+   * True if every server must have a different value. Set it to the kind of thing that the value identifies, such as
+   * `network interface`, to also compare it with all other options in `cluster.yaml` that declare the same kind.
    */
   distinct?: boolean | string;
-  /** True for `strings` that are a program and its arguments. They may be written as one line without shell signs. */
+  /**
+   * True for a `strings` option that holds a program and its arguments. Users may then write it as a single string, if
+   * it contains no shell syntax.
+   */
   command?: boolean;
-  /** True for a single value that may also be a list of such values. The plugin gets the form that was written. */
+  /** True if the option accepts either one value or a list of values. The plugin receives the form that was written. */
   orList?: boolean;
-  /** True for a value that is never logged or shown. */
+  /** True if the value must never be logged or displayed. */
   secret?: boolean;
-  /** Only for built-in types. True for a text that locates a secret: `file:PATH` becomes the absolute path. */
+  /** Only for built-in types. True for a string that locates a secret: `file:PATH` becomes the absolute path. */
   secretSource?: boolean;
-  /** Only for built-in types. True for a text that may be written like a number, or as true or false. */
+  /** Only for built-in types. True for a string that may be written as an unquoted number, true or false. */
   verbatim?: boolean;
 }
 

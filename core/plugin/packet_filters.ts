@@ -83,13 +83,13 @@ function groupFinding(
   const names = ids.map((id) => {
     const name = groups.find((group) => group.id === id)?.name;
     return name === undefined || name === "" ? id : `${id} (${name})`;
-  }).join(", ") || "no security group";
+  }).join(", ") || "none attached";
   if (answers.includes("unknown")) {
     return unclear(
       subject,
       FAULT_CODES.filter,
-      `${names} of ${own.server} use prefix lists, which are not read, so it is not known whether they allow ` +
-        `${shown(traffic)}`,
+      `can't determine whether the security groups of ${own.server} (${names}) allow ${shown(traffic)}, because they ` +
+        "use prefix lists, which Baton does not read",
     );
   }
   const [direction, towards] = egress ? ["outbound", "to"] : ["inbound", "from"];
@@ -98,9 +98,9 @@ function groupFinding(
   return broken(
     subject,
     FAULT_CODES.filter,
-    `${names} of ${own.server} has no ${direction} rule that allows ${shown(traffic)} ${towards} ${peer.ip} ` +
-      `(${peer.server})`,
-    `add to ${ids[0] ?? own.eni.id} the ${direction} rule: ${traffic.protocol}, port ${to.port}, ${towards} ` +
+    `the security groups of ${own.server} (${names}) have no ${direction} rule that allows ${shown(traffic)} ` +
+      `${towards} ${peer.ip} (${peer.server})`,
+    `add an ${direction} rule to ${ids[0] ?? own.eni.id}: ${traffic.protocol}, port ${to.port}, ${towards} ` +
       `${other === undefined ? block : `${other} (or ${block})`}`,
   );
 }
@@ -124,7 +124,7 @@ function aclFinding(
   const [own, peer] = egress ? [from, to] : [to, from];
   const acl = acls.find(({ subnetIds }) => subnetIds.includes(own.eni.subnetId));
   if (acl === undefined) {
-    const message = `EC2 shows no network ACL of ${own.eni.subnetId} (${own.server})`;
+    const message = `EC2 reports no network ACL for ${own.eni.subnetId} (${own.server})`;
     return unclear(subject, FAULT_CODES.filter, message);
   }
   const entries = acl.entries.filter((one) =>
@@ -140,12 +140,10 @@ function aclFinding(
   return broken(
     subject,
     FAULT_CODES.filter,
-    `${acl.id} of ${own.eni.subnetId} (${own.server}) blocks ${shown(traffic)} ${towards} ${peer.ip} ` +
+    `the network ACL ${acl.id} of ${own.eni.subnetId} (${own.server}) blocks ${shown(traffic)} ${towards} ${peer.ip} ` +
       `(${peer.server}): ${why}`,
-    `add to ${acl.id} an ${direction} rule with a number below ${
-      entry?.number ?? 32_767
-    }: allow ${traffic.protocol}, port ${portsOf(traffic)}, ` +
-      `${towards} ${hostBlock(peer.ip)}`,
+    `add an ${direction} rule to ${acl.id} with a number below ${entry?.number ?? 32_767}: allow ` +
+      `${traffic.protocol}, port ${portsOf(traffic)}, ${towards} ${hostBlock(peer.ip)}`,
   );
 }
 

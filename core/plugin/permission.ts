@@ -6,16 +6,16 @@
 
 /** One AWS action that a type calls. */
 export interface Permission {
-  /** The IAM name of the action: `ec2:ReplaceRoute`. */
+  /** The IAM name of the action, such as `ec2:ReplaceRoute`. */
   action: string;
   /**
-   * The ARNs of the resources. `{partition}`, `{region}` and `{account}` are replaced by those of the cluster. `*` for
-   * actions without resource-level permissions, such as all that begin with `ec2:Describe`.
+   * The ARNs of the AWS resources. The placeholders `{partition}`, `{region}` and `{account}` are replaced by the
+   * cluster's values. Use `*` for actions without resource-level permissions, such as `ec2:Describe*`.
    */
   resources: readonly string[];
-  /** IAM condition operators with their keys and values. The same placeholders are replaced. */
+  /** IAM condition operators with their keys and values. The same placeholders apply as in `resources`. */
   condition?: Readonly<Record<string, Readonly<Record<string, string>>>>;
-  /** The purpose, in two or three words. */
+  /** Why the permission is needed, in two or three words. */
   purpose: string;
 }
 

@@ -35,7 +35,7 @@ export async function programFinding(
       subject,
       FAULT_CODES.internal,
       there
-        ? `${option}: ${program} may not be executed`
+        ? `${option}: ${program} is not executable`
         : `${option}: the program ${program} does not exist${isAbsolute(program) ? "" : " in PATH"}`,
       there ? `chmod +x ${program}` : "install it on this server too, or correct its path",
     );
@@ -53,7 +53,7 @@ export async function programFinding(
     const finding = broken(
       subject,
       FAULT_CODES.internal,
-      `${option}: ${program} has to run ${script}, which does not exist`,
+      `${option}: the script ${script}, which ${program} is configured to run, does not exist`,
       "copy it to this server too, or correct its path",
     );
     return { ...finding, missing: script };
@@ -63,7 +63,8 @@ export async function programFinding(
     // other lines do too.
     const lines = interpreterProblem(script);
     if (lines?.said.includes("carriage return")) {
-      const said = `${option}: ${script} has the line ends of Windows, which ${program} reads as part of the commands`;
+      const said = `${option}: ${script} has Windows line endings (CRLF), which ${program} reads as part of the ` +
+        "commands";
       return broken(subject, FAULT_CODES.internal, said, lines.remedy);
     }
   }
@@ -77,8 +78,8 @@ export async function programFinding(
     return doubtful(
       subject,
       FAULT_CODES.internal,
-      `${option}: ${started} ends with status 0 even if its commands fail`,
-      "begin it with $ErrorActionPreference = 'Stop', and write exit $LASTEXITCODE after a program",
+      `${option}: ${started} exits with status 0 even if its commands fail`,
+      "start the script with $ErrorActionPreference = 'Stop', and add exit $LASTEXITCODE after running a program",
     );
   }
   const calls = await vendorCommandsIn(script ?? started);
@@ -86,8 +87,8 @@ export async function programFinding(
     return doubtful(
       subject,
       FAULT_CODES.internal,
-      `${option}: ${script ?? started} calls ${calls.join(", ")}, which only EXPRESSCLUSTER has`,
-      "remove or replace these calls; docs/migrating.md says how",
+      `${option}: ${script ?? started} calls ${calls.join(", ")}, which only EXPRESSCLUSTER provides`,
+      "remove or replace these calls; see docs/migrating.md",
     );
   }
   return fine(subject, `${option}: ${program} exists`);

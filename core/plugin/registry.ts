@@ -100,7 +100,7 @@ export async function loadPlugin<Kind extends PluginKind>(
   if (!TYPE_NAME.test(type)) {
     throw new PluginError(
       type,
-      `${JSON.stringify(type)} can't be a type name: use lower case letters, digits and dashes, as in ` +
+      `${JSON.stringify(type)} is not a valid type name: use lowercase letters, digits and dashes, as in ` +
         `aws-vip${prefix === "ocf" ? "; OCF agents can't be used here" : ""}`,
     );
   }
@@ -156,7 +156,7 @@ function unknownType(type: string, kind: PluginKind, sources: PluginSources): Pl
   const hint = meant ? `did you mean ${meant}?` : `the built-in types are ${known.join(", ")}`;
   const looked = sources.dropInDirs.length === 0
     ? ""
-    : `; no ${type}.ts, .js${
+    : `; found no drop-in ${type}.ts, .js${
       kind === "monitor" && sources.scripts ? ", .mjs, .sh, .py, .ps1 or .bat" : " or .mjs"
     } in ${sources.dropInDirs.join(", ")}`;
   return new PluginError(type, `there is no ${kind} type ${type}: ${hint}${looked}`);

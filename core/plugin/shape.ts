@@ -70,10 +70,8 @@ function shapeProblem(type: string, kind: PluginKind, plugin: unknown): string |
     return `${type} is a ${plugin.kind}, but it is used as a ${kind}: set kind to ${show(kind)}`;
   }
   if (plugin.api !== undefined && plugin.api !== API) {
-    return `api is ${
-      show(plugin.api)
-    }: this Baton supports version ${API} of the contract; use a Baton that supports ` +
-      `the other version, or rewrite the file for ${API}`;
+    return `api is ${show(plugin.api)}, but this Baton release supports only version ${API} of the plugin API; use a ` +
+      `release that supports that version, or port the plugin to version ${API}`;
   }
   if (typeof plugin.description !== "string" || plugin.description === "") {
     return `description is ${show(plugin.description)}: it must be one sentence that says what the type does`;
@@ -84,7 +82,7 @@ function shapeProblem(type: string, kind: PluginKind, plugin: unknown): string |
   }
   for (const name of Object.keys(plugin)) {
     if (!(name in FUNCTIONS[kind]) && !DATA[kind].includes(name)) {
-      return `${name} is not a member of a ${kind}: allowed are ` +
+      return `${name} is not a valid property of a ${kind} plugin: the valid properties are ` +
         `${[...DATA[kind], ...Object.keys(FUNCTIONS[kind])].join(", ")}`;
     }
   }
@@ -112,25 +110,30 @@ function voteProblem(plugin: Record<string, unknown>): string | undefined {
     if (typeof plugin[name] !== "function") return `${name} is ${show(plugin[name])}: it must be a function`;
   }
   const strange = others.find((name) => plugin[name] !== undefined);
-  return strange === undefined ? undefined : `${strange} is not a member of a quorum with a ${plugin.vote} vote`;
+  return strange === undefined
+    ? undefined
+    : `${strange} is not a valid property of a quorum plugin with vote: "${plugin.vote}"`;
 }
 
 function optionsProblem(options: unknown): string | undefined {
-  if (!isRecord(options)) return `options is ${show(options)}: it must be an object, {} when there are none`;
+  if (!isRecord(options)) return `options is ${show(options)}: it must be an object ({} for no options)`;
   for (const [name, spec] of Object.entries(options)) {
     const at = `options.${name}`;
     if (!isRecord(spec)) return `${at} is ${show(spec)}: it must be an object with type and description`;
     if (typeof spec.type !== "string" || !Object.hasOwn(OPTION_TYPES, spec.type)) {
       return `${at}.type is ${show(spec.type)}: it must be one of ${Object.keys(OPTION_TYPES).join(", ")}`;
     }
-    if (typeof spec.description !== "string") return `${at}.description is missing: say in one sentence what it is`;
+    if (typeof spec.description !== "string") {
+      return `${at}.description is missing: describe the option in one sentence`;
+    }
     if (spec.pattern !== undefined) {
       const sound = isRecord(spec.pattern) && spec.pattern.test instanceof RegExp &&
         typeof spec.pattern.expected === "string";
-      if (!sound) return `${at}.pattern must have test, a regular expression, and expected, a description of it`;
+      if (!sound) return `${at}.pattern must have test (a regular expression) and expected (its description)`;
     }
     if (spec.distinct !== undefined && typeof spec.distinct !== "boolean" && typeof spec.distinct !== "string") {
-      return `${at}.distinct is ${show(spec.distinct)}: it must be true, or a word for what each server has for itself`;
+      return `${at}.distinct is ${show(spec.distinct)}: it must be true, or the kind of thing that is unique to each ` +
+        'server, such as "network interface"';
     }
     if (spec.oneOf !== undefined && !Array.isArray(spec.oneOf)) return `${at}.oneOf must be a list of values`;
     for (const limit of ["min", "max", "deactivationRestMs"] as const) {
@@ -148,10 +151,10 @@ function claimsProblem(claims: unknown, options: unknown): string | undefined {
     const at = `claims[${index}]`;
     if (!isRecord(claim)) return `${at} is ${show(claim)}: it must be an object with what, options and within`;
     if (typeof claim.what !== "string" || claim.what === "") {
-      return `${at}.what is ${show(claim.what)}: say in a word or two what is claimed, such as "IP address"`;
+      return `${at}.what is ${show(claim.what)}: it must be the kind of thing claimed, such as "IP address"`;
     }
     if (!Array.isArray(claim.options) || claim.options.length === 0) {
-      return `${at}.options is ${show(claim.options)}: it must be a list of the options that name what is claimed`;
+      return `${at}.options is ${show(claim.options)}: it must list the options that identify the claimed thing`;
     }
     const strange = claim.options.find((name) => typeof name !== "string" || !Object.hasOwn(options as object, name));
     if (strange !== undefined) {
@@ -172,7 +175,10 @@ function defaultsProblem(defaults: unknown): string | undefined {
     const sound = name === "timing"
       ? value === "always" || value === "active"
       : typeof value === "number" && Number.isInteger(value) && value >= 0;
-    if (!sound) return `defaults.${name} is ${show(value)}: times are whole milliseconds, counts whole numbers`;
+    if (!sound) {
+      return `defaults.${name} is ${show(value)}: times (in milliseconds) and counts must be non-negative ` +
+        'integers, and timing must be "always" or "active"';
+    }
   }
   return undefined;
 }

@@ -43,7 +43,7 @@ function written(value: Json): string {
   const text = JSON.stringify(value);
   if (text === undefined) throw new TypeError("state.set accepts only values that JSON can represent");
   if (text.length > MAX_STATE) {
-    throw new TypeError(`the state has ${text.length} characters; at most ${MAX_STATE} are kept`);
+    throw new TypeError(`the plugin state has ${text.length} characters of JSON; the limit is ${MAX_STATE}`);
   }
   return text;
 }

@@ -36,8 +36,8 @@ export async function tcpOpen(host: string, port: number, signal: AbortSignal): 
 export function connectFault(place: string, expired: boolean, elapsedMs: number, error: unknown): Fault {
   const said = error instanceof Error ? error.message : String(error);
   if (expired || error instanceof Deno.errors.TimedOut) {
-    const remedy = "check that the host runs and that no filter drops the packets";
-    return new Fault(FAULT_CODES.timeout, `${place} did not answer within ${measured(elapsedMs)}`, {
+    const remedy = "check that the host is running and that no firewall drops the packets";
+    return new Fault(FAULT_CODES.timeout, `${place} did not respond within ${measured(elapsedMs)}`, {
       symptom: "silent",
       remedy,
       cause: error,
@@ -52,14 +52,14 @@ export function connectFault(place: string, expired: boolean, elapsedMs: number,
   }
   // Windows translates its texts, but not its numbers.
   if (/unreachable|no route|os error (?:10051|10065)\b/i.test(said)) {
-    return new Fault(FAULT_CODES.requestFailed, `${place} is not reachable from here: ${said}`, {
+    return new Fault(FAULT_CODES.requestFailed, `${place} is unreachable from this server: ${said}`, {
       symptom: "unreachable",
       remedy: "check the routes of this server",
       cause: error,
     });
   }
   // Name resolution, file descriptors, permissions: the other end was never asked.
-  return new Fault(FAULT_CODES.requestFailed, `${place} could not be tried: ${said}`, {
+  return new Fault(FAULT_CODES.requestFailed, `no connection to ${place} could be attempted: ${said}`, {
     symptom: "unreachable",
     uncertain: true,
     cause: error,

@@ -6,10 +6,9 @@ import { plainText } from "../base/plain_text.ts";
 import { soundSymptom } from "../base/symptom.ts";
 
 /**
- * The result of a check.
- *
- * `unknown` means that the check could not find out (API throttled, timed out, refused). It never counts as success,
- * and by default never starts a recovery: a silent control plane says nothing about the service.
+ * The status of a check. `unknown` means that the check could not determine the state, for example because an API call
+ * was throttled, timed out or was refused. It never counts as success, and by default never triggers recovery, because
+ * an unreachable control plane says nothing about the service.
  */
 export type VerdictStatus = "normal" | "warning" | "error" | "unknown";
 
@@ -17,22 +16,22 @@ export type VerdictStatus = "normal" | "warning" | "error" | "unknown";
 export interface Verdict {
   status: VerdictStatus;
   /**
-   * The fault code (5, 6, 7, 8, 12, 99 ...). Warnings and unknown results have the same code, and are shown with the
-   * code + 100. Absent when the status is normal.
+   * The error code for `baton explain` (5, 6, 7, 8, 12, 99 ...). Baton displays the code of a `warning` or `unknown`
+   * result with 100 added; do not add it yourself. Omit the code if the status is `normal`.
    */
   code?: number;
   /**
-   * The symptom for programs and `baton explain`: one of the symptoms in docs/types.md, or your own
-   * (small letters, digits and hyphens). Absent when the status is normal, or when only the message says it.
+   * A stable name for the kind of failure, for programs and `baton explain`: one of the symptoms in docs/types.md, or
+   * your own (lowercase letters, digits and hyphens). Optional; omit it if the status is `normal`.
    */
   symptom?: string;
-  /** With an error: the service is certainly not running, so the check itself is not at fault. */
+  /** Set with `error` if the service is definitely not running, so that Baton does not suspect a broken check. */
   stopped?: boolean;
-  /** One sentence that says what was seen. */
+  /** One sentence that describes what the check observed. */
   message: string;
   /**
-   * Numbers for the status, with the unit as the last word of the name (`connectMs`). Entries without a name or a
-   * finite number are dropped, and the message says so.
+   * Numbers to show in the status, with the unit at the end of the name (`connectMs`). Entries with an empty name or a
+   * non-finite value are dropped, and a note is added to the message.
    */
   measurements?: Record<string, number>;
 }
@@ -74,7 +73,7 @@ export function thrownCheckVerdict(error: unknown): Verdict {
 export function unknownVerdict(error: unknown): Verdict {
   if (error instanceof Fault) return { status: "unknown", ...facts(error) };
   if (isTimeout(error)) {
-    const message = `the check got no answer: ${error.message}`;
+    const message = `the check timed out: ${error.message}`;
     return { status: "unknown", code: FAULT_CODES.timeout, symptom: "too-slow", message };
   }
   const said = error instanceof Error ? error.message : String(error);
@@ -108,10 +107,10 @@ const MAX_TOLD = 3;
 export function soundVerdict(type: string, value: unknown): Verdict {
   const { status, code, symptom, stopped, message, measurements } = fields(value);
   if (typeof message !== "string" || !["normal", "warning", "error", "unknown"].includes(status as string)) {
-    throw new TypeError(`${type} gave no verdict with a status and a message`);
+    throw new TypeError(`${type} did not return a result with a valid status and a message`);
   }
   const { sound, refused } = sifted(fields(measurements));
-  const why = refused.length === 0 ? "" : ` (left out: ${refused.slice(0, MAX_TOLD).join(", ")})`;
+  const why = refused.length === 0 ? "" : ` (ignored: ${refused.slice(0, MAX_TOLD).join(", ")})`;
   return {
     status: status as Verdict["status"],
     ...(Number.isSafeInteger(code) ? { code: code as number } : {}),
@@ -127,7 +126,7 @@ function sifted(measurements: Record<string, unknown>): { sound: [string, number
   const refused: string[] = [];
   for (const [given, number] of Object.entries(measurements)) {
     const name = plainText(given, MAX_NAME).trim();
-    if (name === "" || given.length > MAX_NAME) refused.push("a measurement without a name, or with a very long one");
+    if (name === "" || given.length > MAX_NAME) refused.push("a measurement with an empty or overlong name");
     else if (typeof number !== "number" || !Number.isFinite(number)) {
       refused.push(`${name}, which is not a finite number`);
     } else if (sound.length >= MAX_MEASUREMENTS) refused.push(`all measurements after the first ${MAX_MEASUREMENTS}`);

@@ -68,7 +68,8 @@ export function readValue(cursor: Cursor, shape: ValueShape, context: ReadContex
     return read.value;
   }
   const problem = shape.command && typeof raw === "string" && canonical === undefined
-    ? "has signs that only a shell understands; write [sh, -c, 'the whole line'], or a list of program and arguments"
+    ? "contains shell syntax, but commands run without a shell; use [sh, -c, 'COMMAND LINE'], or a list of the " +
+      "program and its arguments"
     : read.problem;
   const meant = typeof raw === "string" ? nearest(raw, (shape.oneOf ?? []).map(String)) : undefined;
   context.problems.add(
@@ -84,12 +85,12 @@ function rawValue(cursor: Cursor, shape: OptionSpec & ValueShape, context: ReadC
   if (cursor.form === "scalar") return shape.single ? [cursor.scalar] : cursor.scalar;
   if (cursor.broken) return undefined;
   if (cursor.form === "nothing") {
-    context.problems.add(cursor.place, `has no value; give one (${shape.description}) or remove the key`);
+    context.problems.add(cursor.place, `has no value; remove the key, or set it: ${shape.description}`);
     return undefined;
   }
   if (cursor.form === "map" && shape.type === "map") return rawMap(cursor, context);
   if (cursor.form === "map") {
-    wrongForm(cursor, `a value: ${shape.description}`, context);
+    wrongForm(cursor, `a plain value: ${shape.description}`, context);
     return undefined;
   }
   const items = cursor.items();
@@ -154,7 +155,7 @@ export function readTable(cursor: Cursor | undefined, shape: TableShape, context
   if (cursor === undefined || (cursor.form === "nothing" && !shape.required)) return [];
   return readEntries(cursor, `a map of names: ${shape.description}`, context).filter((entry) => {
     if (NAME.test.test(entry.key)) return true;
-    context.problems.add(entry.place, `can't be a name; it must be ${NAME.expected}`);
+    context.problems.add(entry.place, `is not a valid name; it must be ${NAME.expected}`);
     return false;
   });
 }

@@ -105,5 +105,5 @@ export type ValuesOf<Keys> = {
 /** The format of the names that users choose for servers, groups, resources, monitors and tie-breakers. */
 export const NAME = {
   test: /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/,
-  expected: "a name of letters, digits, dots, dashes and underscores, at most 63 long, a letter or digit first",
+  expected: "a name of at most 63 letters, digits, dots, dashes and underscores that starts with a letter or digit",
 } as const;

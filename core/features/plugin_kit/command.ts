@@ -26,36 +26,40 @@ baton plugin test FILE --conformance [--active P] [--break P] [--restore P]
 baton plugin list [-c FILE] [--ocf] [--json]
 baton plugin types [--dir plugins]
 
-new    writes a plugin that works, its test, and the types of the contract
-       (baton-plugin.d.ts). With an extension, it writes a monitor script.
+new    creates a working plugin, its test, and the type declarations of the
+       plugin API (baton-plugin.d.ts). If NAME has a script extension, creates
+       a monitor script instead.
 test   runs the plugin once as an agent would: in its own process, with its
-       permissions and its deadline. It shows result, time and log. A resource
-       is really activated and deactivated, each twice. A fence is only asked
-       whether it is ready.
+       permissions and timeout. Shows the result, duration and log. A resource
+       is really activated and deactivated, twice each. A fence is only checked
+       for readiness.
 test --conformance
-       runs the tests that the built-in types pass. Some of them need a program
-       of yours that looks at the outside world or breaks it (status 0: done).
-       Without the program they are left out.
-list   shows every type that cluster.yaml can name: the built-in ones, and the
-       files in plugins/ beside it. --ocf adds the OCF agents installed here.
-types  writes only the types of the contract.
+       runs the conformance tests that the built-in types pass. Some tests need
+       a program from you that inspects or breaks the environment (exit status
+       0 means success), and are skipped without that program.
+list   lists the types that cluster.yaml can use: the built-in types, and the
+       drop-ins in the plugins/ directory next to it. --ocf adds the OCF agents
+       installed on this machine.
+types  writes only the type declarations of the plugin API.
 
   --kind KIND        kind of the new plugin; default: monitor
-  --dir FOLDER       folder of the new files; default: plugins
-  --option N=V       an option as in cluster.yaml; lists and maps with commas
-  --allow N=LIST     as plugins.TYPE.allow in cluster.yaml: net, run, read or
-                     env, with names, all or none
-  --server NAME      name of the server, for the plugin; default: server1
-  --active PROGRAM   ends with 0 when the resource is active here
-  --break PROGRAM    breaks what the monitor watches
-  --restore PROGRAM  repairs it after each case
-  --hide PROGRAM     makes it impossible to find out
-  --hang PROGRAM     makes a call hang
+  --dir FOLDER       directory for the new files; default: plugins
+  --option N=V       set a plugin option, as in cluster.yaml; separate the
+                     entries of lists and maps with commas
+  --allow N=LIST     grant a permission, like plugins.TYPE.allow in
+                     cluster.yaml; N is net, run, read or env, and LIST is
+                     comma-separated names, all or none
+  --server NAME      server name passed to the plugin; default: server1
+  --active PROGRAM   program that exits with 0 if the resource is active here
+  --break PROGRAM    program that breaks the monitored service
+  --restore PROGRAM  program that repairs the service after each test
+  --hide PROGRAM     program that hides the service's state from the check
+  --hang PROGRAM     program that makes calls of the plugin hang
 ${CONFIG_HELP}
   --json             print JSON
 
-Exit status: 0 success, 1 the plugin fails, 2 usage error, or the file can't be
-used.`,
+Exit status: 0 success, 1 the plugin failed, 2 usage error or unusable plugin
+file.`,
   options: {
     string: ["kind", "dir", "server", "active", "break", "restore", "hide", "hang", "config"],
     boolean: ["conformance", "ocf"],
@@ -69,7 +73,9 @@ used.`,
     const names = Object.keys(PARTS);
     const meant = nearest(part, names);
     throw new UsageError(
-      `baton plugin needs one of ${names.join(", ")}${meant ? `; did you mean ${meant}?` : ""} (see baton help plugin)`,
+      `baton plugin requires one of ${names.join(", ")}${
+        meant ? `; did you mean ${meant}?` : ""
+      } (see baton help plugin)`,
     );
   },
 };

@@ -68,7 +68,11 @@ export async function conformance(
     case "monitor":
       return [declared(() => monitorDeclaration(plugin)), ...await runAll(checkCases(questionOf(plugin)), check)];
     case "quorum": {
-      if (plugin.vote === "sound") return [leftOut("what a witness keeps", "a store that may be filled and cut off")];
+      if (plugin.vote === "sound") {
+        return [
+          leftOut("the witness stores its records reliably", "a test store that can be written to and disconnected"),
+        ];
+      }
       return [declared(() => tieBreakerDeclaration(plugin)), ...await runAll(checkCases(questionOf(plugin)), check)];
     }
     case "resource": {
@@ -135,15 +139,15 @@ const MISSING: Readonly<Record<string, string>> = {
   breakIt: "--break PROGRAM",
   hideIt: "--hide PROGRAM",
   hang: "--hang PROGRAM",
-  crashHalfway: "a test of your own: only you know what half an activation is",
-  isOff: "a target that may be stopped",
-  turnOff: "a target that may be stopped",
-  neverStops: "a target that may be stopped",
-  forbid: "a target that may be stopped",
+  crashHalfway: "a test of your own, because a partial activation is specific to your plugin",
+  isOff: "a server that the test may power off",
+  turnOff: "a server that the test may power off",
+  neverStops: "a server that the test may power off",
+  forbid: "a server that the test may power off",
 };
 
 function declared(look: () => void): CaseResult {
-  const title = "its own timing is complete and leaves time for a call";
+  const title = "the plugin's defaults are complete and allow enough time for a call";
   try {
     look();
     return { title, status: "held", elapsedMs: 0 };
@@ -163,5 +167,5 @@ async function isZero(program: string): Promise<boolean> {
 }
 
 async function runHand(program: string, name: string): Promise<void> {
-  if (!await isZero(program)) throw new Error(`--${name} ${program} did not end with status 0`);
+  if (!await isZero(program)) throw new Error(`--${name} ${program} did not exit with status 0`);
 }

@@ -26,7 +26,8 @@ export async function loadFile(dropIns: DropIns, file: string, settings: PluginS
   const type = typeOfFile(file);
   if (type === undefined) {
     throw new UsageError(
-      `${file} can't be a plugin: name the file after its type, as in port443.ts, .js, .mjs, .sh, .py, .ps1 or .bat`,
+      `${file} is not a valid plugin file name: use the type name plus .ts, .js, .mjs, .sh, .py, .ps1 or .bat, as in ` +
+        "port443.ts",
       FAULT_CODES.fileType,
     );
   }

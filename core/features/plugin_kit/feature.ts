@@ -7,7 +7,7 @@ export default {
       name: "plugin",
       task: "extend",
       before: "schema",
-      summary: "write, test and list your own types",
+      summary: "create, test and list plugins (your own types)",
       load: async () => (await import("./command.ts")).plugin,
     },
   ],

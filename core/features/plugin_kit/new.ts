@@ -27,7 +27,7 @@ export async function newPlugin(argv: string[]): Promise<number> {
   const kind = KINDS.find((each) => each === (options.string("kind") ?? "monitor"));
   if (kind === undefined) throw new UsageError(`--kind ${options.string("kind")}: use one of ${KINDS.join(", ")}`);
   if (!TYPE_NAME.test(name)) {
-    throw new UsageError(`${name} can't be the name of a type: use lower case letters, digits and dashes`);
+    throw new UsageError(`${name} is not a valid type name: use lowercase letters, digits and dashes`);
   }
   if (!KINDS.every((each) => yieldsToDropIn(each, name))) {
     throw new UsageError(`${name} is a built-in type; choose another name`);
@@ -35,7 +35,7 @@ export async function newPlugin(argv: string[]): Promise<number> {
   const dir = options.string("dir") ?? "plugins";
   if (extension !== undefined) {
     if (kind !== "monitor") {
-      throw new UsageError(`a script can only be a monitor; for a ${kind}, leave out ${extension}`);
+      throw new UsageError(`a script can only define a monitor; for a ${kind} plugin, omit the extension ${extension}`);
     }
     return await newScript(options, name, extension, dir);
   }
@@ -55,7 +55,7 @@ export async function newPlugin(argv: string[]): Promise<number> {
       `  baton plugin test ${first} ${example}`.trimEnd(),
       `  baton plugin test ${first} ${example} --conformance`.replace(/ +/g, " ").replace(/^ /, "  "),
       `  deno test -A ${second}`,
-      `  node --test ${second}    (from Node 22.18 on)`,
+      `  node --test ${second}    (Node 22.18 or later)`,
       "",
       "In cluster.yaml:",
       ...yaml.split("\n").map((line) => `  ${line}`),

@@ -6,15 +6,15 @@
 import type { ScriptExtension } from "../../plugin/script_types.ts";
 
 function header(comment: string): string {
-  return `${comment} A Baton monitor. The option NAME in cluster.yaml arrives as BATON_OPTION_NAME.
-${comment} Exit status 0 is normal, 126 is unknown, and 1 is an error. The first line is the message.`;
+  return `${comment} A Baton monitor. Each option NAME in cluster.yaml is passed in the variable BATON_OPTION_NAME.
+${comment} Exit with 0 for normal, 1 for error, or 126 for unknown. The first line of output is the message.`;
 }
 
 export const SCRIPT_TEMPLATES: Readonly<Record<ScriptExtension, string>> = {
   ".sh": `#!/bin/sh
 ${header("#")}
 if [ -z "$BATON_OPTION_PATH" ]; then
-  echo "the option path is missing"
+  echo "the path option is missing"
   exit 126
 fi
 if [ ! -e "$BATON_OPTION_PATH" ]; then
@@ -30,7 +30,7 @@ import sys
 
 path = os.environ.get("BATON_OPTION_PATH")
 if not path:
-    print("the option path is missing")
+    print("the path option is missing")
     sys.exit(126)
 if not os.path.exists(path):
     print(path, "does not exist")
@@ -41,7 +41,7 @@ print(path, "exists")
 $ErrorActionPreference = 'Stop'
 $path = $env:BATON_OPTION_PATH
 if (-not $path) {
-    Write-Output 'the option path is missing'
+    Write-Output 'the path option is missing'
     exit 126
 }
 if (-not (Test-Path -LiteralPath $path)) {
@@ -55,7 +55,7 @@ Write-Output "$path exists"
 ${header("rem")}
 setlocal EnableDelayedExpansion
 if not defined BATON_OPTION_PATH (
-  echo the option path is missing
+  echo the path option is missing
   exit /b 126
 )
 if not exist "!BATON_OPTION_PATH!" (

@@ -27,7 +27,7 @@ export function template(kind: PluginKind, name: string): Template {
 const first = (type: string) => /\d$/.test(type) ? `${type}-1` : `${type}1`;
 
 const monitor = (name: string): Template => ({
-  plugin: `/** Watches a port. In cluster.yaml: type: ${name} */
+  plugin: `/** Monitors a TCP port. In cluster.yaml: type: ${name} */
 import type { MonitorPlugin } from "./baton-plugin.d.ts";
 
 const plugin: MonitorPlugin<{ host: string; port: number; slowMs: number }> = {
@@ -36,7 +36,7 @@ const plugin: MonitorPlugin<{ host: string; port: number; slowMs: number }> = {
   options: {
     host: { type: "string", default: "127.0.0.1", description: "host name or address" },
     port: { type: "integer", required: true, min: 1, max: 65_535, description: "TCP port" },
-    slowMs: { type: "integer", default: 500, min: 1, description: "a longer connection is a warning, in ms" },
+    slowMs: { type: "integer", default: 500, min: 1, description: "connect time in ms above which to warn" },
   },
   defaults: { intervalMs: 10_000, timeoutMs: 5_000, retries: 1, timing: "always" },
 
@@ -45,13 +45,13 @@ const plugin: MonitorPlugin<{ host: string; port: number; slowMs: number }> = {
     try {
       connectMs = await tcp.connect(host, port, { signal });
     } catch (error) {
-      // What is thrown is "unknown": the check was called off, or this server could not even try.
+      // A thrown error counts as "unknown". Throw if the check was aborted or no connection could be attempted.
       if (signal.aborted || (error as { uncertain?: boolean }).uncertain) throw error;
       return { status: "error", code: 6, message: (error as Error).message };
     }
     const measurements = { connectMs };
     if (connectMs > slowMs) return { status: "warning", code: 6, message: \`\${host}:\${port} is slow\`, measurements };
-    return { status: "normal", message: \`\${host}:\${port} listens\`, measurements };
+    return { status: "normal", message: \`\${host}:\${port} is listening\`, measurements };
   },
 };
 
@@ -67,8 +67,8 @@ const connecting = (ms: number) => ({
   tcp: { connect: () => Promise.resolve(ms) },
 });
 
-test("${name}: quick is normal, slow is a warning", async () => {
-  // Only what the plugin uses of the context has to be there.
+test("${name}: a fast connection is normal, a slow connection is a warning", async () => {
+  // The mock context needs only the members that the plugin uses.
   assert.equal((await plugin.check(connecting(5) as never)).status, "normal");
   assert.equal((await plugin.check(connecting(500) as never)).status, "warning");
 });
@@ -78,18 +78,18 @@ test("${name}: quick is normal, slow is a warning", async () => {
 });
 
 const resource = (name: string): Template => ({
-  plugin: `/** Keeps a file there while the group is here. In cluster.yaml: type: ${name} */
+  plugin: `/** Keeps a marker file on the group's active server. In cluster.yaml: type: ${name} */
 import type { PluginContext, ResourcePlugin } from "./baton-plugin.d.ts";
 
 const fileOf = ({ folder, name }: PluginContext<{ text: string }>) => \`\${folder}/\${name}.active\`;
 
 const plugin: ResourcePlugin<{ text: string }> = {
   kind: "resource",
-  description: "Keeps a file in its own folder while the group is on this server.",
-  options: { text: { type: "string", default: "active", description: "what stands in the file" } },
+  description: "Keeps a file in the plugin's directory while the group is active on this server.",
+  options: { text: { type: "string", default: "active", description: "content of the file" } },
   defaults: { activateTimeoutMs: 10_000, deactivateTimeoutMs: 10_000, activateRetries: 0 },
 
-  // Twice has to be as good as once, also after a crash in the middle.
+  // activate and deactivate must be idempotent: Baton may call them again, for example after a crash.
   async activate(context) {
     await context.files.write(fileOf(context), context.options.text);
   },
@@ -99,7 +99,7 @@ const plugin: ResourcePlugin<{ text: string }> = {
       if (!(error instanceof Deno.errors.NotFound)) throw error;
     });
   },
-  // What takes it away when the agent is dead: commands, because nothing of this file runs then.
+  // Commands that stop the resource if the agent dies. The dead man's switch runs them without this module.
   guard: (context) => Promise.resolve([["rm", "-f", fileOf(context)]]),
 };
 
@@ -112,9 +112,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 import plugin from "./${name}.ts";
 
-test("${name}: is there after activate and gone after deactivate, twice", async () => {
+test("${name}: activate creates the file and deactivate removes it, also when repeated", async () => {
   const folder = await mkdtemp(join(tmpdir(), "${name}-"));
-  // Only what the plugin uses of the context has to be there.
+  // The mock context needs only the members that the plugin uses.
   const context = {
     name: "r1",
     folder,
@@ -137,21 +137,24 @@ test("${name}: is there after activate and gone after deactivate, twice", async 
 });
 
 const quorum = (name: string): Template => ({
-  plugin: `/** A tie-breaker that only one side of a partition reaches. In cluster.yaml, under quorum: type: ${name} */
+  plugin: `/**
+ * A tie-breaker. It prevents split brain only if at most one side of a network partition can reach it.
+ * In cluster.yaml, under quorum: type: ${name}
+ */
 import type { TieBreakerPlugin } from "./baton-plugin.d.ts";
 
 const plugin: TieBreakerPlugin<{ url: string }> = {
   kind: "quorum",
   vote: "weak",
-  description: "Asks a web server in the middle of the network whether this server is connected.",
+  description: "Probes a web server outside the cluster to test this server's network connectivity.",
   options: { url: { type: "string", required: true, description: "URL that every server can reach" } },
   defaults: { intervalMs: 1_000, timeoutMs: 500 },
 
   async probe({ options: { url }, http }) {
     const { status, answerMs } = await http.request(url, { method: "HEAD" });
-    // A proxy that answers for a dead server says 5xx: then nobody knows whether this server is connected.
-    if (status >= 500) return { status: "unknown", code: 5, message: \`\${url} answered \${status}\` };
-    return { status: "normal", message: \`\${url} answered\`, measurements: { answerMs } };
+    // A 5xx status may come from a proxy in front of an unreachable tie-breaker, so it does not count as a vote.
+    if (status >= 500) return { status: "unknown", code: 5, message: \`\${url} returned HTTP \${status}\` };
+    return { status: "normal", message: \`\${url} responded\`, measurements: { answerMs } };
   },
 };
 
@@ -166,8 +169,8 @@ const answering = (status: number) => ({
   http: { request: () => Promise.resolve({ status, answerMs: 1 }) },
 });
 
-test("${name}: any answer of the tie-breaker itself is one, a gateway's is none", async () => {
-  // Only what the plugin uses of the context has to be there.
+test("${name}: any response from the tie-breaker is a vote, but a gateway error is not", async () => {
+  // The mock context needs only the members that the plugin uses.
   assert.equal((await plugin.probe(answering(404) as never)).status, "normal");
   assert.equal((await plugin.probe(answering(502) as never)).status, "unknown");
 });
@@ -177,7 +180,7 @@ test("${name}: any answer of the tie-breaker itself is one, a gateway's is none"
 });
 
 const fence = (name: string): Template => ({
-  plugin: `/** Turns a server off by the API of a power switch. In cluster.yaml: fence: { type: ${name} } */
+  plugin: `/** Powers off a server through the HTTP API of a power switch. In cluster.yaml: fence: { type: ${name} } */
 import type { FenceContext, FencePlugin } from "./baton-plugin.d.ts";
 
 interface Options {
@@ -190,24 +193,24 @@ const outletOf = ({ options, targetOptions }: FenceContext<Options>) =>
 
 const plugin: FencePlugin<Options> = {
   kind: "fence",
-  description: "Turns a server off by the API of a power switch, and asks it until the server is off.",
+  description: "Powers off a server through the API of a power switch, and polls until the outlet is off.",
   options: {
     url: { type: "string", required: true, description: "URL of the power switch" },
-    outlet: { type: "string", required: true, distinct: true, description: "the outlet of each server" },
+    outlet: { type: "string", required: true, distinct: true, description: "outlet that powers this server" },
   },
   defaults: { intervalMs: 60_000, timeoutMs: 60_000 },
 
   async ready(context) {
     const { status } = await context.http.request(outletOf(context));
-    if (status !== 200) return { status: "error", code: 5, message: \`the power switch answered \${status}\` };
-    return { status: "normal", message: "the power switch knows the outlet" };
+    if (status !== 200) return { status: "error", code: 5, message: \`the power switch returned HTTP \${status}\` };
+    return { status: "normal", message: "the power switch recognizes the outlet" };
   },
 
-  // Told to stop is not stopped: it resolves only when the switch says that the outlet is off.
+  // An accepted request is not enough: resolve only when the switch reports that the outlet is off.
   async stop(context) {
     const { http, signal, targetOptions } = context;
     const told = await http.request(outletOf(context), { method: "POST", body: "off" });
-    if (told.status >= 300) throw new Error(\`the power switch answered \${told.status}\`);
+    if (told.status >= 300) throw new Error(\`the power switch returned HTTP \${told.status}\`);
     for (;;) {
       signal.throwIfAborted();
       const { status, text } = await http.request(outletOf(context));
@@ -223,9 +226,9 @@ export default plugin;
 import { test } from "node:test";
 import plugin from "./${name}.ts";
 
-test("${name}: resolves only when the switch says that the outlet is off", async () => {
+test("${name}: stop resolves only when the switch reports that the outlet is off", async () => {
   const answers = ["on", "on", "off"];
-  // Only what the plugin uses of the context has to be there.
+  // The mock context needs only the members that the plugin uses.
   const context = {
     options: { url: "http://switch", outlet: "1" },
     targetOptions: { url: "http://switch", outlet: "2" },

@@ -48,7 +48,7 @@ export async function testPlugin(argv: string[]): Promise<number> {
       const results = await waiting.for("the tests", () => conformance(bench, written, handsOf(options)));
       const lines = [...results.map((each) => caseLine(each, style)), summary(results)];
       if (plugin.kind === "resource" && options.string("active") === undefined) {
-        lines.push("Whether the resource was really active was not checked: that needs --active PROGRAM.");
+        lines.push("The tests did not verify that the resource was really active; use --active PROGRAM for that.");
       }
       show({ results, log: bench.logged }, lines);
       return results.some(({ status }) => status === "broken") ? 1 : 0;
@@ -78,7 +78,9 @@ function allowOf(given: readonly string[]): Allow {
     const [name = "", list = ""] = text.split(/=(.*)/s);
     const known = ALLOWED.find((each) => each === name);
     if (known === undefined || list === "") {
-      throw new UsageError(`--allow ${text}: write it like run=df,mount; the keys are ${ALLOWED.join(", ")}`);
+      throw new UsageError(
+        `--allow ${text}: expected KEY=LIST, such as run=df,mount; the keys are ${ALLOWED.join(", ")}`,
+      );
     }
     allow[known] = list === "all" ? true : list === "none" ? false : list.split(",");
   }
@@ -100,16 +102,19 @@ function triedLines({ call, elapsedMs, verdict, failure }: Tried, style: Style):
   ];
 }
 
+/** The labels in the text output; the JSON has the statuses themselves. */
+const LABELS = { held: "passed", broken: "failed", "left out": "skipped" } as const;
+
 function caseLine({ title, status, why, elapsedMs }: CaseResult, style: Style): string {
   const shade = status === "held" ? style.good : status === "broken" ? style.bad : style.dim;
   const behind = why === undefined ? "" : status === "left out" ? ` (needs ${why})` : `: ${why}`;
   const time = status === "left out" ? "" : style.dim(`  ${measured(elapsedMs)}`);
-  return `${shade(status.padEnd(8))}  ${title}${behind}${time}`;
+  return `${shade(LABELS[status].padEnd(8))}  ${title}${behind}${time}`;
 }
 
 function summary(results: readonly CaseResult[]): string {
   const count = (status: CaseResult["status"]) => results.filter((each) => each.status === status).length;
-  return `${count("held")} held, ${count("broken")} broken, ${count("left out")} left out`;
+  return `${count("held")} passed, ${count("broken")} failed, ${count("left out")} skipped`;
 }
 
 // Parses options on the command line: the same values as in `cluster.yaml`, written as text.
@@ -119,7 +124,7 @@ export function writtenOptions(specs: OptionSpecs, given: readonly string[]): Re
   const written: Record<string, unknown> = {};
   for (const text of given) {
     const [, name, value = ""] = /^([^=]+)=([\s\S]*)$/.exec(text) ?? [];
-    if (name === undefined) throw new UsageError(`--option ${text}: write it as NAME=VALUE`);
+    if (name === undefined) throw new UsageError(`--option ${text}: expected NAME=VALUE`);
     written[name] = fromText(specs[name], value);
   }
   const { problems } = parseOptions(specs, written, { baseDir: resolve(".") });

@@ -46,7 +46,10 @@ export async function tryOut(bench: PluginBench, options: Record<string, unknown
       if (plugin.vote === "weak") return await judge("probe", (signal) => plugin.probe(bench.context(options, signal)));
       return await judge("read", async (signal) => {
         const record = await plugin.read(bench.context(options, signal), "baton-plugin-test");
-        return { status: "normal", message: record === null ? "there is no record" : `version ${record.version}` };
+        return {
+          status: "normal",
+          message: record === null ? "the test record does not exist" : `version ${record.version}`,
+        };
       });
     case "fence":
       return await judge("ready", (signal) => plugin.ready(bench.fenceContext(options, TARGET, options, signal)));

@@ -56,39 +56,39 @@ export function checkCases(question: Question): ConformanceCase<CheckSubject>[] 
   };
   return [
     {
-      title: "normal when everything works, with a message",
+      title: "returns normal with a message when the target is healthy",
       needs: [],
       run: async (subject) => {
         const verdict = await ask(subject);
         assert.equal(verdict.status, "normal", verdict.message);
-        assert.ok(verdict.message.length > 0, "a verdict has a message");
-        assert.equal(verdict.code, undefined, "a normal verdict has no code");
+        assert.ok(verdict.message.length > 0, "the result must have a message");
+        assert.equal(verdict.code, undefined, "a normal result must not have a code");
         for (const [name, number] of Object.entries(verdict.measurements ?? {})) {
-          assert.match(name, /\S/, "a measurement has a name");
+          assert.match(name, /\S/, "every measurement must have a name");
           assert.ok(Number.isFinite(number), `the measurement ${name} is not a finite number`);
         }
       },
     },
     {
-      title: "an error when the thing is broken, with a message",
+      title: "returns error with a message when the target is broken",
       needs: ["breakIt"],
       run: async (subject) => {
         await subject.breakIt!();
         const verdict = await ask(subject);
         assert.equal(verdict.status, "error", verdict.message);
         if (subject.errorCode !== undefined) assert.equal(verdict.code, subject.errorCode);
-        assert.ok(Number.isInteger(verdict.code), "an error has a code, for baton explain");
-        assert.ok(verdict.message.length > 0, "a verdict has a message");
+        assert.ok(Number.isInteger(verdict.code), "an error result must have a code for baton explain");
+        assert.ok(verdict.message.length > 0, "the result must have a message");
       },
     },
     {
-      title: "unknown, never an error, when the check can't find out",
+      title: "returns unknown, not error, when the target's state can't be determined",
       needs: ["hideIt"],
       run: async (subject) => {
         await subject.hideIt!();
         const verdict = await ask(subject);
         assert.equal(verdict.status, "unknown", verdict.message);
-        assert.ok((verdict.code ?? 0) > 0, "an unknown verdict has a code");
+        assert.ok((verdict.code ?? 0) > 0, "an unknown result must have a code");
       },
     },
     {
@@ -102,19 +102,19 @@ export function checkCases(question: Question): ConformanceCase<CheckSubject>[] 
       },
     },
     {
-      title: "ends promptly when its signal aborts, and throws",
+      title: "throws promptly when its signal is aborted",
       needs: ["hang"],
       run: async (subject) => {
         await subject.hang!();
         const { threw } = await endsPromptly(100, (signal) => ask(subject, signal));
-        assert.ok(threw, "an aborted check has no verdict");
+        assert.ok(threw, "an aborted check must throw instead of returning a result");
       },
     },
     {
-      title: "an aborted signal ends the check at once",
+      title: "throws immediately if its signal is already aborted",
       needs: [],
       run: async (subject) => {
-        await assert.rejects(ask(subject, AbortSignal.abort(new DOMException("the agent stops", "AbortError"))));
+        await assert.rejects(ask(subject, AbortSignal.abort(new DOMException("the agent is stopping", "AbortError"))));
       },
     },
   ];
@@ -123,14 +123,17 @@ export function checkCases(question: Question): ConformanceCase<CheckSubject>[] 
 /** Checks the declaration of a monitor. */
 export function monitorDeclaration({ defaults = {} }: MonitorPlugin): void {
   const { intervalMs = 0, timeoutMs = 0, retries, timing } = defaults;
-  assert.ok(intervalMs >= 1_000, "defaults.intervalMs is at least 1000");
-  assert.ok(timeoutMs >= 1_000, "defaults.timeoutMs is at least 1000: a check needs time");
-  assert.ok(retries !== undefined && timing !== undefined, "defaults has retries and timing");
+  assert.ok(intervalMs >= 1_000, "defaults.intervalMs must be at least 1000");
+  assert.ok(timeoutMs >= 1_000, "defaults.timeoutMs must be at least 1000");
+  assert.ok(retries !== undefined && timing !== undefined, "defaults must include retries and timing");
 }
 
 /** Checks the declaration of a tie-breaker. */
 export function tieBreakerDeclaration({ vote, defaults = {} }: TieBreakerPlugin): void {
   assert.equal(vote, "weak");
   const { intervalMs = 0, timeoutMs = 0 } = defaults;
-  assert.ok(timeoutMs > 0 && timeoutMs <= intervalMs, "defaults.timeoutMs is at most defaults.intervalMs");
+  assert.ok(
+    timeoutMs > 0 && timeoutMs <= intervalMs,
+    "defaults.timeoutMs must be greater than 0 and at most defaults.intervalMs",
+  );
 }

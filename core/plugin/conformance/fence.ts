@@ -43,7 +43,8 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
     assert.deepEqual(parsed.flatMap(({ problems }) => problems), []);
     return subject.context(parsed[0]!.values, parsed[1]!.values, signal);
   };
-  const stays = async (subject: FenceSubject) => assert.ok(!await subject.isOff?.(), "the target was stopped");
+  const stays = async (subject: FenceSubject) =>
+    assert.ok(!await subject.isOff?.(), "the target server was powered off unexpectedly");
   const one = (
     title: string,
     needs: ConformanceCase<FenceSubject>["needs"],
@@ -54,43 +55,47 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
     run: (subject) => run(subject, async (signal) => await plugin.stop(contextOf(subject, signal))),
   });
   return [
-    one("accepts the options of the suite, and rejects a wrong one", [], async (subject) => {
+    one("accepts the test's options, and rejects an unknown option", [], async (subject) => {
       const { values } = parseOptions(plugin.options, subject.options, { baseDir: "/etc" });
       assert.deepEqual(await (plugin.remote ?? plugin).validate?.(values) ?? [], []);
       const wrong = parseOptions(plugin.options, { ...subject.options, nosuchoption: 1 }, { baseDir: "/etc" });
       assert.equal(wrong.problems.length, 1);
     }),
-    one("resolves only when the target is off, and says how it knows", ["isOff"], async (subject, stop) => {
+    one("stop resolves only when the target server is off, and returns evidence", ["isOff"], async (subject, stop) => {
       await stays(subject);
       const proof = await stop();
       assert.ok(await subject.isOff!(), proof);
-      assert.ok(proof.length > 0, "it says how it knows");
+      assert.ok(proof.length > 0, "stop must return evidence that the target server is off");
     }),
     one(
-      "confirms a target that is off already, twice",
+      "stop confirms a target server that is already off, also when repeated",
       ["isOff", "turnOff"],
       async (subject, stop) => {
         await subject.turnOff!();
-        assert.ok((await stop()).length > 0, "it says how it knows");
-        assert.ok((await stop()).length > 0, "it says how it knows");
+        assert.ok((await stop()).length > 0, "stop must return evidence that the target server is off");
+        assert.ok((await stop()).length > 0, "stop must return evidence that the target server is off");
         assert.ok(await subject.isOff!());
       },
     ),
     one(
-      "fails promptly at the deadline when the target is asked to stop but still runs",
+      "stop fails promptly at its deadline if the target server keeps running",
       ["neverStops"],
       async (subject, stop) => {
         await subject.neverStops!();
         const { threw } = await endsPromptly(700, stop);
-        assert.ok(threw, "it can't be confirmed");
+        assert.ok(threw, "stop must throw if the power-off can't be confirmed");
         await stays(subject);
       },
     ),
-    one("an aborted signal ends the call at once, and nothing is stopped", ["isOff"], async (subject, stop) => {
-      await assert.rejects(stop(AbortSignal.abort(new DOMException("the agent stops", "AbortError"))));
-      await stays(subject);
-    }),
-    one("throws a fault with a remedy when stopping is forbidden", ["forbid"], async (subject, stop) => {
+    one(
+      "stop throws immediately and stops nothing if its signal is already aborted",
+      ["isOff"],
+      async (subject, stop) => {
+        await assert.rejects(stop(AbortSignal.abort(new DOMException("the agent is stopping", "AbortError"))));
+        await stays(subject);
+      },
+    ),
+    one("stop throws a Fault with a remedy when it lacks permission", ["forbid"], async (subject, stop) => {
       await subject.forbid!();
       await assert.rejects(
         stop(AbortSignal.timeout(5_000)),
@@ -98,17 +103,17 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
       );
       await stays(subject);
     }),
-    one("ready is normal, twice; neither ready nor prepare stops anything", [], async (subject) => {
+    one("ready returns normal twice; neither ready nor prepare stops the target server", [], async (subject) => {
       await plugin.prepare?.(contextOf(subject));
       for (let round = 0; round < 2; round++) {
         const verdict = await plugin.ready(contextOf(subject));
         assert.equal(verdict.status, "normal", verdict.message);
-        assert.ok(verdict.message.length > 0, "a verdict has a message");
+        assert.ok(verdict.message.length > 0, "the result must have a message");
       }
       await stays(subject);
     }),
     one(
-      "ready is an error when stopping is forbidden, if the plugin can know that beforehand",
+      "ready returns error when permission to stop is missing, if the plugin can detect that in advance",
       ["forbid"],
       async (subject) => {
         await subject.forbid!();
@@ -123,6 +128,6 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
 /** Checks the declaration of a fence. */
 export function fenceDeclaration({ defaults = {} }: FencePlugin): void {
   const { intervalMs = 0, timeoutMs = 0 } = defaults;
-  assert.ok(intervalMs >= 60_000, "defaults.intervalMs is at least 60000");
-  assert.ok(timeoutMs >= 60_000, "defaults.timeoutMs is at least 60000: an attempt needs time to be confirmed");
+  assert.ok(intervalMs >= 60_000, "defaults.intervalMs must be at least 60000");
+  assert.ok(timeoutMs >= 60_000, "defaults.timeoutMs must be at least 60000, to leave time to confirm the power-off");
 }

@@ -16,7 +16,7 @@ export async function endsPromptly(
   let abortedAt = 0;
   const timer = setTimeout(() => {
     abortedAt = performance.now();
-    controller.abort(new DOMException("the deadline of the call", "TimeoutError"));
+    controller.abort(new DOMException("the call timed out", "TimeoutError"));
   }, afterMs);
   try {
     await call(controller.signal);
@@ -27,7 +27,7 @@ export async function endsPromptly(
     clearTimeout(timer);
     if (abortedAt > 0) {
       const lateMs = performance.now() - abortedAt;
-      assert.ok(lateMs < PROMPT_MS, `the call continued for ${measured(lateMs)} after its signal`);
+      assert.ok(lateMs < PROMPT_MS, `the call continued for ${measured(lateMs)} after its signal was aborted`);
     }
   }
 }

@@ -38,27 +38,27 @@ export function resourceCases(plugin: ResourcePlugin<any>): ConformanceCase<Reso
     needs: ConformanceCase<ResourceSubject>["needs"] = [],
   ): ConformanceCase<ResourceSubject> => ({ title, needs, run: (subject) => run(subject, new Tool(plugin, subject)) });
   return [
-    one("accepts the options of the suite, and rejects a wrong one", async (subject) => {
+    one("accepts the test's options, and rejects an unknown option", async (subject) => {
       const parsed = parseOptions(plugin.options, subject.options, { baseDir: "/etc" });
       assert.deepEqual(parsed.problems, []);
       assert.deepEqual(await (plugin.remote ?? plugin).validate?.(parsed.values) ?? [], []);
       const wrong = parseOptions(plugin.options, { ...subject.options, nosuchoption: 1 }, { baseDir: "/etc" });
       assert.equal(wrong.problems.length, 1);
     }),
-    one("is active after activate, also after a second one", async (_, tool) => {
+    one("the resource is active after activate, also when activate is repeated", async (_, tool) => {
       await tool.activate();
       await tool.sees(true);
       await tool.activate();
       await tool.sees(true);
     }),
-    one("is gone after deactivate, also after a second one", async (_, tool) => {
+    one("the resource is inactive after deactivate, also when deactivate is repeated", async (_, tool) => {
       await tool.activate();
       await tool.deactivate();
       await tool.sees(false);
       await tool.deactivate();
       await tool.sees(false);
     }),
-    one("deactivate succeeds without an activation", async (_, tool) => {
+    one("deactivate succeeds without a prior activate", async (_, tool) => {
       await tool.deactivate("sweep");
       await tool.sees(false);
     }),
@@ -78,15 +78,15 @@ export function resourceCases(plugin: ResourcePlugin<any>): ConformanceCase<Reso
       await plugin.prepare?.(context);
       await tool.sees(false);
     }),
-    one("an aborted signal ends activate and deactivate at once", async (_, tool) => {
-      const aborted = AbortSignal.abort(new DOMException("the agent stops", "AbortError"));
+    one("activate and deactivate throw immediately if their signal is already aborted", async (_, tool) => {
+      const aborted = AbortSignal.abort(new DOMException("the agent is stopping", "AbortError"));
       await assert.rejects(tool.activate(aborted));
       await assert.rejects(tool.deactivate("stop", aborted));
     }),
-    one("activate ends promptly at its deadline", async (subject, tool) => {
+    one("activate throws promptly at its deadline", async (subject, tool) => {
       await subject.hang!();
       const { threw } = await endsPromptly(100, (signal) => tool.activate(signal));
-      assert.ok(threw, "it can't have succeeded");
+      assert.ok(threw, "activate must throw when it is aborted");
     }, ["hang"]),
     one("deactivate succeeds without a network, unless an operator asked for the stop", async (subject, tool) => {
       await tool.activate();
@@ -99,7 +99,7 @@ export function resourceCases(plugin: ResourcePlugin<any>): ConformanceCase<Reso
       await tool.sees(false);
     }),
     one(
-      "the commands of the dead man's switch deactivate it without the agent, also when they run twice",
+      "the dead man's switch commands stop the resource without the agent, also when repeated",
       async (subject, tool) => {
         const { stop: commands } = await stopCommandsOf(plugin, tool.context());
         await tool.activate();
