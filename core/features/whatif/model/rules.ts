@@ -75,7 +75,7 @@ const noMajority: Rule = (question, _outcome, group) => {
   return {
     ...QUORUM,
     text: alone
-      ? `with ${spec.servers.length} servers and no witness or tie-breaker, half of the servers are not enough for quorum`
+      ? `with ${spec.servers.length} servers and no witness or tie-breaker, half of them are not enough for quorum`
       : "the vote of the witness or tie-breaker was unavailable when it was needed for quorum",
     remedies: [
       ...(spec.witness ? [] : [remedies.witness(question)]),
