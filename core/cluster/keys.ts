@@ -14,21 +14,21 @@ export const CLUSTER_KEYS = {
     type: "string",
     oneOf: ["stop-service", "shutdown", "reboot"],
     default: "shutdown",
-    description: "what to do if groups do not stop in time after the lease has ended",
+    description: "action to take if self-fencing can't stop the groups in time after their lease has expired; " +
+      "stop-service stops the Baton agent",
   },
   maxPowerActions: {
     type: "integer",
     min: 0,
     max: 99,
     default: 3,
-    description:
-      "shutdowns and reboots of a server by final actions within an hour; further ones are only logged. 0: no limit",
+    description: "maximum number of times per hour that final actions may shut down or reboot a server; " +
+      "further ones are only logged. 0: no limit",
   },
   survivor: {
     type: "string",
-    description:
-      "with tie-breakers: the server on which a group starts again after two servers carried it; default: it " +
-      "stays down until an operator starts it",
+    description: "with tie-breakers: the server on which a group restarts after a split brain; default: " +
+      "the group stays down until an operator starts it",
   },
 } as const;
 
@@ -38,26 +38,26 @@ export const GROUP_KEYS = {
     type: "string",
     oneOf: ["auto", "manual"],
     default: "auto",
-    description: "auto: the group starts with the cluster; manual: it waits for an operator",
+    description: "auto: the group starts with the cluster; manual: an operator must start it",
   },
   failover: {
     type: "string",
     oneOf: ["auto", "manual"],
     default: "auto",
-    description: "auto: another server takes over by itself; manual: only an operator moves the group",
+    description: "auto: another server takes over automatically; manual: only an operator moves the group",
   },
   failback: {
     type: "string",
     oneOf: ["manual", "auto"],
     default: "manual",
-    description: "auto: the group goes back to a preferred server that returns; manual: it stays",
+    description: "auto: the group moves back when a preferred server recovers; manual: it stays where it is",
   },
   policy: {
     type: "string",
     oneOf: ["stable", "priority", "last"],
     default: "stable",
     description: "how a failover chooses the server. stable: fewest errors, then the order of servers; priority: the " +
-      "order alone; last: the last carrier unless it has errors, then as stable",
+      "order alone; last: the server that ran the group last, or like stable if that server has errors",
   },
 } as const;
 
@@ -74,18 +74,19 @@ export const RECOVERY_KEYS = {
     type: "string",
     oneOf: ["none", "stop-resource", "stop-group", "stop-service", "shutdown", "reboot"],
     default: "none",
-    description: "what to do if nothing else has helped; stop-resource: also stops the resources that come after it",
+    description: "action to take when all other recovery steps have failed; " +
+      "stop-resource also stops the resources listed after it; stop-service stops the Baton agent",
   },
   onUnknown: {
     type: "string",
     oneOf: ["ignore", "warn", "recover"],
     default: "warn",
-    description: "what to do if a check could not find out; recover: treat it as an error",
+    description: "what to do if a check can't determine the status of its target; recover: treat it as an error",
   },
   onTimeout: {
     type: "string",
     oneOf: ["ignore", "warn", "recover"],
-    description: "what to do if a check did not end within its timeout; default: as onUnknown",
+    description: "what to do if a check times out; default: the same as onUnknown",
   },
 } as const;
 
@@ -95,9 +96,8 @@ export const FENCE_KEYS = {
     type: "string",
     oneOf: ["auto", "always"],
     default: "auto",
-    description:
-      "when a failover waits until the silent server is confirmed off. auto: if the votes alone can't rule out " +
-      "two carriers; always: each time",
+    description: "when a failover waits until fencing confirms that the unreachable server is off. auto: " +
+      "only if the votes alone can't rule out a split brain; always: on every such failover",
   },
 } as const;
 
@@ -107,7 +107,8 @@ export const EXCLUSION_KEYS = {
     type: "string",
     oneOf: ["normal", "absolute"],
     default: "normal",
-    description: "normal: they share a server only if no other server could take one; absolute: they never share one",
+    description:
+      "normal: the groups share a server only if no other server is available; absolute: they never share a server",
   },
 } as const;
 
@@ -117,7 +118,8 @@ export const HEALTHY_KEYS = {
     type: "string",
     oneOf: ["none", "any"],
     default: "none",
-    description: "if they are in error on every server: none: the group stays down; any: ignore them",
+    description: "what to do if these monitors are in error on every server. none: the group stays down; any: " +
+      "ignore the monitors",
   },
 } as const;
 
@@ -126,13 +128,16 @@ export const START_AFTER_KEYS = {
   sameServer: {
     type: "boolean",
     default: false,
-    description: "true: wait for it only if it starts on the same server; false: on any server",
+    description:
+      "true: wait for the other group only if it starts on the same server; false: wait for it on any server",
   },
   onTimeout: {
     type: "string",
     oneOf: ["abort", "continue"],
     default: "abort",
-    description: "abort: the group stays down until an operator starts it; continue: it starts anyway",
+    description:
+      "what to do if the wait times out. abort: the group stays down until an operator starts it; continue: " +
+      "it starts anyway",
   },
 } as const;
 

@@ -22,6 +22,6 @@ export function presentKey(above: readonly string[], key: string): string {
 export function oldKeyWarnings(writtenAs: (path: readonly string[]) => string | undefined): string[] {
   return [...KEYS].flatMap(([old, key]) => {
     const path = [...old.split(".").slice(0, -1), key];
-    return writtenAs(path) === old ? [`${path.join(".")}: is the new name of ${old}, which goes on working`] : [];
+    return writtenAs(path) === old ? [`${path.join(".")}: is the new name of ${old}, which still works`] : [];
   });
 }

@@ -40,5 +40,5 @@ export function reachableHost(host: string): string {
 /** Returns the warning for such an address. */
 export function openStatusWarning(address: string): string {
   return `status: other machines can read the status at ${address} without a token or encryption, and their ` +
-    "operations are refused; use 127.0.0.1:7711 here, and https with a certificate for other machines";
+    "operations are refused; set status to 127.0.0.1:7711, and configure https with a certificate for remote access";
 }

@@ -16,7 +16,8 @@ const DEFLATED = 0x78;
 const MAX_BODY_BYTES = 256 * 1024;
 
 /** The words for operators about a server that sends such heartbeats. */
-export const RUNS_THE_PREVIEW = "it runs the preview of Baton, which does not hear later releases; upgrade it";
+export const RUNS_THE_PREVIEW =
+  "it runs the preview release of Baton, which can't read heartbeats from later releases; upgrade it";
 
 /** Returns the sender of a heartbeat of the preview for `me`; undefined if the packet is none, or has none of the keys. */
 export function previewSender(

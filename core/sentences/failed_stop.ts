@@ -7,12 +7,12 @@ import { list, type Wording } from "./words.ts";
 /** The clauses. */
 export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
   "blocked": ({ group, server }) => `${group} is blocked on ${server}, where a new resource failed to stop`,
-  "unblocked": () => "it is no longer blocked",
-  "is-blocked": ({ group, server }) => `${group} is blocked on ${server}. baton status says what to do.`,
+  "unblocked": () => "the group is no longer blocked",
+  "is-blocked": ({ group, server }) => `${group} is blocked on ${server}. Run baton status for the next steps.`,
   "not-blocked": ({ group }) => `${group} is not blocked.`,
   "block-unconfirmed": ({ group }) =>
-    `Too few servers have recorded that ${group} is blocked. Start the others, or fix the stop command and type: ` +
-    `baton stop ${group}`,
+    `Too few servers have recorded that ${group} is blocked. Start the other servers, or fix the stop command and ` +
+    `run: baton stop ${group}`,
 };
 
 /** Returns the sentences of the journal. */
@@ -33,7 +33,7 @@ export function failedStopSentences(
   };
 }
 
-function commandText({ resource, command = "its stop", status, stderr }: FailedCommand): string {
-  const result = status === undefined ? "had not ended" : `ended with status ${status}`;
+function commandText({ resource, command = "its stop command", status, stderr }: FailedCommand): string {
+  const result = status === undefined ? "had not finished" : `exited with status ${status}`;
   return `${resource}: ${command} ${result}${stderr && `: ${stderr}`}`;
 }

@@ -19,13 +19,12 @@ import { duration } from "../base/durations.ts";
 import { list, worded, type Wording } from "./words.ts";
 
 const DOWN: Readonly<Record<DownWhy, string>> = {
-  removed: "a group has to be stopped before it is removed",
-  timing:
-    "with a server of 0.1.0, the timing can only change while no group is active: the leases of one file are not " +
-    "safe with the detection time of the other",
-  "no-witness": "a server that still counts the removed witness could reach a quorum by itself",
-  regrouped: "another group may get one of their resources",
-  witness: "with two witnesses at the same time, each could give its vote to another server",
+  removed: "a group must be stopped before it is removed",
+  timing: "while a server runs Baton 0.1.0, the timing can change only when no group is active: " +
+    "the leases of one configuration are not safe with the detection time of the other",
+  "no-witness": "a server that still counts the removed witness could reach quorum by itself",
+  regrouped: "another group may inherit one of their resources",
+  witness: "with two witnesses at the same time, each could vote for a different server",
 };
 
 /** Returns why groups must be down before a file counts. */
@@ -34,35 +33,33 @@ export function downText(why: DownWhy): string {
 }
 
 const BEFORE = {
-  unheard: "is not heard",
-  behind: "does not run the new file yet",
+  unheard: "is unreachable",
+  behind: "is not running the new configuration yet",
   "without-vote": "does not have its vote back yet",
 } as const;
 
 const WAITS: Wording<FileWaits> = {
-  "comes-before": ({ server, is }) => `${server} restarts first, and ${BEFORE[is]}`,
-  "no-majority": () => "it waits until it sees a majority of votes",
+  "comes-before": ({ server, is }) => `${server} must restart first, but ${BEFORE[is]}`,
+  "no-majority": () => "the agent is waiting for quorum",
   "may-not-move": ({ groups }) =>
-    `it carries ${list(groups)}, and the file was applied without --allow-restart; move ${
-      groups.length === 1 ? "the group" : "the groups"
-    } to another server`,
-  "no-taker": ({ group }) => `no other server is ready to take ${group}`,
+    `this server runs ${list(groups)}, and the configuration was applied without --allow-restart; ` +
+    `move ${groups.length === 1 ? "the group" : "the groups"} to another server`,
+  "no-taker": ({ group }) => `no other server is ready to take over ${group}`,
   "settles": ({ group }) =>
-    `it waits until ${group} is online on another server, so that the group can come back if it fails there`,
+    `the agent is waiting until ${group} is online on another server, ` +
+    "so that the group can move back if it fails there",
   "moves": ({ groups }) =>
-    `it first moves ${
-      list(groups.map(({ group, to }) => `${group} to ${to}`))
-    }; if a group does not move, move it by ` +
-    "hand or apply another file",
-  "stops": ({ groups }) => `it stops ${list(groups)}, to start again with the new file`,
-  "stop-elsewhere": ({ groups }) => `the votes change, so it waits for the stop of ${list(groups)}`,
-  "leaver-carries": ({ server }) => `${server}, which the file does not have, still carries a group`,
+    `the agent is first moving ${list(groups.map(({ group, to }) => `${group} to ${to}`))}; ` +
+    "if a group does not move, move it manually or apply a different configuration",
+  "stops": ({ groups }) => `the agent is stopping ${list(groups)} for a restart with the new configuration`,
+  "stop-elsewhere": ({ groups }) => `the set of votes changes, so the agent is waiting for ${list(groups)} to stop`,
+  "leaver-carries": ({ server }) => `a group is still running on ${server}, which the new configuration removes`,
   "newcomers": ({ servers }) => `the groups need the vote of ${list(servers)}: start Baton there`,
-  "restarts": () => "it restarts",
-  "fetches": ({ server, generation }) => `it fetches generation ${generation} from ${server}`,
+  "restarts": () => "the agent is restarting",
+  "fetches": ({ server, generation }) => `the agent is fetching configuration generation ${generation} from ${server}`,
   "changed-by-hand": ({ path, message }) =>
     message === undefined
-      ? `${path} was edited, and the cluster runs the committed configuration until you type \`baton reload\``
+      ? `${path} was edited, and the cluster runs the committed configuration until you run \`baton reload\``
       : `the edited file can't be used, so the agent runs the committed configuration: ${message}`,
   "presented": ({ path, servers, message }) =>
     `the agent has started with an edited ${path}, and runs the committed configuration ${
@@ -75,7 +72,8 @@ const WAITS: Wording<FileWaits> = {
   "drop-ins-unusable": ({ message }) => `a drop-in can't be used, so the agent keeps its committed version: ${message}`,
   "failed": ({ message }) => message,
   "rejected": ({ failure, rollback }) =>
-    `no agent can start here with it (${startFailureText(failure)}); ${rollbackText(rollback)}`,
+    `the agent can't start here with the new configuration (${startFailureText(failure)}); ` +
+    rollbackText(rollback),
 };
 
 /** Returns what an agent waits for before it runs the file on its disk. */
@@ -86,7 +84,7 @@ export function fileWaitText(wait: FileWait): string {
 /** Returns why no agent can start with a file. */
 export function startFailureText(failure: StartFailure): string {
   if (failure.kind === "failed") return failure.message;
-  return `${failure.starts} agents ended within ${duration(failure.withinMs)} of their start`;
+  return `the agent exited ${failure.starts} times within ${duration(failure.withinMs)} of starting`;
 }
 
 /** Returns the author of a rollback: the server that asks for it, and why. */
@@ -97,87 +95,90 @@ export function rollbackAuthor(server: string, generation: number, failure: Star
 function rollbackText(rollback: Rollback): string {
   switch (rollback.kind) {
     case "begun":
-      return "all servers go back to the previous file";
+      return "all servers are rolling back to the previous configuration";
     case "not-twice":
-      return "it runs the previous file; apply a file with which all servers can start";
+      return "the agent is running the previous configuration; apply one with which all servers can start";
     case "unheard":
-      return `all servers go back to the previous file when ${rollback.server} is heard`;
+      return `all servers will roll back to the previous configuration once ${rollback.server} is reachable`;
     case "no-majority":
-      return "all servers go back to the previous file when this one sees a majority of votes";
+      return "all servers will roll back to the previous configuration once this server has quorum";
     case "failed":
-      return `all servers should go back to the previous file, but that failed: ${rollback.message}`;
+      return `the rollback of all servers to the previous configuration failed: ${rollback.message}`;
   }
 }
 
 /** Returns the differences that a running agent has taken up. */
 export function takenUpText({ monitors, options, rules, added, tieBreakers, witness, more = [] }: TakenUp): string {
   const parts = [
-    ...monitors.length === 0 ? [] : [`other checks or rules of ${monitors.join(", ")}`],
-    ...options.length === 0 ? [] : [`other options of ${options.join(", ")}`],
-    ...rules.length === 0 ? [] : [`other rules of ${rules.join(", ")}`],
-    ...added.length === 0 ? [] : [`the new group${added.length === 1 ? "" : "s"} ${added.join(", ")}`],
-    ...tieBreakers ? ["other tie-breakers"] : [],
-    ...witness ? ["another name or time limit of the witness"] : [],
-    ...more.map((what) => what === "removed groups" ? "fewer groups" : `other ${what}`),
+    ...monitors.length === 0 ? [] : [`changed checks or recovery rules of ${monitors.join(", ")}`],
+    ...options.length === 0 ? [] : [`changed resource options of ${options.join(", ")}`],
+    ...rules.length === 0 ? [] : [`changed rules of ${rules.join(", ")}`],
+    ...added.length === 0 ? [] : [`added the group${added.length === 1 ? "" : "s"} ${added.join(", ")}`],
+    ...tieBreakers ? ["changed tie-breakers"] : [],
+    ...witness ? ["changed the witness's name or timeout"] : [],
+    ...more.map((what) => what === "removed groups" ? what : `changed ${what === "times" ? "timing" : what}`),
   ];
-  return parts.join(", ") || "nothing had to change";
+  return parts.join(", ") || "no changes were needed";
 }
 
 const OBSTACLES: Wording<FileObstacles> = {
   "unheard": ({ server }) =>
-    `${server} is not heard: start its agent, or leave it out with --without ${server} if it is down`,
-  "frozen": ({ group }) => `${group} is frozen: first type \`baton thaw ${group}\``,
+    `${server} is unreachable: start its agent, or skip it with --without ${server} if it is down`,
+  "frozen": ({ group }) => `${group} is frozen: first run \`baton thaw ${group}\``,
   "up": ({ groups, why, old = [] }) =>
-    `${downText(why)}: first type ${groups.map((group) => `\`baton stop ${group}\``).join(", ")}` +
+    `${downText(why)}: first run ${groups.map((group) => `\`baton stop ${group}\``).join(", ")}` +
     (old.length === 0 ? "" : `, or upgrade Baton on ${list(old)}`),
   "file-behind": ({ generation }) =>
-    `this server does not have generation ${generation} of the file: apply it on a server that has`,
+    `this server does not have configuration generation ${generation}: apply the change on a server that has it`,
   "later-file": ({ generation, servers }) =>
-    `${list(servers)} may have generation ${generation} of the file: ${untilHeard(servers)}`,
+    `${list(servers)} may have the newer configuration generation ${generation}: ${untilHeard(servers)}`,
   "not-seen-down": ({ groups }) =>
-    `${list(groups)} may still run by the votes of the file before: wait until \`baton status\` shows no such problem`,
-  "still-retimes": ({ servers }) => `the latest change of the timing still waits for ${list(servers)}`,
+    `${list(groups)} may still be running under the votes of the previous configuration: ` +
+    `wait until \`baton status\` no longer reports this`,
+  "still-retimes": ({ servers }) => `the previous timing change is still waiting for ${list(servers)}`,
   "out-of-reach": ({ server }) =>
-    `servers that still have the old file could not reach ${server}: keep one of its addresses beside the new one, ` +
-    `and remove it with the next file; for a new machine, add --without ${server}`,
+    `servers that still have the old configuration could not reach ${server}: keep one of its current ` +
+    "addresses alongside the new one, and remove it in a later change; for a new machine, " +
+    `add --without ${server}`,
   "needs-version": ({ version, old }) =>
-    `this change is safe only at cluster version ${version}: ${
-      old.length === 0 ? "" : `let a later release than 0.1.0 run on ${list(old)}, then `
-    }type \`baton raise-version\`, which ends the way back`,
+    `this change is safe only at cluster version ${version}: ` +
+    (old.length === 0 ? "" : `upgrade ${list(old)} to a release later than 0.1.0, then `) +
+    "run `baton raise-version`, after which you can't downgrade",
   "no-valid-copy": ({ group }) =>
-    `no server has a valid copy of the data of ${group}, so the groups that get its resources could not start: ` +
-    "first recover its mirror, as `baton status` says",
+    `no server has a valid replica of the data of ${group}, so the groups that inherit its resources could ` +
+    `not start: first recover its mirror, as \`baton status\` describes`,
   "machine-unknown": ({ server }) =>
-    `the old machine of ${server} may still run, and the cluster has no record by which to tell it from a new one. ` +
-    `Start Baton there and type \`baton raise-version\`, or add --gone ${server} if that machine never returns`,
+    `the old machine of ${server} may still be running, and the cluster has no record that distinguishes it ` +
+    `from a new one. Start Baton there and run \`baton raise-version\`, ` +
+    `or add --gone ${server} if that machine will never return`,
   "witness-needed": () =>
-    "the witness is not reached, and it has to remember the file for the servers that are left out",
+    "the witness is unreachable, and it must record the new configuration for the servers that are skipped",
   "may-return": ({ server }) =>
-    `without a witness, ${server} could return with the old file and carry beside the others: ${untilHeard([server])}`,
-  "still-runs": ({ server }) => `the file does not have ${server} any more, but its agent runs: stop it first`,
+    `without a witness, ${server} could return with the old configuration and cause a split brain: ` +
+    untilHeard([server]),
+  "still-runs": ({ server }) =>
+    `the new configuration removes ${server}, but its agent is still running: stop that agent first`,
   "takes-data": ({ group, leave, stay }) => {
     const [lost, keeper] = [leave[0]!, stay[0]];
     const last = keeper === undefined
-      ? "Replace one server after the other"
-      : `If its writes are lost for ever, give them up by name: \`baton mirror recover ${group} --discard ${lost} --yes\` ` +
-        `on ${keeper}, and apply the file when ${group} is online there`;
-    return `${
-      list(leave)
-    } may have the only copy of ${group} with the latest data: first let another server of the file ` +
-      `carry ${group}. ${last}`;
+      ? "Replace the servers one at a time"
+      : `If its data is permanently lost, run \`baton mirror recover ${group} --discard ${lost} --yes\` on ` +
+        `${keeper}, and apply the configuration once ${group} is online there`;
+    return `${list(leave)} may have the only current replica of ${group}: ` +
+      `first move ${group} to a server that stays in the configuration. ${last}`;
   },
   "has-to-move": ({ groups, restart }) => {
-    const what = restart ? "agents that carry groups have to restart" : "groups that change have to move";
+    const what = restart ? "agents on active servers must restart" : "changed groups must move";
     const where = groups.map(({ group, server }) => `${group} on ${server}`).join(", ");
-    return `${what} (${where}): allow it with --allow-restart`;
+    return `${what} (${where}): allow this with --allow-restart`;
   },
   "returns-with-old-file": ({ absent, why }) =>
-    `${why === "timing" ? "all servers have to change their timing together" : downText(why)}, and ${
-      list(absent)
-    } would return with the old file: ${startFirst(absent)}`,
+    `${why === "timing" ? "all servers must change their timing together" : downText(why)}, ` +
+    `and ${list(absent)} would return with the old configuration: ${startFirst(absent)}`,
   "no-votes-yet": ({ added, absent, inSight, needed, total }) =>
-    `${list(added)} can't vote before hearing ${list(absent)}. Of ${total} votes ${needed} are needed and only ` +
-    `${inSight} are in sight, so every group would go down: ${startFirst(absent)}`,
+    `${list(added)} can't vote without first being in contact with ${list(absent)}. Quorum requires ` +
+    `${needed} of ${total} votes and only ${inSight} are reachable, so every group would stop: ` +
+    startFirst(absent),
 };
 
 /** Returns the condition that an operator has to change, or to allow. */
@@ -186,39 +187,45 @@ export function obstacleText(obstacle: FileObstacle): string {
 }
 
 function untilHeard(servers: readonly string[]): string {
-  return `start Baton there, or add --gone ${servers.join()} if that machine never returns`;
+  return `start Baton there, or add --gone ${servers.join()} if that machine will never return`;
 }
 
 function startFirst(servers: readonly string[]): string {
   const [them, agents] = servers.length === 1 ? ["it", "its agent"] : ["them", "their agents"];
-  return `start ${agents} first, or remove ${them} with a file of its own`;
+  return `start ${agents} first, or remove ${them} in a separate change`;
 }
 
 const REFUSALS: Wording<FileRefusals> = {
-  "applying": ({ by }) => `this server already applies a file, for ${by}; wait until that has ended, and apply again`,
-  "no-majority": () => "this server sees no majority of votes",
+  "applying": ({ by }) =>
+    `this server is already applying a configuration for ${by}; wait until that has finished, and apply again`,
+  "no-majority": () => "this server has no quorum",
   "generations-ended": ({ generation }) =>
-    `there is no later generation of the file than ${generation}, so something has damaged the number; stop all agents, ` +
-    "and remove applied.json from the state folder of each",
+    `the configuration generation has reached its maximum (${generation}), so the counter must be corrupt; ` +
+    "stop all agents, and remove applied.json from the state directory on each server",
   "no-such-server": ({ server }) => `--without ${server}: the cluster has no such server`,
-  "not-absent": ({ server }) => `--without ${server}: this server is heard, so it can take part`,
+  "not-absent": ({ server }) => `--without ${server}: that server is reachable, so it must not be skipped`,
   "obstacles": ({ obstacles }) => obstacles.map(obstacleText).join("; "),
   "not-accepted": ({ servers }) =>
     `nothing was changed: ${
-      servers.map(({ server, why }) => `${server}: ${fileRefusalText(why)}`).join("; ") || "the operation was ended"
+      servers.map(({ server, why }) => `${server}: ${fileRefusalText(why)}`).join("; ") || "the operation was aborted"
     }`,
-  "busy": ({ by }) => `${by} applies another file at this moment; wait until that has ended, and apply again`,
-  "silent": ({ withinMs }) => `it did not answer within ${duration(withinMs)}`,
+  "busy": ({ by }) =>
+    `${by} is currently applying another configuration; wait until that has finished, and apply again`,
+  "silent": ({ withinMs }) => `no response within ${duration(withinMs)}`,
   "not-stamped": ({ overtaken }) =>
-    `nothing was changed: ${
-      overtaken ? "the witness knows of a file of another server" : "the witness did not take note in time"
-    }`,
-  "not-in-place": ({ message }) => `nothing was changed: the file can't be put in place here: ${message}`,
+    "nothing was changed: " +
+    (overtaken
+      ? "the witness has recorded a configuration change from another server"
+      : "the witness did not record the change in time"),
+  "not-in-place": ({ message }) =>
+    `nothing was changed: the configuration can't be committed on this server: ${message}`,
   "undecided": ({ message }) =>
-    `the file can't be put in place here: ${message}; it may still take effect, so check \`baton status\``,
+    `the configuration can't be committed on this server: ${message}; it may still take effect, ` +
+    `so check \`baton status\``,
   "agent-stopping": () => "the agent is stopping",
-  "outdated": ({ generation }) => `it has generation ${generation} already; apply the file again`,
-  "no-new-files": () => "this agent takes up no new files",
+  "outdated": ({ generation }) =>
+    `the server already has configuration generation ${generation}; apply the change again`,
+  "no-new-files": () => "this agent does not accept configuration changes",
   "failed": ({ message }) => message,
 };
 

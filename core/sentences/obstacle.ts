@@ -3,15 +3,15 @@ import type { Obstacle } from "../cluster/protocol/obstacle.ts";
 import { quoted } from "./words.ts";
 
 /** Returns the predicate of a sentence whose subject is the server. */
-export function obstacleText({ kind, group = "it", name, code, message }: Obstacle): string {
+export function obstacleText({ kind, group = "the group", name, code, message }: Obstacle): string {
   const said = message === undefined ? "" : code === undefined ? `: ${message}` : ` ${quoted({ code, message })}`;
   switch (kind) {
     case "start":
       return `failed its last start of ${group}: ${name}${said}`;
     case "preflight":
-      return `would fail to take ${group}: ${name}${said}`;
+      return `would fail to take over ${group}: ${name}${said}`;
     case "vote":
-      return `can't reach the vote ${name}${said}`;
+      return `can't reach ${name}, which provides a vote for quorum${said}`;
     case "write":
       return `can't write to the witness${said}`;
     case "write-untested":
@@ -23,14 +23,15 @@ export function obstacleText({ kind, group = "it", name, code, message }: Obstac
 export function obstacleRemedy({ kind, group, name }: Obstacle, server: string): string {
   switch (kind) {
     case "start":
-      return `fix ${name} on ${server}, then: baton reset ${group}`;
+      return `fix ${name} on ${server}, then run: baton reset ${group}`;
     case "preflight":
-      return `fix ${name} on ${server}: baton check --here there says how, and clears this once it passes`;
+      return `fix ${name} on ${server}: baton check --here on that server shows how, ` +
+        "and clears the problem once the check passes";
     case "vote":
-      return `restore the access of ${server} to ${name}: baton check --here there`;
+      return `restore access from ${server} to ${name}; to diagnose it, run baton check --here on ${server}`;
     case "write":
-      return `check the space, quota and permissions of the witness, then on ${server}: baton check --here`;
+      return `check the space, quota and permissions of the witness, then run on ${server}: baton check --here`;
     case "write-untested":
-      return `let each server read and write the key CLUSTER/.probe-SERVER; on AWS: baton iam-policy`;
+      return `allow each server to read and write the witness key CLUSTER/.probe-SERVER; on AWS, see baton iam-policy`;
   }
 }

@@ -34,13 +34,15 @@ export function storyTitle(story: Titled, certain = false): string {
 }
 
 function downText({ group, from, began, drill }: Titled, certain: boolean): string {
-  const server = from?.server ?? "nobody";
+  const server = from?.server ?? "an unknown server";
   const rehearsed = rehearsedText(drill);
-  if (began?.how === "failed") return `${group} has failed on ${server}${rehearsed}, and is not known to serve since.`;
-  if (certain) return `${group} is down${rehearsed}; ${server} carried it last. It has not come online since.`;
+  if (began?.how === "failed") {
+    return `${group} has failed on ${server}${rehearsed}, and is not known to have recovered.`;
+  }
+  if (certain) return `${group} is down${rehearsed}; it last ran on ${server}. It has not come online since.`;
   return began?.how === "silent"
-    ? `It is not known whether ${group} runs: ${server} carried it last, and has been silent since.`
-    : `${group} went down on ${server}${rehearsed}. It is not known whether another server has it.`;
+    ? `It is not known whether ${group} is running: it last ran on ${server}, which has been unreachable since.`
+    : `${group} went down on ${server}${rehearsed}. It is not known whether another server has taken over.`;
 }
 
 function rehearsedText(drill: Titled["drill"]): string {
@@ -53,21 +55,21 @@ function changeText({ group, from, drill, began, resumed }: Titled, to: string):
   if (from === null) return `${group} came online on ${to}.`;
   return from.server === to
     ? `${group} ${began?.how === "failed" ? "failed" : "went down"} on ${to} and came back there${rehearsed}.`
-    : `${group} went from ${from.server} to ${to}${rehearsed}.`;
+    : `${group} moved from ${from.server} to ${to}${rehearsed}.`;
 }
 
 function outageText({ began, outageMs, from, without }: Titled): string {
   if (without.length > 0) return `It is online without ${list(without)}, so clients may not be served.`;
   if (from === null) return "";
   if (began === null || outageMs === null) {
-    return "How long clients were without it is not known.";
+    return "The length of the outage is unknown.";
   }
-  if (outageMs <= 0) return "Clients were served all the time.";
+  if (outageMs <= 0) return "Clients saw no outage.";
   const { how, laterMs, cutOffMs } = began;
   const lasted = `Clients were without it for`;
   if (laterMs === null || laterMs >= outageMs) return `${lasted} at most ${exactly(outageMs)}.`;
   const least = laterMs === 0 ? "" : `${exactly(outageMs - laterMs)} to `;
-  const less = how === "silent" ? `, or for less if ${from.server} ran on unheard` : "";
+  const less = how === "silent" ? `, or less if ${from.server} kept serving while cut off` : "";
   const more = cutOffMs === 0
     ? ""
     : `, or for up to ${exactly(outageMs + cutOffMs)} if they could not reach ${from.server} either`;

@@ -6,15 +6,16 @@ import { quoted, type Wording } from "./words.ts";
 
 /** The clauses. */
 export const PAUSE_CLAUSES: Wording<PauseWhys> = {
-  "resumed": ({ forMs }) => `it resumed after a pause of ${measured(forMs)}`,
+  "resumed": ({ forMs }) => `the group resumed after a pause of ${measured(forMs)}`,
   "pause-expired": ({ limitMs }) => `quorum did not return within ${measured(limitMs)} (maxPause)`,
   "pause-unconfirmed": ({ withinMs }) =>
-    `the votes in reach did not prove within ${measured(withinMs)} that no other server has had it`,
-  "pause-failed": ({ failure }) => `it could not be kept paused ${quoted(failure)}`,
-  "resume-failed": ({ failure }) => `it could not be resumed ${quoted(failure)}`,
-  "claimed-elsewhere": ({ epoch }) => `another server has claimed it with epoch ${epoch}`,
-  "cleanup-failed": ({ group, failure }) => `${group} is fenced, but its clean-up failed ${quoted(failure)}`,
-  "may-resume": ({ server, leftMs }) => `${server} may have paused it, and gets ${measured(leftMs)} more to resume`,
+    `the reachable voters did not confirm within ${measured(withinMs)} that no other server had taken over`,
+  "pause-failed": ({ failure }) => `the group could not be kept paused ${quoted(failure)}`,
+  "resume-failed": ({ failure }) => `the group could not be resumed ${quoted(failure)}`,
+  "claimed-elsewhere": ({ epoch }) => `another server has claimed the group (epoch ${epoch})`,
+  "cleanup-failed": ({ group, failure }) => `${group} is fenced, but its cleanup failed ${quoted(failure)}`,
+  "may-resume": ({ server, leftMs }) =>
+    `${server} may have paused the group, and has ${measured(leftMs)} left to resume it`,
 };
 
 /** Returns the sentences of the journal. */
@@ -22,8 +23,8 @@ export function pauseSentences(clause: (why: Why) => string): Wording<PauseHappe
   return {
     "paused": ({ group, limitMs }) =>
       `${group} is paused. It resumes if quorum returns within ${measured(limitMs)} and no other server takes it over.`,
-    "resumed": ({ group, forMs }) => `${group} has resumed after ${measured(forMs)}: no other server has had it.`,
-    "pause-ended": ({ group, why }) => `The pause of ${group} ends, and its processes are killed: ${clause(why)}.`,
+    "resumed": ({ group, forMs }) => `${group} has resumed after ${measured(forMs)}: no other server had taken over.`,
+    "pause-ended": ({ group, why }) => `Killing the paused processes of ${group}: ${clause(why)}.`,
     "cleanup-failed": ({ why, inMs }) => `${clause(why)}. Baton tries again in ${measured(inMs)}.`,
   };
 }

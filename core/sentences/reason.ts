@@ -28,10 +28,10 @@ const NOTIFY_SENTENCES: Wording<NotifyHappenings> = {
   ...RECOVERY_SENTENCES,
   ...SERVICE_SENTENCES,
   "receiver-fails": ({ receiver, message }) =>
-    `A notification has not reached ${receiver}, and Baton goes on trying. ${message}`,
-  "receiver-works": ({ receiver }) => `Notifications reach ${receiver} again.`,
+    `A notification could not be delivered to ${receiver}; Baton keeps retrying. ${message}`,
+  "receiver-works": ({ receiver }) => `Notifications are being delivered to ${receiver} again.`,
   "notifications-forgotten": ({ path, message }) =>
-    `${path} can't be used, so notifications that the agent before had not sent yet are lost. ${message}`,
+    `${path} can't be used, so any notifications that the previous agent had not sent yet are lost. ${message}`,
 };
 
 type Kinds = "drop-in-killed" | "drop-ins-killed" | "drop-in-apart" | "drop-in-renewed" | "drop-in-outdated";
@@ -40,11 +40,9 @@ type Kinds = "drop-in-killed" | "drop-ins-killed" | "drop-in-apart" | "drop-in-r
 const DROP_IN_SENTENCES: Wording<Pick<Happenings, Kinds>> = {
   "drop-in-killed": ({ dropIn, message }) => sentence(`The process of the drop-in ${dropIn} was killed: ${message}`),
   "drop-ins-killed": ({ count, suspects, message }) =>
-    `The process of ${count} drop-ins was killed: ${message}. The cause is one of ${
-      few(suspects)
-    }, which get separate ` +
-    "processes now.",
-  "drop-in-apart": ({ dropIn, message }) => sentence(`The drop-in ${dropIn} now has a process of its own: ${message}`),
+    `The process shared by ${count} drop-ins was killed: ${message}. The cause is one of ${few(suspects)}, ` +
+    "so these now run in separate processes.",
+  "drop-in-apart": ({ dropIn, message }) => sentence(`The drop-in ${dropIn} now runs in its own process: ${message}`),
   "drop-in-renewed": ({ dropIn }) => `The new version of the drop-in ${dropIn} is in use now.`,
   "drop-in-outdated": ({ dropIn, message }) =>
     sentence(`The new version of the drop-in ${dropIn} can't be used, and the old one stays in use: ${message}`),
@@ -56,33 +54,32 @@ function few(names: readonly string[]): string {
 
 /** The effect of a drill on `carrier`, as the end of a sentence. */
 const DEEDS: Readonly<Record<DrillHow, (carrier: string, forMs: number | null) => string>> = {
-  move: (carrier) => `it moves away from ${carrier}`,
+  move: (carrier) => `the group is moved away from ${carrier}`,
   agent: (carrier) => `the agent on ${carrier} is killed`,
   isolation: (carrier, forMs) => `${carrier} is isolated for ${measured(forMs ?? 0)}`,
-  power: (carrier) => `the fence stops ${carrier}`,
+  power: (carrier) => `${carrier} is powered off by fencing`,
 };
 
 /** The sentences about drills. */
 const DRILL_SENTENCES: Wording<DrillHappenings> = {
-  "drill": ({ group, by, how, carrier, forMs }) => `${by} begins a drill of ${group}: ${DEEDS[how](carrier, forMs)}.`,
+  "drill": ({ group, by, how, carrier, forMs }) =>
+    `${by} started a failover drill of ${group}: ${DEEDS[how](carrier, forMs)}.`,
   "drill-ended": (result) => {
     const { group, by, outageMs, promisedMs, limitMs } = result;
     const passed = outageMs !== null && outageMs <= limitMs;
-    const limit = limitMs < promisedMs ? "--max-outage allowed" : "baton check promises";
-    return `The drill of ${group} by ${by} has ${passed ? "" : "not "}passed: ${outageText(result)}, and ${limit} an ` +
-      `outage of at most ${duration(limitMs)}.`;
+    const limit = limitMs < promisedMs ? "--max-outage allows" : "baton check predicts";
+    return `The drill of ${group} by ${by} ${passed ? "passed" : "failed"}: ${outageText(result)}; ` +
+      `${limit} an outage of at most ${duration(limitMs)}.`;
   },
-  "isolation-ended": ({ me }) => `${me} is not isolated any more.`,
+  "isolation-ended": ({ me }) => `${me} is no longer isolated from the cluster.`,
 };
 
 function outageText({ probed, outageMs }: DrillResult): string {
   if (outageMs === null) {
-    return probed ? "the probe was still not served" : "it is not known for how long clients were without it";
+    return probed ? "the probe was still failing" : "the length of the outage is unknown";
   }
-  if (outageMs <= 0) return `${probed ? "the probe was" : "clients were"} served all the time`;
-  return probed
-    ? `the probe was not served for ${exactly(outageMs)}`
-    : `clients were without it for ${exactly(outageMs)}`;
+  if (outageMs <= 0) return `${probed ? "the probe" : "clients"} saw no outage`;
+  return probed ? `the probe failed for ${exactly(outageMs)}` : `clients were without it for ${exactly(outageMs)}`;
 }
 
 /** The sentences about mirrored data. */
@@ -91,21 +88,20 @@ const COPY_SENTENCES: Wording<
 > = {
   "data-current": ({ group, current }) =>
     current.length === 1
-      ? `Only the copy of ${current[0]} has all data of ${group} from now on.`
-      : `The copies of ${list(current)} have all data of ${group}.`,
+      ? `From now on, only the replica on ${current[0]} has the current data of ${group}.`
+      : `The replicas on ${list(current)} have the current data of ${group}.`,
   "goes-on-without": ({ group, without, votes }) =>
-    `${group} goes on writing without the copy of ${list(without)}, and ${list(voters(votes))} ${
-      votes.length === 1 ? "remembers" : "remember"
-    } that it is older.`,
+    `${group} continues writing without the replica on ${list(without)}; ` +
+    `${list(voters(votes))} ${votes.length === 1 ? "has" : "have"} recorded that replica as outdated.`,
 };
 
 const TOKENS: Readonly<Record<Credentials, string>> = {
-  own: "the token of this server",
+  own: "this server's local token",
   view: "the token `view`",
   operate: "the token `operate`",
   none: "no token",
-  wrong: "a wrong token",
-  blocked: "a token that was not looked at",
+  wrong: "an invalid token",
+  blocked: "a token that was not checked because the address is blocked",
 };
 
 /** The sentences about requests to the API. */
@@ -114,109 +110,112 @@ const ACCESS_SENTENCES: Wording<
 > = {
   "operation": ({ operation, by, from, token, asked, refused }) => {
     const fields = Object.entries(asked).map(([name, value]) => `${name} ${value}`);
-    const what = `${by} at ${from} has requested the operation ${operation}${
+    const what = `${by} at ${from} requested the operation ${operation}${
       fields.length > 0 ? ` (${fields.join(", ")})` : ""
     }${token === undefined ? "" : ` with ${TOKENS[token]}`}`;
     return refused === null ? `${what}.` : sentence(`${what}, which was refused: ${refused}`);
   },
   "operation-denied": ({ operation, from, token, unrecorded }) =>
-    `Somebody at ${from} has requested the operation ${operation} with ${TOKENS[token]}, which was refused.` +
-    (unrecorded === 0 ? "" : ` ${unrecorded} refused requests before it are not in the journal.`),
+    `A client at ${from} requested the operation ${operation} with ${TOKENS[token]}, and was denied.` +
+    (unrecorded === 0 ? "" : ` ${unrecorded} earlier denied requests were not logged.`),
   "tokens-refused": ({ from, count, forMs }) =>
-    `More than ${count} wrong tokens have come from ${from} within a minute. Its requests with a token are refused for ` +
-    `${duration(forMs)}.`,
-  "access-unusable": ({ message }) =>
-    sentence(`The API goes on with the tokens and the certificate that it has: ${message}`),
+    `${from} sent more than ${count} invalid API tokens within a minute. ` +
+    `Its requests with a token are refused for ${duration(forMs)}.`,
+  "access-unusable": ({ message }) => sentence(`The API keeps using its previous tokens and certificate: ${message}`),
 };
 
 const REFUSALS: Wording<Refusals> = {
-  "other-version": () => "it is not of this version of Baton",
-  "no-key": () => "its sender does not have the key of this cluster, or it is meant for another server",
+  "other-version": () => "it comes from an incompatible version of Baton",
+  "no-key": () => "its sender does not have this cluster's key, or it is meant for another server",
   "unreadable": ({ message }) => message,
-  "not-sealed": () => "it is not what its sender has sealed",
-  "no-peer": ({ peer }) => `${peer} is not a server of cluster.yaml here`,
-  "no-peer-address": () => "no server has its address",
+  "not-sealed": () => "it was altered in transit, or is meant for another server",
+  "no-peer": ({ peer }) => `${peer} is not listed in this server's cluster.yaml`,
+  "no-peer-address": () => "its source address belongs to no server of the cluster",
   "other-sender": ({ peer }) => `it comes from ${peer}, and names another server as its sender`,
-  "second-sender": ({ peer }) => `${peer} has another address in cluster.yaml, so a second server has its name`,
+  "second-sender": ({ peer }) =>
+    `${peer} has a different address in cluster.yaml, so a second machine is using that name`,
 };
 
 const SENTENCES: Wording<Happenings> = {
   ...Object.assign({}, ...Object.values(OPERATIONS).map(({ journal }) => journal)) as OperatorWording,
 
   // Servers.
-  "started": ({ me, remembers }) => `${me} starts${remembers ? "" : " without memory of earlier votes"}.`,
-  "peer-heard": ({ peer, again }) => `${peer} is heard${again ? " again" : ""}.`,
-  "peer-understood": ({ peer }) => `${peer} is understood.`,
-  "peer-silent": ({ peer, forMs }) => `${peer} has been silent for ${measured(forMs)} and counts as down.`,
+  "started": ({ me, remembers }) =>
+    `The agent on ${me} is starting${remembers ? "" : " with no saved record of earlier votes"}.`,
+  "peer-heard": ({ peer, again }) => `${peer} is reachable${again ? " again" : ""}.`,
+  "peer-understood": ({ peer }) => `The packets from ${peer} can now be read.`,
+  "peer-silent": ({ peer, forMs }) => `${peer} has been unreachable for ${measured(forMs)} and is considered down.`,
   "peer-left": ({ peer, frozen, restarts }) =>
     restarts
       ? `The agent of ${peer} is restarting; its groups keep running.`
-      : `${peer} has left in order; ${
+      : `${peer} has left the cluster gracefully; ${
         frozen === undefined
           ? "all its groups are down"
-          : `${list(frozen)} ${frozen.length === 1 ? "runs" : "run"} on there`
+          : `${list(frozen)} ${frozen.length === 1 ? "keeps" : "keep"} running there`
       }.`,
-  "peer-unclear": ({ peer, unclear }) => `${peer} is there, but is not understood. ${quoted(unclear)}`,
+  "peer-unclear": ({ peer, unclear }) => `${peer} is running, but its packets can't be read. ${quoted(unclear)}`,
   "peer-impossible": ({ peer, me }) =>
-    `A heartbeat of ${peer} is refused: it acknowledges one of ${me} that was not sent yet.`,
+    `Rejected a heartbeat from ${peer}: it acknowledges a heartbeat that ${me} has not sent yet.`,
   "suspended": ({ forMs }) => `The machine was suspended for ${measured(forMs)}.`,
 
   // Votes.
-  "votes-same": ({ peer }) => `${peer} counts the same votes as this server again.`,
+  "votes-same": ({ peer }) => `${peer} is configured with the same votes as this server again.`,
   "votes-differ": ({ peer, surplus, missing, counted }) => {
     const differences = [
-      ...(surplus.length > 0 ? [`it also counts ${list(surplus)}`] : []),
-      ...(missing.length > 0 ? [`it does not count ${list(missing)}`] : []),
+      ...(surplus.length > 0 ? [`it also counts votes for ${list(surplus)}`] : []),
+      ...(missing.length > 0 ? [`it counts no vote for ${list(missing)}`] : []),
     ].join(", and ");
-    return `${peer} has another cluster.yaml: ${differences}.` +
-      (counted ? "" : " Its votes do not count here, because a file may change one vote at a time.");
+    return `${peer} has a different cluster.yaml: ${differences}.` +
+      (counted ? "" : " Its votes do not count here, because configurations may differ by only one vote.");
   },
   "peer-late": ({ me, peer, tookMs, detectionMs }) =>
-    `${peer} answers late (${measured(tookMs)}), so ${me} takes over only after ${measured(detectionMs)} of silence.`,
+    `${peer} responds slowly (${measured(tookMs)}), so ${me} takes over only after ${measured(detectionMs)} ` +
+    "without heartbeats.",
   "times-fit": ({ peer, detectionMs }) =>
-    `The votes of ${peer} count again: it waits ${measured(detectionMs)} for a silent server.`,
+    `The votes of ${peer} count again: its detection time is now ${measured(detectionMs)}.`,
   "times-too-short": ({ me, peer, detectionMs, neededMs }) =>
-    `${peer} has other times in its cluster.yaml: it gives up a silent server after ${
-      measured(detectionMs)
-    }, and ${me} ` +
-    `needs ${measured(neededMs)} or more. The votes of ${peer} do not count here.`,
+    `${peer} has different timing in its cluster.yaml: its detection time is ${measured(detectionMs)}, ` +
+    `but ${me} requires at least ${measured(neededMs)}. The votes of ${peer} do not count here.`,
   "tie-breaker-reached": ({ name, again, message }) =>
-    sentence(`The tie-breaker ${named(name)}is reached${again ? " again" : ""}: ${message}`),
+    sentence(`The tie-breaker ${named(name)}is reachable${again ? " again" : ""}: ${message}`),
   "tie-breaker-lost": ({ name, failure }) =>
-    sentence(`The tie-breaker ${named(name)}is not reached: ${failureText(failure)}`),
-  "witness-reached": ({ again }) => `The witness is reached${again ? " again" : ""}.`,
-  "witness-lost": ({ failure }) => sentence(`The witness is not reached: ${failureText(failure)}`),
+    sentence(`The tie-breaker ${named(name)}is unreachable: ${failureText(failure)}`),
+  "witness-reached": ({ again }) => `The witness is reachable${again ? " again" : ""}.`,
+  "witness-lost": ({ failure }) => sentence(`The witness is unreachable: ${failureText(failure)}`),
   "disk-slow": ({ me, is, limitMs }) =>
-    `${me} ${predicate(is)} (limit ${
-      measured(limitMs)
-    }). Its answers to claims are late by as much, so a group goes to ` +
-    "another server where one can carry it.",
-  "disk-well": ({ me, tookMs }) => `The disk of ${me} is well again: a write took ${measured(tookMs)}.`,
-  "granted": ({ peer, group, epoch }) => `${peer} asked for ${group} with epoch ${epoch}: yes.`,
-  "refused": ({ peer, group, asked, why }) => `${peer} asked for ${group} with epoch ${asked}: no, ${clause(why)}.`,
-  "vote-given": ({ me, to }) => `${me} gives its vote to ${to}, because the others would be no majority without it.`,
+    `${me} ${predicate(is)} (limit ${measured(limitMs)}). Its votes are delayed by the same amount, ` +
+    "so groups are placed on other servers where possible.",
+  "disk-well": ({ me, tookMs }) => `The disk of ${me} is healthy again: a write took ${measured(tookMs)}.`,
+  "granted": ({ peer, group, epoch }) => `Granted ${peer} the vote to run ${group} (epoch ${epoch}).`,
+  "refused": ({ peer, group, asked, why }) =>
+    `Refused ${peer} the vote to run ${group} (epoch ${asked}): ${clause(why)}.`,
+  "vote-given": ({ me, to }) =>
+    `${me} is transferring its vote to ${to}, because the remaining servers would otherwise lose quorum.`,
   "vote-given-forgotten": ({ me, to }) =>
-    `${me} has lost the memory of giving its vote to ${to}. It asks for it, and has no vote until then.`,
+    `${me} has lost its record of transferring its vote to ${to}. It is requesting the vote back, ` +
+    "and can't vote until then.",
   "vote-given-unconfirmed": ({ me, to }) => `${to} did not confirm that it holds the vote of ${me}.`,
   "vote-kept": ({ me, unheard }) =>
-    `${me} keeps its vote, though the others need it: it started without memory, and has not heard ${
-      list(unheard)
-    } since.`,
-  "vote-held": ({ me, votes }) => `${me} now also votes for ${list(votes)}.`,
+    `${me} can't transfer its vote, although the other servers need it: it started with no saved votes, ` +
+    `and has had no contact with ${list(unheard)} since.`,
+  "vote-held": ({ me, votes }) => `${me} now also votes on behalf of ${list(votes)}.`,
   "vote-not-taken": ({ me, peer, group }) =>
-    `${me} does not take the vote of ${peer} yet: the two have promised ${group} to different servers.`,
-  "vote-returned": ({ to, peer }) => `${to} ${peer ? "is back and " : ""}votes for itself again.`,
+    `${me} can't accept the vote transfer from ${peer} yet: the two have voted for different servers to run ` +
+    `${group}.`,
+  "vote-returned": ({ to, peer }) => `${to} ${peer ? "has rejoined and " : ""}holds its own vote again.`,
 
   // Fences.
-  "fencing": ({ me, peer, why }) => `${me} stops ${peer}: ${clause(why)}.`,
-  "fencing-withheld": ({ me, peer, why }) => `Not done because of --no-power: ${me} stops ${peer}: ${clause(why)}.`,
-  "fence-confirmed": ({ peer, message }) => sentence(`${peer} is off for certain: ${message}`),
-  "terminated": ({ peer, instance }) => `${peer} is off for certain: ${instance} is terminated.`,
-  "fence-confirmed-by": ({ peer, by }) => `${by} says that ${peer} is off, and this server relies on it.`,
-  "fence-unconfirmed": ({ peer, failure }) => `${peer} could not be stopped for certain. ${quoted(failure)}`,
+  "fencing": ({ me, peer, why }) => `${me} is fencing ${peer}: ${clause(why)}.`,
+  "fencing-withheld": ({ me, peer, why }) =>
+    `Skipped because of --no-power: ${me} would fence ${peer}: ${clause(why)}.`,
+  "fence-confirmed": ({ peer, message }) => sentence(`${peer} is confirmed to be off: ${message}`),
+  "terminated": ({ peer, instance }) => `${peer} is confirmed to be off: ${instance} is terminated.`,
+  "fence-confirmed-by": ({ peer, by }) =>
+    `${by} has confirmed that ${peer} is off; this server trusts that without verification.`,
+  "fence-unconfirmed": ({ peer, failure }) => `Fencing could not confirm that ${peer} is off. ${quoted(failure)}`,
 
   // Groups.
-  "swept": ({ group }) => `An earlier agent has left nothing of ${group}.`,
+  "swept": ({ group }) => `Startup cleanup is complete: nothing of ${group} is left running here.`,
   "preexisting-found": ({ group, me }) =>
     `The service of ${group} already runs on ${me}. It keeps running until all servers have joined.`,
   "preexisting-adopted": ({ group, me }) => `${me} adopts the running service of ${group} without a restart.`,
@@ -224,117 +223,124 @@ const SENTENCES: Wording<Happenings> = {
     `The service of ${group} is stopped on ${me}: it may run on only one server, and ${me} is not the chosen one.`,
   "sweep-failed": ({ group, failure, blocked }) =>
     blocked
-      ? `The stop of ${group} still fails, and is repeated. ${quoted(failure)}`
-      : `What an earlier agent left of ${group} can't be removed. ${quoted(failure)}`,
-  "claim": ({ me, group, epoch, why }) => `${me} claims ${group} with epoch ${epoch}: ${clause(why)}.`,
-  "claim-lost": ({ group, epoch, why }) => `The claim of ${group} with epoch ${epoch} is withdrawn: ${clause(why)}.`,
+      ? `Stopping ${group} still fails, and will be retried. ${quoted(failure)}`
+      : `Startup cleanup failed to stop what a previous agent left running of ${group}. ${quoted(failure)}`,
+  "claim": ({ me, group, epoch, why }) => `${me} is requesting votes to run ${group} (epoch ${epoch}): ${clause(why)}.`,
+  "claim-lost": ({ group, epoch, why }) =>
+    `The request for votes to run ${group} (epoch ${epoch}) was withdrawn: ${clause(why)}.`,
   "won": ({ me, group, epoch, why, votes, total }) =>
-    `${me} takes ${group} with epoch ${epoch}: ${clause(why)}; votes: ${
-      list(voters(votes))
-    }, ${votes.length} of ${total}.`,
+    `${me} acquired ${group} (epoch ${epoch}): ${clause(why)}; votes: ${list(voters(votes))}, ` +
+    `${votes.length} of ${total}.`,
   "epoch-raised": ({ me, group, epoch, peer }) =>
-    `${me} goes on with ${group} under epoch ${epoch}, because ${peer} remembers an epoch of its own.`,
-  "activated": ({ resource }) => `${resource} is active.`,
+    `${me} continues to run ${group} with the new epoch ${epoch}, because ${peer} has recorded a conflicting epoch.`,
+  "activated": ({ resource }) => `Started the resource ${resource}.`,
   "activation-failed": ({ resource, failure, next, tries }) =>
     `Failed to start the resource ${resource}. ${quoted(failure)}` +
-    (next === undefined ? "" : ` Try ${next} of ${tries} follows.`),
-  "left-out": ({ group, resource }) => `${group} goes on without ${resource}, which failed to start.`,
+    (next === undefined ? "" : ` Retrying (attempt ${next} of ${tries}).`),
+  "left-out": ({ group, resource }) => `${group} continues without the resource ${resource}, which failed to start.`,
   "online": ({ group, tookMs }) => `${group} is online after ${measured(tookMs)}.`,
   "online-without": ({ group, without }) => `${group} stays online without ${list(without)}.`,
-  "deactivating": ({ group, again, why }) =>
-    sentence(`${group} goes down${again ? " and up again" : ""}: ${clause(why)}`),
-  "deactivated": ({ resource }) => `${resource} is down.`,
+  "deactivating": ({ group, again, why }) => sentence(`${again ? "Restarting" : "Stopping"} ${group}: ${clause(why)}`),
+  "deactivated": ({ resource }) => `Stopped the resource ${resource}.`,
   "deactivation-failed": ({ resource, failure, again }) =>
-    `Failed to stop the resource ${resource}. ${quoted(failure)}${again ? " It is tried again." : ""}`,
-  "released": ({ group }) => `${group} is released.`,
-  "lease-lost": ({ group, why, pauses }) => `${pauses ? "Pausing" : "Emergency stop of"} ${group}: ${clause(why)}.`,
+    `Failed to stop the resource ${resource}. ${quoted(failure)}${again ? " Retrying." : ""}`,
+  "released": ({ group }) => `Released ${group}: this server no longer holds the group.`,
+  "lease-lost": ({ group, why, pauses }) =>
+    `${pauses ? "Pausing" : "Emergency stop (self-fencing) of"} ${group}: ${clause(why)}.`,
   ...pauseSentences(clause),
   ...RESTART_SENTENCES,
-  "emergency-stopped": ({ group }) => `Everything of ${group} is down.`,
+  "emergency-stopped": ({ group }) => `Self-fencing is complete: all resources of ${group} are stopped.`,
   "emergency-stop-failed": ({ group, why, again }) =>
-    `The emergency stop of ${group} has failed: ${clause(why)}${again === undefined ? "" : `; ${clause(again)}`}.`,
+    `Self-fencing of ${group} failed: ${clause(why)}${again === undefined ? "" : `; ${clause(again)}`}.`,
   "emergency-stop-withheld": ({ group, why, again }) =>
-    `The emergency stop of ${group} has failed: ${clause(why)}; ${clause(again)}.`,
+    `Self-fencing of ${group} failed: ${clause(why)}; ${clause(again)}.`,
   "dual-active": ({ group, carriers, stops }) =>
-    `Two servers carry ${group}, ${carriersText(carriers)}. ${stops === null ? "Both stop" : `${stops} stops`} it.`,
+    `Split brain: ${group} is active on two servers, ${carriersText(carriers)}. ` +
+    `${stops === null ? "Both are" : `${stops} is`} stopping it.`,
   "start-wait": ({ group, wait, withinMs, starts }) => {
     const missing = wait.kind === "starts-after" ? `${wait.group}, which ${comingText(wait.on)}` : clause(wait);
     return `${group} has waited ${measured(withinMs)} for ${missing}. ` +
-      (starts ? "It starts anyway." : "It stays down; start it by hand.");
+      (starts ? "It starts anyway." : "It stays down until you start it.");
   },
-  "stop-wait": ({ group, after }) => `${group} waits until ${list(after)} ${after.length === 1 ? "is" : "are"} down.`,
+  "stop-wait": ({ group, after }) =>
+    `${group} will stop once ${list(after)} ${after.length === 1 ? "is" : "are"} down.`,
   "stop-wait-over": ({ group, after, withinMs }) =>
     `${group} has waited ${measured(withinMs)} for ${list(after)} to stop, and stops anyway.`,
   "move-waits": ({ group, to, is }) =>
-    `${group} does not move to ${to}, which ${is === null ? "can't carry it" : predicate(is)}.`,
+    `${group} can't move to ${to}, which ${is === null ? "is unable to run it" : predicate(is)}.`,
   "intents-ended": (facts) => clause({ kind: "intents-ended", ...facts }),
   "removed-from-file": ({ me, generation }) =>
-    `${me} was removed from the cluster with generation ${generation} of the file, says the witness. It starts no group.`,
+    `According to the witness, ${me} was removed from the cluster in configuration generation ${generation}. ` +
+    "It will not start any group.",
   "stamp-void": ({ generation }) =>
-    `No server has generation ${generation} of the file, which the witness names. It does not count.`,
-  "handed-over": ({ group }) => `${group} runs nowhere as the former file had it. Its resources may start elsewhere.`,
+    `The witness refers to configuration generation ${generation}, which no server has. That generation is ignored.`,
+  "handed-over": ({ group }) =>
+    `${group} no longer runs anywhere under the previous configuration, so its resources may now start elsewhere.`,
   "retimed": ({ group, leaseMs, stopMs }) =>
-    `${group} goes on with a lease of ${measured(leaseMs)} and ${measured(stopMs)} to stop.`,
-  "not-retimed": ({ group, failure }) => `${group} can't get its new times yet: ${failure.message}.`,
-  "timing-changed": ({ generation }) => `All servers use the timing of generation ${generation}.`,
+    `${group} now uses a lease of ${measured(leaseMs)} and a stop time of ${measured(stopMs)}.`,
+  "not-retimed": ({ group, failure }) => `The new timing can't be applied to ${group} yet: ${failure.message}.`,
+  "timing-changed": ({ generation }) => `All servers now use the timing of configuration generation ${generation}.`,
   "replacement-waits": ({ peer }) =>
-    `A new machine has the name ${peer}. It has no vote until the old one is proven gone.`,
-  "replaced": ({ peer }) => `${peer} runs on a new machine.`,
+    `A new machine is using the server name ${peer}. It can't vote until the old machine is confirmed to be gone.`,
+  "replaced": ({ peer }) => `${peer} now runs on a new machine.`,
   "version-raised": ({ version, by }) =>
-    `${by} raises the cluster to version ${version}: no server can go back to an earlier release.`,
+    `${by} raised the cluster version to ${version}: servers can no longer be downgraded to an earlier release.`,
   "emergency-stop-relaxed": ({ group }) =>
-    `A majority confirms that no other server has ${group}, so it gets the time of an ordinary stop.`,
+    `A majority has confirmed that no other server runs ${group}, ` +
+    "so self-fencing continues with the normal stop timeouts.",
   "emergency-stop-resumed": ({ group, why }) =>
-    `Emergency stop of ${group}, because another server waits for it: ${clause(why)}.`,
-  "group-yielded": ({ group, me, is }) => `${group} stops at once, because ${me} ${predicate(is)}.`,
+    `Emergency stop (self-fencing) of ${group}, because another server is waiting to take it over: ${clause(why)}.`,
+  "group-yielded": ({ group, me, is }) => `Stopping ${group} immediately, because ${me} ${predicate(is)}.`,
   "drain-moves": ({ group, drained, to }) =>
     to === null
-      ? `${group} stops on ${drained}, which is drained by force, and no other server can take it.`
-      : `${group} goes to ${to}, because ${drained} is drained.`,
+      ? `Stopping ${group} on ${drained}: the drain of that server was forced, and no other server can take over.`
+      : `Moving ${group} to ${to}, because ${drained} is drained.`,
   "drain-waits": ({ group, drained, why }) =>
-    `${group} stays on ${drained} for now, although that is drained: ${clause(why)}.`,
-  "failback": ({ group, to }) => `${group} goes back to ${to}, which is well again.`,
-  "leaving": ({ me, why }) => sentence(`${me} leaves in order: ${clause(why)}`),
-  "left": ({ me, why }) => sentence(`${me} has left: ${clause(why)}`),
-  "left-at-once": ({ me, why }) => sentence(`${me} ends, but not in order: ${clause(why)}`),
+    `${group} stays on the drained server ${drained} for now: ${clause(why)}.`,
+  "failback": ({ group, to }) => `${group} is failing back to ${to}, which is healthy again.`,
+  "leaving": ({ me, why }) => sentence(`${me} is leaving the cluster gracefully: ${clause(why)}`),
+  "left": ({ me, why }) => sentence(`${me} has left the cluster: ${clause(why)}`),
+  "left-at-once": ({ me, why }) =>
+    sentence(`The agent on ${me} is exiting without a graceful shutdown: ${clause(why)}`),
 
   // Freezes.
   "freeze-refused": ({ group, why }) => `${group} can't be frozen: ${clause(why)}.`,
   "frozen": ({ group, me }) =>
-    `${group} is frozen on ${me}: it stays there whatever happens, and the agent may be stopped.`,
-  "adopted": ({ group }) => `${group} is frozen and runs; the agent goes on with it.`,
+    `${group} is frozen on ${me}: recovery and failover are disabled, and the agent may be stopped.`,
+  "adopted": ({ group }) => `${group} is frozen and still running; the agent has adopted it.`,
   "adoption-waits": ({ group, resource, failure }) =>
-    `${group} is frozen and left as it is, but the agent can't see whether ${resource} runs. ${quoted(failure)}`,
+    `${group} is frozen and is left untouched, but the agent can't determine whether ${resource} is running. ` +
+    quoted(failure),
   "not-adopted": ({ group, failure, thawed }) =>
-    `${group} was frozen here, but does not run as it did, so what is left of it is removed. ${quoted(failure)} ` +
-    (thawed ? "It is thawed, so it starts again." : `It stays down until somebody types: baton thaw ${group}`),
+    `${group} was frozen here, but is no longer running as it was, ` +
+    `so its remaining resources are being stopped. ${quoted(failure)} ` +
+    (thawed ? "It has been thawed, so it will start again." : `It stays down until you run: baton thaw ${group}`),
   "not-guarded": ({ group, failure }) =>
     `${group} stays frozen, because its dead man's switch can't be armed. ${quoted(failure)}`,
   "freeze-not-noted": ({ group, message }) =>
-    `The agent can't note what runs of ${group} while it is frozen (${message}). Do not change its resources in ` +
-    "cluster.yaml before it is thawed: the next agent would not notice.",
-  "thawed": ({ group, me }) => `${group} is not frozen on ${me} any more.`,
+    `The agent can't record which resources of the frozen group ${group} are running (${message}). Do not ` +
+    "change its resources in cluster.yaml until it is thawed: a restarted agent would not detect the change.",
+  "thawed": ({ group, me }) => `${group} is no longer frozen on ${me}.`,
   "pin-ended": ({ group, peer, by }) =>
-    sentence(`${by} says that ${peer} is off, so ${group} is not frozen there any more`),
+    sentence(`${by} has confirmed that ${peer} is off, so ${group} is no longer frozen there`),
 
   // Monitors.
-  "monitor-forced": ({ monitor, by }) => `${by} makes ${monitor} fail, until that is cleared.`,
-  "monitor-released": ({ monitor, by }) => `${by} ends the forced failure of ${monitor}.`,
+  "monitor-forced": ({ monitor, by }) => `${by} forced the monitor ${monitor} to fail until the failure is cleared.`,
+  "monitor-released": ({ monitor, by }) => `${by} cleared the forced failure of the monitor ${monitor}.`,
   "monitor-suspended": ({ monitor, by, reason, forMs }) =>
-    `${by} suspends ${monitor}${forMs === null ? "" : ` for ${measured(forMs)}`}${because(reason)}.`,
+    `${by} suspended the monitor ${monitor}${forMs === null ? "" : ` for ${measured(forMs)}`}${because(reason)}.`,
   "monitor-resumed": ({ monitor, by }) =>
-    by === null ? `${monitor} runs again: the time of its suspension is over.` : `${by} resumes ${monitor}.`,
+    by === null
+      ? `Monitor ${monitor} is running again: its suspension has expired.`
+      : `${by} resumed the monitor ${monitor}.`,
   "monitor-slow": ({ monitor, tookMs, ofMs }) =>
-    `Monitor ${monitor} is slow: the check took ${measured(tookMs)} of ${measured(ofMs)} (${
-      Math.round(100 * tookMs / ofMs)
-    } %).`,
+    `Monitor ${monitor} is slow: the check took ${measured(tookMs)} of its ${measured(ofMs)} timeout ` +
+    `(${Math.round(100 * tookMs / ofMs)} %).`,
   "monitor-failed": ({ monitor, failure, failures, of }) =>
-    `Monitor ${monitor} failed ${
-      failures === 1 ? "once" : `${failures} times in a row`
-    }; after ${of} failures in a row ` +
-    `it is in error. ${quoted(failure)}`,
+    `Monitor ${monitor} failed ${failures === 1 ? "once" : `${failures} times in a row`}; ` +
+    `${of} consecutive failures count as an error. ${quoted(failure)}`,
   "monitor-not-yet": ({ monitor, failure, leftMs }) =>
-    `Monitor ${monitor} does not pass yet; the start has ${measured(leftMs)} more. ${quoted(failure)}`,
+    `Monitor ${monitor} has not passed yet; the service has ${measured(leftMs)} left to start. ${quoted(failure)}`,
   "grace-over": ({ monitor, withinMs }) =>
     `Monitor ${monitor} has not passed within ${measured(withinMs)} after the start. If the service needs longer, ` +
     "raise activation.timeout of its resource.",
@@ -343,50 +349,54 @@ const SENTENCES: Wording<Happenings> = {
   "monitor-unknown": ({ monitor, failure }) => `Monitor ${monitor} could not check its target. ${quoted(failure)}`,
   "monitor-normal": ({ monitor, again }) => `Monitor ${monitor} is normal${again ? " again" : ""}.`,
   "recovery": ({ monitor, taken, first }) =>
-    `Recovery of ${monitor}: ${first ? "first the script before the " : ""}${stepText(taken)}.`,
+    `Recovery for monitor ${monitor}: ${first ? "running the script that precedes " : ""}${stepText(taken)}.`,
   "recovery-moves": ({ monitor, taken, groups }) =>
-    `Recovery of ${monitor}: ${stepText(taken)}, ${list(groups.map(({ group, to }) => `${group} to ${to}`))}.`,
+    `Recovery for monitor ${monitor}: ${stepText(taken)}, moving ` +
+    `${list(groups.map(({ group, to }) => `${group} to ${to}`))}.`,
   "recovery-loops": ({ monitor, times }) =>
-    `The recovery of ${monitor} has begun ${times} times within an hour. Each time the monitor is normal for a while, so ` +
-    "nothing is mended and the final action is never reached.",
-  "recovery-script-ended": ({ monitor, before }) => `The ${scriptText(before)} of ${monitor} has succeeded.`,
+    `Recovery for monitor ${monitor} has started ${times} times within an hour. Each time the monitor passes ` +
+    "for a while, so the cause is never fixed and the final action is never reached.",
+  "recovery-script-ended": ({ monitor, before }) => `Monitor ${monitor}: the ${scriptText(before)} succeeded.`,
   "recovery-script-failed": ({ monitor, before, failure }) =>
-    `The ${scriptText(before)} of ${monitor} failed. ${quoted(failure)}`,
+    `Monitor ${monitor}: the ${scriptText(before)} failed. ${quoted(failure)}`,
   "recovery-shared": ({ monitor, other }) =>
-    `No recovery of ${monitor}: the recovery of ${other} for the same target is in progress.`,
+    `Skipped recovery for monitor ${monitor}: monitor ${other} is already recovering the same target.`,
   "recovery-unreachable": ({ monitor, skipped }) =>
     skipped === null
-      ? `No recovery of ${monitor}: its target is not active here.`
-      : `No ${STEPS[skipped]} for ${monitor}: its target is not active here any more.`,
-  "recovery-not-needed": ({ monitor, skipped }) => `No ${STEPS[skipped]} for ${monitor}: it is normal again.`,
-  "recovery-suspended": ({ monitor, skipped }) => `No ${STEPS[skipped]} for ${monitor}: it is suspended.`,
-  "recovery-frozen": ({ monitor, group }) => `No recovery of ${monitor} while ${group} is frozen.`,
-  "failover-skipped": ({ group, why, taken }) => `No failover of ${group} (${stepText(taken)}): ${clause(why)}.`,
+      ? `Skipped recovery for monitor ${monitor}: its target is not active on this server.`
+      : `Skipped the ${STEPS[skipped]} for monitor ${monitor}: its target is no longer active on this server.`,
+  "recovery-not-needed": ({ monitor, skipped }) =>
+    `Skipped the ${STEPS[skipped]} for monitor ${monitor}: the monitor is normal again.`,
+  "recovery-suspended": ({ monitor, skipped }) =>
+    `Skipped the ${STEPS[skipped]} for monitor ${monitor}: the monitor is suspended.`,
+  "recovery-frozen": ({ monitor, group }) => `Skipped recovery for monitor ${monitor}: ${group} is frozen.`,
+  "failover-skipped": ({ group, why, taken }) =>
+    `Skipped the failover of ${group} (${stepText(taken)}): ${clause(why)}.`,
 
   // Final actions.
   "final-action": ({ action, instead, why }) =>
     instead === undefined
-      ? `Final action ${action}: ${clause(why)}.`
-      : `Final action ${action} instead of ${instead}, because no other server is known that could take over: ${
-        clause(why)
-      }.`,
+      ? `Taking the final action ${action}: ${clause(why)}.`
+      : `Taking the final action ${action} instead of ${instead}, ` +
+        `because no other server is known to be able to take over: ${clause(why)}.`,
   "final-action-suppressed": ({ action, because, why }) =>
-    `The final action ${action} is not carried out: ${clause(because)}. It was due because ${clause(why)}.`,
+    `Skipped the final action ${action}: ${clause(because)}. It was triggered because ${clause(why)}.`,
   "final-action-withheld": ({ action, why }) =>
-    `Not done because of --no-power: final action ${action}: ${clause(why)}.`,
-  "power-allowed": () => "Final actions may shut down and reboot this server again.",
+    `Skipped because of --no-power: final action ${action}: ${clause(why)}.`,
+  "power-allowed": () =>
+    "This server is below its maxPowerActions limit again, so final actions may shut it down or reboot it.",
   "no-power": ({ me }) =>
-    `${me} runs with --no-power: it does not carry out final actions and fences that end a machine, and only logs them. A ` +
-    "group that does not stop here stays up, so two servers may carry it; a failover that waits for a fence waits for an " +
-    "operator.",
+    `${me} runs with --no-power: shutdowns, reboots and fencing are only logged, not carried out. A group ` +
+    "that fails to stop here stays up, so a split brain is possible; " +
+    "a failover that requires fencing waits for an operator.",
 
   // The agent around the engine.
-  "fence-ready": ({ fence, peer, found }) => `The fence ${fence} could stop ${peer}${foundText(found)}`,
+  "fence-ready": ({ fence, peer, found }) => `The fence ${fence} is able to power off ${peer}${foundText(found)}`,
   "fence-unready": ({ fence, peer, status, found }) => {
     const could = {
-      warning: `could stop ${peer}, with a warning`,
-      error: `can't stop ${peer}`,
-      unknown: `may be unable to stop ${peer}`,
+      warning: `is able to power off ${peer}, with a warning`,
+      error: `can't power off ${peer}`,
+      unknown: `may be unable to power off ${peer}`,
     }[status];
     return `The fence ${fence} ${could}${foundText(found)}`;
   },
@@ -394,93 +404,96 @@ const SENTENCES: Wording<Happenings> = {
   "preflight-unready": ({ message }) => `Preflight: ${message}.`,
   "key-changed": ({ accepted, waiting }) => {
     const keys = accepted === 1 ? "one key is" : `${accepted} keys are`;
-    const more = `; ${list(waiting)} ${waiting.length === 1 ? "does" : "do"} not have the first one yet`;
-    return `The key file was changed: ${keys} accepted now${waiting.length === 0 ? "" : more}.`;
+    const more = `; ${list(waiting)} ${waiting.length === 1 ? "does" : "do"} not have the first key yet`;
+    return `The cluster key file was changed: ${keys} accepted now${waiting.length === 0 ? "" : more}.`;
   },
-  "key-unusable": ({ message }) => sentence(`The agent goes on with the keys that it has: ${message}`),
+  "key-unusable": ({ message }) => sentence(`The agent keeps using its previous cluster keys: ${message}`),
   ...ACCESS_SENTENCES,
   ...DRILL_SENTENCES,
   ...NOTIFY_SENTENCES,
   ...COPY_SENTENCES,
   ...DROP_IN_SENTENCES,
   "state-folder-lost": ({ dir, message }) =>
-    `The state folder ${dir} is not well: ${message}. This server ends when it can't remember its next vote, and its ` +
-    "groups then go down here: move them away and repair it.",
-  "state-folder-back": ({ dir }) => `The state folder ${dir} can be used again.`,
+    `The state directory ${dir} is unusable: ${message}. The agent will exit when it can't persist its next ` +
+    "vote, and its groups will then stop here. Move them to another server, and repair the directory.",
+  "state-folder-back": ({ dir }) => `The state directory ${dir} is usable again.`,
   "history-waits": ({ problem }) =>
-    `The history is not written now: ${historyProblem(problem)}. The agent goes on, and writes it later.`,
-  "history-back": () => "The history is written again.",
+    `The history database can't be written: ${historyProblem(problem)}. The agent keeps running, ` +
+    "and will write the records later.",
+  "history-back": () => "The history database is being written again.",
   "history-damaged": ({ path }) =>
-    `The file of the history was damaged. It is now ${path}, and a new one has begun; the other servers still have their ` +
-    "own.",
+    `The history database was corrupt. It was moved to ${path}, and a new one was created; ` +
+    "the other servers still have their own history.",
   "state-lost": ({ message }) =>
-    `The state can't be written (${message}). Without memory there is no vote, so the agent ends.`,
-  "broken": ({ message, again }) => `${capital(message)}; the agent ${again ? "ends at once" : "leaves in order"}.`,
+    `The agent can't write its state (${message}). It can't vote without persisting its votes, so it is exiting.`,
+  "broken": ({ message, again }) =>
+    `${capital(message)}; the agent is ${again ? "exiting immediately" : "shutting down gracefully"}.`,
   "check-leftovers": ({ monitor, count, processes }) =>
-    `The checks of ${monitor} have left ${
-      count === 1 ? "a process" : `${count} processes`
-    } behind: ${processes}. Let ` +
-    "its program end what it starts, or every check adds more.",
+    `The checks of monitor ${monitor} have left ${count === 1 ? "a process" : `${count} processes`} running: ` +
+    `${processes}. Make the check program stop the processes that it starts, or every check will add more.`,
   "file-in-place": ({ digest, generation, by }) =>
-    `The file ${short(digest)}, generation ${generation}, is in place, by ${by}.`,
+    `Configuration ${short(digest)} (generation ${generation}) is in place, applied by ${by}.`,
   "file-fetched": ({ generation, peer }) =>
     `This server had an older cluster.yaml; it has fetched generation ${generation} from ${peer}.`,
-  "file-goes-on": ({ digest, changes }) => `The agent goes on with the file ${short(digest)}: ${takenUpText(changes)}.`,
-  "file-restarts": ({ digest }) => `The agent starts again with the file ${short(digest)}.`,
+  "file-goes-on": ({ digest, changes }) =>
+    `The agent reloaded configuration ${short(digest)} without restarting: ${takenUpText(changes)}.`,
+  "file-restarts": ({ digest }) => `The agent is restarting with configuration ${short(digest)}.`,
   "file-changed-by-hand": (facts) => sentence(capital(fileWaitText({ ...facts, kind: "changed-by-hand" }))),
-  "file-set-aside": ({ path, kept }) => `${path} had edits that are not in use, and was replaced. They are in ${kept}.`,
+  "file-set-aside": ({ path, kept }) =>
+    `${path} had unapplied edits, and was replaced. The edited file is saved as ${kept}.`,
   "file-warning": ({ path, message }) => sentence(`${path}: ${message}`),
-  "file-not-taken-up": ({ why }) => sentence(`The new cluster.yaml can't be taken up: ${fileWaitText(why)}`),
+  "file-not-taken-up": ({ why }) => sentence(`The new cluster.yaml can't be applied: ${fileWaitText(why)}`),
   "file-rejected": ({ digest, why, before }) =>
-    `No agent can start here with the file ${short(digest)}: ${startFailureText(why)}. This one goes on with the ` +
-    `previous one, from ${before}.`,
-  "not-prepared": ({ name, failure }) => `${name} can't be prepared on this server. ${quoted(failure)}`,
-  "mirror-failed": ({ name, failure }) => `The mirror ${name} does not work as it should here. ${quoted(failure)}`,
+    `The agent can't start here with configuration ${short(digest)}: ${startFailureText(why)}. ` +
+    `It is running the previous configuration, from ${before}.`,
+  "not-prepared": ({ name, failure }) => `Failed to preload what ${name} needs on this server. ${quoted(failure)}`,
+  "mirror-failed": ({ name, failure }) =>
+    `The mirror ${name} is not working correctly on this server. ${quoted(failure)}`,
   "mirror-removed": ({ name }) =>
-    `cluster.yaml has no mirror ${name} on this server any more, so it was taken down. Its data is still on the disk.`,
+    `The mirror ${name} is no longer configured for this server, so it was stopped. Its data is still on the disk.`,
   "mirror-not-removed": ({ name, failure }) =>
-    `cluster.yaml has no mirror ${name} here any more, but it still runs. ${quoted(failure)}`,
+    `The mirror ${name} is no longer configured for this server, but is still running. ${quoted(failure)}`,
   "leftovers": ({ group, me, processes }) =>
-    `${group} is down on ${me}, but what was started for it still runs: ${processes}. If it should not, let the stop ` +
-    "script end it.",
+    `${group} is down on ${me}, but processes that were started for it are still running: ${processes}. ` +
+    "If that is not intended, make the stop script stop them.",
 
   // The memory of the agent before.
-  "state-unreadable": ({ message, kept }) => `${message}. It is kept as ${kept}.`,
-  "state-missing": ({ path }) => `${path} is missing. It may have had a later state.`,
+  "state-unreadable": ({ message, kept }) => `${message}. The file is saved as ${kept}.`,
+  "state-missing": ({ path }) => `The state file ${path} is missing. It may have held the most recent state.`,
   "state-elsewhere": ({ me, path, message }) =>
-    `${path} ${message}. It may be older than the latest vote of ${me}, so it counts as no memory.`,
+    `${path} ${message}. It may be older than the latest vote of ${me}, so the votes saved in it are not trusted.`,
   "wishes-forgotten": ({ path, names }) =>
-    `${path}: the requests of operators for ${list(names)} are damaged, so this server ignores them. If the other ` +
-    "servers have them, it gets them from there.",
+    `${path}: the saved operator requests for ${list(names)} are corrupt, so this server ignores them. ` +
+    "It will get them from the other servers if they have them.",
 
   // Watchdog and dead man's switches.
   "watchdog-not-set": ({ device, message }) => `The timeout of the watchdog ${device} could not be set: ${message}.`,
   "watchdog-unstoppable": ({ device }) =>
-    `The watchdog ${device} was loaded with nowayout: once a group was up here, only a running agent keeps this machine ` +
-    "from a reset, also after its groups are down.",
+    `The watchdog ${device} was loaded with nowayout: once a group has run here, ` +
+    "the machine resets whenever the agent is not running, even after its groups have stopped.",
   "watchdog-unused": ({ without, message }) =>
-    `${message}. The ${without} ${without === "agent" ? "runs" : "starts"} without it, because it is not required.`,
+    `${message}. The ${without} ${without === "agent" ? "runs" : "starts"} without the watchdog, ` +
+    "because the watchdog is not required.",
   "watchdog-starves": ({ device, resetMs }) =>
-    `The watchdog ${device} is not fed any more, because a group without a lease is not down yet. The machine is reset ` +
-    `${duration(resetMs)} after it was fed last.`,
+    `The agent has stopped feeding the watchdog ${device}, because a group whose lease has expired is not ` +
+    `down yet. The machine will reset ${duration(resetMs)} after the watchdog was last fed.`,
   "watchdog-not-fed": ({ device, message }) => `The watchdog ${device} can't be fed: ${message}.`,
   "watchdog-withheld": ({ device }) =>
-    `The watchdog ${device} is left alone because of --no-power: an agent that hangs resets nothing.`,
+    `The watchdog ${device} is not used because of --no-power: the machine will not reset if the agent hangs.`,
   ...SWITCH_SENTENCES,
   ...failedStopSentences(clause),
 
   // Interconnect.
   "traffic-refused": ({ what, why, from, times }) =>
-    `A ${what} on the interconnect was refused: ${worded(REFUSALS, why)}${from === undefined ? "" : ` (from ${from})`}${
-      repeated(times)
-    }.`,
+    `Rejected a ${what === "question" ? "request" : what} on the interconnect: ${worded(REFUSALS, why)}` +
+    `${from === undefined ? "" : ` (from ${from})`}${repeated(times)}.`,
   "heartbeat-too-large": ({ maxBytes, times }) =>
     `A heartbeat is larger than ${maxBytes} bytes and can't be sent; use fewer groups${repeated(times)}.`,
   "packets-dropped": ({ peer, waiting, times }) =>
-    `Packets to ${peer} were dropped: ${waiting} of them wait for the network already${repeated(times)}.`,
+    `Dropped packets to ${peer}: ${waiting} packets are already queued for sending${repeated(times)}.`,
   "packet-not-sent": ({ what, address, message, times }) =>
     `A ${what} at ${address} could not be sent: ${message}${repeated(times)}.`,
-  "more-trouble": ({ times }) => `Other things were refused on the interconnect${repeated(times)}.`,
+  "more-trouble": ({ times }) => `Rejected further traffic on the interconnect for other reasons${repeated(times)}.`,
 };
 
 /** Returns a line of the journal as a sentence. */
@@ -494,9 +507,9 @@ export function historyProblem({ kind, message }: HistoryTrouble): string {
     case "full":
       return "its disk is full";
     case "slow":
-      return "its disk does not answer in time";
+      return "its disk is not responding in time";
     case "no-thread":
-      return `its thread does not run: ${message}`;
+      return `its writer thread is not running: ${message}`;
     default:
       return message;
   }
@@ -524,7 +537,7 @@ function short(digest: string): string {
 
 /** Returns how often something has happened since the last line about it, unless it was once. */
 function repeated(times: number): string {
-  return times > 1 ? `; ${times} times since the last line about it` : "";
+  return times > 1 ? `; ${times} times since this was last logged` : "";
 }
 
 function named(name: string | undefined): string {

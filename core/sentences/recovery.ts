@@ -6,16 +6,15 @@ import { list, quoted, type Wording } from "./words.ts";
 export const RECOVERY_SENTENCES: Wording<RecoveryHappenings> = {
   "restart-given-up": ({ monitor, afterMs, usualMs }) =>
     `Monitor ${monitor} still fails ${measured(afterMs)} after the restart, and a standby is ready. The service ` +
-    `normally needs ${measured(usualMs)}, and shows no progress. To wait longer, set activation.timeout.`,
+    `normally starts in ${measured(usualMs)}, and shows no progress. To wait longer, set activation.timeout.`,
   "service-kept": ({ monitor, because, failedOn, failure }) =>
     because === "refused"
-      ? `Monitor ${monitor} fails for its own credentials or trust, so nothing is restarted or moved. ${
-        quoted(failure)
-      }`
+      ? `Monitor ${monitor} fails because of its own credentials or certificate trust, ` +
+        `so nothing is restarted or moved. ${quoted(failure)}`
       : `Monitor ${monitor} has failed on ${list(failedOn)}. The check itself may be broken, so the service stays ` +
         `up. ${quoted(failure)}`,
   "recovery-deferred": ({ monitor, because }) =>
     `Monitor ${monitor} fails while the service ${
-      { mirror: "waits for its mirror", starting: "says that it is starting", overload: "is overloaded" }[because]
-    }, so the recovery waits.`,
+      { mirror: "waits for its mirror", starting: "reports that it is starting", overload: "is overloaded" }[because]
+    }, so recovery is deferred.`,
 };

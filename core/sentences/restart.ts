@@ -4,24 +4,23 @@ import type { RestartHappenings, RestartObstacle, RestartWhys } from "../cluster
 import type { Wording } from "./words.ts";
 
 const OBSTACLES: Readonly<Record<RestartObstacle, string>> = {
-  "earlier-release": "another server runs an earlier release; baton restart keeps them running",
-  "unconfirmed": "no other server or witness has confirmed in time that it will wait",
-  "watchdog": "the watchdog needs a running agent; baton restart keeps them running",
-  "configuration": "the next agent starts with another configuration",
+  "earlier-release": "another server runs an earlier release; use baton restart to keep the groups running",
+  "unconfirmed": "no other server or witness confirmed in time that it will wait for the restart",
+  "watchdog": "the watchdog needs a running agent; use baton restart to keep the groups running",
+  "configuration": "the agent will restart with a different configuration",
 };
 
 /** The clauses. */
 export const RESTART_CLAUSES: Wording<RestartWhys> = {
-  "inherited": () => "it kept running while the agent restarted",
+  "inherited": () => "the group kept running while the agent restarted",
   "agent-restarts": ({ server }) => `the agent of ${server} is restarting, and the group keeps running there`,
 };
 
 /** The sentences of the journal. */
 export const RESTART_SENTENCES: Wording<RestartHappenings> = {
   "restart-keeps": ({ group, withinMs }) =>
-    `${group} keeps running while the agent restarts. If the agent does not return, it fails over after ${
-      measured(withinMs)
-    }.`,
+    `${group} keeps running while the agent restarts. If the agent does not return, ` +
+    `the group fails over after ${measured(withinMs)}.`,
   "restart-stops": ({ cause }) => `This restart of the agent stops its groups: ${OBSTACLES[cause]}.`,
   "restart-expired": ({ group, peer }) =>
     `The agent of ${peer} has not confirmed its restart in time, so ${group} may fail over.`,

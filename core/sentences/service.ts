@@ -6,25 +6,26 @@ import type { Wording } from "./words.ts";
 /** The sentences about what the checks and probes say of a service. */
 export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
   "service-fails": ({ group, monitor, passedAgoMs }) =>
-    `${group} does not serve: ${monitor} has not passed ${
+    `${group} is not serving: monitor ${monitor} has not passed ${
       passedAgoMs === null ? "since its start" : `for ${measured(passedAgoMs)}`
     }.`,
   "service-answers": ({ group, monitor, again, kept }) =>
     kept
-      ? `${group} counts as serving again, although ${monitor} still fails.`
+      ? `${group} is considered to be serving again, although monitor ${monitor} still fails.`
       : again
-      ? `${group} counts as serving again: ${monitor} no longer fails.`
-      : `${group} has begun to answer ${monitor}.`,
+      ? `${group} is serving again: monitor ${monitor} no longer fails.`
+      : `${group} has started responding to monitor ${monitor}.`,
   "stray": ({ group, resource, me, is }) =>
-    `${resource} runs on ${me}, although ${group} is offline there. To do: ${strayRemedy(resource, me, is ?? null)}.`,
+    `${resource} is running on ${me}, although ${group} is offline there. ` +
+    `To fix this, ${strayRemedy(resource, me, is ?? null)}.`,
   "maintenance-wait": ({ resource, work, limitMs }) =>
     `Baton waits up to ${measured(limitMs)} before it recovers ${resource}: ${work}.`,
   "maintenance-over": ({ resource, outcome, waitedMs }) =>
     ({
       back: `${resource} is back after ${measured(waitedMs)}, without a recovery.`,
-      failed: `The work on ${resource} has ended after ${measured(waitedMs)}, and it has not come back.`,
-      timeout: `${resource} is not back after ${measured(waitedMs)} (maintenanceWait), so its failures count now.`,
-      dropped: `Baton no longer waits for the work on ${resource}.`,
+      failed: `Maintenance on ${resource} finished after ${measured(waitedMs)}, but the resource has not come back.`,
+      timeout: `${resource} is not back after ${measured(waitedMs)} (maintenanceWait), so failed checks now count.`,
+      dropped: `Baton is no longer waiting for the maintenance on ${resource}.`,
     })[outcome],
 };
 
@@ -32,14 +33,15 @@ export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
 export function strayRemedy(resource: string, server: string, is: Stray | null): string {
   switch (is?.kind) {
     case "unit":
-      return `find what starts it on ${server} (a package, a socket, Wants=), and there: systemctl disable --now ${is.name}`;
+      return `find what starts it on ${server} (a package, a socket, Wants=), and run there: ` +
+        `systemctl disable --now ${is.name}`;
     case "service":
       return `stop the service ${is.name} on ${server}, and set its startup type to Manual`;
     case "address":
       return `remove ${is.name} from the network interfaces of ${server}, and from its network settings`;
     case "mount":
-      return `unmount ${is.name} on ${server}, and see that nothing mounts it at a boot`;
+      return `unmount ${is.name} on ${server}, and make sure that nothing mounts it at boot`;
     default:
-      return `stop ${resource} on ${server} by hand, and find what has started it`;
+      return `stop ${resource} on ${server} manually, and find what started it`;
   }
 }

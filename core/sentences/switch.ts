@@ -5,55 +5,59 @@ import type { Wording } from "./words.ts";
 /** The sentences about dead man's switches. */
 export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
   "peer-died": ({ peer, group }) =>
-    `The agent of ${peer} has died. Its dead man's switch has stopped ${group}, and another server may carry it.`,
+    `The agent of ${peer} has died. Its dead man's switch has stopped ${group}, so another server may take over.`,
   "switch-fired": ({ group }) =>
-    `Emergency stop of ${group}: its dead man's switch has fired although the agent runs. See what held up the switch.`,
+    `Emergency stop (self-fencing) of ${group}: its dead man's switch fired although the agent is running. ` +
+    "Find out what delayed the switch.",
   "switch-tied": ({ group, message }) =>
-    `The dead man's switch of ${group} can't leave the cgroup or job of the agent (${message}). What ends all of that at once ` +
-    "(systemctl kill, a kernel without memory) ends both, and the group stays up beside its successor. Run the agent as " +
-    "root, or see baton check --here.",
+    `The dead man's switch of ${group} can't leave the agent's cgroup or job object (${message}). If all ` +
+    "processes in it are killed at once (systemctl kill, out of memory), the switch dies with the agent, and " +
+    "the group keeps running here while another server takes over. Run the agent as root, " +
+    "or see baton check --here.",
   "switch-lost": ({ group, message }) =>
-    `The dead man's switch of ${group} was killed, and can't be started again (${message}). Until it can, an agent that ` +
-    "dies or hangs leaves the group up. See what killed it, and whether this machine has memory and processes left.",
+    `The dead man's switch of ${group} was killed, and can't be restarted (${message}). Until it restarts, ` +
+    "nothing stops the group if the agent dies or hangs. Find out what killed it, " +
+    "and whether this machine has run out of memory or processes.",
   "switch-sees": ({ group }) =>
-    `Baton sees all of ${group}. If the agent dies, another server takes over as soon as the group is down here.`,
+    `Baton can track all processes and resources of ${group}. If the agent dies, ` +
+    "another server takes over as soon as the group has stopped here.",
   "switch-blind": ({ group, resource, blindness }) =>
-    `If the agent dies, another server takes ${group} over only after the detection time: ${
-      blindnessClause(resource, blindness)
-    }.`,
+    `If the agent dies, another server takes over ${group} only after the detection time: ` +
+    `${blindnessClause(resource, blindness)}.`,
   "lease-shortened": ({ group, resource, blindness }) =>
-    `Baton can't end ${group} at once, so it keeps more time to stop it, and a shorter lease: ${
-      blindnessClause(resource, blindness)
-    }. With a stopTime the group gets both.`,
+    `Baton can't kill ${group} instantly, so it shortens the group's lease to leave more time for stopping ` +
+    `it: ${blindnessClause(resource, blindness)}. Set stopTime on the group to get both the full lease and ` +
+    "the time to stop.",
   "members-awaited": ({ resource, processes }) =>
-    `The stop of ${resource} has ended, and Baton waits for its processes: ${processes}. If they are meant to stay, ` +
-    "write `leftovers: keep` under the resource.",
+    `The stop of ${resource} has finished, and Baton is waiting for its processes to exit: ${processes}. ` +
+    "If they are meant to keep running, set `leftovers: keep` on the resource.",
   "members-ended": ({ resource, processes, signal }) =>
-    `Processes of ${resource} have outlived its stop, and get ${signal}: ${processes}. If they are meant to stay, ` +
-    "write `leftovers: keep` under the resource.",
+    `Sending ${signal} to processes of ${resource} that are still running after its stop: ${processes}. ` +
+    "If they are meant to keep running, set `leftovers: keep` on the resource.",
   "stop-excused": ({ group, resource, message }) =>
-    `The stop of ${resource} fails while nothing of it runs (${message}). ${group} may start all the same. In an ` +
-    "emergency, only a stop that succeeds counts.",
+    `The stop command of ${resource} fails when the resource is not running (${message}). ` +
+    `${group} may start anyway, but self-fencing requires the stop command to succeed.`,
 };
 
 /** Returns why Baton can't see a resource end, and what would change that. */
 function blindnessClause(resource: string, blindness: Blindness): string {
   switch (blindness.kind) {
     case "no-command":
-      return `the dead man's switch has no command that takes ${resource} down`;
+      return `the dead man's switch has no command that stops ${resource}`;
     case "drop-in":
-      return `${resource} is a drop-in, whose end the dead man's switch can't see`;
+      return `${resource} is a drop-in, and the dead man's switch can't verify that a drop-in has stopped`;
     case "no-cgroup":
-      return `${resource} has no cgroup that shows all its processes; the agent needs root and cgroups of version 2`;
+      return `${resource} has no cgroup that tracks all its processes; the agent needs root and cgroup v2`;
     case "no-member":
-      return `the start of ${resource} has left no process whose end Baton could see`;
+      return `the start of ${resource} left no process that Baton can track`;
     case "client":
-      return `${resource} runs under another manager, of which Baton sees only ${blindness.process}`;
+      return `${resource} runs under another process manager, and Baton can track only its client ${blindness.process}`;
     case "escaped":
-      return `${blindness.process} runs outside the cgroup of ${resource}, so others may too`;
+      return `${blindness.process} runs outside the cgroup of ${resource}, so other processes may too`;
     case "unpausable":
       return `${resource} can't be paused (${blindness.why})`;
     case "login":
-      return `processes of ${resource} may have moved into the login ${blindness.login}; setpriv, unlike su, opens none`;
+      return `processes of ${resource} may have moved into the login session ${blindness.login}; use setpriv, ` +
+        "which unlike su opens no session";
   }
 }

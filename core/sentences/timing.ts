@@ -13,18 +13,15 @@ export function timingText(problem: TimingProblem): string {
       return `${problem.key} is ${problem.value}: it must be a number of milliseconds above 0`;
     case "two-carriers": {
       const { timing: { leaseMs, pauseMs, stopMs, detectionMs }, neededMs } = problem;
-      return `two servers could carry at once: (lease ${duration(leaseMs)} + pause ${duration(pauseMs)} + stop ${
-        about(stopMs)
-      }) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} is more than the detection time ${
-        duration(detectionMs)
-      }; a detection ` +
-        `time of ${noLess(neededMs)} would be safe`;
+      return `this timing allows a split brain: (lease ${duration(leaseMs)} + pause ${duration(pauseMs)} + stop ` +
+        `${about(stopMs)}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} for clock drift exceeds the detection time ` +
+        `${duration(detectionMs)}; a detection time of ${noLess(neededMs)} would be safe`;
     }
     case "lease-too-short": {
       const { timing: { intervalMs, leaseMs }, worstMs, enoughMs } = problem;
       return `a healthy server would lose its lease: heartbeat interval ${duration(intervalMs)} * ` +
         `${2 + LOST_HEARTBEATS} + round trip ${duration(ROUND_TRIP_MS)} = ${duration(worstMs)} is not less than the ` +
-        `lease ${duration(leaseMs)}; an interval of ${noMore(enoughMs)} would do`;
+        `lease ${duration(leaseMs)}; an interval of ${noMore(enoughMs)} would be short enough`;
     }
   }
 }

@@ -27,43 +27,42 @@ import { RESTART_CLAUSES } from "./restart.ts";
 const CLAUSES: Wording<Whys> = {
   // The reasons for which a group is where it is, or leaves.
   "agent-started": () => "the agent has just started",
-  "never-active": () => "nothing of it has been active since the agent started",
+  "never-active": () => "the group has not run here since the agent started",
   "sweep-failed": ({ group, failure, blocked }) =>
     blocked
-      ? `the stop of ${group} still fails ${quoted(failure)}`
-      : `what an earlier agent left of ${group} can't be removed ${quoted(failure)}`,
+      ? `stopping ${group} still fails ${quoted(failure)}`
+      : `startup cleanup failed to stop what a previous agent left running of ${group} ${quoted(failure)}`,
   "chosen": ({ placement, before }) => clause(placement) + (before === null ? "" : `; ${clause(before)}`),
   "start-failed": ({ resource, failure }) => `the resource ${resource} failed to start ${quoted(failure)}`,
   "stop-failed": ({ resource, failure }) => `the resource ${resource} failed to stop ${quoted(failure)}`,
-  "left-over": ({ group, failure }) => `something of ${group} is still up ${quoted(failure)}`,
+  "left-over": ({ group, failure }) => `part of ${group} is still running ${quoted(failure)}`,
   "stop-timeout": ({ group, withinMs }) => `${group} did not stop within ${measured(withinMs)}`,
   "stop-again": ({ failure, again }) => `${clause(failure)}; ${clause(again)}`,
-  "stopped": ({ by }) => `${asker(by)} stopped it`,
-  "moved": ({ by, to }) => `${asker(by)} moved it to ${to}`,
-  "asked-again": ({ by }) => `${asker(by)} asked again`,
-  "asked-to-leave": ({ by }) => `${by} asked for it`,
-  "leaves": ({ server }) => `${server} leaves`,
+  "stopped": ({ by }) => `${asker(by)} stopped the group`,
+  "moved": ({ by, to }) => `${asker(by)} moved the group to ${to}`,
+  "asked-again": ({ by }) => `${asker(by)} repeated the request`,
+  "asked-to-leave": ({ by }) => `${by} requested it`,
+  "leaves": ({ server }) => `${server} is leaving the cluster`,
   "monitor-error": ({ monitor, failure, step }) =>
     `monitor ${monitor} is in error ${quoted(failure)}${step === undefined ? "" : `, ${stepText(step)}`}`,
-  "lease-ended": ({ group, why }) => `the lease of ${group} has ended: ${clause(why)}`,
+  "lease-ended": ({ group, why }) => `the lease of ${group} has expired: ${clause(why)}`,
   ...PAUSE_CLAUSES,
   ...RESTART_CLAUSES,
   ...FAILED_STOP_CLAUSES,
   "switch-fired": () => "the dead man's switch has fired",
-  "stood-still": ({ forMs }) => `nothing ran on this server for ${measured(forMs)}`,
+  "stood-still": ({ forMs }) => `this server stalled for ${measured(forMs)}`,
   "suspended": ({ forMs }) => `the machine was suspended for ${measured(forMs)}`,
-  "dual-active": ({ carriers }) => `two servers carried it, ${carriersText(carriers)}`,
+  "dual-active": ({ carriers }) => `the group was active on two servers (split brain), ${carriersText(carriers)}`,
 
   // The reasons that have to do with a freeze.
-  "frozen": ({ group, server }) => `${group} is frozen on ${server}, and no other server gets it`,
+  "frozen": ({ group, server }) => `${group} is frozen on ${server}, so no other server may run it`,
   "adopted": () => "the group is frozen, and the agent has found it running",
-  "not-adopted": ({ failure }) => `the group was frozen, and does not run as it did ${quoted(failure)}`,
+  "not-adopted": ({ failure }) => `the group was frozen, and is no longer running as it was ${quoted(failure)}`,
   "adoption-waits": ({ group, thawed }) =>
-    `the agent looks whether all of ${group} still runs${
-      thawed ? "; if nothing can tell, it starts the group again" : ""
-    }`,
+    `the agent is checking whether all of ${group} is still running` +
+    (thawed ? "; if that can't be determined, it will restart the group" : ""),
   "freeze-waits": ({ group, votes, needed, alone }) =>
-    `the freeze of ${group} needs ${needed} votes that remember it${alone ? ", and not all on one disk" : ""}; ` +
+    `the freeze of ${group} must be recorded by ${needed} voters${alone ? ", and not all on one disk" : ""}; ` +
     `so far: ${votes.length === 0 ? "none" : `${votes.length} (${voters(votes).join(", ")})`}`,
   "thaw-waits": ({ group, missing = [], voteAt }) =>
     voteAt !== undefined
@@ -71,251 +70,278 @@ const CLAUSES: Wording<Whys> = {
       : `${group} stays frozen until a majority confirms its lease and its dead man's switch is armed${
         missing.length > 0 ? `; there is no confirmation from ${list(missing)}` : ""
       }`,
-  "pin-ended": ({ group }) => `${group} was frozen here, and somebody has confirmed that this server is off`,
-  "file-changes": () => "its server is taking up another configuration",
+  "pin-ended": ({ group }) => `${group} was frozen here, but this server has since been declared off`,
+  "file-changes": () => "its server is applying a new configuration",
   "not-whole": ({ resources }) => `${list(resources)} ${resources.length === 1 ? "is" : "are"} not up`,
   "unseen": ({ resource }) =>
-    `the next agent could not see whether ${resource} runs; add a monitor with ${resource} as its target`,
+    `a restarted agent could not determine whether ${resource} is running; ` +
+    `add a monitor with ${resource} as its target`,
   "needs-its-agent": ({ server }) =>
-    `${server} can't be without its agent: its watchdog has nowayout, or its system does not tell one boot from the next`,
+    `the agent on ${server} must keep running: its watchdog has nowayout set, ` +
+    "or its operating system provides no way to detect a reboot",
 
   // The reasons for which a claim is withdrawn.
-  "outvoted": () => "another server has won the group meanwhile",
-  "not-agreed": ({ withinMs }) => `no majority agreed within ${measured(withinMs)}`,
-  "not-wanted": () => "the group is to be stopped",
-  "steps-aside": ({ server, is, better }) => `${server} ${predicate(is)}, and ${better} can claim it at once`,
+  "outvoted": () => "another server has acquired the group in the meantime",
+  "not-agreed": ({ withinMs }) => `a majority did not agree within ${measured(withinMs)}`,
+  "not-wanted": () => "a stop of the group has been requested",
+  "steps-aside": ({ server, is, better }) =>
+    `${server} ${predicate(is)}, and ${better} can acquire the group immediately`,
 
   // The reasons for which a server does not claim a group.
-  "manual-startup": () => "it is started by hand (startup: manual)",
-  "manual-failover": () => "it fails over by hand only (failover: manual)",
-  "not-its-server": ({ server }) => `${server} is not one of its servers`,
+  "manual-startup": () => "the group must be started manually (startup: manual)",
+  "manual-failover": () => "automatic failover is disabled for the group (failover: manual)",
+  "not-its-server": ({ server }) => `${server} is not one of the group's servers`,
   "server": ({ server, is }) => `${server} ${predicate(is)}`,
-  "carried": ({ server, status }) => `${server} has it (${status})`,
+  "carried": ({ server, status }) => `${server} holds the group (${status})`,
   "epochs-ended": ({ epoch }) =>
-    `there is no later epoch than ${epoch}, so something has damaged the state: stop all agents, and remove the state ` +
-    "folder of each",
-  "to-clear": () => "it only makes sure that the group runs nowhere as an earlier file had it",
-  "awaits-givers": ({ groups }) => `it may have a resource of ${list(groups)}, which must be seen down first`,
+    `the epoch has reached its maximum (${epoch}), so the saved state must be corrupt: stop all agents, ` +
+    "and remove the state directory on each server",
+  "to-clear": () =>
+    "the server is only verifying that the group no longer runs anywhere under a previous configuration",
+  "awaits-givers": ({ groups }) =>
+    `the group may have inherited a resource from ${list(groups)}, which must first be confirmed to be stopped`,
   "other-witness": ({ servers }) => `${list(servers)} may still count the votes of the previous configuration`,
-  "witness-later-file": ({ generation }) => `the witness demands generation ${generation} of the file`,
+  "witness-later-file": ({ generation }) => `the witness requires configuration generation ${generation}`,
   "move-held": ({ group, why }) => `${group} stays where it is, because it could not start again: ${clause(why)}.`,
-  "claim-pause": () => "it pauses after a claim that did not win",
+  "claim-pause": () => "the server is backing off after a failed attempt to acquire the group",
   "comes-before": ({ server, group, for: what, leftMs }) => {
-    const todo = { "to-be-heard": "be heard", "to-hear": `hear of ${group}`, "to-get-ready": "get ready" }[what];
-    return `${server} goes first, and has ${measured(leftMs)} more to ${todo}`;
+    const todo =
+      { "to-be-heard": "become reachable", "to-hear": `learn about ${group}`, "to-get-ready": "become ready" }[what];
+    return `${server} has priority, and has ${measured(leftMs)} left to ${todo}`;
   },
-  "runs-already": ({ server }) => `its service already runs on ${server}`,
-  "preexisting-elsewhere": ({ server }) => `${server} must first adopt or stop what ran there before the installation`,
-  "comes-before-soon": ({ server }) => `${server} goes first, and may be ready in a moment`,
-  "starts-after": ({ group, on }) => `it starts after ${group}, which ${comingText(on)}`,
-  "awaits-monitors": ({ monitors }) => `it has started, and ${list(monitors)} must pass before it is online`,
-  "stops-after": ({ groups }) => `it stops after ${list(groups)}`,
+  "runs-already": ({ server }) => `the group's service is already running on ${server}`,
+  "preexisting-elsewhere": ({ server }) =>
+    `${server} must first adopt or stop the service that ran there before Baton was installed`,
+  "comes-before-soon": ({ server }) => `${server} has priority, and may be ready shortly`,
+  "starts-after": ({ group, on }) => `the group starts after ${group}, which ${comingText(on)}`,
+  "awaits-monitors": ({ monitors }) => `the group has started, but ${list(monitors)} must pass before it is online`,
+  "stops-after": ({ groups }) => `the group stops after ${list(groups)}`,
   "starts-at-once": ({ server, limit }) =>
     `${server} starts no more than ${limit === 1 ? "one group" : `${limit} groups`} at a time`,
-  "late": ({ server, byMs, leftMs }) => `${server} was late by ${measured(byMs)}, ${noFurther(server, leftMs)}`,
+  "late": ({ server, byMs, leftMs }) =>
+    `the agent on ${server} was delayed by ${measured(byMs)}, ${noFurther(server, leftMs)}`,
   "lease-late": ({ server, group, leftMs }) =>
-    `the lease of ${group} on ${server} is confirmed late, ${noFurther(server, leftMs)}`,
+    `the lease of ${group} on ${server} is being renewed late, ${noFurther(server, leftMs)}`,
   "fencing": ({ servers }) => servers.map(fenceWait).join("; "),
-  "drains-after": ({ group }) => `${group} went first, and is not online elsewhere yet`,
+  "drains-after": ({ group }) => `${group} is being moved first, and is not online elsewhere yet`,
   "no-other-able": ({ before }) =>
-    before.length === 0 ? "it has no other server" : `no other server can take it: ${passedText(before)}`,
+    before.length === 0
+      ? "the group has no other server"
+      : `no other server can take over the group: ${passedText(before)}`,
 
   // The servers that placement names.
-  "asked-for": ({ by, server }) => `${asker(by)} asked for ${server}`,
-  "none-able": ({ before }) => `no server can carry it: ${passedText(before)}`,
-  "next": ({ server, before }) => `${server} is next: ${passedText(before)}`,
-  "had-it-last": ({ server }) => `${server} carried it last`,
-  "first": ({ server }) => `${server} is the first of its servers`,
-  "never-carried": () => "no server has carried it yet",
-  "carried-before": ({ server, epoch }) => `${server} carried it before, under epoch ${epoch}`,
-  "not-carried": () => "no server carries it",
-  "released": ({ server, epoch }) => `${server} has released epoch ${epoch}`,
+  "asked-for": ({ by, server }) => `${asker(by)} requested that the group run on ${server}`,
+  "none-able": ({ before }) => `no server can run the group: ${passedText(before)}`,
+  "next": ({ server, before }) => `${server} is the next candidate: ${passedText(before)}`,
+  "had-it-last": ({ server }) => `${server} ran the group last`,
+  "first": ({ server }) => `${server} is first in the group's server list`,
+  "never-carried": () => "no server has run the group yet",
+  "carried-before": ({ server, epoch }) => `the group previously ran on ${server} (epoch ${epoch})`,
+  "not-carried": () => "no server is running the group",
+  "released": ({ server, epoch }) => `${server} has released the group (epoch ${epoch})`,
 
   // The reasons for which votes are missing.
   "too-few-agree": ({ votes, total, needed, third }) =>
-    [`only ${votesText(votes, total)} would agree, and ${needed} are needed`, ...third.map(clause)].join("; "),
-  "never-confirmed": ({ needed, total }) => `fewer than ${needed} of ${total} votes have confirmed it`,
+    [`only ${votesText(votes, total)} would be granted, and ${needed} are needed`, ...third.map(clause)].join("; "),
+  "never-confirmed": ({ needed, total }) => `fewer than ${needed} of ${total} votes have confirmed the lease`,
   "last-confirmed": ({ needed, total, agoMs, limitMs, absent }) =>
-    [`${needed} of ${total} votes last confirmed it ${ago(agoMs)} (limit ${measured(limitMs)})`, ...absent.map(clause)]
-      .join("; "),
-  "holds-itself": ({ holder, epoch }) => `${holder} has it itself under epoch ${epoch}`,
+    [
+      `a majority (${needed} of ${total} votes) last confirmed the lease ${ago(agoMs)} (limit ${measured(limitMs)})`,
+      ...absent.map(clause),
+    ].join("; "),
+  "holds-itself": ({ holder, epoch }) => `${holder} holds the group itself (epoch ${epoch})`,
   "may-be-active": ({ holder, epoch, silentMs, ofMs }) =>
-    `${holder} may still carry it under epoch ${epoch}, until it has been silent for ${measured(ofMs)} (now ${
-      measured(silentMs)
-    })`,
+    `${holder} may still be running the group (epoch ${epoch}) until it has been unreachable for ` +
+    `${measured(ofMs)} (${measured(silentMs)} so far)`,
   "no-memory": ({ server, unheard }) =>
-    `${server} has no memory of earlier votes and waits until it has heard ${list(unheard)}`,
-  "vote-forgotten": ({ unheard }) => `it has no memory of earlier votes and waits until it has heard ${list(unheard)}`,
-  "vote-given": ({ to }) => `it left in order and gave its vote to ${to}, which has not given it back yet`,
+    `${server} has no saved votes, and can't vote until it has been in contact with ${list(unheard)}`,
+  "vote-forgotten": ({ unheard }) => `it has no saved votes, and must first be in contact with ${list(unheard)}`,
+  "vote-given": ({ to }) =>
+    `it transferred its vote to ${to} when it left the cluster, and ${to} has not returned the vote yet`,
   "no-tie-breaker": () => "there is no tie-breaker",
-  "tie-breaker-lost": () => "the tie-breaker is not reached",
+  "tie-breaker-lost": () => "the tie-breaker is unreachable",
   "tie-breaker-reached": ({ agoMs }) =>
-    `the tie-breaker was ${agoMs === null ? "never reached" : `reached ${ago(agoMs)}`}`,
+    `the tie-breaker ${agoMs === null ? "has never responded" : `last responded ${ago(agoMs)}`}`,
   "tie-breaker-new": ({ forMs, ofMs }) =>
-    `the tie-breaker counts once it has been reached for ${measured(ofMs)} (now ${measured(forMs)})`,
+    `the tie-breaker counts only after it has been reachable for ${measured(ofMs)} (${measured(forMs)} so far)`,
   "tie-breaker-other-times": ({ server }) =>
-    `the tie-breaker does not stand in for ${server}, which has other times in its cluster.yaml`,
+    `the tie-breaker can't replace the vote of ${server}, which has different timing in its cluster.yaml`,
   "tie-breaker-not-silent": ({ server, silentMs, ofMs }) =>
-    `the tie-breaker stands in for ${server} once that has been silent for ${measured(ofMs)} (now ${
-      measured(silentMs)
-    })`,
+    `the tie-breaker replaces the vote of ${server} only after ${server} has been unreachable for ` +
+    `${measured(ofMs)} (${measured(silentMs)} so far)`,
   "tie-breaker-restarted": ({ server, whom }) =>
-    `the tie-breaker does not stand in for ${server}, which has started again and does not hear ${whom}`,
+    `the tie-breaker can't replace the vote of ${server}, which has restarted and receives no heartbeats ` +
+    `from ${whom}`,
   "tie-breaker-unclear": ({ server, unclear }) =>
-    `the tie-breaker does not stand in for ${server}, which is there but is not understood: ${unclearText(unclear)}`,
+    `the tie-breaker can't replace the vote of ${server}, which is running but whose packets can't be read: ` +
+    unclearText(unclear),
   "fence-unclear": ({ server, unclear }) =>
-    `${server} is there but is not understood, and is not stopped for that: ${unclearText(unclear)}`,
+    `${server} is running but its packets can't be read, which is not a reason to fence it: ${unclearText(unclear)}`,
   "no-witness": () => "there is no witness",
-  "witness-lost": ({ message }) => `the witness is not reached: ${message}`,
+  "witness-lost": ({ message }) => `the witness is unreachable: ${message}`,
   "witness-empty": ({ group, unseen, differs }) =>
     differs
       ? `the witness has no record of ${group}, and the configuration of ${list(unseen)} has no such group`
-      : `the witness has no record of ${group}, and only a server that hears all others may begin one (missing: ${
-        list(unseen)
-      })`,
+      : `the witness has no record of ${group}, and only a server that can reach all other servers may create ` +
+        `one (missing: ${list(unseen)})`,
   "witness-forgot": ({ group, agoMs }) => `the witness lost its record of ${group} ${ago(agoMs)}`,
   "witness-waits": ({ holder, epoch, silentMs, ofMs }) =>
-    `the witness has promised it to ${holder} under epoch ${epoch}, until that has been silent for ${
-      measured(ofMs)
-    } (now ${measured(silentMs)})`,
-  "witness-knows": ({ holder, epoch }) => `the witness has promised it to ${holder} under epoch ${epoch}`,
-  "witness-silent": () => "the witness has not confirmed it since",
+    `the witness reserves the group for ${holder} (epoch ${epoch}) until ${measured(ofMs)} have passed without ` +
+    `a renewal (${measured(silentMs)} so far)`,
+  "witness-knows": ({ holder, epoch }) => `the witness has granted the group to ${holder} (epoch ${epoch})`,
+  "witness-silent": () => "the witness has not confirmed the lease since then",
 
   // The reasons for which another server is stopped.
-  "to-take-over": ({ group }) => `to take ${group} over`,
-  "carried-and-silent": ({ group }) => `it carried ${group} and is silent`,
-  "might-fence": ({ server, group }) => `it is silent, and might stop ${server} to take ${group} over`,
+  "to-take-over": ({ group }) => `that server must be off before ${group} can fail over`,
+  "carried-and-silent": ({ group }) => `that server was running ${group} and is unreachable`,
+  "might-fence": ({ server, group }) => `that server is unreachable, and might fence ${server} to take over ${group}`,
   "confirm-by-hand": ({ me, server }) =>
-    `${me} runs with --no-power and does not stop it; when ${server} is off for certain: baton confirm-stopped ${server} --yes`,
+    `${me} runs with --no-power and does not fence ${server}; once you are sure that ${server} is off, run: ` +
+    `baton confirm-stopped ${server} --yes`,
   "instance-terminated": ({ instance }) => `${instance} is terminated`,
-  "confirmed-by": ({ by }) => `${by} has made sure`,
+  "confirmed-by": ({ by }) => `${by} has confirmed that the server is off`,
 
   // The reasons that prevent a final action, or decide it.
-  "no-other-runs": () => "no other server runs",
-  "no-other-could": ({ groups }) => `no other server could carry ${list(groups)}`,
+  "no-other-runs": () => "no other server is running",
+  "no-other-could": ({ groups }) => `no other server could run ${list(groups)}`,
   "last-server": ({ why, cause }) => `${clause(why)} (lastServer: ${cause}: keep)`,
   "power-limit": ({ server, times, limit }) =>
-    `final actions have shut down or rebooted ${server} ${times} times within an hour, and ${limit} is the limit`,
+    `final actions have shut down or rebooted ${server} ${times} times within an hour, and the limit is ${limit}`,
   "still-confirmed": () =>
-    "a majority has confirmed since that no other server has it, so the machine stays on and the stop is tried again",
+    "a majority has since confirmed that no other server runs the group, " +
+    "so the machine stays on and the stop is retried",
   "power-withheld": ({ action, group }) =>
-    `the final action ${action} is not carried out because of --no-power, so ${group} may be up here while another ` +
-    "server carries it, and the stop is tried again",
-  "no-other-target": () => "no other server could take it",
+    `the final action ${action} is skipped because of --no-power, ` +
+    `so ${group} may be active both here and on another server; the stop is retried`,
+  "no-other-target": () => "no other server could take over the group",
 
   // The reasons for which a request is refused. They are whole sentences, for the person who asked.
   "no-group": ({ group, groups }) => `There is no group ${group}; the groups are ${groups.join(", ") || "none"}.`,
-  "no-server": ({ server, servers }) => `There is no other server ${server}; there are ${list(servers)}.`,
+  "no-server": ({ server, servers }) =>
+    `There is no other server named ${server}; the other servers are ${servers.join(", ") || "none"}.`,
   "no-monitor": ({ monitor, monitors }) =>
     `There is no monitor ${monitor}; the monitors are ${monitors.join(", ") || "none"}.`,
   "not-its-target": ({ server, group, servers, known }) =>
-    `${known ? `${server} does not have ${group}` : `There is no server ${server}`}; ` +
+    `${known ? `${server} is not configured to run ${group}` : `There is no server ${server}`}; ` +
     `the servers of ${group} are ${servers.join(", ")}.`,
   "target-unfit": ({ server, group, obstacle }) =>
     `${group} can't move to ${server}, which ${obstacleText(obstacle)}. First ${obstacleRemedy(obstacle, server)}. ` +
     `To try anyway: baton move ${group} ${server} --force`,
   "target-not-ready": ({ server, group, is }) => `${group} can't move to ${server}, which ${predicate(is)}.`,
   "intents-ended": ({ group, version }) => ended(group, version),
-  "not-off": ({ server, heardAgoMs }) => `${server} is not off: it was heard ${ago(heardAgoMs)}.`,
+  "not-off": ({ server, heardAgoMs }) => `${server} is not off: its last heartbeat arrived ${ago(heardAgoMs)}.`,
   "off-is-not-enough": ({ server }) =>
-    `That is not enough: this server has no saved votes, and only ${server} may know what it has promised. Start the agent of ${server} once.`,
+    `Confirming that ${server} is off is not enough: this server has no saved votes, ` +
+    `and only ${server} may know how this server has voted. Start the agent of ${server} once.`,
   "vote-is-away": ({ holder }) =>
-    `That is not enough: this server gave its vote to ${holder}, which may return with a majority. Start ${holder}, or a new instance with its name.`,
+    `This confirmation is not enough: this server transferred its vote to ${holder}, ` +
+    `which may come back with a majority. Start ${holder}, or a new instance with its name.`,
   "nothing-waits": () =>
-    "Nothing waits for that: cluster.yaml has no fence, and all servers that are heard are understood.",
+    "No confirmation is needed: cluster.yaml has no fence, and no server is sending unreadable packets.",
   "monitor-not-running": ({ monitor, server }) =>
-    `${monitor} does not run on ${server} now; ask the server on which its target is active.`,
-  "monitor-not-forced": ({ monitor, server }) => `${monitor} was not made to fail on ${server}.`,
-  "monitor-suspended": ({ monitor, by }) => `${monitor} is suspended by ${by}. First: baton resume ${monitor}`,
+    `Monitor ${monitor} is not running on ${server}; send the request to the server on which its target is active.`,
+  "monitor-not-forced": ({ monitor, server }) => `Monitor ${monitor} has no forced failure on ${server}.`,
+  "monitor-suspended": ({ monitor, by }) =>
+    `Monitor ${monitor} was suspended by ${by}. First run: baton resume ${monitor}`,
   "version-held-back": ({ version, old, unheard }) =>
     [
-      `Not every server is known to speak cluster version ${version}.`,
+      `Not every server is known to support cluster version ${version}.`,
       ...(old.length === 0 ? [] : [`Upgrade Baton on ${list(old)}.`]),
       ...(unheard.length === 0
         ? []
-        : [`Start the agent of ${list(unheard)}: it was not heard since this one started.`]),
+        : [`Start the agent of ${list(unheard)}: it has been unreachable since this agent started.`]),
     ].join(" "),
   "unknown-server": ({ server, servers }) => `There is no server ${server}; the servers are ${servers.join(", ")}.`,
   "requests-ended": ({ of, version }) => ended(of, version),
   "is-frozen": ({ group, server }) =>
-    `${group} is frozen${server === null ? "" : ` on ${server}`}. First type: baton thaw ${group}`,
+    `${group} is frozen${server === null ? "" : ` on ${server}`}. First run: baton thaw ${group}`,
   "not-frozen": ({ group }) => `${group} is not frozen.`,
   "not-online": ({ group }) => `${group} is not online. Only a group that is online can be frozen.`,
   "not-mirrored": ({ group }) => `The data of ${group} is not mirrored.`,
   "not-to-discard": ({ group, server, servers }) =>
-    `The copy of ${group} on ${server} can't be given up here. Ask ${list(servers)}, which would carry the group.`,
+    `The replica of ${group} on ${server} can't be discarded from this server. ` +
+    `Run the command on ${list(servers)}, which would take over the group.`,
   "is-there": ({ server, unclear }) =>
-    `${server} is there, so it may still write. Mend first why it is not understood: ${unclearText(unclear)}.`,
+    `${server} is running, so it may still be writing data. First fix the reason why its packets can't be ` +
+    `read: ${unclearText(unclear)}.`,
   "may-still-write": ({ server, why }) =>
-    `${server} may still write, so nobody knows yet what would be given up: ${clause(why)}.`,
+    `${server} may still be writing data, so it is not yet known what would be discarded: ${clause(why)}.`,
   "not-off-for-certain": ({ server }) =>
-    `${server} is silent, but may still run. Stop it, and type baton confirm-stopped ${server} first.`,
+    `${server} is unreachable, but may still be running. First power it off, ` +
+    `and run baton confirm-stopped ${server}.`,
   "has-all-data": ({ group, server }) =>
-    `${server} has all data of ${group}, so nothing has to be given up. Type: baton start ${group}`,
-  "discards-nothing": ({ group, server }) => `${server} carries ${group}, so nothing has to be given up.`,
+    `${server} has the current data of ${group}, so nothing needs to be discarded. Run: baton start ${group}`,
+  "discards-nothing": ({ group, server }) => `${group} is running on ${server}, so nothing needs to be discarded.`,
   "agent-stopping": () => "the agent is stopping",
 };
 
 /** The states of a copy, as the end of a sentence. */
 const COPIES: Readonly<Record<CopyState, string>> = {
-  "up-to-date": "has all data",
-  "outdated": "has an older copy of the data",
-  "inconsistent": "has an incomplete copy of the data",
-  "diskless": "has no copy of the data, because its disk has failed",
-  "unknown": "does not know the state of its copy of the data",
+  "up-to-date": "has an up-to-date replica",
+  "outdated": "has an outdated replica",
+  "inconsistent": "has an inconsistent replica",
+  "diskless": "has no replica, because its disk has failed",
+  "unknown": "does not know the state of its replica",
 };
 
 const CONDITIONS: Wording<Conditions> = {
-  "left": () => "has left in order",
-  "died": () => "has lost its agent",
-  "off": () => "is off for certain",
-  "unheard": () => "has not been heard yet",
-  "silent": ({ forMs }) => `has been silent for ${measured(forMs)}`,
-  "deaf": ({ whom }) => `is heard, but does not hear ${whom}`,
-  "confirms-late": ({ agoMs }) => `answers late: the latest heartbeat that it has confirmed was sent ${ago(agoMs)}`,
+  "left": () => "has left the cluster gracefully",
+  "died": () => "has no running agent, because its agent died",
+  "off": () => "is confirmed to be off",
+  "unheard": () => "has not been reachable yet",
+  "silent": ({ forMs }) => `has been unreachable for ${measured(forMs)}`,
+  "deaf": ({ whom }) => `sends heartbeats, but receives none from ${whom}`,
+  "confirms-late": ({ agoMs }) => `responds slowly: the latest heartbeat that it acknowledged was sent ${ago(agoMs)}`,
   "promised": ({ epoch, holder, asked }) =>
-    `has promised it to ${holder} under epoch ${epoch}, and does not confirm epoch ${asked}`,
-  "old-file": ({ generation }) => `does not run generation ${generation} of the file yet`,
-  "removed": ({ generation }) => `was removed from the cluster with generation ${generation} of the file`,
-  "makes-way": () => "takes up a new file",
-  "held-back": ({ why }) => `could not start it: ${clause(why)}`,
-  "has-other-file": ({ group }) => `has another cluster.yaml, without ${group}`,
-  "has-no-vote": ({ why }) => `has no vote: ${why === null ? "it gave it away" : clause(why)}`,
-  "sees-minority": ({ votes, total, needed }) => `sees only ${votesText(votes, total)} and needs ${needed}`,
-  "sweeping": ({ group }) => `is still removing what an earlier agent may have left of ${group}`,
-  "stuck": ({ why }) => `could not stop it: ${clause(why)}`,
-  "cools-down": ({ forMs }) => `failed to start it and cools down for ${measured(forMs)}`,
-  "excluded": ({ group, groups, rule }) => `carries ${list(groups)}, which must be apart from ${group} (rule ${rule})`,
-  "crowded": ({ groups, rule }) => `carries ${list(groups)}, which is better apart from it (rule ${rule})`,
-  "unwell": ({ monitor }) => `has the monitor ${monitor} in error`,
+    `has voted for ${holder} to run the group (epoch ${epoch}), and does not confirm epoch ${asked}`,
+  "old-file": ({ generation }) => `is not running configuration generation ${generation} yet`,
+  "removed": ({ generation }) => `was removed from the cluster in configuration generation ${generation}`,
+  "makes-way": () => "is applying a new configuration",
+  "held-back": ({ why }) => `could not start the group: ${clause(why)}`,
+  "has-other-file": ({ group }) => `has a different cluster.yaml that does not contain ${group}`,
+  "has-no-vote": ({ why }) =>
+    `has no vote: ${why === null ? "it has transferred its vote to another server" : clause(why)}`,
+  "sees-minority": ({ votes, total, needed }) =>
+    `has no quorum: it can reach only ${votesText(votes, total)} and needs ${needed}`,
+  "sweeping": ({ group }) => `has not finished the startup cleanup of ${group}`,
+  "stuck": ({ why }) => `could not stop the group: ${clause(why)}`,
+  "cools-down": ({ forMs }) => `failed to start the group and will not retry for ${measured(forMs)}`,
+  "excluded": ({ group, groups, rule }) =>
+    `runs ${list(groups)}, which must not share a server with ${group} (exclusion rule ${rule})`,
+  "crowded": ({ groups, rule }) =>
+    `runs ${list(groups)}, which should not share a server with the group (exclusion rule ${rule})`,
+  "unwell": ({ monitor }) => `reports an error from the monitor ${monitor}`,
   "unchecked": ({ monitor }) => `has not passed the monitor ${monitor} yet`,
-  "drained": ({ by, reason }) => `is drained by ${by}${reason === null ? "" : ` (${reason})`}`,
+  "drained": ({ by, reason }) => `was drained by ${by}${reason === null ? "" : ` (${reason})`}`,
   "unfit": ({ obstacle }) => obstacleText(obstacle),
   "has-errors": ({ count }) => `has ${count} recorded error${count === 1 ? "" : "s"}`,
-  "yields": ({ to }) => `gives way to ${to}, whose release can't hear it; upgrade ${to}, or stop its agent`,
+  "yields": ({ to }) =>
+    `is yielding to ${to}, whose Baton release can't read its heartbeats; upgrade ${to}, or stop the agent there`,
   "not-ready": () => "is not ready",
-  "copy-unseen": () => "has not looked at its copy of the data yet",
+  "copy-unseen": () => "has not checked its mirror replica yet",
   "copy": ({ state }) => COPIES[state],
   "copy-behind": ({ current, epoch, replaced, since }) =>
-    `${replaced ? "has another volume than before" : "has an older copy of the data"}: ${list(current)} went on ${
-      current.length === 1 ? "alone " : ""
-    }${since === undefined ? "" : `since ${since} `}under epoch ${epoch}`,
-  "copy-lacks": () => "has a copy of the data that has lacked something, and no carrier has seen it whole since",
+    `${replaced ? "has a replaced mirror volume" : "has an outdated replica"}: ${list(current)} continued writing ` +
+    `${current.length === 1 ? "alone " : ""}${since === undefined ? "" : `since ${since} `}(epoch ${epoch})`,
+  "copy-lacks": () => "has a replica that was missing data, and no active server has seen it fully synchronized since",
   "copy-doubted": () =>
-    "may have forgotten that its copy of the data lacks something, and the other copy is not connected or was replaced",
-  "copies-apart": () => "is not connected to another copy of the data, and nobody has recorded yet which is the latest",
+    "may have lost the record that its replica is missing data, " +
+    "and the other replica is disconnected or was replaced",
+  "copies-apart": () => "is not connected to another replica, and there is no record yet of which replica is current",
   "copy-unsure": ({ peer }) =>
-    `can't know whether ${peer} went on alone with later data, and waits until ${peer} is heard`,
+    `can't determine whether ${peer} has newer mirror data, and is waiting for ${peer} to become reachable`,
   "copy-unremembered": ({ peer }) =>
-    `can't know whether ${peer} went on alone with later data, because ${peer} has lost its memory`,
+    `can't determine whether ${peer} has newer mirror data, because ${peer} has lost its saved state`,
   "copy-forgotten": ({ votes, needed }) =>
-    `can't know whether another server went on alone with later data: ${needed} votes have to remember that, and ${
-      votes.length === 0 ? "none does" : `only ${list(voters(votes))} ${votes.length === 1 ? "does" : "do"}`
-    }`,
-  "disk-waits": ({ forMs }) => `has waited ${measured(forMs)} for its disk`,
-  "disk-took": ({ tookMs }) => `took ${measured(tookMs)} for the latest write to its disk`,
-  "answered-late": ({ byMs }) => `was answered ${measured(byMs)} late`,
-  "loses-leases": () => "has lost it twice soon after winning it",
+    "can't determine whether another server has newer mirror data: " +
+    `that requires the records of ${needed} voters, and ` +
+    (votes.length === 0
+      ? "no voter has one"
+      : `only ${list(voters(votes))} ${votes.length === 1 ? "has" : "have"} one`),
+  "disk-waits": ({ forMs }) => `has been waiting ${measured(forMs)} for a disk write`,
+  "disk-took": ({ tookMs }) => `took ${measured(tookMs)} for its latest disk write`,
+  "answered-late": ({ byMs }) => `had its heartbeats acknowledged only after ${measured(byMs)}`,
+  "loses-leases": () => "has twice lost a group's lease soon after acquiring it",
 };
 
 /** Returns the condition of a server as the end of a sentence that starts with the server's name. */
@@ -330,8 +356,8 @@ const ASKERS: Wording<Askers> = {
   "drain": ({ server, by }) => `the drain of ${server} (${by})`,
   "start-failed": ({ resource, server }) => `the failed start of ${resource} on ${server}`,
   "start-wait": ({ group, withinMs }) => `the wait for ${group} (not online within ${measured(withinMs)})`,
-  "freeze-refused": ({ server, why }) => `${server}, which could not freeze it: ${clause(why)}`,
-  "dual-active": ({ carriers }) => `the discovery of two carriers (${carriersText(carriers)})`,
+  "freeze-refused": ({ server, why }) => `${server}, which could not freeze the group: ${clause(why)}`,
+  "dual-active": ({ carriers }) => `the detection of a split brain between ${carriersText(carriers)}`,
 };
 
 /** Returns the author of a wish for a group. */
@@ -341,7 +367,7 @@ export function asker(by: Asker): string {
 
 /** Lists the carriers with their epochs. */
 export function carriersText(carriers: readonly Carrier[]): string {
-  return carriers.map(({ server, epoch }) => `${server} under epoch ${epoch}`).join(" and ");
+  return carriers.map(({ server, epoch }) => `${server} (epoch ${epoch})`).join(" and ");
 }
 
 /** The names of the steps of a recovery. */
@@ -361,7 +387,7 @@ export function stepText(step: Step): string {
 
 /** Returns why a server that is there is not understood. */
 export function unclearText(unclear: Unclear): string {
-  return unclear.cause === "impossible" ? "what it says can't be true" : unclear.message;
+  return unclear.cause === "impossible" ? "its heartbeats contain impossible values" : unclear.message;
 }
 
 /** Returns the text of a reason, without its full stop. */
@@ -371,17 +397,18 @@ export function clause(why: Why): string {
 
 /** Describes a group that another one starts after; `on` is the server that it is on its way to. */
 export function comingText(on: string | null): string {
-  return on === null ? "is not online" : `is on its way to ${on}`;
+  return on === null ? "is not online" : `is about to come online on ${on}`;
 }
 
 /** Says that nothing more can be asked, because versions have come to their end. */
 function ended(of: string, version: number): string {
-  return `Nothing new can be asked of ${of}: there is no later version than ${version}, so something has damaged the ` +
-    "state. Stop all agents, and remove the state folder of each.";
+  return `No further requests for ${of} can be accepted: the request counter has reached its maximum ` +
+    `(${version}), so the saved state must be corrupt. Stop all agents, ` +
+    "and remove the state directory on each server.";
 }
 
 function noFurther(server: string, leftMs: number): string {
-  return `so ${server} starts no further group until it is on time again, or for ${measured(leftMs)} at most`;
+  return `so ${server} starts no further group until it has caught up, for at most ${measured(leftMs)}`;
 }
 
 /** Returns "1 of 3 votes (server1)". */
@@ -402,12 +429,12 @@ function fenceWait(wait: FenceWait): string {
   const { server } = wait;
   switch (wait.kind) {
     case "stopping":
-      return `${server} has to be off first; stopping it has taken ${measured(wait.forMs)} so far`;
+      return `${server} must be fenced first; fencing has taken ${measured(wait.forMs)} so far`;
     case "failed":
-      return `${server} has to be off first, but could not be stopped for certain (${told(wait.said)}); ` +
-        `the next try comes in ${measured(wait.inMs)}`;
+      return `${server} must be fenced first, but is not confirmed to be off (${told(wait.said)}); ` +
+        `the next attempt is in ${measured(wait.inMs)}`;
     case "due":
-      return `${server} has to be off first, and will be stopped in ${measured(wait.inMs)}`;
+      return `${server} must be fenced first; fencing starts in ${measured(wait.inMs)}`;
   }
 }
 

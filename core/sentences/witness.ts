@@ -6,8 +6,8 @@
 
 /** Only an operator knows which of the two cases it is. */
 export const FOREIGN_REMEDY =
-  "give each cluster its own name or prefix; if the record is of former servers of this cluster, make " +
-  "sure that they are off, and delete it";
+  "use a different name or prefix for each cluster; if the record belongs to former servers of this " +
+  "cluster, make sure that they are off, and delete the record";
 
 /** A record, and whether its mark is that of this cluster: undefined if that is not known here, null without a mark. */
 export interface MarkedRecord {
@@ -26,11 +26,14 @@ export function foreignHolder(
   servers: readonly string[],
 ): string | undefined {
   const other = `another cluster named ${cluster} uses this record`;
-  const marked = `${other}: ${cluster}/${group} was written with another key, or by servers at other addresses`;
+  const marked =
+    `${other}: ${cluster}/${group} was written with a different cluster key, or by servers at other addresses`;
   if (isOwn === undefined) return `unless this server is new to its cluster, ${marked}`;
   if (isOwn !== null) return isOwn ? undefined : marked;
   if (holder === null || released || servers.includes(holder)) return undefined;
-  return `${other}: ${holder}, which holds ${cluster}/${group}, is not one of servers (${servers.join(", ")})`;
+  return `${other}: ${holder}, which holds ${cluster}/${group}, is not one of this cluster's servers (${
+    servers.join(", ")
+  })`;
 }
 
 /** Returns the same with the remedy. */

@@ -16,9 +16,9 @@ export type Wording<Kinds> = { readonly [Kind in keyof Kinds]: (facts: Kinds[Kin
 export function worded<Kinds>(words: Wording<Kinds>, of: { kind: keyof Kinds }): string {
   const word = Object.hasOwn(words, of.kind) ? words[of.kind] as (facts: unknown) => string : undefined;
   try {
-    return word?.(of) ?? `"${String(of.kind)}", which this version has no words for`;
+    return word?.(of) ?? `"${String(of.kind)}" (unknown to this version of Baton)`;
   } catch {
-    return `"${String(of.kind)}" with facts that this version does not know`;
+    return `"${String(of.kind)}" (with details that this version of Baton can't read)`;
   }
 }
 

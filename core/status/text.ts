@@ -31,10 +31,10 @@ export function renderReport(report: StatusReport, style: Style, details: readon
   const verdict = verdictLine(report, style);
   return [
     verdict,
-    ...wrapped(`as ${server} sees it at ${localTime(at)} (Baton ${version})`, "  ", "").map(style.dim),
+    ...wrapped(`as seen by ${server} at ${localTime(at)} (Baton ${version})`, "  ", "").map(style.dim),
     "",
     ...(groups.length === 0 ? ["No group is configured."] : table(
-      ["GROUP", "STATE", "SERVER", "SINCE", "RESERVE", ...(wide ? ["EPOCH", "LEASE", "OUTAGE"] : [])],
+      ["GROUP", "STATE", "SERVER", "SINCE", "STANDBY", ...(wide ? ["EPOCH", "LEASE", "OUTAGE"] : [])],
       groups.map((group) => groupRow(group, report, style, wide)),
       width,
     )),
@@ -43,7 +43,7 @@ export function renderReport(report: StatusReport, style: Style, details: readon
     ...problemLines(problems, style, Date.parse(at)),
     "",
     ...table(
-      ["SERVER", "STATE", "HEARD", ...(wide ? ["VOTES", "GROUPS"] : [])],
+      ["SERVER", "STATE", "LAST SEEN", ...(wide ? ["VOTES", "GROUPS"] : [])],
       servers.map(({ name, status, silentMs, left, drained, votes, groups }) => [
         { text: name },
         state(left ? "left" : drained && status === "online" ? "drained" : status, style),
@@ -123,11 +123,8 @@ function latestChange({ latestChange, at }: StatusReport): string[] {
 function slowStopLines({ name, slowStop }: GroupReport): string[] {
   if (slowStop === undefined) return [];
   const { tookMs, getsMs } = slowStop;
-  const text =
-    `The latest stop of ${name} here took ${measured(tookMs)}. An emergency would cut it off after ${
-      measured(getsMs)
-    }. ` +
-    "To give it more, add to the group:";
+  const text = `The latest stop of ${name} on this server took ${measured(tookMs)}. ` +
+    `Self-fencing would cut it off after ${measured(getsMs)}. To allow more time, add this to the group:`;
   // The next stop may be slower.
   return ["", ...wrapped(text, "  ", ""), `  stopTime: ${Math.ceil(1.5 * tookMs / 1_000)}s`];
 }
@@ -172,12 +169,12 @@ function voteLines({ votes, groups, servers }: StatusReport, style: Style): stri
   const all = new Set([...servers.map(({ name }) => name), ...others.map(({ kind }) => `(${kind})`)]);
   const missing = visible.length < total ? [...all].filter((vote) => !visible.includes(vote)) : [];
   const without = missing.length === 0 ? "" : ` (missing: ${list(voters(missing))})`;
-  const text = `Votes: ${visible.length} of ${total} in sight${without}, ${majority} needed` +
+  const text = `Votes: ${visible.length} of ${total} reachable${without}, ${majority} needed` +
     leases.map((lease) => `; ${lease}`).join("");
   return [
     ...wrapped(text, "  ", "").map(enough ? same : style.bad),
     ...others.flatMap(({ kind, name, reached, message }) => {
-      const is = reached === null ? "not asked yet" : reached ? "reached" : `not reached: ${message}`;
+      const is = reached === null ? "not checked yet" : reached ? "reachable" : `unreachable: ${message}`;
       const weak = kind === "witness" ? "" : " (a weak vote)";
       return wrapped(`The ${kind}${name === kind ? "" : ` ${name}`}${weak}: ${is}`, "  ", "").map(
         reached === false ? style.warn : same,

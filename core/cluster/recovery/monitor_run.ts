@@ -315,7 +315,7 @@ export class MonitorRun {
     this.#watchDelay(found);
     const verdict: EngineVerdict = this.state.forcedBy === null ? found : {
       status: "error",
-      message: `${this.state.forcedBy} makes it fail; the check itself found: ${found.status}`,
+      message: `${this.state.forcedBy} forced this failure; the actual check result is: ${found.status}`,
     };
     // An unconfirmed role takes no address away, but none may come up on it.
     if (verdict.symptom === "role-unknown" && this.spec.checks && this.state.grace) {

@@ -223,11 +223,11 @@ class StopRun {
   /** Returns why the pause has to end. */
   *#hold(): Phase<string> {
     const unconfirmed = yield* this.#failureOf(this.#beginBy({ do: "confirm-freeze" }, this.#times.confirmUntilMs));
-    if (unconfirmed) return `the freeze was not confirmed: ${unconfirmed.message}`;
+    if (unconfirmed) return `the processes were not confirmed to be paused: ${unconfirmed.message}`;
     this.port.report({ kind: "paused" });
     const failure = yield* this.#failureOf(this.#begin({ do: "hold" }, Infinity));
     this.#times = timesOf(this.request, this.port.nowMs());
-    return failure?.message ?? "it was not held";
+    return failure?.message ?? "the pause was not maintained";
   }
 
   *removeAddresses(): Phase {

@@ -93,7 +93,7 @@ export function newTieBreaker(): TieBreakerState {
     sinceMs: Infinity,
     steadyMs: Infinity,
     reached: null,
-    message: "not asked yet",
+    message: "not checked yet",
   };
 }
 

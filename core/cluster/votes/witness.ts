@@ -118,7 +118,7 @@ export interface WitnessState {
 /** Returns the state before the first question. */
 export function newWitness({ groups, witness }: ClusterSpec): WitnessState {
   const pages = witness ? groups.map(({ name }) => [name, newPage()] as const) : [];
-  return { reached: null, message: "not asked yet", pages: new Map(pages), requests: 0, writes: 0 };
+  return { reached: null, message: "not checked yet", pages: new Map(pages), requests: 0, writes: 0 };
 }
 
 /** Returns the page of a group whose record was not read yet. */
@@ -315,7 +315,7 @@ export class Witness {
     const { nowMs, spec: { timing } } = this.local;
     // The answer never came, so the request counts as lost.
     if (page.askedMs !== null && nowMs - page.askedMs >= timing.leaseMs) {
-      const failure = { symptom: "store-silent", message: "no answer in time" };
+      const failure = { symptom: "store-silent", message: "no response in time" };
       this.#unreached(page, { message: failure.message, failure });
     }
     if (page.askedMs !== null) return;
@@ -357,7 +357,7 @@ export class Witness {
     page.writing = null;
     page.answeredMs = sentMs;
     page.dueMs = sentMs + this.local.spec.timing.leaseMs / READS_PER_LEASE;
-    this.#told(true, "it answered");
+    this.#told(true, "it responded");
     switch (outcome.kind) {
       case "written":
         if (written) {
@@ -530,7 +530,7 @@ export class Witness {
   }
 
   #lost(): Why {
-    return { kind: "witness-lost", message: this.state.reached ? "its last answer is too old" : this.state.message };
+    return { kind: "witness-lost", message: this.state.reached ? "its last response is too old" : this.state.message };
   }
 
   #told(reached: boolean, message: string, failure: Said = { message }): void {

@@ -10,14 +10,14 @@ import type { Words } from "./told.ts";
 
 /** Returns how to bring a server back that `me` does not hear. */
 export function bringBack({ server, left, silentMs, unclear, arriving }: Away, me: string): string {
-  if (unclear) return `make ${server} understood: baton explain ${server}`;
-  if (left) return `start the agent on ${server}, which has left in order`;
+  if (unclear) return `find out why the packets from ${server} can't be read: baton explain ${server}`;
+  if (left) return `start the agent on ${server}, which has left the cluster gracefully`;
   if (arriving.length > 0) {
-    return `let ${server} receive packets of ${me}: check that ${server} has the address ${list(arriving)}, and that ` +
-      "the firewalls allow UDP to it";
+    return `make sure that packets from ${me} reach ${server}: check that ${server} has the address ` +
+      `${list(arriving)}, and that the firewalls allow UDP to it`;
   }
-  const heard = silentMs === null ? "never heard" : `silent for ${measured(silentMs)}`;
-  return `bring back ${server} (${heard}): start its agent, or mend the network between it and ${me}`;
+  const heard = silentMs === null ? "no heartbeat received yet" : `unreachable for ${measured(silentMs)}`;
+  return `bring back ${server} (${heard}): start its agent, or fix the network between it and ${me}`;
 }
 
 /** Returns how to get enough votes, and what to do if that is impossible. */
@@ -27,14 +27,14 @@ export function votesTodo(votes: MissingVotes): string[] {
   const steps = [
     ...away.map((one) => bringBack(one, me)),
     ...unconfirmed.map((server) =>
-      `let packets from ${me} reach ${server}, which is heard, but does not confirm anything`
+      `make sure that packets from ${me} reach ${server}, which sends heartbeats but acknowledges none`
     ),
-    ...without.map((server) => `see why ${server} has no vote: baton status there`),
-    ...(tieBreaker === null ? [] : [`let the tie-breaker answer: ${tieBreaker}`]),
-    ...(witness === null ? [] : [`let the witness answer: ${witness}`]),
+    ...without.map((server) => `find out why ${server} has no vote: run baton status there`),
+    ...(tieBreaker === null ? [] : [`restore access to the tie-breaker: ${tieBreaker}`]),
+    ...(witness === null ? [] : [`restore access to the witness: ${witness}`]),
     ...fenceable.map(confirmOff),
   ];
-  return steps.length > 0 ? steps : [`wait a moment; if it does not end: baton explain ${me}`];
+  return steps.length > 0 ? steps : [`wait a moment; if the problem persists: baton explain ${me}`];
 }
 
 /** Returns what to do if servers without memory must hear others once before they vote. */
@@ -44,22 +44,24 @@ function firstStartTodo({ me, unheard, orOff, away }: MissingVotes): string[] {
   const silent = unheard.filter((server) => !unclear.some((one) => one.server === server));
   return [
     ...unclear.map((one) => bringBack(one, me)),
-    ...silent.map((server) => `start the agent on ${server}, or mend the network to it; it is needed only this once`),
-    ...(orOff ? silent.map((server) => `if ${server} can't come now: ${confirmOff(server)}`) : []),
+    ...silent.map((server) =>
+      `start the agent on ${server}, or fix the network to it; this contact is required only once`
+    ),
+    ...(orOff ? silent.map((server) => `if ${server} can't be started now: ${confirmOff(server)}`) : []),
     ...(orOff || silent.length === 0
       ? []
-      : [`if ${list(silent)} will never come: remove it from cluster.yaml on all servers, and restart their agents`]),
+      : [`if ${list(silent)} will never join: remove it from cluster.yaml on all servers, and restart their agents`]),
   ];
 }
 
 /** Returns what to do if a failover waits until a server is off for certain. */
 export function confirmOff(server: string): string {
-  return `make sure that ${server} is off, then: baton confirm-stopped ${server} --yes`;
+  return `make sure that ${server} is off, then run: baton confirm-stopped ${server} --yes`;
 }
 
 /** Returns how a drained server may take groups again. */
 export function endDrain(server: string): string {
-  return `when ${server} may take groups again: baton undrain ${server}`;
+  return `when ${server} should run groups again: baton undrain ${server}`;
 }
 
 /** Describes the votes that a server sees: "server1 sees 1 of 3 votes, and needs 2 to carry a group." */
@@ -70,7 +72,7 @@ export function votesText({ me, visible, total, majority, alone, voteless, away 
       away.length === 1 ? `${away[0]!.server} is` : "all of them are"
     } down.`
     : "";
-  return `${me} sees ${visible.length} of ${total} votes, and needs ${majority} to carry a group.${own}${cut}`;
+  return `${me} can reach ${visible.length} of ${total} votes, and needs ${majority} for quorum.${own}${cut}`;
 }
 
 /** Returns why a server could not take a group: "server2 has been silent for 12 s". */
@@ -86,9 +88,10 @@ export function makeReady(unready: Unready, group: string, me: string): string {
   if (unready.is?.kind === "unfit") return obstacleRemedy(unready.is.obstacle, server);
   if (unready.is?.kind === "drained") return endDrain(server);
   if (unready.is && isDiskless(unready.is)) {
-    return `see whether the disk of ${server} is sound; if it is, type there: baton mirror recover ${group} --yes`;
+    return `check that the disk of ${server} is healthy; if it is, run there: baton mirror recover ${group} --yes`;
   }
-  return `${failed ? `repair what failed on ${server}` : `see what ${server} waits for`}: baton explain ${group} there`;
+  return `${failed ? `fix the failure on ${server}` : `find out what ${server} is waiting for`}: ` +
+    `run baton explain ${group} there`;
 }
 
 /** Returns whether a server lacks its copy of mirrored data because the disk has failed. */
@@ -104,11 +107,11 @@ type Kinds = "server-drained" | "monitor-suspended" | "maintenance-wait";
 export const MAINTENANCE_WORDS: Words<Kinds> = {
   "server-drained": ({ by, reason, known, left }, { name }) => ({
     what: `${by} has drained ${name}${inBrackets(reason)}`,
-    why: `${known ? "" : `${name} may not have heard of it yet. `}${
+    why: `${known ? "" : `${name} may not have received the request yet. `}${
       left.length === 0
-        ? "It has no group, and takes none."
+        ? "It runs no groups, and will not take over any."
         : left.map(({ group, why }) =>
-          why === null ? `${group} is on its way to another server.` : `${group} stays for now: ${clause(why)}.`
+          why === null ? `${group} is moving to another server.` : `${group} stays for now: ${clause(why)}.`
         ).join(" ")
     }`,
     todo: [
@@ -117,16 +120,16 @@ export const MAINTENANCE_WORDS: Words<Kinds> = {
     ],
   }),
   "maintenance-wait": ({ server, work }, { name }) => ({
-    what: `Baton waits for a restart or upgrade of ${name} on ${server}`,
-    why: `Its checks fail${work === null ? "" : `: ${work}`}. The recovery begins when maintenanceWait is over.`,
-    todo: [`if the work needs longer: baton suspend ${name} --for 1h`],
+    what: `Baton is waiting for a restart or upgrade of ${name} on ${server}`,
+    why: `Its checks fail${work === null ? "" : `: ${work}`}. Recovery starts when maintenanceWait expires.`,
+    todo: [`if the maintenance takes longer: baton suspend ${name} --for 1h`],
   }),
   "monitor-suspended": ({ by, reason, leftMs, unheard }, { name }) => ({
     what: `${by} has suspended the monitor ${name}${inBrackets(reason)}`,
-    why: `Nobody would notice an error that it finds. ${
-      leftMs === null ? "It does not run again by itself." : `It runs again in ${measured(leftMs)}.`
-    }${unheard.length === 0 ? "" : ` On ${list(unheard)} it may still run, because they have not heard of it yet.`}`,
-    todo: [`when the work is done: baton resume ${name}`],
+    why: `Failures of its target go undetected. ${
+      leftMs === null ? "It stays suspended until you resume it." : `It resumes in ${measured(leftMs)}.`
+    }${unheard.length === 0 ? "" : ` It may still run on ${list(unheard)}, where the request has not arrived yet.`}`,
+    todo: [`when the maintenance is done: baton resume ${name}`],
   }),
 };
 
@@ -139,7 +142,7 @@ export function resetAfter(group: string, why: Why | null): string | undefined {
     if (is.kind === "unfit") return obstacleRemedy(is.obstacle, server);
   }
   if (!within(why, "has-errors") && !within(why, "cools-down")) return undefined;
-  return `repair what keeps ${group} from starting elsewhere, then: baton reset ${group}`;
+  return `fix what prevents ${group} from starting elsewhere, then run: baton reset ${group}`;
 }
 
 function inBrackets(reason: string | null): string {

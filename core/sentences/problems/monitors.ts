@@ -22,7 +22,9 @@ export const MONITOR_WORDS: Words<Kinds> = {
   "monitor-error": ({ failure, failures, server, kept }, { name, group }) => {
     const there = server === undefined ? "" : ` on ${server}`;
     if (kept) {
-      const cause = kept === "refused" ? "It fails for its own credentials or trust" : "No recovery has made it pass";
+      const cause = kept === "refused"
+        ? "The check fails because of its own credentials or certificate trust"
+        : "Recovery has not made the check pass";
       return {
         what: `the monitor ${name} is in error${there}`,
         why: `${cause}, so ${group ?? "its group"} stays up without a working check.${said(failure)}`,
@@ -30,26 +32,29 @@ export const MONITOR_WORDS: Words<Kinds> = {
       };
     }
     const failed = server !== undefined
-      ? "fails there"
+      ? "is failing there"
       : failures === 1
       ? "failed once"
       : `failed ${failures} times in a row`;
     return {
       what: `the monitor ${name} is in error${there}`,
       why: `It ${failed}${group === undefined ? "" : `, so clients of ${group} may not be served`}.${said(failure)}`,
-      todo: [`repair the cause: baton explain ${name}${there}`],
+      todo: [`fix the cause: baton explain ${name}${there}`],
     };
   },
   "group-unchecked": ({ server, failure, unserved }, { name, group = "its group" }) => ({
-    what: unserved ? `${group} does not answer on ${server}` : `nobody knows whether ${group} serves on ${server}`,
-    why: `No check of it has passed for long: ${name} ${unserved ? "gets no answer" : "can't check its target"}. ` +
-      `That starts no recovery.${said(failure)}`,
+    what: unserved
+      ? `${group} is not responding on ${server}`
+      : `it is unknown whether ${group} is serving on ${server}`,
+    why: `None of its checks has passed for a long time: the monitor ${name} ` +
+      `${unserved ? "gets no response" : "can't check its target"}. ` +
+      `This does not trigger a recovery.${said(failure)}`,
     todo: unserved
       ? [
         `if the service hangs: baton move ${group} SERVER; or baton stop ${group}, then baton start ${group}`,
-        `to let Baton do that: add onTimeout: recover to the recovery of ${name}`,
+        `to have Baton recover automatically: add onTimeout: recover to the recovery of ${name}`,
       ]
-      : [`repair the check: baton explain ${name} on ${server}`],
+      : [`fix the check: baton explain ${name} on ${server}`],
   }),
   "not-listening": ({ server, address, port }, { name, group = "its group" }) => ({
     what: `${group} does not listen on ${address}`,
@@ -58,25 +63,25 @@ export const MONITOR_WORDS: Words<Kinds> = {
     todo: [
       `on every server, make the service listen on ${address.includes(":") ? "::" : "0.0.0.0"} ` +
       `(PostgreSQL: listen_addresses = '*'), then restart it on ${server}`,
-      `or bind it to ${address}, and allow that before the address is there: ` +
+      `or bind it to ${address}, and allow binding before the address is added: ` +
       `sysctl net.${address.includes(":") ? "ipv6" : "ipv4"}.ip_nonlocal_bind=1`,
     ],
   }),
   "monitor-unsure": ({ status, failure }, { name }) => ({
-    what: status === "warning" ? `the monitor ${name} warns` : `the monitor ${name} can't check its target`,
-    why: status === "warning" ? quoted(failure) : `An error would not be noticed. ${quoted(failure)}`,
-    todo: [`repair the cause: baton explain ${name}`],
+    what: status === "warning" ? `the monitor ${name} reports a warning` : `the monitor ${name} can't check its target`,
+    why: status === "warning" ? quoted(failure) : `A failure would go undetected. ${quoted(failure)}`,
+    todo: [`fix the cause: baton explain ${name}`],
   }),
   "monitor-forced": ({ by }, { name }) => ({
-    what: `${by} makes the monitor ${name} fail`,
-    why: "Its own checks do not count meanwhile.",
+    what: `${by} has forced the monitor ${name} to fail`,
+    why: "The real results of its checks are ignored until the forced failure is cleared.",
     todo: [`when the test is over: baton fail ${name} --clear`],
   }),
   "failback-waits": ({ to, monitor, passesMs }, { name }) => ({
-    what: `the failback of ${name} to ${to} waits`,
+    what: `the failback of ${name} to ${to} is on hold`,
     why: monitor === null
-      ? `${name} has failed on ${to}. Nothing can show on a standby that it has recovered, and a blind return ` +
-        "would interrupt a working service. The failback waits for baton reset."
+      ? `${name} has failed on ${to}. Baton can't verify on a standby that the cause is fixed, ` +
+        "and an unverified failback would interrupt a working service. The failback waits for baton reset."
       : `The monitor ${monitor} must first pass${passesMs === null ? "" : ` for ${duration(passesMs)}`}.`,
     todo: [
       monitor === null
@@ -85,9 +90,9 @@ export const MONITOR_WORDS: Words<Kinds> = {
     ],
   }),
   "recovery-loop": ({ times }, { name }) => ({
-    what: `the recovery of ${name} does not help`,
-    why:
-      `It has begun ${times} times within an hour. Each time the monitor was normal for a while, then in error again.`,
-    todo: [`find the cause, for recovery can't remove it: baton explain ${name}`],
+    what: `recovery for the monitor ${name} keeps repeating`,
+    why: `Recovery has started ${times} times within an hour. ` +
+      "Each time the monitor passed for a while, then failed again.",
+    todo: [`find the root cause, which recovery can't fix: baton explain ${name}`],
   }),
 };

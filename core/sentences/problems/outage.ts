@@ -22,15 +22,16 @@ export function outageWords(cause: Outage, group: string): Told {
         why:
           `Its lease has expired. It resumes if a majority confirms ${server} ${inTime}, unless another server has ` +
           `taken it over.${votes ? ` ${votesText(votes)}` : ""}`,
-        todo: votes ? votesTodo(votes) : [`wait a moment; if it lasts: baton status on ${server}`],
+        todo: votes ? votesTodo(votes) : [`wait a moment; if this persists: baton status on ${server}`],
       };
     }
     case "first-start":
       return firstStartWords(cause.votes, group);
     case "dual-active":
       return {
-        what: `${group} is down, because two servers carried it`,
-        why: `${carriersText(cause.carriers)} had it at once. Both have stopped it, and wait for you.`,
+        what: `${group} is down after a split brain`,
+        why: `${carriersText(cause.carriers)} ran it at the same time. Both have stopped it, ` +
+          "and are waiting for an operator.",
         todo: [
           "compare the data of the service on both servers: each may have changes that the other lacks",
           `start it on the server with the data to keep: baton move ${group} SERVER`,
@@ -39,27 +40,27 @@ export function outageWords(cause: Outage, group: string): Told {
     case "given-up":
       return {
         what,
-        why: `It is kept down because of ${asker(cause.by)}.`,
-        todo: [`repair what failed (baton explain ${group}), then: ${start}`],
+        why: `Baton keeps it stopped because of ${asker(cause.by)}.`,
+        todo: [`fix the failure (see baton explain ${group}), then run: ${start}`],
       };
     case "asked-server-leaves":
       if (cause.alone) {
         return {
           what,
-          why: `${cause.server} leaves the cluster, and hears no other server that could take ${group}.`,
+          why: `${cause.server} is leaving the cluster, and can reach no other server that could take over ${group}.`,
           todo: [`when ${group} should run again: start the agents of its servers`],
         };
       }
       return {
         what: `${group} is not online on ${cause.server}`,
-        why: `${cause.server} leaves the cluster, and another server may take ${group}.`,
-        todo: [`ask another server: baton status there`],
+        why: `${cause.server} is leaving the cluster, and another server may take over ${group}.`,
+        todo: ["run baton status on another server"],
       };
     case "asked-elsewhere":
       return {
         what,
-        why: `${cause.server} is none of its servers, and does not know the reason.`,
-        todo: [`baton explain ${group} on ${list(cause.servers)} says why`],
+        why: `${cause.server} is not one of the group's servers, and does not know the reason.`,
+        todo: [`to find out why, run baton explain ${group} on ${list(cause.servers)}`],
       };
     case "fence":
       return {
@@ -67,49 +68,50 @@ export function outageWords(cause: Outage, group: string): Told {
         why:
           `${
             list(cause.servers.map(({ server }) => server))
-          } may still write data, and must be off before ${group} may start` +
+          } may still be writing data, and must be confirmed off before ${group} may start` +
           `${cause.servers.map(fenceText).join("")}.`,
         todo: [
           ...cause.servers.map(({ server }) => confirmOff(server)),
-          "repair the fence: baton explain fence",
+          "fix the fencing: baton explain fence",
         ],
       };
     case "frozen":
       return {
         what,
-        why: `It was frozen on ${cause.server}, and does not run there any more. No server starts it before a thaw.`,
+        why:
+          `It was frozen on ${cause.server}, and is no longer running there. No server starts it until it is thawed.`,
         todo: [`baton thaw ${group}`],
       };
     case "starts-after":
       return {
         what,
         why: `It starts after ${list(cause.groups)}, which ${cause.groups.length === 1 ? "is" : "are"} down too.`,
-        todo: cause.groups.map((other) => `start ${other} first: baton explain ${other} says what it needs`),
+        todo: cause.groups.map((other) => `start ${other} first: baton explain ${other} shows what it needs`),
       };
     case "no-server-ready":
       return {
         what,
-        why: `No server can take it: ${cause.servers.map(unreadyText).join("; ")}.`,
+        why: `No server can run it: ${cause.servers.map(unreadyText).join("; ")}.`,
         todo: [
           // A copy that lacks something needs the other one, or what follows.
           ...cause.servers.filter(({ is }) => is === null || !lacksData(is) || isDiskless(is)).map((one) =>
-            makeReady(one, group, "the others")
+            makeReady(one, group, "the other servers")
           ),
           ...discardTodo(cause.discard, group),
-          `then, to try again at once: ${start}`,
+          `then, to retry immediately: ${start}`,
         ],
       };
     case "failover-by-hand":
       return {
         what,
-        why: "Its failover is by hand (failover: manual).",
-        todo: [`start it: ${start}, or on a certain server: baton move ${group} SERVER`],
+        why: "Automatic failover is disabled for it (failover: manual).",
+        todo: [`start it: ${start}, or on a specific server: baton move ${group} SERVER`],
       };
     case "not-understood":
       return {
         what,
-        why: `It waits: ${clause(cause.waiting)}.`,
-        todo: cause.away.map((one) => bringBack(one, "the others")),
+        why: `It is waiting: ${clause(cause.waiting)}.`,
+        todo: cause.away.map((one) => bringBack(one, "the other servers")),
       };
     case "on-its-way":
       return onItsWay(cause, group);
@@ -121,10 +123,9 @@ export function firstStartWords(votes: MissingVotes, group: string): Told {
   const { unheard } = votes;
   const missing = list(unheard);
   return {
-    what: `${group} waits for ${missing}`,
-    why: `A server without memory votes only after it has heard every other server once, because ${
-      unheard.length === 1 ? missing : "one of them"
-    } may carry ${group}.`,
+    what: `${group} is waiting for ${missing}`,
+    why: "A server with no saved votes, such as a new one, can't vote until it has been in contact with every " +
+      `other server once, because ${unheard.length === 1 ? missing : "one of them"} may be running ${group}.`,
     todo: votesTodo(votes),
   };
 }
@@ -137,14 +138,13 @@ function discardTodo(choices: readonly Discard[], group: string): string[] {
   if (others.length === 0) {
     const { keeps, gives } = first;
     return [
-      `if what only ${gives} may have is lost for good: ${
-        command(gives)
-      }, on ${gives} first if it runs, then on ${keeps}`,
+      `if the data that only ${gives} may have is permanently lost, run ${command(gives)}, ` +
+      `first on ${gives} if it is up, then on ${keeps}`,
     ];
   }
   return [
-    "compare the copies: baton mirror status on each server",
-    `then give up what only one of them has, on that server first: ${command("SERVER")}`,
+    "compare the replicas: run baton mirror status on each server",
+    `then discard the changes of one server, running the command on that server first: ${command("SERVER")}`,
   ];
 }
 
@@ -156,8 +156,8 @@ function onItsWay(
   if (server !== null && status === "offline-failure") {
     return {
       what: `${group} is down`,
-      why: `${server} could not stop all of it, so it does not start by itself.`,
-      todo: [`see what is left of it: baton explain ${group} on ${server}`],
+      why: `${server} could not stop the whole group, so it will not start automatically.`,
+      todo: [`find out what is still running: baton explain ${group} on ${server}`],
     };
   }
   if (server !== null && checks.length > 0) {
@@ -165,7 +165,7 @@ function onItsWay(
       `The start is waiting for the check ${monitor} to pass.${failure ? ` ${quoted(failure)}` : ""}`
     );
     return {
-      what: `${group} starts on ${server}`,
+      what: `${group} is starting on ${server}`,
       why: results.join(" "),
       todo: [`if the service should be up by now: baton explain ${checks[0]!.monitor} on ${server}`],
     };
@@ -173,8 +173,10 @@ function onItsWay(
   if (server !== null) {
     const stops = status === "offline-pending";
     return {
-      what: `${group} ${stops ? "stops" : "starts"} on ${server}`,
-      why: stops ? "Then a server starts it again." : "Clients are served when all of its resources are up.",
+      what: `${group} is ${stops ? "stopping" : "starting"} on ${server}`,
+      why: stops
+        ? "Once it has stopped, a server will start it again."
+        : "Clients are served when all of its resources are up.",
       todo: [`wait a moment; ${later} on ${server}`],
     };
   }
@@ -183,22 +185,25 @@ function onItsWay(
     : undefined;
   if (empty) {
     return {
-      what: `${group} is down, and waits for ${list(empty.unseen)}`,
+      what: `${group} is down, and is waiting for ${list(empty.unseen)}`,
       why: `The witness has no record of ${group}, so it can't tell whether another server is active.`,
-      todo: [...away.map((one) => bringBack(one, "the others")), ...empty.unseen.map((one) => `or ${confirmOff(one)}`)],
+      todo: [
+        ...away.map((one) => bringBack(one, "the other servers")),
+        ...empty.unseen.map((one) => `or ${confirmOff(one)}`),
+      ],
     };
   }
   return {
-    what: `${group} is down, and will start by itself`,
-    why: waiting === null ? "A server is about to take it." : `It waits: ${clause(waiting)}.`,
+    what: `${group} is down, and will start automatically`,
+    why: waiting === null ? "A server is about to start it." : `It is waiting: ${clause(waiting)}.`,
     todo: [
-      `wait a moment; ${later} on every server says what each waits for`,
-      ...away.map((one) => bringBack(one, "the others")),
+      `wait a moment; ${later} on each server shows what that server is waiting for`,
+      ...away.map((one) => bringBack(one, "the other servers")),
     ],
   };
 }
 
 function fenceText({ server, said }: Unfenced): string {
   const text = told(said);
-  return text === "" ? "" : `; the fence did not stop ${server}: ${text}`;
+  return text === "" ? "" : `; fencing did not power off ${server}: ${text}`;
 }

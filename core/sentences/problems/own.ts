@@ -18,59 +18,64 @@ type Kinds =
 /** The words. */
 export const OWN_WORDS: Words<Kinds> = {
   "state-folder": ({ message }, { name }) => ({
-    what: `${name} can't use its state folder`,
-    why: sentence(`${name} ends when it can't remember its next vote, and its groups then go down there: ${message}`),
-    todo: [`move its groups away, then repair the folder: baton explain state-folder`],
+    what: `${name} can't use its state directory`,
+    why: sentence(
+      `The agent on ${name} will exit when it can't persist its next vote, ` +
+        `and its groups will then stop there: ${message}`,
+    ),
+    todo: [`move its groups to another server, then repair the directory: baton explain state-folder`],
   }),
   "leaving": (_, { name }) => ({
-    what: `${name} leaves the cluster`,
-    why: "It stops its groups unless they are frozen, and other servers take them if they can.",
-    todo: ["wait until it has ended; another server shows the rest: baton status there"],
+    what: `${name} is leaving the cluster`,
+    why: "It is stopping its groups unless they are frozen, and other servers take them over if they can.",
+    todo: ["wait until its agent has exited, then run baton status on another server"],
   }),
   "power-withheld": ({ count, latest }, { name }) => ({
-    what: `${name} has withheld ${count === 1 ? "an action" : `${count} actions`} because of --no-power`,
+    what: `${name} has skipped ${count === 1 ? "a power action" : `${count} power actions`} because of --no-power`,
     why: latest.join(" "),
-    todo: ["see whether you want such actions before you restart it without --no-power"],
+    todo: ["make sure that you want such actions before you restart the agent without --no-power"],
   }),
   "file-differs": ({ is, waits }, { name }) => ({
-    what: is === "other" ? `${name} has another cluster.yaml` : `${name} still runs the previous cluster.yaml`,
+    what: is === "other" ? `${name} has a different cluster.yaml` : `${name} still runs the previous cluster.yaml`,
     why: sentence(
-      waits ? waitSentence(waits) : "Servers with different files may disagree about groups, times and votes",
+      waits ? waitSentence(waits) : "Servers with different configurations may disagree about groups, timing and votes",
     ),
     todo: [
       is === "other"
-        ? `on the server with the right file: baton reload`
-        : `see what it waits for: baton status on ${name}`,
+        ? `on the server with the correct cluster.yaml: baton reload`
+        : `find out what it is waiting for: baton status on ${name}`,
     ],
     ...waits && editWords(waits, name),
   }),
   "drop-ins-differ": ({ files }, { name }) => ({
-    what: `${name} has another version of ${list(files.map((file) => `plugins/${file}`))}`,
+    what: `${name} has a different version of ${list(files.map((file) => `plugins/${file}`))}`,
     why: "The same check or resource may behave differently after a failover.",
-    todo: ["on the server with the right version: baton reload"],
+    todo: ["on the server with the correct version: baton reload"],
   }),
   "key-change": ({ accepted, waiting }) => ({
-    what: "the key is being changed",
+    what: "the cluster key is being rotated",
     why: waiting.length === 0
       ? `${accepted} keys are valid, and all online servers have the new one.`
-      : `${list(waiting)} ${waiting.length === 1 ? "does" : "do"} not have the new one.`,
-    todo: [waiting.length === 0 ? "end the change: baton key --retire" : `copy the key file to ${list(waiting)}`],
+      : `${list(waiting)} ${waiting.length === 1 ? "does" : "do"} not have the new key.`,
+    todo: [waiting.length === 0 ? "finish the rotation: baton key --retire" : `copy the key file to ${list(waiting)}`],
   }),
   "history-waits": ({ problem }, { name }) => ({
-    what: `the history of ${name} is not written`,
-    why: sentence(`No group depends on it, and ${name} writes it later: ${historyProblem(problem)}`),
+    what: `${name} can't write its history database`,
+    why: sentence(
+      `No group depends on the history, and ${name} will write the records later: ${historyProblem(problem)}`,
+    ),
     todo: [
       problem.kind === "other-version"
-        ? "start the version that wrote the file, or move the file away: then a new one begins"
+        ? "run the Baton version that wrote the history file, or move that file away so that a new one is created"
         : problem.kind === "no-thread"
-        ? "look at the agent's limits on threads and memory; if they are not the cause, install Baton again"
-        : "look at the disk of its state folder with df: votes are written there too",
+        ? "check the agent's thread and memory limits; if they are not the cause, reinstall Baton"
+        : "check the disk of the state directory with df: votes are stored there too",
     ],
   }),
   "drop-in-outdated": ({ why }, { name }) => ({
     what: `the new version of the drop-in ${name} is not in use`,
     why: sentence(why),
-    todo: [`correct its file; the previous version goes on meanwhile`],
+    todo: [`fix the drop-in's file; the previous version stays in use until then`],
   }),
 };
 
@@ -82,15 +87,15 @@ function editWords(wait: FileWait, server: string): { what: string; todo: string
         ? { what: `the edited cluster.yaml of ${server} is not applied`, todo: [`on ${server}: baton reload`] }
         : {
           what: `the cluster.yaml of ${server} can't be used`,
-          todo: [`correct it, then on ${server}: baton reload`],
+          todo: [`fix cluster.yaml, then run on ${server}: baton reload`],
         };
     case "presented":
       return {
         what: `the edited cluster.yaml of ${server} is not committed yet`,
-        todo: [`restart Baton with the same file on all servers, or on ${server}: baton reload`],
+        todo: [`restart Baton with the same cluster.yaml on all servers, or run on ${server}: baton reload`],
       };
     case "drop-ins-unusable":
-      return { what: `a drop-in of ${server} can't be used`, todo: ["correct its file"] };
+      return { what: `a drop-in of ${server} can't be used`, todo: ["fix the drop-in's file"] };
   }
 }
 

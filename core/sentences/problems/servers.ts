@@ -32,20 +32,20 @@ type Kinds =
   | "replacement-waits"
   | "no-power";
 
-const PREFERRED = "Groups prefer other servers until it is well again.";
+const PREFERRED = "Groups prefer other servers until it is healthy again.";
 
 /** The words. */
 export const SERVER_WORDS: Words<Kinds> = {
   "no-majority": ({ votes }, { name }) => ({
-    what: `${name} sees too few votes to carry a group`,
+    what: `${name} has no quorum, so it can't run any group`,
     why: votesText(votes),
     todo: votesTodo(votes),
   }),
   "vote-unreachable": ({ vote, message, servers }, { name }) => ({
-    what: `the ${vote} ${name === vote ? "" : `${name} `}does not answer${servers ? ` ${list(servers)}` : ""}`,
+    what: `the ${vote} ${name === vote ? "" : `${name} `}is unreachable${servers ? ` from ${list(servers)}` : ""}`,
     why: sentence(`Its vote will be missing when a server fails: ${message}`),
     todo: [
-      `repair it, or the way to it: baton explain ${name === vote ? `${vote}-lost` : name}` +
+      `fix the ${vote}, or the network path to it: baton explain ${name === vote ? `${vote}-lost` : name}` +
       (servers ? ` on ${servers[0]}` : ""),
     ],
   }),
@@ -54,7 +54,7 @@ export const SERVER_WORDS: Words<Kinds> = {
     why: sentence(
       `Its vote will be missing when a server fails or is stopped: ${servers[0]} ${obstacleText(obstacle)}`,
     ),
-    todo: [obstacleRemedy(obstacle, list(servers)), "until then, stop no server"],
+    todo: [obstacleRemedy(obstacle, list(servers)), "until then, do not stop any server"],
   }),
   "witness-untested": ({ servers, obstacle }) => ({
     what: `writes to the witness are not tested on ${list(servers)}`,
@@ -62,120 +62,130 @@ export const SERVER_WORDS: Words<Kinds> = {
     todo: [obstacleRemedy(obstacle, list(servers))],
   }),
   "fence-failed": ({ said }, { name }) => ({
-    what: `the fence could not stop ${name}`,
-    why: sentence(`So ${name} may still be on: ${told(said)}`),
-    todo: [confirmOff(name), "repair the fence: baton explain fence"],
+    what: `fencing could not power off ${name}`,
+    why: sentence(`${name} may still be running: ${told(said)}`),
+    todo: [confirmOff(name), "fix the fencing: baton explain fence"],
   }),
   "fence-unready": ({ fence, status, found }, { name }) => ({
-    what: `the fence ${fence} ${status === "error" ? "can't" : "may be unable to"} stop ${name}`,
-    why: `A failover may wait for that. ${quoted(found)}`,
-    todo: ["repair it before it is needed: baton explain fence"],
+    what: `the fence ${fence} ${status === "error" ? "can't" : "may be unable to"} power off ${name}`,
+    why: `A failover that requires fencing may be blocked. ${quoted(found)}`,
+    todo: ["fix the fencing before it is needed: baton explain fence"],
   }),
   "server-unclear": ({ message }, { name }) => ({
-    what: `${name} is there, but is not understood`,
+    what: `${name} is running, but its packets can't be read`,
     why: sentence(`Its vote does not count: ${message}`),
     // No word of `confirm-stopped` here: the server is on.
-    todo: [`repair the cause: baton explain ${name}`],
+    todo: [`fix the cause: baton explain ${name}`],
   }),
   "server-silent": ({ me, away }, { name }) => ({
-    what: away.silentMs === null ? `${name} was never heard` : `${name} is silent`,
+    what: away.silentMs === null ? `${name} has not been reachable yet` : `${name} is unreachable`,
     why: away.arriving.length > 0
-      ? `Its packets arrive, but it does not receive those of ${me}.`
-      : "It is off, its agent does not run, or the network lets no UDP pass to the port of its interconnect.",
+      ? `Its packets arrive, but it receives none from ${me}.`
+      : "The server is off, its agent is not running, or the network blocks UDP to its interconnect port.",
     todo: [bringBack(away, me)],
   }),
   "server-not-ready": ({ unready }, { name, group = "a group" }) => ({
-    what: `${name} could not take ${group}`,
+    what: `${name} is not ready to take over ${group}`,
     why: sentence(unreadyText(unready)),
     todo: [
-      unready.found === null ? makeReady(unready, group, "the others") : `repair it: baton check --here on ${name}`,
+      unready.found === null
+        ? makeReady(unready, group, "the other servers")
+        : `fix the cause: baton check --here on ${name}`,
     ],
   }),
   "disk-slow": ({ is }, { name }) => ({
     what: `the disk of ${name} is slow`,
-    why: `It ${predicate(is)}. ${PREFERRED}`,
-    todo: [`see what uses the disk of ${name}, or take a faster one`],
+    why: `${name} ${predicate(is)}. ${PREFERRED}`,
+    todo: [`find out what is loading the disk of ${name}, or use a faster disk`],
   }),
   "server-late": ({ is }, { name }) => ({
     what: `${name} is slow`,
-    why: `It ${predicate(is)}. ${PREFERRED}`,
-    todo: [`see what keeps the processor or the network of ${name} busy`],
+    why: `${name} ${predicate(is)}. ${PREFERRED}`,
+    todo: [`find out what is loading the CPU or the network of ${name}`],
   }),
   "answers-late": ({ me, tookMs, waitsMs }, { name }) => ({
-    what: `${name} answers late`,
-    why:
-      `The heartbeats of ${me} that it confirms are ${measured(tookMs)} old. If ${me} fails, ${name} takes over only ` +
-      `after ${measured(waitsMs)} of silence.`,
+    what: `${name} responds slowly`,
+    why: `It takes ${measured(tookMs)} to acknowledge heartbeats from ${me}. If ${me} fails, ` +
+      `${name} takes over only after ${measured(waitsMs)} without heartbeats.`,
     todo: [
-      `see what keeps the processor or the network of ${name} busy`,
-      `if a group stops because of it: stop the agent on ${name}, or add a witness`,
+      `find out what is loading the CPU or the network of ${name}`,
+      `if this causes a group to stop: stop the agent on ${name}, or add a witness`,
     ],
   }),
   "path-down": ({ path, address, silentMs }, { name }) => ({
-    what: `path ${path} to ${name} is down`,
+    what: `interconnect path ${path} to ${name} is down`,
     why: `${silentMs === null ? "Nothing has ever arrived" : `Nothing has arrived for ${measured(silentMs)}`} from ` +
-      `${address}. If the other path fails too, ${name} counts as silent.`,
-    todo: [`mend that network, or allow UDP on it in both directions: baton explain 41`],
+      `${address}. If the other path fails too, ${name} becomes unreachable.`,
+    todo: [`fix that network, or allow UDP on it in both directions: baton explain 41`],
   }),
   "clocks-differ": ({ message }, { name }) => ({
-    what: `the clock of ${name} is wrong, or the one here`,
+    what: `the clocks of ${name} and this server differ`,
     why: sentence(message[0]!.toUpperCase() + message.slice(1)),
-    todo: ["let both servers take the time from NTP: baton explain 40"],
+    todo: ["synchronize both servers with NTP: baton explain 40"],
   }),
   "server-left": (_, { name }) => ({
-    what: `${name} has left in order`,
-    why: "Its agent was stopped, and it can't take a group.",
-    todo: [`when it should be back: baton run on ${name}, or systemctl start baton`],
+    what: `${name} has left the cluster gracefully`,
+    why: "Its agent was stopped, so it can't take over a group.",
+    todo: [`to bring it back: baton run on ${name}, or systemctl start baton`],
   }),
   "versions-differ": ({ version, here, me }, { name }) => ({
     what: `${name} runs Baton ${version}, and ${me} runs ${here}`,
-    why: "This is as it should be only during an update.",
-    todo: ["finish the update on all servers"],
+    why: "Different versions are expected only during an upgrade.",
+    todo: ["finish the upgrade on all servers"],
   }),
   "version-can-rise": ({ uses, couldUse }) => ({
-    what: `the cluster uses version ${uses}, and all servers speak version ${couldUse}`,
-    why: "Until it rises, each server can go back to its earlier release, and what needs the new version is off.",
-    todo: ["when you want to stay with this release: baton raise-version"],
+    what: `the cluster version is ${uses}, but all servers support version ${couldUse}`,
+    why: "Until you raise it, each server can be downgraded to its previous release, " +
+      "and features that need the new version are disabled.",
+    todo: ["when you are sure that you will not downgrade: baton raise-version"],
   }),
   "server-too-old": ({ speaks, uses }, { name }) => ({
-    what: `${name} speaks cluster version ${speaks}, and the cluster uses ${uses}`,
-    why: "It votes and carries by the rules of its release, and promises nothing that is newer.",
+    what: `${name} supports only cluster version ${speaks}, but the cluster uses ${uses}`,
+    why: "It votes and runs groups by the rules of its older release, without the guarantees of the newer version.",
     todo: [`upgrade Baton on ${name}`],
   }),
   "server-removed": ({ generation }, { name }) => ({
-    what: `${name} was removed from the cluster with generation ${generation} of the file`,
-    why: "It starts no group.",
-    todo: [`stop Baton on ${name} for good`],
+    what: `${name} was removed from the cluster in configuration generation ${generation}`,
+    why: "It will not start any group.",
+    todo: [`stop Baton on ${name} permanently`],
   }),
   "file-missing": ({ generation, servers }, { name }) => ({
-    what: `${name} lacks generation ${generation} of the file`,
-    why: "It starts no group that has changed since. It fetches the file from a server that has it.",
+    what: `${name} is missing configuration generation ${generation}`,
+    why: "Until it has fetched that configuration from another server, it will not start any group that has changed.",
     todo: [
       `start Baton on ${servers.length === 0 ? "a server that has it" : servers.join(" or ")}`,
-      "or, if that machine never returns: baton apply FILE --gone SERVER",
+      "or, if that machine will never return: baton apply FILE --gone SERVER",
     ],
   }),
   "not-seen-down": ({ blocks }, { name }) => ({
-    what: `${name} may still run somewhere as an earlier file had it`,
-    why: blocks ? "Groups that may have got its resources wait." : "The servers of the cluster can't change again yet.",
-    todo: ["let a majority of the servers run the latest file, and stop the group where it still runs without it"],
+    what: `${name} may still be running somewhere under a previous configuration`,
+    why: blocks
+      ? "Groups that may have inherited its resources can't start yet."
+      : "The cluster's list of servers can't be changed again yet.",
+    todo: [
+      "get a majority of the servers running the latest configuration, " +
+      "and stop the group wherever it still runs under the old one",
+    ],
   }),
   "timing-changes": ({ servers }) => ({
-    what: `the new timing waits for ${servers.join(", ")}`,
-    why: "Until then, a failover takes the longer of both detection times.",
+    what: `the timing change is waiting for ${servers.join(", ")}`,
+    why: "Until then, a failover takes the longer of the old and the new detection time.",
     todo: ["wait, or start Baton there"],
   }),
   "replacement-waits": ({ asks }, { name }) => ({
-    what: `a new machine waits to replace ${name}`,
-    why: "It has no vote until the old one is proven gone, because that may be cut off and still carry a group.",
+    what: `a new machine is waiting to replace ${name}`,
+    why: "It can't vote until the old machine is confirmed to be gone, " +
+      "because the old machine may only be cut off and still running a group.",
     todo: [
-      `when the old machine is off for good: baton confirm-stopped ${name} --yes${asks ? "" : ", on another server"}`,
+      `when the old machine is permanently off: baton confirm-stopped ${name} --yes${
+        asks ? "" : ", on another server"
+      }`,
     ],
   }),
   "no-power": (_, { name }) => ({
     what: `${name} runs with --no-power`,
-    why: "It ends no machine. If it can't stop a group, two servers may carry that group.",
-    todo: [`when you have seen enough, restart it without --no-power`],
+    why: "It never powers off or reboots a machine. If it can't stop a group, a split brain is possible.",
+    todo: [`when you have finished evaluating Baton, restart the agent without --no-power`],
   }),
 };
 
@@ -187,30 +197,30 @@ export const INSTANCE_WORDS: Words<"instance-off" | "instance-impaired" | "insta
     what: `EC2 shows the instance of ${name} as ${state}`,
     why: state === "terminated"
       ? `${id} will never run again.`
-      : `That may be why ${name} is not heard. It is no proof that ${id} is off, because a read of EC2 can be old.`,
+      : `That may be why ${name} is unreachable. It does not prove that ${id} is off, because EC2 data can be stale.`,
     todo: [
       state === "stopped" || state === "stopping"
-        ? `when it should be back: aws ec2 start-instances --instance-ids ${id}`
+        ? `to bring it back: aws ec2 start-instances --instance-ids ${id}`
         : `set up another instance as ${name}, or remove ${name} from cluster.yaml`,
     ],
   }),
   "instance-impaired": ({ id, impaired }, { name }) => ({
     what: `the instance of ${name} fails a status check`,
-    why: `EC2 reports the ${list(impaired)} status of ${id} as impaired, so ${name} may be unable to carry a group.`,
+    why: `EC2 reports the ${list(impaired)} status of ${id} as impaired, so ${name} may be unable to run a group.`,
     todo: [`baton drain ${name}, then stop and start ${id}, which moves it to another host`],
   }),
   "instance-event": ({ id, events }, { name }) => ({
     what: `AWS has scheduled an event for the instance of ${name}`,
     why:
-      `${id} gets ${
+      `Scheduled for ${id}: ${
         list(events.map(({ code, notBefore }) => `${code} (${notBefore.replace(/T(\d\d:\d\d).*/, " $1 UTC")})`))
       }. ` +
-      `${name} may be away then.`,
-    todo: [`before that: baton drain ${name}`],
+      `${name} may be unavailable at that time.`,
+    todo: [`before the event: baton drain ${name}`],
   }),
   "instances-unknown": ({ failure }, { name }) => ({
-    what: `${name} can't ask EC2 about the other servers`,
-    why: `Failovers don't need that. ${quoted(failure)}`,
-    todo: ["see what is missing: baton check --here, and baton iam-policy"],
+    what: `${name} can't query EC2 for the state of the other servers`,
+    why: `Failover does not depend on this. ${quoted(failure)}`,
+    todo: ["find out what is missing: baton check --here, and baton iam-policy"],
   }),
 };
