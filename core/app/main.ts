@@ -39,7 +39,7 @@ function find(name: string): ListedCommand {
   const command = COMMANDS.find((candidate) => candidate.name === name);
   if (command) return command;
   const meant = nearest(name, COMMANDS.map((candidate) => candidate.name));
-  throw new UsageError(`there is no command ${name}${meant ? `; did you mean ${meant}?` : ""} (see baton help)`);
+  throw new UsageError(`unknown command ${name}${meant ? `; did you mean ${meant}?` : ""} (see baton help)`);
 }
 
 async function tellError(error: unknown, json: boolean): Promise<number> {

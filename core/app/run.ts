@@ -51,28 +51,29 @@ export const run: Command = {
   help: `baton run [-c FILE] [--server NAME] [--status HOST:PORT] [--no-power]
           [--verbose] [--json] [--service]
 
-Runs the agent of this server in the foreground. Use baton install to keep it
-running. SIGTERM, SIGINT, Ctrl-C and SIGHUP (unless started with nohup) stop it
-in order: its groups go down, another server takes over, then the agent ends. A
-second signal ends it at once. After \`baton apply\` the agent may leave in the
-same way and start again with the new file.
+Runs this server's agent in the foreground. Use baton install to run it as a
+service. SIGTERM, SIGINT, Ctrl-C and SIGHUP (unless started with nohup) stop the
+agent gracefully: it stops its groups, another server takes them over, and the
+agent exits. A second signal makes it exit immediately. After \`baton apply\`, the
+agent may stop in the same way and restart with the new configuration.
 
 ${CONFIG_HELP}
-  --server NAME      the name of this server in cluster.yaml; default: the one
-                     with the host name or an address of this machine
-  --status HOST:PORT where the status endpoint listens; default: as in the file
-  --no-power         for trying Baton out: report final actions that turn this
-                     machine off or reboot it, fences of other servers and the
-                     watchdog, but do not carry them out. A group that does not
-                     stop here then stays up, and two servers may carry it. Do
-                     not use it with data that two servers must not write
-  --verbose          also log what plugins write
-  --json             log on standard output, a line of JSON for each
-  --service          run as a service of Windows; baton install sets this
+  --server NAME      this server's name in cluster.yaml; default: the server
+                     that matches this machine's host name or an address
+  --status HOST:PORT the address on which the HTTP API listens; default: the
+                     \`status\` setting in cluster.yaml
+  --no-power         for evaluating Baton: report shutdowns and reboots of this
+                     machine, fencing of other servers and watchdog resets, but
+                     do not carry them out. A group that fails to stop here then
+                     keeps running, and may be active on two servers. Do not use
+                     this option with data that two servers must not write
+  --verbose          also log the info and debug messages of plugins
+  --json             log to standard output, one JSON object per line
+  --service          run as a Windows service; baton install sets this option
 
-Exit status: 0 stopped in order; 1 forced to end, or could not start; 2 the
-arguments or the file are wrong; 3 ended by a final action, do not start it
-again (RestartPreventExitStatus=3 in the systemd unit).`,
+Exit status: 0 stopped gracefully; 1 forced to exit, or failed to start;
+2 invalid arguments or configuration; 3 stopped by a final action, and must not
+be restarted automatically (RestartPreventExitStatus=3 in the systemd unit).`,
   options: {
     string: ["config", "server", "status"],
     boolean: ["verbose", "no-power", "service"],
@@ -130,7 +131,7 @@ class Stop {
   ask(signal: string, count: number): void {
     this.asked = true;
     this.#aborted.abort();
-    if (count > 1) this.agent?.abandon(`${signal} came again`);
+    if (count > 1) this.agent?.abandon(`a second stop signal (${signal}) was received`);
     else this.leave(signal);
   }
 
@@ -217,7 +218,7 @@ async function runAgent(
   joined.resolve();
   ages.start();
   agent.onChange = () => ages.changed();
-  printLog("info", `${server} of ${config.cluster} runs, status at ${status.url}/api/v1/status`);
+  printLog("info", `The agent on ${server} of ${config.cluster} runs, status at ${status.url}/api/v1/status`);
   stop.agent = agent;
   stop.manager?.ready();
   if (stop.asked) stop.leave("a signal");
@@ -232,8 +233,8 @@ async function runAgent(
 }
 
 function unkeptText(why: string): string {
-  return `this executable can't be kept under a second name (${why}): if its file is replaced while the agent runs, the ` +
-    "processes of drop-ins can't restart; stop the agent before you replace the file";
+  return `cannot keep a private copy of the Baton executable (${why}): if the executable is replaced while the agent ` +
+    "is running, drop-in processes cannot restart; stop the agent before you replace the executable";
 }
 
 /** Parses the address of `--status`. Returns undefined when the file decides. */
@@ -242,7 +243,7 @@ function statusOption(options: Options): Endpoint | undefined {
   if (asked === undefined) return undefined;
   const match = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(asked);
   const port = Number(match?.[3]);
-  if (!match || port > 65_535) throw new UsageError(`--status ${asked}: write it like 127.0.0.1:7711`);
+  if (!match || port > 65_535) throw new UsageError(`--status ${asked}: expected HOST:PORT, such as 127.0.0.1:7711`);
   const at = { host: match[1] ?? match[2]!, port };
   if (!isLoopback(at.host)) printMessage(`warning: --${openStatusWarning(asked)}`);
   return at;

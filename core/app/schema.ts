@@ -11,13 +11,13 @@ export const schema: Command = {
   help: `baton schema [--json] > cluster.schema.json
 baton schema --api [--json] > openapi.json
 
-The first prints the JSON Schema of cluster.yaml, for editors. With this line at
-the top of cluster.yaml, your editor completes and explains every key:
+Prints the JSON Schema of cluster.yaml, for editors. With this line at the top
+of cluster.yaml, your editor can complete and describe every key:
 
 # yaml-language-server: $schema=cluster.schema.json
 
-  --api              print the OpenAPI document of the agent's HTTP requests
-  --json             the same; a schema is JSON anyway`,
+  --api              print the OpenAPI document of the agent's HTTP API
+  --json             no effect; the output is always JSON`,
   options: { boolean: ["api"] },
 
   async run(argv) {

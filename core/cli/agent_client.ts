@@ -27,7 +27,7 @@ import { Waiting } from "./waiting.ts";
 /** The time limit of a request, in milliseconds. */
 const TIMEOUT_MS = 5_000;
 /** The same when the other servers have to be asked what they see. */
-const STATUSES = { timeoutMs: 10_000, what: "all servers to say what they see" } as const;
+const STATUSES = { timeoutMs: 10_000, what: "all servers to report their status" } as const;
 
 /** The variable with a token of `baton token`, for agents on other machines. */
 const TOKEN_VARIABLE = "BATON_TOKEN";
@@ -111,8 +111,8 @@ export class AgentClient {
       // Nothing is wrong with a file that only this account can't read.
       if (!(text instanceof Deno.errors.PermissionDenied)) {
         printToStderr(
-          `warning: ${broken.toString().split("\n")[0]}; the agent at ${url} still runs with the earlier version ` +
-            "of the file: correct the file",
+          `warning: ${broken.toString().split("\n")[0]}; the agent at ${url} is still running with the previous ` +
+            "configuration; fix the configuration file",
         );
       }
       return { url, stateDir: place.stateDir };
@@ -126,7 +126,10 @@ export class AgentClient {
     const seen = parsed(text);
     if (status !== 200 || seen === undefined) {
       const said = text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)} ...` : text;
-      throw new WorkError(`the agent at ${this.url} answered ${status}: ${said}`, FAULT_CODES.noAgent);
+      throw new WorkError(
+        `the agent at ${this.url} responded with HTTP status ${status}: ${said}`,
+        FAULT_CODES.noAgent,
+      );
     }
     return seen as unknown as Status;
   }
@@ -186,7 +189,7 @@ export class AgentClient {
     if (status === 200 && answer !== undefined) return answer;
     const said = answer?.["error"];
     const why = answer?.["why"];
-    const message = typeof said === "string" ? said : `the agent at ${this.url} answered ${status}`;
+    const message = typeof said === "string" ? said : `the agent at ${this.url} responded with HTTP status ${status}`;
     throw new WorkError(message, FAULT_CODES.refused, why === undefined ? {} : { why });
   }
 
@@ -196,7 +199,7 @@ export class AgentClient {
     // An address of this machine may be one that moves, so only the token that works nowhere else goes there.
     const here = isLoopback(host) || (!Deno.env.has(TOKEN_VARIABLE) && isThisMachine(host));
     if (protocol === "http:" && !here) {
-      throw new UsageError(`a token would go to ${hostname} without encryption; write --url https://...`);
+      throw new UsageError(`refusing to send a token to ${hostname} without encryption; use --url https://...`);
     }
     return { Authorization: `Bearer ${Deno.env.get(TOKEN_VARIABLE) ?? await this.#token()}` };
   }
@@ -204,8 +207,8 @@ export class AgentClient {
   async #token(): Promise<string> {
     if (this.stateDir === undefined || this.file === undefined) {
       throw new UsageError(
-        `this needs -c FILE on the server itself, because the operator's token is there; or, with --url, a token in the ` +
-          `variable ${TOKEN_VARIABLE} (see baton help token)`,
+        "this command requires a token: run it on the server itself with -c FILE, so that it finds the operator " +
+          `token, or use --url and set ${TOKEN_VARIABLE} to an API token (see baton help token)`,
       );
     }
     const path = tokenPath(this.stateDir);
@@ -217,8 +220,8 @@ export class AgentClient {
       // An agent writes the token when it starts. So when no agent runs, that is the message to show.
       await this.#ask("/healthz", { method: "GET" });
       throw new WorkError(
-        `the operator's token ${path} can't be read (${(error as Error).message}); check that the agent runs ` +
-          "here, and that you are root (sudo) or its user",
+        `cannot read the operator token ${path} (${(error as Error).message}); check that the agent is running ` +
+          "on this server, and run the command as root (sudo) or as the agent's user",
         FAULT_CODES.noAgent,
       );
     }
@@ -244,7 +247,7 @@ export class AgentClient {
 function urlOption(options: Options): string | undefined {
   const url = options.string("url");
   if (url === undefined || /^https?:$/.test(URL.parse(url)?.protocol ?? "")) return url?.replace(/\/+$/, "");
-  throw new UsageError(`--url ${url}: write it like http://127.0.0.1:7711`);
+  throw new UsageError(`--url ${url}: expected a URL such as http://127.0.0.1:7711`);
 }
 
 /** Returns the name of the person who types the command. */
@@ -294,7 +297,7 @@ interface AgentAnswer {
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 
 /** The message for an answer that ends too early. */
-const BROKEN_OFF = "the answer broke off";
+const BROKEN_OFF = "the connection closed before the response was complete";
 
 /**
  * Sends a request without following redirects. Rejects with a `TimeoutError` when the answer is not complete in time.
@@ -326,7 +329,9 @@ function read(response: IncomingMessage, resolve: (answer: AgentAnswer) => void,
   response.on("data", (part: Buffer) => {
     bytes += part.length;
     parts.push(part);
-    if (bytes > MAX_ANSWER_BYTES) reject(new Error(`the answer is longer than ${MAX_ANSWER_BYTES / 1024 / 1024} MiB`));
+    if (bytes > MAX_ANSWER_BYTES) {
+      reject(new Error(`the response is larger than ${MAX_ANSWER_BYTES / 1024 / 1024} MiB`));
+    }
   });
   response.on("end", () => {
     // The runtime of trial executables never reports an answer as complete.
@@ -376,12 +381,12 @@ export async function silence(url: string, thrown: unknown, { waitedMs, changes 
   const timedOut = isTimeout(thrown);
   if (!timedOut || !await listens(url)) {
     const said = thrown instanceof Error ? thrown.message : String(thrown);
-    return `no agent answers at ${url} (${said}); check that \`baton run\` runs there`;
+    return `no agent responds at ${url} (${said}); check that the agent (\`baton run\`) is running there`;
   }
-  return `something listens at ${url} but did not answer within ${duration(waitedMs)}` +
-    `${changes ? ", so it is not known whether the request was carried out" : ""}. If the agent is stopped ` +
-    "(\`ps\` shows it with T), resume it with \`kill -CONT PID\`; if it hangs, restart it. Its groups stop when " +
-    "their leases end, and another server may take them over";
+  return `${url} accepts connections but did not respond within ${duration(waitedMs)}` +
+    `${changes ? ", so it is not known whether the request was carried out" : ""}. If the agent process is ` +
+    "suspended (state T in \`ps\`), resume it with \`kill -CONT PID\`; if it hangs, restart it. Its groups stop " +
+    "when their leases expire, and another server may take them over";
 }
 
 async function listens(url: string): Promise<boolean> {

@@ -80,7 +80,7 @@ export function print(text: string): void {
   } catch (thrown) {
     if (isGone(thrown)) return;
     const why = thrown instanceof Error ? thrown.message : String(thrown);
-    throw new WorkError(`the result can't be written: ${why}`, FAULT_CODES.output);
+    throw new WorkError(`cannot write the command's output: ${why}`, FAULT_CODES.output);
   }
 }
 

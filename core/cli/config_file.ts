@@ -67,7 +67,7 @@ export async function configPath(named: string | undefined): Promise<string> {
     if (await Deno.stat(path).then(({ isFile }) => isFile, () => false)) return path;
   }
   throw new UsageError(
-    `there is no ${DEFAULT_PATHS.join(" and no ")}; name the file with -c FILE`,
+    `no configuration found at ${DEFAULT_PATHS.join(" or ")}; specify the file with -c FILE`,
     FAULT_CODES.fileText,
   );
 }

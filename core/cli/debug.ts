@@ -11,20 +11,22 @@ export const debug: Command = {
   help: `baton debug state [PART] [-c FILE [--url URL]] [--json]
 baton debug lateness [-c FILE [--url URL]] [--json]
 
-state prints what the engine of the agent on this server remembers: votes,
-leases, the latest heartbeat of each server. Add it to a bug report. For the
-meaning use baton status; core/cluster/state.ts describes each part.
+"state" prints the internal state of the agent on this server: votes, leases and
+the latest heartbeat from each server. Attach it to a bug report. For a readable
+summary, use baton status; core/cluster/state.ts describes each part.
 
-lateness prints how late the agent has been since its start, and what kept it.
+"lateness" prints how late the agent's timers have fired since the agent
+started, and what delayed them.
 
-  PART               only this part, such as peers.server2 or groups.web.lease
+  PART               print only this part of the state, such as peers.server2 or
+                     groups.web.lease
 ${CONFIG_HELP}
 ${URL_HELP}
 ${JSON_HELP}
 
-Names that end in Ms are times, in milliseconds from now; a time in the past
-has a minus. Times of another server count from its latest heartbeat.
-Exit status: 0 the agent answered, 1 it did not.`,
+Fields whose names end in Ms are times in milliseconds from now; past times are
+negative. Another server's times are relative to its latest heartbeat.
+Exit status: 0 the agent responded, 1 it did not.`,
   options: {
     string: ["config", "url"],
     args: ["state|lateness", "PART?"],
@@ -34,16 +36,18 @@ Exit status: 0 the agent answered, 1 it did not.`,
     const options = readOptions("debug", argv, debug.options);
     const [what, part] = options.args;
     if (what === "lateness") {
-      if (part !== undefined) throw new UsageError(`baton debug lateness has no parts; leave out ${part}`);
+      if (part !== undefined) throw new UsageError(`baton debug lateness takes no PART argument; remove ${part}`);
       const { lateness, lateBy = [] } = await (await AgentClient.find(options)).status();
       printResult(options, { lateness, lateBy }, () => latenessText(lateness?.count ?? 0, lateBy));
       return 0;
     }
-    if (what !== "state") throw new UsageError(`write baton debug state or baton debug lateness, not ${what}`);
+    if (what !== "state") {
+      throw new UsageError(`unknown subcommand ${what}; use baton debug state or baton debug lateness`);
+    }
     const state = await (await AgentClient.find(options)).engineState();
     const shown = partOfState(state, part);
     if (shown === undefined) {
-      throw new UsageError(`the state has no part ${part}; its parts are ${Object.keys(state).join(", ")}`);
+      throw new UsageError(`the agent's state has no part ${part}; its parts are ${Object.keys(state).join(", ")}`);
     }
     printResult(options, shown, () => stateLines(shown).join("\n"));
     return 0;
@@ -54,8 +58,8 @@ function latenessText(steps: number, sources: readonly LateBy[]): string {
   const late = sources.reduce((sum, { count }) => sum + count, 0);
   const row = (count: string, worst: string, source: string) => `${count.padStart(6)}  ${worst.padStart(8)}  ${source}`;
   return [
-    `${late} of ${steps} steps that were due began more than 5 ms late.`,
-    ...late === 0 ? [] : ["", row("STEPS", "WORST", "KEPT BY")],
+    `${late} of ${steps} timer events in the agent were handled more than 5 ms late.`,
+    ...late === 0 ? [] : ["", row("EVENTS", "WORST", "DELAYED BY")],
     ...sources.map(({ count, worstMs, source }) => row(String(count), measured(worstMs), source)),
   ].join("\n");
 }

@@ -17,16 +17,18 @@ export function renderDropIns(dropIns: readonly DropInState[], style: Style): st
     const [state, show] = dropIn.pid === null
       ? ["off", style.warn] as const
       : outdated === null
-      ? ["runs", style.good] as const
+      ? ["running", style.good] as const
       : ["outdated", style.warn] as const;
     return [
       `  ${show(state.padEnd(8))} ${type.padEnd(16)} ${
         [dropIn.kind, ...whereabouts(dropIn), ...calls(dropIn)].join(", ")
       }`,
-      ...(outdated === null ? [] : [style.warn(`    its new version is not in use: ${outdated}`)]),
+      ...(outdated === null ? [] : [style.warn(`    the new version of this drop-in is not in use: ${outdated}`)]),
       ...(misdeed === null ? [] : [
         style.warn(
-          `    its process was killed ${times(misdeed.count)}, last ${localTime(misdeed.time)}: ${misdeed.reason}`,
+          `    its process was killed ${times(misdeed.count)}, most recently at ${
+            localTime(misdeed.time)
+          }: ${misdeed.reason}`,
         ),
       ]),
     ];
@@ -36,7 +38,7 @@ export function renderDropIns(dropIns: readonly DropInState[], style: Style): st
 /** Describes the process that it runs in. */
 function whereabouts({ pid, alone, memoryMb }: DropInState): string[] {
   if (pid === null) return [];
-  const memory = memoryMb === null ? "" : ` with ${memoryMb} MiB`;
+  const memory = memoryMb === null ? "" : ` using ${memoryMb} MiB`;
   return [`${alone ? "process" : "shared process"} ${pid}${memory}`];
 }
 
@@ -44,7 +46,7 @@ function calls({ calls, failures, latestMs, longestMs }: DropInState): string[] 
   if (calls === 0 || latestMs === null) return ["not called yet"];
   return [
     `${calls} call${calls === 1 ? "" : "s"}, ${failures} failed`,
-    `the latest took ${measured(latestMs)}, the longest ${measured(longestMs ?? latestMs)}`,
+    `the latest call took ${measured(latestMs)}, the longest ${measured(longestMs ?? latestMs)}`,
   ];
 }
 

@@ -26,23 +26,24 @@ import { folded, type Style, styleFor, wrapped } from "../base/style.ts";
 export const explain: Command = {
   help: `baton explain [NUMBER | WORD | NAME] [-c FILE | --url URL] [--json]
 
-  baton explain             list the numbers that messages have: (5 : ...)
-  baton explain 5           meaning, possible causes, checks and remedies
-  baton explain lease-lost  the same for a word of the journal
-  baton explain awsvip1     a group, resource, monitor, tie-breaker or server of
-                            the running cluster: what it is, its state, the
-                            reason, its lines of the journal, and what to do now
+  baton explain             list the numeric codes in messages, as in (5 : ...)
+  baton explain 5           show a code's meaning, causes, checks and remedies
+  baton explain lease-lost  explain a journal code (the "code" field in the
+                            output of baton journal --json)
+  baton explain awsvip1     describe a group, resource, monitor, tie-breaker or
+                            server of the running cluster: its state and the
+                            reason, its journal entries, and what to do next
 
 ${CONFIG_HELP}
-  --url URL          the status endpoint of an agent: http://127.0.0.1:7711
+  --url URL          an agent's API address, such as http://127.0.0.1:7711
 ${JSON_HELP}
 
-Numbers and words need no agent. Without an agent, a name is explained from the
-file, after the last lines of the agent that ran here. If a name is also a word
-of the journal, add -c or --url to get the name.
+Codes are explained without an agent. If no agent is running, a name is
+described from cluster.yaml, after the last journal entries on this server. If a
+name in the cluster is also a journal code, add -c or --url to select the name.
 
-Exit status: 0 success; 1 nothing has that name, or no agent answered at --url;
-2 there is no such number.`,
+Exit status: 0 success; 1 unknown name, or no agent responded at --url;
+2 unknown numeric code.`,
   options: { string: ["config", "url"], args: ["WHAT?"] },
 
   async run(argv) {
@@ -108,7 +109,8 @@ async function ofCluster(options: Options, name: string, maybe: boolean): Promis
     // A misspelt word looks like a name, and then the missing file is not the problem.
     if (!(error instanceof UsageError) || options.string("config") !== undefined) throw error;
     throw new UsageError(
-      `${name} is not a number or a word of the journal. It may be a name in the cluster, but: ${error.message}`,
+      `${name} is not a numeric code or a journal code, and cannot be looked up as a name in the cluster: ` +
+        error.message,
     );
   });
   let view: Status;
@@ -126,7 +128,7 @@ async function ofCluster(options: Options, name: string, maybe: boolean): Promis
   const known = knownNames(view);
   const meant = nearest(name, [...known, ...Object.keys(REASONS)]);
   throw new WorkError(
-    `nothing in the cluster ${view.cluster} is called ${name}${meant ? `; did you mean ${meant}?` : ""} (it has ` +
+    `cluster ${view.cluster} has nothing named ${name}${meant ? `; did you mean ${meant}?` : ""} (known names: ` +
       `${known.join(", ")})`,
     FAULT_CODES.arguments,
   );
@@ -139,17 +141,15 @@ async function ofFile(options: Options, name: string, maybe: boolean): Promise<E
   if (found.length > 0 || maybe) return found;
   const meant = nearest(name, [...namesIn(config), ...Object.keys(REASONS)]);
   throw new WorkError(
-    `${name} is neither a number, a word of the journal nor a name in ${config.path}` +
+    `${name} is not a numeric code, a journal code or a name in ${config.path}` +
       `${meant ? `; did you mean ${meant}?` : ""}`,
     FAULT_CODES.arguments,
   );
 }
 
 function unknownNumber(code: number): string {
-  return `${code} is not a number of Baton's own types (they are ${
-    CODES.map(({ code }) => code).join(", ")
-  }, + 100 for ` +
-    "warnings): it is a script's exit status, or a number of your own type";
+  return `${code} is not a built-in code: it is a script's exit status, or a code of one of your drop-in types. ` +
+    `The built-in codes are ${CODES.map(({ code }) => code).join(", ")} (plus 100 for warnings)`;
 }
 
 function codeOf({ code }: { code: number }) {
@@ -171,7 +171,7 @@ const KINDS: Readonly<Record<ModuleView["kind"], string>> = {
   resource: "a resource",
   monitor: "a monitor",
   quorum: "a tie-breaker or witness",
-  fence: "the fence,",
+  fence: "the fencing method,",
 };
 
 /** Returns a description of everything in the file that has this name. */
@@ -182,22 +182,23 @@ export function describeName(config: ClusterConfig, name: string): Explanation[]
     kind,
     is,
     state: "not known",
-    why: [`No agent runs here, so this is only what ${path} says.`],
+    why: [`No agent is running on this server, so this description comes only from ${path}.`],
     failures: [],
     reasons: [],
-    todo: ["start the agent with baton run: it knows the current state"],
+    todo: ["start the agent with baton run to see the current state"],
   });
   return [
     ...groups.filter((group) => group.name === name).map(({ resources, servers }) =>
       from(
         "group",
-        `a failover group of ${resources.map(({ name }) => name).join(", ")}, on ${servers.join(", ")}`,
+        `a failover group with the resources ${resources.map(({ name }) => name).join(", ")}, ` +
+          `which can run on ${servers.join(", ")}`,
       )
     ),
     ...modulesOf(config).filter((module) => module.name === name).map(({ kind, type, description, group }) =>
       from(
         kind,
-        `${KINDS[kind]} of the type ${type}${group === undefined ? "" : ` in the group ${group}`}: ${description}`,
+        `${KINDS[kind]} of type ${type}${group === undefined ? "" : ` in group ${group}`}: ${description}`,
       )
     ),
     ...servers.filter((server) => server.name === name).map(() => from("server", "a server of the cluster")),
@@ -214,14 +215,14 @@ export function namesIn(config: ClusterConfig): string[] {
 /** Returns all numbers, one line each. */
 export function renderCodes(style: Style): string {
   return [
-    "Numbers in messages, as in (5 : ...) or (explain 301); a warning has the number + 100:",
+    "Codes in messages, as in (5 : ...) or (explain 301); warnings add 100:",
     "",
     ...CODES.map(({ code, title }) => `  ${style.bold(String(code).padStart(3))}  ${title}`),
     "",
-    "baton explain NUMBER  lists its possible causes",
+    "baton explain NUMBER  lists the possible causes of a code",
     "baton explain NAME    shows the state of a group, resource, monitor, tie-breaker",
     "                      or server of the running cluster",
-    "baton explain WORD    explains a word of the journal, such as lease-lost",
+    "baton explain WORD    explains a journal code, such as lease-lost",
   ].join("\n");
 }
 
@@ -238,21 +239,22 @@ export function renderCode(
   const { shown, others } = causesOf(entry, failed);
   const from = entry.from.includes("every") ? "every type, and the agent" : entry.from.join(", ");
   return [
-    `${style.bold(String(code))}: ${entry.title}${warning ? ` (the warning of ${entry.code})` : ""}`,
+    `${style.bold(String(code))}: ${entry.title}${warning ? ` (the warning form of code ${entry.code})` : ""}`,
     "",
     ...wrapped(entry.meaning, "  "),
     ...wrapped(`Reported by: ${from}.`, "  "),
-    ...(shown.length === 0 ? [] : ["", style.bold("Cause, by its symptom:"), ...shown.flatMap(renderCause)]),
+    ...(shown.length === 0 ? [] : ["", style.bold("Causes that match the symptom:"), ...shown.flatMap(renderCause)]),
     ...(others.length === 0 ? [] : [
       "",
-      style.bold(shown.length === 0 ? "Possible causes, the likeliest first:" : "Other causes of this number:"),
+      style.bold(shown.length === 0 ? "Possible causes, most likely first:" : "Other causes of this code:"),
       ...(shown.length === 0 ? renderCauses(others) : others.flatMap(({ what }) => wrapped(what, "    ", "  - "))),
     ]),
     "",
-    `Commands: ${entry.commands.join("; ")}`,
-    ...(entry.guide.length === 0
-      ? []
-      : [`In chapter 7 of the guide (docs/guide.md): ${entry.guide.map((id) => guideRow(id).symptom).join("; ")}`]),
+    `Useful commands: ${entry.commands.join("; ")}`,
+    ...(entry.guide.length === 0 ? [] : [
+      "Related symptoms in chapter 7 of the EXPRESSCLUSTER guide (see docs/guide.md): " +
+      entry.guide.map((id) => guideRow(id).symptom).join("; "),
+    ]),
   ].join("\n");
 }
 
@@ -274,7 +276,7 @@ export function renderExplanation(explanation: Explanation, style: Style): strin
       "",
       meaning
         ? renderCode(meaning, code, style, failed)
-        : `${code} is not a number of Baton's own types: it is a script's exit status, or a number of your own type.`,
+        : `${code} is not a built-in code: it is a script's exit status, or a code of one of your drop-in types.`,
     );
   }
   if (reasons.length > 0) {

@@ -21,17 +21,17 @@ const MAX_NAMED = 3;
 export const health: Command = {
   help: `baton health [GROUP] [-c FILE | --url URL] [--json]
 
-Prints one line for monitoring systems that call plugins (Nagios, Icinga,
-Checkmk, Zabbix): the verdict, the most urgent problems, what to do first, and
-performance data.
-With GROUP, only the problems of that group count.
+Prints one line in the plugin format of monitoring systems (Nagios, Icinga,
+Checkmk, Zabbix): the verdict, the most urgent problems, the first step to take,
+and performance data.
+With GROUP, only that group's problems are considered.
 
 ${CONFIG_HELP}
-  --url URL          the status endpoint of an agent: http://127.0.0.1:7711
+  --url URL          an agent's API address, such as http://127.0.0.1:7711
 ${JSON_HELP}
 
-Exit status: 0 ok, 1 warning, 2 critical, 3 unknown: no agent answered, or the
-arguments are wrong.`,
+Exit status: 0 ok, 1 warning, 2 critical, 3 unknown (no agent responded, or the
+arguments are invalid).`,
   options: { string: ["config", "url"], args: ["GROUP?"] },
 
   async run(argv) {
@@ -72,7 +72,7 @@ export function healthOf(status: Status, group?: string): Health {
   const wanted = view.groups.filter(({ name }) => group === undefined || name === group);
   if (group !== undefined && wanted.length === 0) {
     const groups = view.groups.map(({ name }) => name).join(", ");
-    const line = `BATON UNKNOWN: ${cluster} has no group ${group}; it has ${groups || "none"}`;
+    const line = `BATON UNKNOWN: ${cluster} has no group ${group}; its groups: ${groups || "none"}`;
     return { line, exit: EXIT.unknown, verdict: "unknown", problems: [] };
   }
   const all = problemsOf(status);
@@ -90,7 +90,7 @@ export function healthOf(status: Status, group?: string): Health {
       first.todo[0]
     }`
     : group === undefined
-    ? `${cluster} has no problem, as ${server} sees it`
+    ? `${cluster} has no problems, as seen from ${server}`
     : `${group} is ${wanted[0]!.carrier === null ? stopped : `online on ${wanted[0]!.carrier}`}`;
   const { visible, total, majority } = view.votes;
   const count = (severity: string) => problems.filter((problem) => problem.severity === severity).length;

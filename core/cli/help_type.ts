@@ -22,7 +22,7 @@ const PLACES: Readonly<Record<PluginKind, string>> = {
   resource: "under groups.GROUP.resources",
   monitor: "under monitors",
   quorum: "under quorum",
-  fence: "as fence",
+  fence: "under fence",
 };
 
 /** Returns the names of all built-in types, without duplicates. */
@@ -73,11 +73,11 @@ function describe(type: string, plugin: Plugin): string {
   const options = Object.entries(plugin.options);
   const width = Math.max(0, ...options.map(([name]) => name.length)) + 2;
   return [
-    `${type}, a type of kind ${plugin.kind} (${PLACES[plugin.kind]})`,
+    `${type}, a ${plugin.kind} type (in cluster.yaml ${PLACES[plugin.kind]})`,
     "",
     ...wrapped(plugin.description, ""),
     "",
-    ...(options.length === 0 ? ["It has no options."] : ["Options:"]),
+    ...(options.length === 0 ? ["This type has no options."] : ["Options:"]),
     ...options.flatMap(([name, spec]) => [
       `  ${name.padEnd(width)}${spec.type}${facts(spec)}`,
       ...wrapped(spec.description, " ".repeat(width + 2)),
@@ -97,7 +97,7 @@ function facts(spec: OptionSpec): string {
     ...(spec.max === undefined ? [] : [`at most ${bound(spec, spec.max)}`]),
     ...(spec.orList ? ["or a list"] : []),
     ...(spec.distinct ? ["different for each server"] : []),
-    ...(spec.secret ? ["never shown"] : []),
+    ...(spec.secret ? ["secret (never printed)"] : []),
   ];
   return said.length === 0 ? "" : `, ${said.join(", ")}`;
 }
@@ -105,9 +105,9 @@ function facts(spec: OptionSpec): string {
 /** Describes the things that no two resources may share. */
 function claims(plugin: Plugin): string[] {
   const said = (plugin.kind === "resource" ? plugin.claims ?? [] : []).map(({ what, options, within }) =>
-    `${what} (${options.join(", ")}), once ${within === "cluster" ? "in the cluster" : "on each server"}`
+    `${what} (${options.join(", ")}), ${within === "cluster" ? "within the cluster" : "on one server"}`
   );
-  return said.length === 0 ? [] : ["", ...wrapped(`It claims: ${said.join("; ")}.`, "")];
+  return said.length === 0 ? [] : ["", ...wrapped(`No two resources may share: ${said.join("; ")}.`, "")];
 }
 
 function bound({ type }: OptionSpec, limit: number): string {
@@ -128,9 +128,9 @@ function defaults(plugin: Plugin): string[] {
     const key = ms ? name.slice(0, -2) : name;
     const given = ms ? duration(value) : String(value);
     if (plugin.kind !== "quorum") return [`${KEYS[key] ?? key} ${given}`];
-    if (plugin.vote !== "sound") return [`${key} the heartbeat interval, at most ${given}`];
+    if (plugin.vote !== "sound") return [`${key} is the heartbeat interval, at most ${given}`];
     // A witness has no interval, because it is asked when its vote is needed.
-    return key === "interval" ? [] : [`${key} a quarter of the lease, at most ${given}`];
+    return key === "interval" ? [] : [`${key} is a quarter of the lease time, at most ${given}`];
   });
   return said.length === 0
     ? []

@@ -16,25 +16,26 @@ export const key: Command = {
   help: `baton key > baton.key
 baton key --add|--retire [-c FILE] [--yes] [--json]
 
-Prints a new random key. Copy it to every server, and let only the account of
-the agent read it: chmod 600 baton.key.
+Prints a new random cluster key. Copy it to every server, and make it readable
+only by the agent's account: chmod 600 baton.key.
 
-To replace the key of a running cluster, take three steps. No group moves.
+To rotate the key of a running cluster, take three steps. No group moves.
 
-  1. On one server: baton key --add. This puts a new key in front of the one in
-     the key file. Agents now accept both.
-  2. Copy the key file to every other server, with mode 600. Each agent reads it
-     within seconds. Every server is sent only what it can verify.
-  3. When \`baton status\` no longer names a server without the new key, on one
-     server: baton key --retire. This removes the former key from the file. Copy
-     the file to the other servers again.
+  1. Run baton key --add on one server. This adds a new key before the old key
+     in the key file. An agent that has this file accepts both keys.
+  2. Copy the key file to every other server, with mode 600. Each agent reloads
+     it within seconds. Messages to each server use a key that it already has.
+  3. When \`baton status\` no longer lists any server without the new key, run
+     baton key --retire on one server. This removes the old key from the key
+     file. Copy the key file to the other servers again.
 
-While an agent hears a server that has only the former key, it goes on accepting
-that key.
+An agent keeps accepting the old key as long as a reachable server has only that
+key.
 
-  --add, --retire    see above
-  --yes              retire the key although no agent here can say whether all
-                     servers have the new one
+  --add              add a new key to the key file (step 1)
+  --retire           remove the old key from the key file (step 3)
+  --yes              retire the old key even if the local agent cannot confirm
+                     that all servers have the new key
 ${CONFIG_HELP}
 ${JSON_HELP}`,
   options: { string: ["config"], boolean: ["add", "retire", "yes"] },
@@ -42,7 +43,9 @@ ${JSON_HELP}`,
   async run(argv) {
     const options = readOptions("key", argv, key.options);
     if (options.boolean("add") && options.boolean("retire")) {
-      throw new UsageError("use one of them at a time: first --add, and --retire when all servers have the new key");
+      throw new UsageError(
+        "--add and --retire cannot be combined: use --add first, and --retire once all servers have the new key",
+      );
     }
     if (!options.boolean("add") && !options.boolean("retire")) {
       const key = newKey();
@@ -61,12 +64,12 @@ async function add(path: string): Promise<string> {
   const keys = await textsOf(path);
   if (keys.length >= MAX_KEYS) {
     throw new WorkError(
-      `${path} already has ${keys.length} keys: first end that change with baton key --retire`,
+      `${path} already has ${keys.length} keys: first finish the current key rotation with baton key --retire`,
       FAULT_CODES.key,
     );
   }
   await write(path, [newKey(), ...keys]);
-  return `${path} now begins with a new key; the old one is still accepted\ncopy the file to every other server with ` +
+  return `added a new key to ${path}; the old key is still accepted\ncopy the file to every other server with ` +
     "mode 600; when baton status no longer lists servers without the new key, run baton key --retire";
 }
 
@@ -76,13 +79,13 @@ async function retire(path: string, options: Options): Promise<string> {
   const [first] = keys;
   if (first === undefined || keys.length < MAX_KEYS) {
     throw new WorkError(
-      `${path} has only one key, so there is none to retire; baton key --add begins a change`,
+      `${path} has only one key, so there is no old key to retire; start a key rotation with baton key --add`,
       FAULT_CODES.key,
     );
   }
   if (!options.boolean("yes")) await all(path, options);
   await write(path, [first]);
-  return `${path} has only the new key now; copy the file to every other server with mode 600`;
+  return `${path} now contains only the new key; copy the file to every other server with mode 600`;
 }
 
 /** Throws unless the agent here reports that every online server accepts the new key. */
@@ -90,7 +93,7 @@ async function all(path: string, options: Options): Promise<void> {
   const client = await AgentClient.find(options);
   const { keys, view } = await client.status();
   if (!keys || keys.accepted < MAX_KEYS) {
-    throw new WorkError(`the agent here has not read the new ${path} yet: try again in a few seconds`, FAULT_CODES.key);
+    throw new WorkError(`the local agent has not reloaded ${path} yet; try again in a few seconds`, FAULT_CODES.key);
   }
   const silent = view.servers.filter(({ name, status }) => name !== view.me && status !== "online").map(({ name }) =>
     name
@@ -98,12 +101,12 @@ async function all(path: string, options: Options): Promise<void> {
   if (keys.waiting.length > 0 || silent.length > 0) {
     const without = keys.waiting.length === 0
       ? ""
-      : `${keys.waiting.join(", ")} without the new key: copy ${path} there.`;
+      : `The new key is missing on ${keys.waiting.join(", ")}: copy ${path} there. `;
     const away = silent.length === 0
       ? ""
-      : `${silent.join(", ")} not heard: without the old key, such a server can't be understood when it returns.`;
+      : `Cannot reach ${silent.join(", ")}: a server that returns with only the old key cannot rejoin the cluster. `;
     throw new WorkError(
-      `nothing was changed. ${without}${away}To do it anyway: baton key --retire --yes`,
+      `the old key was not retired. ${without}${away}To retire it anyway: baton key --retire --yes`,
       FAULT_CODES.key,
     );
   }
@@ -125,7 +128,7 @@ async function write(path: string, keys: readonly string[]): Promise<void> {
     await syncFolder(dirname(path));
   } catch (error) {
     await Deno.remove(next).catch(() => {});
-    throw new WorkError(`${path} can't be written: ${(error as Error).message}`, FAULT_CODES.output);
+    throw new WorkError(`cannot write ${path}: ${(error as Error).message}`, FAULT_CODES.output);
   }
 }
 

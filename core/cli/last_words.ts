@@ -29,8 +29,8 @@ export async function withLastWords<T>(client: AgentClient, work: () => Promise<
     const lines = await linesSince(client);
     tellLines(lines);
     throw new WorkError(
-      `the agent at ${client.url} has ended since it was asked${
-        lines.length > 0 ? ", its last lines are above" : ""
+      `the agent at ${client.url} exited after the request was sent${
+        lines.length > 0 ? " (its last journal entries are shown above)" : ""
       }; ` +
         "run baton status on another server to see what happens to its groups",
       FAULT_CODES.noAgent,
@@ -48,7 +48,7 @@ export async function orLastWords<T>(client: AgentClient, work: () => Promise<T>
   } catch (thrown) {
     if (!(thrown instanceof WorkError) || client.answered || client.stateDir === undefined) throw thrown;
     await tellLastWords(client.stateDir);
-    const elsewhere = "baton status on another server shows what became of its groups";
+    const elsewhere = "run baton status on another server to see the state of the groups";
     throw new WorkError(`${thrown.message}; ${elsewhere}`, thrown.code, thrown.details);
   }
 }
@@ -61,7 +61,7 @@ export async function tellLastWords(stateDir: string): Promise<void> {
 function tellLines(lines: readonly JournalLine[]): void {
   const [first] = lines;
   if (first === undefined) return;
-  printToStderr(`The last lines of the agent's journal, from ${localTime(first.time)}:`);
+  printToStderr(`The last entries in the agent's journal, starting at ${localTime(first.time)}:`);
   for (const { time, text } of lines) printMessage(`  ${bareClock(time)} ${text}`);
 }
 

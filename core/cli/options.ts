@@ -13,10 +13,11 @@ export const SYSTEM_FILE = Deno.build.os === "windows"
   ? `${Deno.env.get("ProgramFiles")}\\Baton\\cluster.yaml`
   : "/etc/baton/cluster.yaml";
 /** The line of the option `config` in the help of a command. */
-export const CONFIG_HELP = `  -c, --config FILE  default: ./cluster.yaml, then ${SYSTEM_FILE}`;
+export const CONFIG_HELP = `  -c, --config FILE  the configuration file;
+                     default: ./cluster.yaml, then ${SYSTEM_FILE}`;
 /** The lines of the option `url` of commands that need the file all the same, for the token of the agent. */
-export const URL_HELP = `  --url URL          the status endpoint of the agent, if the file has another
-                     one; needs -c`;
+export const URL_HELP = `  --url URL          the agent's API address, if it differs from the address in
+                     cluster.yaml; requires -c`;
 
 /** The line of the option `json`. */
 export const JSON_HELP = "  --json             print the result as JSON";
@@ -63,7 +64,9 @@ export function readOptions(command: string, argv: readonly string[], names: Opt
   const missing = wanted.find((name, index) => !name.endsWith("?") && args[index] === undefined);
   if (missing !== undefined) throw new UsageError(`baton ${command} needs ${missing} ${seeHelp}`);
   if (args.length > wanted.length) {
-    throw new UsageError(`baton ${command} takes no argument ${JSON.stringify(args[wanted.length])} ${seeHelp}`);
+    throw new UsageError(
+      `baton ${command} does not accept the extra argument ${JSON.stringify(args[wanted.length])} ${seeHelp}`,
+    );
   }
   return {
     string: (name) => values.get(name)?.at(-1),
@@ -96,7 +99,7 @@ const DAY_MS = 86_400_000;
 export function durationOf(option: string, text: string, maxMs = DAY_MS): number {
   const parsed = parseOption({ type: "duration", min: 0, max: maxMs, description: "" }, text, { baseDir: "" });
   if (parsed.ok && typeof parsed.value === "number") return parsed.value;
-  throw new UsageError(`--${option} ${text}: ${parsed.ok ? "is no time" : parsed.problem}`);
+  throw new UsageError(`--${option} ${text}: ${parsed.ok ? "is not a duration" : parsed.problem}`);
 }
 
 /** Runs the feature that a flag such as `check --here` belongs to. Returns the exit status. */

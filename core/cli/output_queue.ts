@@ -54,7 +54,7 @@ export class OutputQueue {
       this.#waiting = [];
       this.#waitingBytes = 0;
       this.#dropped = 0;
-      const first = dropped === 0 ? [] : [`(${dropped} lines were dropped here, because the output was blocked)`];
+      const first = dropped === 0 ? [] : [`(${dropped} log lines were dropped here because the output was blocked)`];
       try {
         const bytes = new TextEncoder().encode([...first, ...lines, ""].join("\n"));
         for (let taken = 0; taken < bytes.length;) taken += await this.sink(bytes.subarray(taken));

@@ -34,7 +34,9 @@ export async function asWindowsService(stop: Stop): Promise<ServiceManager> {
   const { joinServiceManager } = await import("../os/windows/service_host.ts");
   const { reportEvent } = await import("../os/windows/event_log.ts");
   const manager = Deno.build.os === "windows" && await joinServiceManager((by) => stop(by, 1));
-  if (!manager) throw new UsageError("--service is for the service manager of Windows; type baton install instead");
+  if (!manager) {
+    throw new UsageError("--service is only for use by the Windows service manager; run baton install instead");
+  }
   loosenOutput((level: Level) => async (bytes) => {
     await reportEvent(level, new TextDecoder().decode(bytes).trim());
     return bytes.length;

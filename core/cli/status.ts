@@ -18,16 +18,17 @@ import { type Style, styleFor } from "../base/style.ts";
 export const status: Command = {
   help: `baton status [-c FILE | --url URL] [-o wide | --json] [--watch]
 
-Shows whether the cluster is well, where each group is, every problem with its
-next steps, then servers, votes and monitors, as this server sees them.
+Shows the cluster as this server sees it: its overall health, where each group
+is running, every problem with its next steps, and servers, votes and monitors.
 
 ${CONFIG_HELP}
-  --url URL          the status endpoint of an agent: http://127.0.0.1:7711
-  -o, --output wide  more columns, resources, drop-ins, the latest reasons
-  --json             print it as JSON (docs/status.md describes the fields)
-  --watch            show it again every second until you press q or Ctrl-C
+  --url URL          an agent's API address, such as http://127.0.0.1:7711
+  -o, --output wide  add more columns, resources, drop-ins and recent events
+  --json             print the status as JSON (see docs/status.md)
+  --watch            refresh every second until you press q or Ctrl-C
 
-Exit status: 0 the agent answered, 1 it did not. For monitoring: baton health.`,
+Exit status: 0 the agent responded, 1 it did not. For an exit status that
+reflects the cluster's health, use baton health.`,
   options: {
     string: ["config", "url", "output"],
     boolean: ["watch"],
@@ -36,7 +37,9 @@ Exit status: 0 the agent answered, 1 it did not. For monitoring: baton health.`,
   async run(argv) {
     const options = readOptions("status", argv, status.options);
     const output = options.string("output") ?? "narrow";
-    if (output !== "wide" && output !== "narrow") throw new UsageError(`-o ${output}: there is only -o wide`);
+    if (output !== "wide" && output !== "narrow") {
+      throw new UsageError(`-o ${output}: unknown output format; use -o wide`);
+    }
     const json = options.boolean("json");
     const watches = options.boolean("watch");
     const client = await AgentClient.find(options, json || watches);

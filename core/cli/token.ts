@@ -24,23 +24,23 @@ const MAX_INPUT = 1_024;
 export const token: Command = {
   help: `baton token view|operate [-c FILE] [--stdin | --remove] [--json]
 
-Creates a token for the API of the agent on this server, and prints it. With a
-token for \`view\` a program may read, with one for \`operate\` it may also carry
-out operations. The former token for the same right stops working within
-seconds. This server keeps only a hash, so store the token where it is used.
+Creates and prints a token for the API of this server's agent. A \`view\` token
+allows read-only access; an \`operate\` token also allows operations. The previous
+token of the same kind stops working within seconds. The server stores only a
+hash of the token, so save the token where you will use it.
 
-Programs send it as \`Authorization: Bearer TOKEN\`. The commands of Baton take it
-from the variable BATON_TOKEN:
+Programs send the token as \`Authorization: Bearer TOKEN\`. Baton commands read it
+from the environment variable BATON_TOKEN:
 
   BATON_TOKEN=$(cat token) baton status --url https://server1:7712
 
-  --stdin            read the token from standard input, to use that of another
-                     server here too
-  --remove           remove the token, without a new one
+  --stdin            read an existing token from standard input, so that another
+                     server's token also works on this server
+  --remove           revoke the token without creating a new one
 ${CONFIG_HELP}
 ${JSON_HELP}
 
-Commands on this server need no token, if you are root or the agent's account.`,
+Commands on this server need no token if they run as root or the agent's user.`,
   options: {
     string: ["config"],
     boolean: ["stdin", "remove"],
@@ -51,7 +51,7 @@ Commands on this server need no token, if you are root or the agent's account.`,
     const options = readOptions("token", argv, token.options);
     const right = options.args[0]!;
     if (right !== "view" && right !== "operate") {
-      throw new UsageError(`there is no token ${right}; write baton token view, or baton token operate`);
+      throw new UsageError(`unknown kind of token ${right}; use baton token view or baton token operate`);
     }
     if (options.boolean("stdin") && options.boolean("remove")) {
       throw new UsageError("baton token takes --stdin or --remove, not both");
@@ -59,18 +59,18 @@ Commands on this server need no token, if you are root or the agent's account.`,
     const { stateDir } = await openConfig(options.string("config"));
     if (options.boolean("remove")) {
       await save(stateDir, right, undefined);
-      const text = `the token ${right} stops working within seconds`;
+      const text = `the ${right} token was revoked, and stops working within seconds`;
       printResult(options, { right, token: null, text }, () => text);
       return 0;
     }
     const text = options.boolean("stdin") ? await readToken(right) : newToken(right);
     await save(stateDir, right, text);
-    const works = `the token ${right} works within seconds`;
+    const works = `the ${right} token becomes valid within seconds`;
     // A person who has typed the token in has it already.
     if (options.boolean("stdin")) printResult(options, { right, text: works }, () => works);
     else {
       printResult(options, { right, token: text, text: works }, () => text);
-      printToStderr("it works within seconds; this server keeps only its hash");
+      printToStderr("the token becomes valid within seconds; this server stores only its hash");
     }
     return 0;
   },
@@ -83,7 +83,7 @@ async function readToken(right: TokenRight): Promise<string> {
     if (text.length > MAX_INPUT) break;
   }
   if (isToken(text.trim(), right)) return text.trim();
-  throw new UsageError(`the standard input has no token that baton token ${right} has printed`);
+  throw new UsageError(`standard input does not contain a token created by baton token ${right}`);
 }
 
 /** Replaces the file in one step. Root may do this for an agent with an account of its own. */
@@ -101,10 +101,8 @@ async function save(stateDir: string, right: TokenRight, text: string | undefine
   } catch (error) {
     await Deno.remove(next).catch(() => {});
     throw new WorkError(
-      `the state folder ${stateDir} can't be written (${
-        (error as Error).message
-      }); check that the agent has run here, ` +
-        "and that you are root or its user",
+      `cannot write to the state directory ${stateDir} (${(error as Error).message}); check that the agent has run ` +
+        "on this server before, and run the command as root or as the agent's user",
       FAULT_CODES.stateFolder,
     );
   }

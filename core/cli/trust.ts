@@ -55,7 +55,10 @@ export function lookingWith(load: DropInLoader): DropInLoader {
     try {
       return await load(type, kind, file, { allow: NOTHING_ALLOWED, memoryMb: settings.memoryMb });
     } catch (error) {
-      if (error instanceof Error) error.message += `; it gets no permissions while it is only inspected: ${theirs}`;
+      if (error instanceof Error) {
+        error.message += `; the drop-in was inspected without its permissions because other users could modify it: ` +
+          theirs;
+      }
       throw error;
     }
   };

@@ -11,7 +11,7 @@ export const VERSION: string = manifest.version;
 export const version: Command = {
   help: `baton version [--json]
 
-Prints the version of Baton and of what it runs on.
+Prints the version of Baton, its platform, and the version of its runtime.
 
 ${JSON_HELP}`,
   options: {},

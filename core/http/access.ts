@@ -112,14 +112,21 @@ export class Access {
     const [, token] = /^Bearer +(\S+)$/i.exec(authorization) ?? [];
     const right = token === undefined ? undefined : rightOf(token, this.hashes);
     return right &&
-      caller(from, right, right, 403, "this token allows only reading; `baton token operate` creates another one");
+      caller(
+        from,
+        right,
+        right,
+        403,
+        "this token is read-only; create a token for operations with `baton token operate`",
+      );
   }
 }
 
-const MISSING = "a token is missing; on the server itself, `baton token` creates one";
-const WRONG = "the token is wrong; on the server itself, `baton token` creates another one";
-const UNENCRYPTED = "other machines need TLS for this: set `https` in cluster.yaml, and ask there with a token";
-const BLOCKED = `too many wrong tokens have come from this address; it is heard again after ${duration(BLOCK_MS)}`;
+const MISSING = "an API token is required; create one by running `baton token` on the server";
+const WRONG = "the API token is invalid; create a new one by running `baton token` on the server";
+const UNENCRYPTED =
+  "this request requires TLS from other machines: set `https` in cluster.yaml, and use that address with a token";
+const BLOCKED = `too many invalid tokens were sent from this address; try again in ${duration(BLOCK_MS)}`;
 
 function caller(from: string, right: Right, token: Credentials, status: RefusalStatus, why: string): Caller {
   const headers: Record<string, string> = status === 401

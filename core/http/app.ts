@@ -65,12 +65,12 @@ export async function createApp(
   }
   for (const [path, methods] of allowed) {
     app.all(path, ({ req: { path: asked, method } }) => {
-      throw new Refused(405, `${asked} takes ${methods.join(" and ")}, not ${method}`, {
+      throw new Refused(405, `${asked} accepts only ${methods.join(" and ")}, not ${method}`, {
         headers: { Allow: methods.join(", ") },
       });
     });
   }
-  app.notFound(({ req }) => refusal(new Refused(404, `there is no ${req.path}; ${MAIN_ROUTES}`)));
+  app.notFound(({ req }) => refusal(new Refused(404, `unknown path ${req.path}; ${MAIN_ROUTES}`)));
   app.onError((thrown) => refusal(thrown));
   return app;
 }
@@ -153,15 +153,18 @@ function readBody<Some extends Fields>(fields: Some, bytes: ArrayBuffer): Values
   try {
     body = bytes.byteLength === 0 ? {} : JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
   } catch {
-    throw new Refused(400, "the body is not JSON in UTF-8");
+    throw new Refused(400, "the request body is not valid UTF-8 JSON");
   }
   if (typeof body !== "object" || body === null || Array.isArray(body)) {
-    throw new Refused(400, "the body is not a JSON object");
+    throw new Refused(400, "the request body is not a JSON object");
   }
   const names = Object.keys(fields);
   const unknown = Object.keys(body).find((name) => !names.includes(name));
   if (unknown !== undefined) {
-    throw new Refused(400, `the body has an unknown field ${JSON.stringify(unknown)}; it may have ${names.join(", ")}`);
+    throw new Refused(
+      400,
+      `the request body has an unknown field ${JSON.stringify(unknown)}; the allowed fields are ${names.join(", ")}`,
+    );
   }
   return read(fields, body);
 }
@@ -171,8 +174,8 @@ function read<Some extends Fields>(fields: Some, given: object): ValuesOf<Some> 
     const value = Object.hasOwn(given, name) ? given[name as keyof typeof given] : undefined;
     const result = z.safeParse(schema, value);
     if (result.success) return [name, result.data];
-    const fault = value === undefined ? "missing" : limitBrokenBy(result.error.issues[0]) ?? "wrong";
-    throw new Refused(400, `${name} is ${fault}: ${descriptionOf(schema)}`);
+    const fault = value === undefined ? "missing" : limitBrokenBy(result.error.issues[0]) ?? "invalid";
+    throw new Refused(400, `the request parameter ${name} is ${fault}: ${descriptionOf(schema)}`);
   });
   return Object.fromEntries(values) as ValuesOf<Some>;
 }

@@ -49,14 +49,14 @@ async function respond(
 ): Promise<Response> {
   const { method, target, headers, old } = request;
   const host = headers.get("Host");
-  if (host === null && !old) throw new Refused(400, "a request of HTTP/1.1 must have a Host header");
+  if (host === null && !old) throw new Refused(400, "an HTTP/1.1 request must have a Host header");
   const named = allowedHost(host ?? undefined, names);
   if (!named && !(HEALTH_CHECK.test(target) && (method === "GET" || method === "HEAD"))) throw misdirected();
   if (IMPOSSIBLE.includes(method)) {
-    throw new Refused(405, `no request takes ${method}`, { headers: { Allow: "GET, HEAD, POST" } });
+    throw new Refused(405, `the method ${method} is not supported`, { headers: { Allow: "GET, HEAD, POST" } });
   }
   const url = target.startsWith("/") ? URL.parse(`http://localhost${target}`) : null;
-  if (url === null) throw new Refused(400, "the target of the request is not a path");
+  if (url === null) throw new Refused(400, "the request target is not a path");
   let caller: Caller = named
     ? callerOf(headers, from, url.pathname)
     : { from, right: "none", token: "none", denial: misdirected };
@@ -74,14 +74,15 @@ async function respond(
 function misdirected(): Refused {
   return new Refused(
     421,
-    "the request names another host: use an address, localhost, or a name that cluster.yaml lists under `statusNames`",
+    "unknown name in the Host header: use an IP address, localhost, or a name under `statusNames` in cluster.yaml",
   );
 }
 
 /** Returns a body that refuses to be read, so that its operation is noted as any other. */
 function tooLarge(): ReadableStream {
   return new ReadableStream({
-    start: (controller) => controller.error(new Refused(413, `larger than ${MAX_BODY_BYTES} bytes`)),
+    start: (controller) =>
+      controller.error(new Refused(413, `the request body is larger than ${MAX_BODY_BYTES} bytes`)),
   });
 }
 

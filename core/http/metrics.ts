@@ -75,34 +75,41 @@ export function metrics(agent: AgentView, version: string): string {
       { cluster: agent.cluster, server: agent.server, version },
       1,
     ]]),
-    family("baton_start_time_seconds", "Start of the agent, in seconds since 1970.", [[
+    family("baton_start_time_seconds", "Start time of the agent, in seconds since the Unix epoch.", [[
       {},
       Date.parse(agent.startedAt) / 1_000,
     ]]),
-    family("baton_file_generation", "Number of files that were applied, up to the one on this server.", [[
+    family("baton_file_generation", "Generation of this server's configuration; increases with each apply.", [[
       {},
       agent.file?.generation,
     ]]),
-    family("baton_problems", "Problems of each kind, as this server sees them.", problems(agent)),
-    family("baton_votes_visible", "Votes that support this server.", [[{}, view.votes.visible.length]]),
-    family("baton_votes_majority", "Votes that are needed to carry a group.", [[{}, view.votes.majority]]),
-    times("baton_disk_write_seconds", "Duration of the writes of the state.", agent.writes),
-    family("baton_disk_write_waiting_seconds", "Duration of a write of the state that is in progress.", [
+    family("baton_problems", "Number of current problems of each kind, as seen by this server.", problems(agent)),
+    family("baton_votes_visible", "Number of quorum votes that this server can currently count on.", [[
+      {},
+      view.votes.visible.length,
+    ]]),
+    family("baton_votes_majority", "Number of votes required for quorum.", [[{}, view.votes.majority]]),
+    times("baton_disk_write_seconds", "Time taken to write the agent's state to disk.", agent.writes),
+    family("baton_disk_write_waiting_seconds", "Elapsed time of the current write of the agent's state; 0 if none.", [
       [{}, seconds(view.disk.waitingMs ?? 0)],
     ]),
-    family("baton_disk_slow", "1 when the disk is slow, so that groups prefer another server.", [[
+    family("baton_disk_slow", "1 when the disk with the agent's state is slow, so groups prefer another server.", [[
       {},
       view.disk.slow !== null,
     ]]),
-    times("baton_loop_lateness_seconds", "How late the agent does what is due.", agent.lateness),
-    times("baton_loop_delay_seconds", "Steps that were more than 5 ms late, by what kept them.", ...agent.lateBy ?? []),
-    family("baton_no_power", "1 when the agent only announces actions that would end a machine (--no-power).", [[
+    times("baton_loop_lateness_seconds", "Delay with which the agent's event loop handles its timers.", agent.lateness),
+    times(
+      "baton_loop_delay_seconds",
+      "Timer delays of more than 5 ms in the agent's event loop, by cause.",
+      ...agent.lateBy ?? [],
+    ),
+    family("baton_no_power", "1 when the agent only logs shutdowns, reboots and fencing (--no-power).", [[
       {},
       Boolean(agent.noPower),
     ]]),
     family(
       "baton_server_silent_seconds",
-      "Time since the server was last heard.",
+      "Time since the last heartbeat from the server.",
       view.servers.map(({ name, silentMs }) => [
         { server: name },
         seconds(silentMs),
@@ -110,15 +117,15 @@ export function metrics(agent: AgentView, version: string): string {
     ),
     family(
       "baton_server_not_understood",
-      "1 when a server is heard but not understood: another key, a second server of that name, a path for small " +
-        "packets.",
+      "1 when packets arrive from the server but cannot be used, for example because of a different cluster key, a " +
+        "duplicate server name, or a network path that drops large packets.",
       view.servers.flatMap(({ name, unclear }) =>
         unclear ? [[{ server: name, cause: unclear.cause }, 1] as const] : []
       ),
     ),
     family(
       "baton_group_active",
-      "1 when this server carries the group.",
+      "1 when the group is online on this server.",
       view.groups.map(({ name, status }) => [
         { group: name },
         status === "online",
@@ -126,54 +133,54 @@ export function metrics(agent: AgentView, version: string): string {
     ),
     family(
       "baton_group_serving",
-      "1 when the group is online, here or elsewhere, and no check shows that it does not serve.",
+      "1 when the group is online on any server and no check shows that its service is failing.",
       view.groups.map((group) => [{ group: group.name }, serves(agent, group)]),
     ),
     family(
       "baton_group_carrier",
-      "1 for the server that carries the group, as far as this server knows.",
+      "1 for the group's active server, as far as this server knows.",
       view.groups.flatMap(({ name, carrier }) =>
         carrier === null ? [] : [[{ group: name, server: carrier }, 1] as const]
       ),
     ),
     family(
       "baton_group_ready",
-      "1 when the server carries the group, or could take it.",
+      "1 when the server is the group's active server or an eligible standby.",
       view.groups.flatMap(({ name: group, servers }) =>
         servers.map(({ name: server, ready }) => [{ group, server }, ready] as const)
       ),
     ),
     family(
       "baton_group_lease_seconds",
-      "Time for which this server may still serve the group. A healthy carrier renews it all the time.",
+      "Time left on this server's lease for the group. A healthy active server renews the lease continuously.",
       view.groups.map(({ name, leaseLeftMs }) => [{ group: name }, seconds(leaseLeftMs)]),
     ),
     family(
       "baton_group_outages_total",
-      "Times at which clients were without the group, here or elsewhere, since the agent started.",
+      "Number of outages of the group, on any server, since the agent started.",
       changes.map(([group, { outages }]) => [{ group }, outages]),
       "counter",
     ),
     family(
       "baton_group_outage_seconds_total",
-      "Time for which clients were without the group, here or elsewhere, since the agent started.",
+      "Total downtime of the group, on any server, since the agent started.",
       changes.map(([group, { outagesMs }]) => [{ group }, seconds(outagesMs)]),
       "counter",
     ),
     family(
       "baton_group_failovers_total",
-      "Times at which another server took the group, in order or not, since the agent started.",
+      "Number of failovers and switchovers of the group since the agent started.",
       changes.map(([group, { failovers }]) => [{ group }, failovers]),
       "counter",
     ),
     family(
       "baton_group_latest_outage_seconds",
-      "Time for which clients were without the group at its latest change.",
+      "Downtime during the group's latest failover, switchover or restart.",
       changes.map(([group, { latest }]) => [{ group }, seconds(latest?.outageMs ?? null)]),
     ),
     family(
       "baton_group_epoch",
-      "Epoch of the latest activation of the group. It grows with every activation.",
+      "Epoch of the group: a counter that increases each time a server acquires the group.",
       view.groups.map(({ name, epoch }) => [
         { group: name },
         epoch,
@@ -188,7 +195,7 @@ export function metrics(agent: AgentView, version: string): string {
     ),
     family(
       "baton_monitor_status",
-      "1 for the status of the latest check, 0 for the others.",
+      "1 for the status that the monitor's latest check returned, 0 for the other statuses.",
       latest.flatMap(
         ({ monitor, check }) =>
           VERDICTS.map((status) =>
@@ -198,18 +205,18 @@ export function metrics(agent: AgentView, version: string): string {
     ),
     family(
       "baton_monitor_failures",
-      "Failed checks in a row.",
+      "Number of consecutive failed checks of the monitor.",
       view.monitors.map(({ name, failures }) => [{ monitor: name }, failures]),
     ),
     family(
       "baton_monitor_recoveries_total",
-      "Recoveries that began since the agent started.",
+      "Number of recoveries that the monitor has triggered since the agent started.",
       view.monitors.map(({ name, recoveries }) => [{ monitor: name }, recoveries]),
       "counter",
     ),
     family(
       "baton_monitor_check_seconds",
-      "Duration of the latest check.",
+      "Duration of the monitor's latest check.",
       latest.map(({ monitor, check }) => [
         { monitor },
         seconds(check.elapsedMs),
@@ -217,7 +224,7 @@ export function metrics(agent: AgentView, version: string): string {
     ),
     family(
       "baton_monitor_measurement",
-      "Measurements of the latest check. Times are in seconds.",
+      "Values measured by the monitor's latest check. Times are in seconds.",
       latest.flatMap(
         ({ monitor, check }) =>
           Object.entries(check.verdict.measurements ?? {}).flatMap((
@@ -227,21 +234,21 @@ export function metrics(agent: AgentView, version: string): string {
     ),
     family(
       "baton_tie_breaker_reached",
-      "1 when the tie-breaker answered the latest question.",
+      "1 when the tie-breaker responded to the latest probe.",
       agent.tieBreakers.map(
         ({ name, reached }) => [{ tie_breaker: name }, reached],
       ),
     ),
     family(
       "baton_drop_in_memory_bytes",
-      "Memory of the process of a drop-in.",
+      "Memory used by the process that runs the drop-in.",
       (agent.dropIns ?? []).map(
         ({ type, memoryMb }) => [{ type }, memoryMb === null ? null : memoryMb * 1024 * 1024],
       ),
     ),
     family(
       "baton_drop_in_failures_total",
-      "Failed calls of a drop-in.",
+      "Number of failed calls to the drop-in.",
       (agent.dropIns ?? []).map(
         ({ type, failures }) => [{ type }, failures],
       ),

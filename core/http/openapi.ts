@@ -12,22 +12,22 @@ import { type Answer, bodyOf, type Fields, type Route } from "./route.ts";
 /** The version of the API, which is also in its paths. */
 const API_VERSION = "1.0.0";
 
-const DESCRIPTION = "Each agent of a cluster answers these requests at the address `status` of its cluster.yaml. If " +
-  "it has `https`, they also do so with TLS for other machines. If nothing else is said, any agent takes operations for " +
-  "the whole cluster.";
+const DESCRIPTION = "Every agent in a cluster serves this API at the address that `status` sets in cluster.yaml. If " +
+  "`https` is set, the agent also serves the API to other machines over TLS. Unless stated otherwise, any agent " +
+  "accepts operations for the whole cluster.";
 
 /** The refusals, which are the same for all routes. */
 const REFUSALS = {
-  Wrong: "The request is wrong.",
-  NoToken: "The token is missing or wrong.",
-  NoRight: "The token allows only reading.",
-  Unknown: "There is nothing with this name.",
-  Refused: "The agent refuses it.",
-  OtherHost: "The request names another host.",
-  Other: "The request is refused.",
+  Wrong: "The request is invalid.",
+  NoToken: "The token is missing or invalid.",
+  NoRight: "The token is read-only.",
+  Unknown: "The name in the path does not exist in the cluster.",
+  Refused: "The agent refused the operation.",
+  OtherHost: "The Host header contains a name that the agent does not accept.",
+  Other: "The request failed for another reason.",
 } as const;
 
-const LATEST_EVENT = { "Last-Event-ID": z.optional(text("the id of the latest event that the client has")) };
+const LATEST_EVENT = { "Last-Event-ID": z.optional(text("the ID of the last event that the client received")) };
 
 const refusal = (name: keyof typeof REFUSALS) => ({ $ref: `#/components/responses/${name}` });
 
@@ -95,10 +95,10 @@ export async function openApi(routes: readonly Route[]): Promise<Json> {
       description: DESCRIPTION,
       license: { name: "Apache-2.0", identifier: "Apache-2.0" },
     },
-    servers: [{ url: "http://127.0.0.1:7711", description: "the agent of this machine" }],
+    servers: [{ url: "http://127.0.0.1:7711", description: "the agent on this machine" }],
     paths,
     components: {
-      securitySchemes: { token: { type: "http", scheme: "bearer", description: "`baton token` creates one." } },
+      securitySchemes: { token: { type: "http", scheme: "bearer", description: "Create a token with `baton token`." } },
       responses: Object.fromEntries(responses),
       schemas: Object.fromEntries(Object.entries(schemas).sort(([a], [b]) => a < b ? -1 : 1)),
     },

@@ -49,7 +49,7 @@ function textOf(bytes: ArrayBuffer): string {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   } catch {
     // The status is that of the preview.
-    throw new Refused(413, "the file is not UTF-8 text");
+    throw new Refused(413, "the uploaded configuration is not UTF-8 text");
   }
 }
 

@@ -25,7 +25,7 @@ const NUMBERS = {
 
 /** The body of a refusal. */
 export const REFUSAL = z.object({
-  error: text("why it is refused, with the code for `baton explain` at the end"),
+  error: text("why the request was refused, with the code for `baton explain` at the end"),
   why: z.optional(REASON),
 }).check(z.meta({ id: "Refusal", description: "A refused request." }));
 

@@ -92,10 +92,16 @@ export type Route = Omit<Declaration, "handle"> & {
 };
 
 /** The field with the author, which every operation has. */
-const BY = { by: z.optional(z.string().check(z.describe("who asks, for the journal; default operator"))) };
+const BY = {
+  by: z.optional(z.string().check(z.describe("the requester's name, recorded in the journal; default: operator"))),
+};
 
 /** The field with the reason, unless an operation has its own. */
-const REASON = { reason: z.optional(z.string().check(z.maxLength(MAX_REASON), z.describe("why, for the journal"))) };
+const REASON = {
+  reason: z.optional(
+    z.string().check(z.maxLength(MAX_REASON), z.describe("the reason for the request, recorded in the journal")),
+  ),
+};
 
 /** Returns all fields in the body of a request. */
 export function bodyOf({ method, body }: Pick<Route, "method" | "body">): Fields | undefined {

@@ -149,9 +149,9 @@ async function listen(
     });
   } catch (error) {
     if (!(error instanceof BindError)) throw error;
-    const what = certificate ? "can't be opened with its certificate" : "can't be bound";
+    const what = certificate ? "can't be opened with its TLS certificate" : "can't be bound";
     throw new StatusError(
-      `the status endpoint ${at.host}:${at.port} ${what} (${error.message}); set another \`${key}\` in cluster.yaml`,
+      `the API address ${at.host}:${at.port} ${what} (${error.message}); change \`${key}\` in cluster.yaml`,
     );
   }
 }
@@ -162,7 +162,7 @@ async function readCertificate({ certificate, key }: Secured): Promise<Certifica
       return await Deno.readTextFile(path);
     } catch (error) {
       throw new StatusError(
-        `${path}, which \`https\` in cluster.yaml names, can't be read: ${(error as Error).message}`,
+        `cannot read ${path}, which is set under \`https\` in cluster.yaml: ${(error as Error).message}`,
       );
     }
   };
@@ -174,12 +174,12 @@ async function readCertificate({ certificate, key }: Secured): Promise<Certifica
 /** Anyone who has the private key can pass for this server, and gets the tokens of operators. */
 async function refuseOpenKey(path: string): Promise<void> {
   const refuse = (problem: string, remedy: string) => {
-    throw new StatusError(`the private key ${problem}; ${remedy}`);
+    throw new StatusError(`the TLS private key ${problem}; ${remedy}`);
   };
   const open = await exposed(path);
   if (open !== undefined) refuse(open.message, open.remedy);
   const { mode } = await Deno.stat(path);
-  if (((mode ?? 0) & READ_BY_OTHERS) !== 0) refuse(`${path} can be read by everybody`, `run \`chmod o-r ${path}\``);
+  if (((mode ?? 0) & READ_BY_OTHERS) !== 0) refuse(`${path} is world-readable`, `run \`chmod o-r ${path}\``);
 }
 
 function reportUnusable({ agent }: StatusParts, message: string): void {

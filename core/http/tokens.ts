@@ -57,7 +57,7 @@ export async function readHashes(stateDir: string): Promise<TokenHashes> {
   } catch {
     // It is no JSON object.
   }
-  throw new Error(`${path} is damaged; \`baton token\` writes a new one`);
+  throw new Error(`${path} is corrupt; run \`baton token\` to replace it`);
 }
 
 /** Returns the right of a token, or undefined for a wrong one. Takes the same time for every wrong one. */

@@ -13,10 +13,10 @@ import { type Operation, operation } from "./operation.ts";
 const group = { kind: "name", about: "the name of the group", arg: "GROUP" } as const;
 const monitor = { kind: "name", about: "the name of the monitor", arg: "MONITOR" } as const;
 const monitors = { kind: "name", about: "the name of a monitor, a resource or a group", arg: "TARGET" } as const;
-const server = (about = "the server") => ({ kind: "name", about, arg: "SERVER" } as const);
+const server = (about = "the name of the server") => ({ kind: "name", about, arg: "SERVER" } as const);
 const reason = (
-  help = "for the status and the journal",
-) => ({ kind: "reason", about: "why; people see it until it is over", help } as const);
+  help = "a reason to show in the status and the journal",
+) => ({ kind: "reason", about: "the reason for the request; shown while the request is in effect", help } as const);
 
 const named = <One extends { name: string }>(all: readonly One[], name: string) => all.find((one) => one.name === name);
 const isFrozen = ({ groups }: View, group: string) => named(groups, group)?.frozen?.ending === false;
@@ -28,14 +28,14 @@ const isSuspended = ({ monitors }: View, monitor: string) =>
 export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "move": operation({
     id: "moveGroup",
-    summary: "move a group to another server, once",
+    summary: "move a group to another server (switchover)",
     fields: {
       group,
-      to: server("the server that gets the group"),
+      to: server("the server to move the group to"),
       force: {
         kind: "flag",
-        about: "true: even if the last start or the preflight has failed there; default false",
-        help: "even if the last start or the preflight has failed there",
+        about: "true to move even if the group's last start or the preflight failed on that server; default false",
+        help: "move even if the group's last start or the preflight\nfailed on SERVER",
       },
     },
     dryRun: true,
@@ -45,9 +45,10 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       return intent?.run === true && intent.to === to;
     },
     command: {
-      help: `Moves a group in order: it stops on its server, then starts on the other one.
-This sets no preference: a later failure may move the group again.`,
-      dryRun: "do nothing; say whether the move is possible now, which\nsteps it has, and how long clients would wait",
+      help: `Performs a switchover: the group stops gracefully on its active server, and then
+starts on SERVER. This sets no lasting preference, so a later failure may move
+the group again.`,
+      dryRun: "change nothing; show whether the move is possible now, its\nsteps, and the expected outage",
       waitsFor: "group",
     },
     buttons: {
@@ -57,8 +58,8 @@ This sets no preference: a later failure may move the group again.`,
           ...targets.filter(({ unfit }) => unfit).map(({ server }) => ({ to: server, force: true })),
         ].map(({ to, force }) => ({
           label: force ? `Force a move to ${to}` : `Move to ${to}`,
-          effect: `${name} stops on ${servers[0]}, and then starts on ${to}. Clients wait meanwhile.` +
-            (force ? ` It will probably not work on ${to}.` : ""),
+          effect: `${name} stops on ${servers[0]}, and then starts on ${to}. The service is down in between.` +
+            (force ? ` The start on ${to} will probably fail.` : ""),
           fields: { to, ...force && { force } },
           isDone: (now) => now.state === "online" && now.servers[0] === to,
         })),
@@ -68,16 +69,17 @@ This sets no preference: a later failure may move the group again.`,
 
   "start": operation({
     id: "startGroup",
-    summary: "start a group on the server that its policy chooses",
-    description: "Also after failures have stopped it. The recorded failures of its servers are cleared.",
+    summary: "start a group on the server that its placement policy selects",
+    description: "Also starts a group that was stopped after failures. Clears the group's recorded failures on all " +
+      "its servers.",
     fields: { group },
     dryRun: true,
     request: ({ group }, by) => ({ op: "start", group, by }),
     isHeard: ({ group }, { groups }) => named(groups, group)?.intent.run === true,
     command: {
-      summary: "start a group on the server its policy chooses",
-      help: `Starts a group, also after failures have stopped it. The recorded failures of
-its servers are cleared.`,
+      summary: "start a group on the server that its policy selects",
+      help: `Starts a group, even one that was stopped after failures. Clears the group's
+recorded failures on all its servers.`,
       all: true,
       waitsFor: "group",
     },
@@ -85,7 +87,7 @@ its servers are cleared.`,
       group: ({ name, state, frozen }) =>
         frozen || state === "online" ? [] : [{
           label: "Start",
-          effect: `${name} starts on the server that its policy chooses. Its recorded failures are cleared.`,
+          effect: `${name} starts on the server that its placement policy selects. Its recorded failures are cleared.`,
           isDone: (now) => now.state === "online",
         }],
     },
@@ -94,14 +96,14 @@ its servers are cleared.`,
 
   "stop": operation({
     id: "stopGroup",
-    summary: "stop a group until somebody starts it",
+    summary: "stop a group until an operator starts it again",
     fields: { group },
     dryRun: true,
     request: ({ group }, by) => ({ op: "stop", group, by }),
     isHeard: ({ group }, { groups }) => named(groups, group)?.intent.run === false,
     command: {
-      help: `Stops a group on whichever server it runs. No server takes it over until
-\`baton start\`. The agents run on.`,
+      help: `Stops a group on its active server. No server runs the group until you run
+\`baton start\`. The agents keep running.`,
       all: true,
       waitsFor: "group",
     },
@@ -109,7 +111,7 @@ its servers are cleared.`,
       group: ({ name, state, frozen }) =>
         frozen || state === "stopped" ? [] : [{
           label: "Stop",
-          effect: `${name} goes down, and stays down until somebody starts it.`,
+          effect: `${name} stops, and stays stopped until an operator starts it.`,
           isDone: (now) => now.state === "stopped",
         }],
     },
@@ -118,32 +120,33 @@ its servers are cleared.`,
 
   "freeze": operation({
     id: "freezeGroup",
-    summary: "leave a group alone, so that its agent can be stopped",
-    description: "The group stays on its server, without recovery and failover, until `thaw`. Stop the agent only " +
-      "when the status says that the freeze is confirmed.",
+    summary: "disable a group's recovery and failover for maintenance",
+    description: "The group stays on its active server, without recovery or failover, until `thaw`. You can stop " +
+      "the agent on that server once the status shows the freeze as confirmed.",
     fields: {
       group,
       forMs: {
         kind: "time",
-        about: "how long it should last, in milliseconds; then it is a problem, and does not end by itself",
-        help: `how long it should last, such as 30m or 2h. Then the status
-warns until somebody thaws the group; nothing thaws it by
-itself. To change the time, freeze the group again.`,
+        about: "the planned duration of the freeze, in milliseconds; after this time the status shows a warning, " +
+          "but the group stays frozen",
+        help: `the planned duration, such as 30m or 2h. After this time
+the status shows a warning, but the group stays frozen
+until you thaw it. To change the time, freeze it again.`,
       },
-      reason: reason("for the journal"),
+      reason: reason("a reason to record in the journal"),
     },
     dryRun: true,
     request: ({ group, forMs, reason }, by) => ({ op: "freeze", group, note: defined({ forMs, reason }), by }),
     isHeard: ({ group }, view) => isFrozen(view, group),
     command: {
-      help: `For maintenance. The group stays on its server whatever happens, without
-recovery and without failover, until \`baton thaw\`. Meanwhile the agent of that
-server can be stopped, replaced and started, and the service does not notice.
+      help: `Freezes a group for maintenance. The group stays on its active server, without
+recovery or failover, until \`baton thaw\`. Meanwhile you can stop, upgrade and
+start the agent on that server without affecting the service.
 
-If the server itself fails, the group is down until somebody thaws it.
+If the server itself fails, the group stays down until you thaw it.
 
-Wait for the answer before you stop the agent: a majority of votes must remember
-the freeze first.`,
+Wait for this command to finish before you stop the agent: a majority of the
+votes must record the freeze first.`,
       all: true,
       waitsFor: "group",
     },
@@ -151,7 +154,7 @@ the freeze first.`,
       group: ({ name, state, frozen, servers }) =>
         frozen || state !== "online" ? [] : [{
           label: "Freeze",
-          effect: `${name} stays on ${servers[0]}, without recovery and failover, until somebody thaws it.`,
+          effect: `${name} stays on ${servers[0]}, without recovery or failover, until an operator thaws it.`,
           isDone: (now) => now.freezeConfirmed,
         }],
     },
@@ -164,18 +167,20 @@ the freeze first.`,
 
   "thaw": operation({
     id: "thawGroup",
-    summary: "end a freeze",
-    description: "The agent of its server must run for this.",
+    summary: "end a freeze and re-enable recovery and failover",
+    description: "The agent must be running on the server on which the group is frozen.",
     fields: { group },
     dryRun: true,
     request: ({ group }, by) => ({ op: "thaw", group, by }),
     isHeard: ({ group }, view) => !isFrozen(view, group),
     command: {
-      summary: "end baton freeze",
-      help: `Ends a freeze: the group is monitored, recovered and moved again. The agent of
-its server must run for this. If there is a fence, and that agent does not start
-within two minutes, the server is stopped, and another one takes the group.
-Without a fence, make sure that the server is off, then type on another one:
+      summary: "end a freeze and re-enable recovery and failover",
+      help: `Ends a freeze: Baton resumes monitoring, recovery and failover of the group. The
+agent must be running on the server on which the group is frozen.
+
+If that agent does not start within two minutes and fencing is configured, Baton
+fences the server and a standby takes over the group. Without fencing, make sure
+that the server is powered off, and then run this on another server:
 baton confirm-stopped SERVER --yes`,
       all: true,
       waitsFor: "group",
@@ -183,7 +188,11 @@ baton confirm-stopped SERVER --yes`,
     buttons: {
       group: ({ name, frozen }) =>
         frozen
-          ? [{ label: "Thaw", effect: `Baton recovers ${name} and fails it over again.`, isDone: (now) => !now.frozen }]
+          ? [{
+            label: "Thaw",
+            effect: `Baton re-enables recovery and failover for ${name}.`,
+            isDone: (now) => !now.frozen,
+          }]
           : [],
     },
     journal: { "operator-thaws": ({ group, by }) => `${by} thaws ${group}.` },
@@ -191,54 +200,56 @@ baton confirm-stopped SERVER --yes`,
 
   "reset": operation({
     id: "resetGroup",
-    summary: "forget the errors and recovery steps of a group",
-    description: "After a repair. The group stays as it is.",
+    summary: "clear a group's recorded errors and recovery progress",
+    description: "Use this after a repair. The group is not started, stopped or moved.",
     fields: { group },
     dryRun: true,
     request: ({ group }, by) => ({ op: "reset", group, by }),
     command: {
-      help: `After a repair: all servers forget the errors that are recorded against them for
-the group, so they are ready for it at once. Its monitors begin again with the
-first step of their recovery. The group stays as it is.`,
-      accepted: ({ group }) => `the servers forget the errors, cool-downs and recovery steps of ${group}`,
+      help: `Use this after a repair. Clears the errors recorded for the group on all
+servers, so that they are immediately eligible to run it again. The group's
+monitors start over at their first recovery step. The command itself does not
+start, stop or move the group.`,
+      accepted: ({ group }) => `clearing the errors, cool-downs and recovery progress of ${group} on all servers`,
     },
     buttons: {
       group: ({ name, frozen }) =>
         frozen ? [] : [{
           label: "Reset",
-          effect: `Baton forgets the errors and recovery steps of ${name}. Nothing starts or stops.`,
+          effect: `Baton clears the recorded errors and recovery progress of ${name}. Nothing starts or stops.`,
         }],
     },
     journal: {
       "operator-resets": ({ group, by }) =>
-        `${by} resets ${group}: its recorded errors, cool-downs and recovery steps are forgotten.`,
+        `${by} resets ${group}: its recorded errors, cool-downs and recovery progress are cleared.`,
     },
   }),
 
   "discard": operation({
     id: "discardData",
-    summary: "give up the writes that only the copy of one server has",
-    description: "For mirrored data, when no server may carry the group because another one may have later data. " +
-      "The server that carries out the operation can then carry the group, once.",
-    fields: { group, server: server("the server whose writes are given up") },
+    summary: "discard the writes that exist only on one server's replica",
+    description: "For mirrored data, when no server may run the group because another server may have newer data. " +
+      "The server that handles this request may then start the group once with its own replica.",
+    fields: { group, server: server("the server whose writes are discarded") },
     dryRun: false,
     request: ({ group, server }, by) => ({ op: "discard", group, server, by }),
     journal: {
       "operator-discards": ({ group, by, peer, me }) =>
-        `${by} gives up what only ${peer} may have of the data of ${group}, so that ${me} can carry it.`,
+        `${by} discards any writes to ${group} that exist only on ${peer}, so that ${me} can run the group.`,
     },
   }),
 
   "drain": operation({
     id: "drainServer",
-    summary: "move all groups away from a server, and let it take none",
-    description: "Until `undrain`, also after a restart. A group that no other server could take stays.",
+    summary: "move all groups off a server and keep them off",
+    description: "The drain lasts until `undrain`, even across restarts. A group that no other server can take " +
+      "over stays on the server.",
     fields: {
       server: server(),
       force: {
         kind: "flag",
-        about: "true: also groups that no other server could take; default false",
-        help: "move all groups at once, and stop those that no other\nserver can take",
+        about: "true to move all groups at once, and stop those that no other server can take over; default false",
+        help: "move all groups at once, and stop those that no other\nserver can take over",
       },
       reason: reason(),
     },
@@ -246,22 +257,23 @@ first step of their recovery. The group stays as it is.`,
     request: ({ server, force = false, reason }, by) => ({ op: "drain", server, force, by, ...defined({ reason }) }),
     isHeard: ({ server }, view) => isDrained(view, server),
     command: {
-      summary: "move all groups away from a server, and keep it free",
-      help: `Moves the groups of a server to others, one after the other. The server takes no
-group until \`baton undrain\`, also after a restart. It still votes.
+      summary: "move all groups off a server and keep them off",
+      help: `Moves a server's groups to other servers, one at a time. The server accepts no
+groups until \`baton undrain\`, even after a restart. It still votes.
 
-A group that no other server can take runs on where it is. It moves as soon as
-one can, also when this command has ended. Without --wait, the command ends as
-soon as nothing more can move now.`,
+A group that no other server can take over keeps running where it is. It moves
+as soon as a standby becomes eligible, even after this command has exited.
+Without --wait, the command exits as soon as no more groups can move.`,
       waitsFor: "drain",
-      exit: "0 the server carries nothing; 1 refused, or something stays there,\nwith the reason; 2 usage error.",
+      exit: "0 the server runs no groups; 1 refused, or a group remains on the\n" +
+        "server (the reason is printed); 2 usage error.",
     },
     buttons: {
       server: ({ name, drained, groups }) =>
         drained ? [] : [{
           label: "Drain",
-          effect:
-            `Each group of ${name} moves away, if another server can take it. ${name} takes none until it is undrained.`,
+          effect: `Each group on ${name} moves to another server, if one is eligible. ` +
+            `${name} accepts no groups until it is undrained.`,
           isDone: (now, summary) =>
             now.drained && now.groups.length === 0 &&
             !summary.groups.some(({ name, state }) => groups.includes(name) && state !== "online"),
@@ -274,34 +286,35 @@ soon as nothing more can move now.`,
 
   "undrain": operation({
     id: "undrainServer",
-    summary: "let a server take groups again",
+    summary: "allow a drained server to run groups again",
     fields: { server: server() },
     dryRun: true,
     request: ({ server }, by) => ({ op: "undrain", server, by }),
     isHeard: ({ server }, view) => !isDrained(view, server),
     command: {
-      summary: "let a drained server take groups again",
-      help: "Ends `baton drain`. Groups with `failback: auto` may come back. The others stay\nwhere they are.",
-      accepted: ({ server }) => `${server} may take groups again`,
+      summary: "allow a drained server to run groups again",
+      help: "Reverses `baton drain`. Groups with `failback: auto` may fail back to the\n" +
+        "server. Other groups stay where they are.",
+      accepted: ({ server }) => `${server} may run groups again`,
     },
     buttons: {
       server: ({ name, drained }) =>
-        drained ? [{ label: "Undrain", effect: `${name} may take groups again.`, isDone: (now) => !now.drained }] : [],
+        drained ? [{ label: "Undrain", effect: `${name} may run groups again.`, isDone: (now) => !now.drained }] : [],
     },
     journal: {
-      "operator-undrains": ({ drained, by }) => `${by} ends the drain of ${drained}: it may take groups again.`,
+      "operator-undrains": ({ drained, by }) => `${by} undrains ${drained}, which may run groups again.`,
     },
   }),
 
   "suspend": operation({
     id: "suspendMonitor",
-    summary: "let a monitor recover nothing for a while",
+    summary: "suspend a monitor, so that it triggers no recovery",
     fields: {
       monitor: monitors,
       forMs: {
         kind: "time",
-        about: "for how long, in milliseconds; default: until `resume`",
-        help: "resume by itself after this time, such as 30m or 2h;\ndefault: not before `baton resume`",
+        about: "the duration of the suspension, in milliseconds; default: until `resume`",
+        help: "resume automatically after this time, such as 30m or 2h;\ndefault: stay suspended until `baton resume`",
       },
       reason: reason(),
     },
@@ -309,21 +322,21 @@ soon as nothing more can move now.`,
     request: ({ monitor, forMs, reason }, by) => ({ op: "suspend", monitor, by, ...defined({ forMs, reason }) }),
     isHeard: ({ monitor }, view) => isSuspended(view, monitor),
     command: {
-      summary: "suspend a monitor, or those of a resource or group",
-      help: `TARGET is a monitor, or a resource or group with all of its monitors. They run
-on no server and trigger no recovery, also after restarts. So you can repair or
-patch what they check. A monitor of a service also silences Baton's own watch of
-that service.
+      summary: "suspend a monitor, or all monitors of a resource/group",
+      help: `Suspends a monitor, or all monitors of a resource or group, so that you can
+repair or patch what they check. A suspended monitor does not run on any server
+and triggers no recovery, even after restarts. Suspending a monitor of a service
+also suspends Baton's built-in monitor of that service.
 
-Time for which no agent runs does not count.`,
+Time during which no agent is running does not count towards --for.`,
       waitsFor: "suspension",
-      exit: "0 suspended; 1 refused, with the reason; 2 usage error.",
+      exit: "0 suspended; 1 refused (the reason is printed); 2 usage error.",
     },
     buttons: {
       monitor: ({ name, status }) =>
         status === "suspended" ? [] : [{
           label: "Suspend",
-          effect: `${name} recovers nothing on any server until somebody resumes it.`,
+          effect: `${name} triggers no recovery on any server until an operator resumes it.`,
           isDone: (now) => now.status === "suspended",
         }],
     },
@@ -331,14 +344,14 @@ Time for which no agent runs does not count.`,
 
   "resume": operation({
     id: "resumeMonitor",
-    summary: "let a suspended monitor recover again",
+    summary: "resume a suspended monitor",
     fields: { monitor: monitors },
     dryRun: true,
     request: ({ monitor }, by) => ({ op: "resume", monitor, by }),
     isHeard: ({ monitor }, view) => !isSuspended(view, monitor),
     command: {
-      summary: "let a suspended monitor run again",
-      help: "Ends `baton suspend` for a monitor, or for all monitors of a resource or group.",
+      summary: "resume a suspended monitor",
+      help: "Resumes a monitor, or all monitors of a resource or group, after\n`baton suspend`.",
       waitsFor: "resumption",
     },
     buttons: {
@@ -346,7 +359,7 @@ Time for which no agent runs does not count.`,
         status === "suspended"
           ? [{
             label: "Resume",
-            effect: `${name} recovers failures again.`,
+            effect: `${name} runs again, and triggers recovery when it fails.`,
             isDone: (now) => now.status !== "suspended",
           }]
           : [],
@@ -355,32 +368,32 @@ Time for which no agent runs does not count.`,
 
   "fail": operation({
     id: "failMonitor",
-    summary: "make a monitor fail, to test its recovery",
-    description: "Every check counts as failed until `clear`. The recovery that follows is real.",
+    summary: "force a monitor to fail, to test its recovery",
+    description: "Every check of the monitor counts as failed until `clear`. The recovery that follows is real.",
     fields: { monitor },
     dryRun: false,
     request: ({ monitor }, by) => ({ op: "fail-monitor", monitor, clear: false, by }),
     command: {
-      help: `From now on, every check of the monitor on one server counts as failed. The
-recovery that follows is real: it reactivates, fails over, and finally takes the
-final action. Use it only when that may happen.
+      help: `Makes every check of the monitor count as failed on one server. The recovery
+that follows is real: Baton restarts the recovery target, then fails over, and
+then takes the final action. Use this command only if that is acceptable.
 
-The failure lasts until --clear, or until the agent on that server ends. The
-journal and \`baton status\` there show it.`,
-      opposite: { name: "clear", help: "count the real results again" },
-      on: "the server; default: this one, or the one on which the\nmonitor runs",
+The forced failure lasts until --clear, or until the agent on that server exits.
+It appears in the journal and in \`baton status\` on that server.`,
+      opposite: { name: "clear", help: "end the forced failure; use the real check results again" },
+      on: "the server on which the monitor should fail; default: this\nserver, or the server on which the monitor runs",
       accepted({ monitor }, on, clear) {
         const where = on === undefined ? "" : ` on ${on}`;
         return clear
-          ? `${monitor} uses the results of its checks again${where}`
-          : `${monitor} will fail${where} from its next check on`;
+          ? `${monitor} uses its real check results again${where}`
+          : `${monitor} will fail${where}, starting with its next check`;
       },
     },
   }),
 
   "clear": operation({
     id: "clearMonitor",
-    summary: "count the real results of a monitor again",
+    summary: "end the forced failure of a monitor",
     fields: { monitor },
     dryRun: false,
     request: ({ monitor }, by) => ({ op: "fail-monitor", monitor, clear: true, by }),
@@ -388,80 +401,90 @@ journal and \`baton status\` there show it.`,
 
   "confirm-stopped": operation({
     id: "confirmStopped",
-    summary: "confirm that a server is off, in place of the fence",
-    description: "Make sure first: if the server still runs, its groups are then active on two servers at once.",
-    fields: { server: server("the server that is off for certain") },
+    summary: "confirm that a server is powered off (manual fencing)",
+    description: "Verify first that the server is off. If it is still running, its groups become active on two " +
+      "servers at once (split brain).",
+    fields: { server: server("the server that you have verified to be powered off") },
     dryRun: false,
     request: ({ server }, by) => ({ op: "confirm-stopped", server, by }),
     command: {
-      help: `Make sure first that the server is off and stays off, in the EC2 console or at
-the machine. Silent is not enough: Baton believes you, and if the server still
-runs, the group is then active on two servers at once.
+      help: `First verify that the server is powered off and stays off, in the EC2 console or
+at the machine. Unreachable is not enough: Baton trusts your confirmation, and
+if the server is still running, its groups become active on two servers at once.
 
-Some failovers wait for this confirmation: one whose fence can't find out
-whether the server is off; one of a group that is frozen there; and, with a
-tie-breaker, one that still receives packets in the name of a server that it
-does not understand, and one on a server that has lost its memory and has not
-heard all others since. So do a new machine with the name of the server, and a
-group whose record the witness has lost; for that, this server must have the
-latest cluster.yaml. \`baton status\` shows which.`,
+The following wait for this confirmation; \`baton status\` shows which applies:
+  - a failover, if fencing cannot determine whether the server is off
+  - a failover of a group that is frozen on the server
+  - with a tie-breaker, a failover while unreadable packets still arrive under
+    the server's name
+  - with a tie-breaker, a failover to a server that has lost its saved state and
+    has not been in contact with all other servers since
+  - a replacement machine that has the server's name
+  - a group whose record the witness has lost; in this case, run the command on
+    a server that has the latest cluster.yaml`,
       consent: {
-        help: "the server is off, I have made sure",
+        help: "confirm that you have verified that the server is off",
         refusal: ({ server }) =>
-          `the cluster can't check this: if ${server} still runs, its groups will be active on two servers at once ` +
-          `and may damage their data. Make sure that ${server} is off (the EC2 console says stopped or ` +
-          "terminated), then repeat the command with --yes",
+          `Baton cannot verify this confirmation: if ${server} is still running, its groups will be active on two ` +
+          `servers at once and may damage their data. Make sure that ${server} is off (the EC2 console shows ` +
+          "stopped or terminated), then repeat the command with --yes",
       },
-      on: "the server that waits; default: this one",
-      accepted: ({ server }) => `${server} now counts as off`,
-      exit: "0 accepted, 1 refused, with the reason, 2 without --yes.",
+      on: "the server that is waiting for the confirmation;\ndefault: this server",
+      accepted: ({ server }) => `${server} is now treated as powered off`,
+      exit: "0 accepted; 1 refused (the reason is printed); 2 --yes is missing.",
     },
   }),
 
   "unblock": operation({
     id: "unblockGroup",
-    summary: "confirm that nothing of a blocked group runs",
-    description: "Make sure first: whatever still runs may then be active on two servers at once.",
+    summary: "confirm that a blocked group has completely stopped",
+    description: "Verify first that no part of the group is running on the server where it is blocked. Anything " +
+      "that is still running may become active on two servers at once.",
     fields: { group },
     dryRun: false,
     request: ({ group }, by) => ({ op: "unblock", group, by }),
     command: {
       help: `A group is blocked when a resource that has never been online fails to stop.
-Baton repeats the stop, and the block ends when that succeeds. If it can't
-succeed, make sure that nothing of the group runs on that server, and confirm it
-with this command. The group then starts again, unless you have stopped it.`,
+Baton retries the stop, and unblocks the group when the stop succeeds. If the
+stop cannot succeed, verify that no part of the group is running on that server,
+and confirm that with this command. The group then starts again, unless you have
+stopped it.`,
       consent: {
-        help: "nothing of the group runs there, I have made sure",
+        help: "confirm that you have verified that no part of the group\nis running on that server",
         refusal: ({ group }) =>
-          `the cluster can't check this: whatever still runs of ${group} may be active on two servers at once. ` +
-          "Make sure that nothing does, then repeat the command with --yes",
+          `Baton cannot verify this confirmation: any part of ${group} that is still running may become active on ` +
+          "two servers at once. Make sure that the group has completely stopped, then repeat the command with --yes",
       },
-      on: "the server; default: the one on which it is blocked",
-      accepted: ({ group }) => `${group} is released after the next attempt to stop it`,
-      exit: "0 accepted, 1 refused, with the reason, 2 without --yes.",
+      on: "the server that handles the request; default: the server\non which the group is blocked",
+      accepted: ({ group }) => `${group} will be unblocked after the next attempt to stop it`,
+      exit: "0 accepted; 1 refused (the reason is printed); 2 --yes is missing.",
     },
-    journal: { "operator-unblocks": ({ group, by }) => `${by} confirms that nothing of ${group} runs here.` },
+    journal: {
+      "operator-unblocks": ({ group, by }) =>
+        `${by} confirms that nothing of ${group} is still running on this server.`,
+    },
   }),
 
   "raise-version": operation({
     id: "raiseVersion",
-    summary: "end an upgrade: use the newest cluster version",
-    description: "Every server must speak it. Afterwards no server can go back to an earlier release.",
+    summary: "finish an upgrade: switch to the newest cluster version",
+    description: "Every server must support that version. Afterwards, no server can be downgraded to an earlier " +
+      "release.",
     fields: {},
     dryRun: true,
     request: (_, by) => ({ op: "raise-version", by }),
     command: {
-      summary: "end an upgrade: use what is new in this release",
-      help: `Ends an upgrade. The cluster then uses the newest cluster version of this agent,
-and all that is new in it. Every server must run a release that has this
-version. No group stops or moves.
+      summary: "finish an upgrade: enable this release's new features",
+      help: `Finishes an upgrade: the cluster switches to the newest cluster version that
+this agent supports, which enables that version's new features. Every server
+must run a release that supports this version. No group stops or moves.
 
-Afterwards no server can go back to an earlier release.`,
-      dryRun: "only say whether it would be refused",
+Afterwards, no server can be downgraded to an earlier release.`,
+      dryRun: "change nothing; show whether the version can be raised",
       on: null,
       waitsFor: "version",
-      exit: `0 accepted, also if the cluster has that version already;
-1 refused, with the servers that hold it back; 2 usage error.`,
+      exit: `0 accepted, or the cluster already uses that version;
+1 refused (the servers that prevent it are listed); 2 usage error.`,
     },
   }),
 };

@@ -13,15 +13,15 @@ import { COMPLETE } from "./protocol.ts";
 export const completion: Command = {
   help: `baton completion bash|zsh|fish|powershell [--json]
 
-Prints a script with which your shell completes commands, their options, and the
-names of groups, servers and monitors in cluster.yaml.
+Prints a shell completion script for commands, their options, and the names of
+groups, servers and monitors in cluster.yaml.
 
   bash         baton completion bash > /etc/bash_completion.d/baton
   zsh          baton completion zsh > /usr/local/share/zsh/site-functions/_baton
   fish         baton completion fish > ~/.config/fish/completions/baton.fish
   powershell   baton completion powershell >> $PROFILE
 
-Then open a new shell. To try it in this one: source <(baton completion bash)
+Then open a new shell. To try it in this shell: source <(baton completion bash)
 
 ${JSON_HELP}`,
   options: { args: ["bash|zsh|fish|powershell"] },
@@ -33,7 +33,9 @@ ${JSON_HELP}`,
     if (script === undefined) {
       const known = Object.keys(SCRIPTS);
       const meant = nearest(shell, known);
-      throw new UsageError(`${shell}: use one of ${known.join(", ")}${meant ? `; did you mean ${meant}?` : ""}`);
+      throw new UsageError(
+        `unsupported shell ${shell}: use one of ${known.join(", ")}${meant ? `; did you mean ${meant}?` : ""}`,
+      );
     }
     printResult(options, { shell, script: script.trim() }, () => script.trim());
     return Promise.resolve(0);
@@ -44,7 +46,7 @@ ${JSON_HELP}`,
 // when Baton is updated. See `protocol.ts`.
 
 const BASH = `
-# Completion of baton for bash.
+# bash completion for baton.
 _baton() {
   local candidate
   COMPREPLY=()
@@ -52,13 +54,13 @@ _baton() {
     COMPREPLY+=("$candidate")
   done < <("\${COMP_WORDS[0]}" ${COMPLETE} "\${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
 }
-# Without a candidate, a file is meant.
+# If baton suggests nothing, complete file names.
 complete -o default -F _baton baton
 `;
 
 const ZSH = `
 #compdef baton
-# Completion of baton for zsh.
+# zsh completion for baton.
 _baton() {
   local candidate about
   local -a candidates
@@ -75,7 +77,7 @@ if [ "$funcstack[1]" = _baton ]; then _baton "$@"; else compdef _baton baton; fi
 `;
 
 const FISH = `
-# Completion of baton for fish.
+# fish completion for baton.
 function __baton_complete
   set -l typed (commandline -opc)
   set -l candidates (command $typed[1] ${COMPLETE} $typed[2..] (commandline -ct) 2>/dev/null)
@@ -89,7 +91,7 @@ complete -c baton -f -a '(__baton_complete)'
 `;
 
 const POWERSHELL = `
-# Completion of baton for PowerShell.
+# PowerShell completion for baton.
 Register-ArgumentCompleter -Native -CommandName baton -ScriptBlock {
   param($word, $line, $cursor)
   $typed = @($line.CommandElements | Where-Object { $_.Extent.EndOffset -lt $cursor } | ForEach-Object { "$_" })

@@ -53,9 +53,9 @@ function waits({ waitsFor }: CommandWords): boolean {
 }
 
 function optionsOf(fields: Fields, words: CommandWords): Option[] {
-  const { all, consent, opposite, dryRun, on = "the server that is asked; default: this one" } = words;
+  const { all, consent, opposite, dryRun, on = "the server that handles the request; default: this server" } = words;
   const options: (Option | false | undefined)[] = [
-    all && ["--all", "all groups of the cluster"],
+    all && ["--all", "apply the command to all groups"],
     consent && ["--yes", consent.help],
     opposite && [`--${opposite.name}`, opposite.help],
     dryRun !== undefined && ["--dry-run", dryRun],
@@ -64,7 +64,7 @@ function optionsOf(fields: Fields, words: CommandWords): Option[] {
       [{ flag: `--${name}`, time: "--for TIME", reason: "--reason TEXT" }[field.kind], field.help]
     ),
     on !== null && ["--on SERVER", on],
-    waits(words) && ["--wait SECONDS", "how long to wait for the result; 0: not at all; default 60"],
+    waits(words) && ["--wait SECONDS", "how long to wait for the result; default 60; 0: don't wait"],
   ];
   return options.filter((option) => !!option);
 }
@@ -81,8 +81,8 @@ function helpOf(name: string, words: CommandWords, args: readonly string[], opti
     `  ${typed}`.padEnd(COLUMN) + help.replaceAll("\n", "\n".padEnd(COLUMN + 1))
   );
   const usual = waits(words)
-    ? "0 done (with --wait 0: accepted); 1 refused or not done in time,\nwith the reason; 2 usage error."
-    : "0 accepted; 1 refused, with the reason; 2 usage error.";
+    ? "0 done (with --wait 0: accepted); 1 refused or not done in time\n(the reason is printed); 2 usage error."
+    : "0 accepted; 1 refused (the reason is printed); 2 usage error.";
   return [
     ...usage,
     "",
@@ -145,7 +145,11 @@ async function run(name: string, options: Options, runFlag: RunFlag): Promise<nu
     if (waitsFor === "suspension") await tellSuspension(client, about, options);
     else if (waitsFor === "resumption") await tellResumption(client, about, options);
     else if (waitsFor === "version") await tellVersion(client, options);
-    else printDone(options, { about, state: "accepted", text: accepted?.(values, on, reversed) ?? "it is accepted" });
+    else {printDone(options, {
+        about,
+        state: "accepted",
+        text: accepted?.(values, on, reversed) ?? "the request was accepted",
+      });}
     return 0;
   });
 }
@@ -189,7 +193,7 @@ function inOrder(groups: readonly { name: string; stopAfter?: readonly string[] 
 async function tellVersion(client: AgentClient, options: Options): Promise<void> {
   const { cluster, view: { version } } = await client.status();
   const text = version?.couldUse
-    ? `${cluster} could use cluster version ${version.couldUse}; nothing was changed`
+    ? `${cluster} can be raised to cluster version ${version.couldUse}; nothing was changed`
     : `${cluster} uses cluster version ${version?.uses}`;
   printDone(options, { about: cluster, state: "done", text });
 }
@@ -198,17 +202,17 @@ async function tellResumption(client: AgentClient, name: string, options: Option
   const meant = monitorsMeant((await client.status()).view.monitors, name);
   const other = meant.find(({ suspended }) => suspended);
   const text = other?.suspended?.with
-    ? `${other.name} stays suspended with ${other.suspended.with}`
+    ? `${other.name} stays suspended as long as ${other.suspended.with} is suspended`
     : other?.suspended && other.name !== name
     ? `${other.name} stays suspended ${suspensionText(other.suspended, Date.now())}`
     : meant.some((one) => one.name !== name)
     ? `${name} is monitored again`
-    : `${name} runs again`;
+    : `monitor ${name} runs again`;
   printDone(options, { about: name, state: "accepted", text });
 }
 
 async function tellSuspension(client: AgentClient, name: string, options: Options): Promise<void> {
-  const monitors = await client.waiting.for("all servers to hear of it", () => heard(client, name));
+  const monitors = await client.waiting.for("all servers to confirm the suspension", () => heard(client, name));
   const meant = monitorsMeant(monitors, name);
   // A monitor that is shared with another suspension may stay suspended for longer.
   const leftMs = ({ suspended }: MonitorView): number => suspended?.leftMs ?? Number.MAX_VALUE;
@@ -218,7 +222,7 @@ async function tellSuspension(client: AgentClient, name: string, options: Option
     one.name !== name && meant.some((other) => other === one || other.name === one.suspended?.with)
   );
   const text = suspended === undefined
-    ? `${name} is not suspended any more`
+    ? `${name} is no longer suspended`
     : `${name} is suspended ${suspensionText(suspended, Date.now())}${
       also.length > 0 ? ` (includes ${names(also)})` : ""
     }`;
@@ -227,16 +231,20 @@ async function tellSuspension(client: AgentClient, name: string, options: Option
   const resource = meant.find((one) => one.name === name)?.covers?.at(-1);
   const left = resource === undefined ? [] : monitorsMeant(monitors, resource).filter((one) => !one.suspended);
   if (suspended && left.length > 0) {
-    printMessage(`${names(left)} can still recover ${resource}; to prevent that: baton suspend ${resource}`);
+    printMessage(
+      `${names(left)} can still trigger a recovery of ${resource}; to prevent that, run baton suspend ${resource}`,
+    );
   }
   if (unheard.length > 0) {
-    printMessage(`${list(unheard)} did not hear of it yet, and will when the network and the agents allow`);
+    printMessage(
+      `the suspension is not yet confirmed by ${list(unheard)}; a server receives it as soon as its agent is reachable`,
+    );
   }
 }
 
 /** Returns who has suspended a monitor, until when and why. `nowMs` is the wall clock time of the view. */
 function suspensionText({ by, reason, leftMs }: SuspensionView, nowMs: number): string {
-  const until = leftMs === null ? "until somebody resumes it" : `until ${localClock(nowMs + leftMs)}`;
+  const until = leftMs === null ? "until an operator resumes it" : `until ${localClock(nowMs + leftMs)}`;
   return `by ${by}, ${until}${reason === null ? "" : `: ${reason}`}`;
 }
 

@@ -32,7 +32,7 @@ export interface Goal {
 export function waitOf(options: Options): number {
   const waitMs = Number(options.string("wait") ?? 60) * 1_000;
   if (Number.isFinite(waitMs) && waitMs >= 0) return waitMs;
-  throw new UsageError(`--wait ${options.string("wait")}: give a number of seconds, such as 60`);
+  throw new UsageError(`--wait ${options.string("wait")}: expected a number of seconds, such as 60`);
 }
 
 /**

@@ -29,7 +29,7 @@ const LASTING: readonly string[] = ["drained", "left", "removed", "stuck", "excl
 /** Returns the state. `nowMs` is the wall clock time of the view. */
 export function progressOf({ groups }: ToldView, name: string, wish: GroupRequest, nowMs: number): Progress {
   const group = groups.find((candidate) => candidate.name === name);
-  if (!group) return { is: "over", text: `there is no group ${name} any more: another file is in use`, final: true };
+  if (!group) return { is: "over", text: `group ${name} no longer exists: the configuration has changed`, final: true };
   const status = group.servers.find((server) => server.name === group.carrier)?.status ?? "offline";
   const where = group.carrier === null ? "" : ` on ${group.carrier}, epoch ${group.epoch}`;
   if (wish.op === "freeze" || wish.op === "thaw") return freezeFate(group, wish.op);
@@ -50,19 +50,23 @@ export function progressOf({ groups }: ToldView, name: string, wish: GroupReques
 /** Returns the state of a freeze or a thaw. */
 function freezeFate({ name, frozen, intent, waiting }: ToldGroup, op: "freeze" | "thaw"): Progress {
   if (op === "thaw") {
-    if (frozen === undefined) return { is: "done", text: `${name} is not frozen any more` };
-    if (!frozen.ending) return { is: "over", text: `${intent.by} has frozen ${name} meanwhile`, final: true };
+    if (frozen === undefined) return { is: "done", text: `${name} is no longer frozen` };
+    if (!frozen.ending) {
+      return { is: "over", text: `${intent.by} has frozen ${name} again in the meantime`, final: true };
+    }
     return { is: "in progress", text: waiting?.text ?? `${name} is still frozen on ${frozen.server}` };
   }
   if (frozen === undefined || frozen.ending) {
     const { because, by } = intent;
     const refused = because?.kind === "freeze-refused";
-    const text = refused ? `${name} can't be frozen: ${clause(because.why)}` : `${by} has thawed ${name} meanwhile`;
+    const text = refused
+      ? `${name} can't be frozen: ${clause(because.why)}`
+      : `${by} has thawed ${name} in the meantime`;
     return { is: "over", text, final: true };
   }
   const where = `${name} is frozen on ${frozen.server}`;
-  if (frozen.confirmed) return { is: "done", text: `${where}: its agent may be stopped and started` };
-  return { is: "in progress", text: waiting?.text ?? "the server that carries it has not answered yet" };
+  if (frozen.confirmed) return { is: "done", text: `${where}: you can now stop or restart the agent there` };
+  return { is: "in progress", text: waiting?.text ?? "the active server has not confirmed the freeze yet" };
 }
 
 /** An operation that changes where the group runs. */
@@ -76,11 +80,11 @@ function isDone({ carrier, known, intent }: ToldGroup, wish: Placing, status: st
 
 /** Returns a later request that overrules this one. */
 function replacement({ name, intent: { run, to, by } }: ToldGroup, wish: Placing): string | undefined {
-  if (run !== (wish.op !== "stop")) return `${by} has ${run ? "started" : "stopped"} ${name} meanwhile`;
+  if (run !== (wish.op !== "stop")) return `${by} has ${run ? "started" : "stopped"} ${name} in the meantime`;
   if (wish.op !== "move" || to === wish.to) return undefined;
   return to === undefined
-    ? `${by} has started ${name} meanwhile, on any server`
-    : `${by} has asked for ${name} to move to ${to} meanwhile`;
+    ? `${by} has requested in the meantime that ${name} start on any server`
+    : `${by} has requested in the meantime that ${name} move to ${to}`;
 }
 
 /** Returns what keeps a group from starting until an operator does something else. */
@@ -88,7 +92,8 @@ function heldBy({ name, startAfter, servers }: ToldGroup, groups: ToldView["grou
   const stopped = groups.find((other) => startAfter.includes(other.name) && !other.intent.run);
   const waits = groups.find((one) => one.name === name)?.waiting;
   if (stopped && (waits?.kind === "starts-after" || servers.every(({ ready }) => ready))) {
-    return `${name} starts after ${stopped.name}, which ${stopped.intent.by} has stopped: type baton start ${stopped.name}`;
+    return `${name} must start after ${stopped.name}, which ${stopped.intent.by} has stopped: ` +
+      `run baton start ${stopped.name}`;
   }
   if (!servers.every(({ ready, why }) => !ready && why !== null && LASTING.includes(why.kind))) return undefined;
   return `no server can start ${name}: ${servers.map(({ name, why }) => `${name} ${why!.text}`).join("; ")}`;
@@ -99,7 +104,7 @@ function failure(group: ToldGroup, wish: Placing, status: string, nowMs: number)
   const { name, carrier, servers } = group;
   if (wish.op === "stop") {
     return status === "offline-failure"
-      ? `${name} could not be stopped on ${carrier}: see baton explain ${name} there`
+      ? `${name} could not be stopped on ${carrier}: run baton explain ${name} on that server`
       : undefined;
   }
   if (wish.op === "start") return undefined;
@@ -112,27 +117,29 @@ function failure(group: ToldGroup, wish: Placing, status: string, nowMs: number)
 /** Returns how far a drain is. `patient`: wait also for groups that no other server can take now. */
 export function drainProgress({ servers, groups }: ToldView, name: string, patient: boolean): Progress {
   const server = servers.find((each) => each.name === name);
-  if (!server?.drained) return { is: "over", text: `somebody has ended the drain of ${name} meanwhile`, final: true };
+  if (!server?.drained) return { is: "over", text: `${name} has been undrained in the meantime`, final: true };
   const { left, known } = server.drained;
   const isFrozen = (name: string) => groups.some((group) => group.name === name && group.frozen?.ending === false);
   const lines = left.map(({ group, why }) => {
-    if (isFrozen(group)) return `${group} stays on ${name} while it is frozen: type baton thaw ${group}`;
-    if (why === null) return `${group} is on the way to another server`;
+    if (isFrozen(group)) return `${group} stays on ${name} while it is frozen: run baton thaw ${group}`;
+    if (why === null) return `${group} is moving to another server`;
     const reset = resetAfter(group, why);
     return `${group} stays on ${name}: ${why.text}${reset === undefined ? "" : `; ${reset}`}`;
   });
   if (left.length > 0) {
     const text = left.every(({ why }) => why === null) ? movingText(left.map(({ group }) => group)) : lines.join("\n");
     return !patient && left.every(({ why }) => why?.kind === "no-other-able")
-      ? { is: "over", text: `${text}\nThe drain goes on as soon as another server can take it`, final: false }
+      ? { is: "over", text: `${text}\nThe drain continues as soon as another server can take over`, final: false }
       : { is: "in progress", text };
   }
-  if (!known && server.status === "online") return { is: "in progress", text: `${name} has not heard of it yet` };
+  if (!known && server.status === "online") {
+    return { is: "in progress", text: `${name} has not confirmed the drain request yet` };
+  }
   const down = groups.filter(({ carrier, intent }) => carrier === null && intent.run);
   const nowhere = down.map((group) => `${group.name} is down: ${(group.waiting ?? group.why).text}\n`).join("");
-  return { is: "done", text: `${nowhere}${name} is drained: it carries no group` };
+  return { is: "done", text: `${nowhere}${name} is drained: it runs no groups` };
 }
 
 function movingText(groups: readonly string[]): string {
-  return `${list(groups)} ${groups.length === 1 ? "is" : "are"} on the way to another server`;
+  return `${list(groups)} ${groups.length === 1 ? "is" : "are"} moving to another server`;
 }

@@ -37,7 +37,7 @@ export function renderDetails(status: Status, style: Style, nowMs = Date.now()):
     ...preflight(status, style),
     ...dropIns(status, style),
     "",
-    "Latest reasons:",
+    "Recent events:",
     ...status.reasons.slice(-REASONS).map(({ time, level, text }) => {
       const line = `  ${bareClock(time)} ${text}`;
       return level === "error" ? style.bad(line) : level === "warning" ? style.warn(line) : line;
@@ -50,19 +50,19 @@ function withheld({ noPower }: Status, style: Style): string[] {
   if (!noPower) return [];
   const latest = noPower.withheld.slice(-WITHHELD).map(({ time, text }) => style.bad(`  ${clock(time)} ${text}`));
   return [
-    `${style.bad("Power: NOT USED (--no-power)")}: final actions and fences that would end a machine are only ` +
-    "logged; a group that does not stop here stays up, so two servers may carry it (docs/safety.md)",
+    `${style.bad("Power actions: DISABLED (--no-power)")}: shutdowns, reboots and fencing are only logged; a group ` +
+    "that fails to stop here keeps running, so it may be active on two servers (docs/safety.md)",
     ...latest,
-    ...(latest.length === 0 ? ["  no action has been withheld so far"] : []),
+    ...(latest.length === 0 ? ["  no power action has been suppressed so far"] : []),
     "",
   ];
 }
 
 function votes({ view: { votes, tieBreaker, disk }, tieBreakers, witness }: Status, style: Style): string[] {
-  const text = `${votes.visible.length} of ${votes.total} votes in sight; a majority needs ${votes.majority}`;
+  const text = `${votes.visible.length} of ${votes.total} votes reachable; quorum requires ${votes.majority}`;
   const lines = [`Votes: ${votes.quorum ? style.good(text) : style.bad(text)}`];
   if (tieBreaker) {
-    const state = tieBreaker.reached ? style.good("reached") : style.warn("not reached");
+    const state = tieBreaker.reached ? style.good("reachable") : style.warn("unreachable");
     lines.push(`Tie-breaker: ${state} (${tieBreaker.message}); a weak vote: both sides of a partition could reach it`);
     // A single one has the same message as all of them together.
     if (tieBreakers.length > 1) lines.push(...tieBreakers.map((tieBreaker) => renderTieBreaker(tieBreaker, style)));
@@ -75,22 +75,24 @@ function votes({ view: { votes, tieBreaker, disk }, tieBreakers, witness }: Stat
 function renderDisk({ lastMs, slow }: ToldView["disk"], style: Style): string[] {
   if (slow !== null) {
     return [
-      `Disk: ${style.warn(`this server ${slow.text}`)}: its votes come late, and groups prefer ` +
+      `Disk: ${style.warn(`this server ${slow.text}`)}: its votes are delayed, and groups prefer ` +
       "another server",
     ];
   }
-  return lastMs === null ? [] : [`Disk: ${style.good("ok")}, ${measured(lastMs)} for the latest write of the state`];
+  return lastMs === null
+    ? []
+    : [`Disk: ${style.good("ok")}, ${measured(lastMs)} for the latest write of the agent's state`];
 }
 
 function renderWitness({ name, type, reached, message, latencyMs }: WitnessState, style: Style): string {
-  const state = reached ? style.good("reached") : style.warn(reached === null ? "not asked yet" : "not reached");
-  const said = reached ? `answered within ${measured(latencyMs ?? 0)}` : message;
+  const state = reached ? style.good("reachable") : style.warn(reached === null ? "not contacted yet" : "unreachable");
+  const said = reached ? `responded in ${measured(latencyMs ?? 0)}` : message;
   const detail = reached === null ? `${name}, ${type}` : `${name}, ${type}: ${said}`;
-  return `Witness: ${state} (${detail}); a sound vote: only one side of a partition can have it`;
+  return `Witness: ${state} (${detail}); a strong vote: only one side of a partition can win it`;
 }
 
 function renderTieBreaker({ name, reached, message }: TieBreakerState, style: Style): string {
-  const state = reached ? "reached" : "not reached";
+  const state = reached ? "reachable" : "unreachable";
   return `  ${(reached ? style.good : style.warn)(state.padEnd(11))} ${name.padEnd(16)} ${message}`;
 }
 
@@ -98,9 +100,9 @@ function renderTieBreaker({ name, reached, message }: TieBreakerState, style: St
 function keys({ keys }: Status, style: Style): string[] {
   if (!keys || (keys.accepted === 1 && keys.waiting.length === 0)) return [];
   const who = keys.waiting.length === 0
-    ? style.good("all online servers have the new one: baton key --retire")
-    : style.warn(`${keys.waiting.join(", ")} without the new one: copy the key file there`);
-  return ["", `Keys: ${keys.accepted} are accepted here; ${who}`];
+    ? style.good("all online servers have the new key: run baton key --retire")
+    : style.warn(`the new key is missing on ${keys.waiting.join(", ")}: copy the key file there`);
+  return ["", `Cluster keys: this server accepts ${keys.accepted}; ${who}`];
 }
 
 /** Shows whether all servers have, and run, the same file. Empty when no file was ever applied and all are equal. */
@@ -114,13 +116,15 @@ function file({ file, server }: Status, style: Style): string[] {
     : style.warn("not the same on all servers");
   return [
     "",
-    `File ${file.digest.slice(0, 12)}, generation ${file.generation}: ${state}`,
+    `Configuration ${file.digest.slice(0, 12)}, generation ${file.generation}: ${state}`,
     ...(here
-      ? [style.warn(`  ${server} still runs the previous file${file.waits ? `: ${file.waits.text}` : ""}`)]
+      ? [style.warn(`  ${server} still runs the previous configuration${file.waits ? `: ${file.waits.text}` : ""}`)]
       : []),
     ...(file.waits !== null && !here ? [style.warn(`  ${server}: ${file.waits.text}`)] : []),
     ...differ.map((other) => {
-      const has = other.digest === file.digest ? "has it, but still runs the previous one" : `has another one`;
+      const has = other.digest === file.digest
+        ? "has this configuration, but still runs the previous one"
+        : "has a different configuration";
       const which = other.digest === file.digest
         ? ""
         : ` (${other.digest.slice(0, 12)}, generation ${other.generation})`;
@@ -132,7 +136,7 @@ function file({ file, server }: Status, style: Style): string[] {
 /** Shows which servers are ready to take which groups, from the latest preflights. */
 function preflight({ preflight }: Status, style: Style): string[] {
   const lines = renderReadiness(preflight?.readiness ?? [], style);
-  return lines.length === 0 ? [] : ["", "Preflight (baton check --all says more):", ...lines];
+  return lines.length === 0 ? [] : ["", "Preflight (run baton check --all for details):", ...lines];
 }
 
 /** Lists the drop-ins. */
@@ -144,7 +148,7 @@ function dropIns({ dropIns }: Status, style: Style): string[] {
 /** Shows whether the other servers could be fenced, and the result for those that had to be. */
 function fence({ fence, view }: Status, style: Style): string[] {
   if (!fence) return [];
-  const lines = ["", `Fence ${style.bold(fence.type)}: ${waits(fence, view)}`];
+  const lines = ["", `Fencing with ${style.bold(fence.type)}: ${waits(fence, view)}`];
   for (const { target, ready, code, message, stopping, checkedAt } of fence.targets) {
     const fenced = view.fence?.targets.find(({ server }) => server === target);
     const [state, show] = stopping
@@ -161,17 +165,17 @@ function fence({ fence, view }: Status, style: Style): string[] {
 
 function waits({ wait }: FenceState, { fence }: ToldView): string {
   if (wait === "always" || fence?.required) {
-    return "a failover waits until the fence has confirmed that the silent server is off";
+    return "a failover waits until fencing has confirmed that the unreachable server is off";
   }
-  return "a failover does not wait for the fence to stop the silent server";
+  return "a failover does not wait for fencing to power off the unreachable server";
 }
 
 function renderGroup(group: ToldGroup, starts: NonNullable<Status["starts"]>, style: Style, nowMs: number): string[] {
   const where = (group.carrier === null ? style.warn : style.good)(whereIs(group, nowMs));
   const lines = ["", `Group ${style.bold(group.name)}: ${where}, epoch ${group.epoch}`];
-  if (group.leaseLeftMs !== null) lines.push(`  lease of this server: ${measured(group.leaseLeftMs)}`);
-  lines.push(`  here ${group.status} since ${localClock(nowMs - group.forMs)}: ${group.why.text}`);
-  if (group.waiting !== null) lines.push(`  waits: ${group.waiting.text}`);
+  if (group.leaseLeftMs !== null) lines.push(`  this server's lease expires in ${measured(group.leaseLeftMs)}`);
+  lines.push(`  ${group.status} on this server since ${localClock(nowMs - group.forMs)}: ${group.why.text}`);
+  if (group.waiting !== null) lines.push(`  waiting: ${group.waiting.text}`);
   for (const resource of group.resources) {
     const { name, status, failure } = resource;
     const failed = failure && status !== "online" ? ` ${numbered(failure.code, failure.message)}` : "";
@@ -189,7 +193,7 @@ function renderGroup(group: ToldGroup, starts: NonNullable<Status["starts"]>, st
 function renderStart(start: NonNullable<Status["starts"]>[string] | undefined): string[] {
   if (start === undefined || start.lines.length === 0) return [];
   const { program, status, at, lines } = start;
-  const how = status === 0 ? "" : `, status ${status}`;
+  const how = status === 0 ? "" : `, exit status ${status}`;
   return [
     `${" ".repeat(18)}last output of ${program} (${clock(at)}${how}):`,
     ...lines.slice(-START_LINES).map((line) => `${" ".repeat(20)}${line}`),

@@ -65,13 +65,13 @@ export async function repeat(look: Look, screen: Screen, signal: AbortSignal, in
       if (signal.aborted) return;
       if (!(thrown instanceof WorkError)) throw thrown;
       goneMs ??= Date.now();
-      const gone = `No agent has answered since ${localClock(goneMs)}: ${thrown.message}`;
+      const gone = `No agent has responded since ${localClock(goneMs)}: ${thrown.message}`;
       if (screen.tell !== undefined) {
         if (drawn !== "gone") screen.tell(gone);
         drawn = "gone";
         continue;
       }
-      [key, text] = ["gone", last === "" ? gone : `${gone}\n\nWhat it said last:\n\n${last}`];
+      [key, text] = ["gone", last === "" ? gone : `${gone}\n\nLast known status:\n\n${last}`];
     }
     screen.draw(text, key !== drawn);
     drawn = key;
@@ -124,7 +124,7 @@ export function picture(text: string, rows: number): string {
   const lines = text.split("\n");
   const shown = lines.length <= rows
     ? lines
-    : [...lines.slice(0, rows - 1), `(${lines.length - rows + 1} more lines; q ends)`];
+    : [...lines.slice(0, rows - 1), `(${lines.length - rows + 1} more lines; press q to quit)`];
   return `\x1b[H${shown.map((line) => `${line}\x1b[K`).join("\r\n")}\x1b[J`;
 }
 

@@ -50,7 +50,9 @@ export function consoleRoutes({ agent, version, sessions, looks, features }: Con
   }
 
   app.post("/console/login", ({ req: { raw: { headers } }, env: caller }) => {
-    if (!headers.has("Authorization")) throw new Refused(400, "a login needs a token in the header Authorization");
+    if (!headers.has("Authorization")) {
+      throw new Refused(400, "logging in requires a token in the Authorization header");
+    }
     if (!may(caller, "view")) throw caller.denial();
     const { cookie, proof } = sessions.open(headers, caller.right);
     return json(JSON.stringify({ proof }), { "Set-Cookie": cookie });

@@ -66,7 +66,8 @@ export class Sessions {
       return byToken(undefined, from);
     }
     if (caller.right !== "operate" || authorized(`Bearer ${headers.get("Baton-Proof")}`, session.proof)) return caller;
-    const denial = () => new Refused(403, "a session needs its proof for this; log in again");
+    const denial = () =>
+      new Refused(403, "the session's Baton-Proof header is missing or invalid; log in to the console again");
     return { ...caller, right: "view", denial };
   }
 }

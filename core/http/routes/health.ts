@@ -31,7 +31,7 @@ function word(
     ...declared,
     method: "GET",
     right: "none",
-    answers: { 200: answer(`\`${well}\``), 503: answer("The kind of the problem.") },
+    answers: { 200: answer(`\`${well}\``), 503: answer("The kind of the problem that fails the health check.") },
     handle({ agent }) {
       const found = problemsOf(agent.view()).find(counts);
       return found ? reply(503, `${found.kind}\n`) : reply(200, `${well}\n`);
@@ -40,7 +40,7 @@ function word(
 }
 
 const HEALTHY = {
-  description: "503 if it is leaving, does not see a majority, or can't write its state.",
+  description: "Returns 503 if the agent is shutting down, has no quorum, or cannot write its state.",
   well: "healthy",
   counts: ({ kind }: Problem) => UNHEALTHY.includes(kind),
 };
@@ -48,39 +48,39 @@ const HEALTHY = {
 const healthz = word({
   id: "getHealth",
   path: "/healthz",
-  summary: "is this server a working part of the cluster?",
+  summary: "check whether this server is a healthy member of the cluster",
   ...HEALTHY,
 });
-const health = word({ id: "getHealthAlias", path: "/health", summary: "the same as /healthz", ...HEALTHY });
+const health = word({ id: "getHealthAlias", path: "/health", summary: "an alias of /healthz", ...HEALTHY });
 
 const readyz = word({
   id: "getReadiness",
   path: "/readyz",
-  summary: "does the cluster serve its clients?",
-  description: "503 if there is a critical problem, on whatever server.",
+  summary: "check whether the cluster is serving its clients",
+  description: "Returns 503 if there is a critical problem on any server.",
   well: "ready",
   counts: ({ severity }) => severity === "critical",
 });
 
 const ACTIVE_BODY = z.object({
   active: z.boolean(),
-  group: z.optional(text("the group")),
-  server: z.optional(text("the server that answers")),
-  carrier: z.optional(z.nullable(text("the server on which the group is active, or on its way"))),
-}).check(z.meta({ id: "Active", description: "Only callers that may read get more than `active`." }));
+  group: z.optional(text("the name of the group")),
+  server: z.optional(text("the responding server")),
+  carrier: z.optional(z.nullable(text("the server on which the group is running, starting or stopping"))),
+}).check(z.meta({ id: "Active", description: "Callers without read access receive only the `active` field." }));
 
 const active = route({
   id: "isGroupActive",
   method: "GET",
   path: "/groups/{group}/active",
   right: "none",
-  summary: "is the group online on this server?",
-  description: "Let a load balancer ask each server: only the carrier answers 200, unless its checks show that " +
-    "the service does not serve.",
+  summary: "check whether the group is online on this server",
+  description: "Use this as a load balancer health check on each server. Only the active server returns 200, and " +
+    "only while no check shows that the service is failing.",
   in: { group: text("the name of the group") },
   answers: {
-    200: json("It is online here.", ACTIVE_BODY),
-    503: json("It is not online here, or does not serve.", ACTIVE_BODY),
+    200: json("The group is online on this server.", ACTIVE_BODY),
+    503: json("The group is not online on this server, or its service is failing.", ACTIVE_BODY),
   },
   handle({ agent, caller, path }) {
     const status = agent.view();

@@ -20,19 +20,21 @@ const MAX_NAME = 256;
 
 const ACCEPTED = z.object({
   accepted: z.boolean().check(z.describe("false for a dry run")),
-  on: z.optional(text("the server that carries it out")),
+  on: z.optional(text("the server that performs the operation")),
   took: z.optional(
     z.object({
-      startMs: z.nullable(ms("how long the latest start of the group took; null: there was none")),
-      stopMs: z.nullable(ms("how long its latest stop took; null: there was none")),
-    }).check(z.describe("for a dry run about a group: the times on the server that carries the group")),
+      startMs: z.nullable(ms("how long the group's latest start took; null if there was none")),
+      stopMs: z.nullable(ms("how long the group's latest stop took; null if there was none")),
+    }).check(z.describe("for a dry run of a group operation: the start and stop times on the active server")),
   ),
-}).check(z.meta({ id: "Accepted", description: "The agent carries it out; the status shows how far it is." }));
+}).check(z.meta({ id: "Accepted", description: "The agent accepted the operation; the status shows its progress." }));
 
 const name = (description: string, maxLength = MAX_NAME) =>
   z.string().check(z.minLength(1), z.maxLength(maxLength), z.describe(description));
-const DRY_RUN = z.optional(z.boolean().check(z.describe("true: only say whether it would be refused; default false")));
-const ON = z.optional(name("the server that carries it out; default: where it belongs"));
+const DRY_RUN = z.optional(
+  z.boolean().check(z.describe("true to only check whether the operation would be refused; default false")),
+);
+const ON = z.optional(name("the server that performs the operation; default: chosen by the agent"));
 
 const SCHEMAS: Readonly<Record<Field["kind"], (about: string) => z.ZodMiniType>> = {
   name,
@@ -53,7 +55,7 @@ export const OPERATION_ROUTES: readonly Route[] = Object.entries(OPERATIONS).map
     path: `/api/v1/operations/${name}`,
     right: "operate",
     body: { ...Object.fromEntries(fields) as Fields, ...dryRun && { dryRun: DRY_RUN }, on: ON },
-    answers: { 200: json("Accepted.", ACCEPTED) },
+    answers: { 200: json("The operation was accepted.", ACCEPTED) },
     async handle({ agent, body, by }) {
       const { on, reason = "" } = body as { on?: string; reason?: string };
       const asked = request({ ...body as Values, reason: plainText(reason).trim() || undefined }, by);

@@ -28,9 +28,9 @@ const statusText = route({
   method: "GET",
   path: "/",
   right: "view",
-  summary: "the text of baton status",
-  description: "A browser is sent to the console instead. `/api` lists all routes.",
-  answers: { 200: plainText("The status, whatever its verdict.") },
+  summary: "the output of baton status, as plain text",
+  description: "Browsers are redirected to the web console. `/api` lists all routes.",
+  answers: { 200: plainText("The status text. The response is 200 even if the cluster is unhealthy.") },
   async handle({ agent, version }) {
     const [{ renderReport }, { PLAIN }] = [await import("../../status/text.ts"), await import("../../base/style.ts")];
     return reply(200, `${renderReport(plainValue(await currentReport(agent, version)), PLAIN).join("\n")}\n`);
@@ -42,8 +42,8 @@ const summary = route({
   method: "GET",
   path: "/api/v1/summary",
   right: "view",
-  summary: "the verdict, the groups and the problems, in short",
-  description: "`/api/v1/problems` has the causes of the problems, and what to do.",
+  summary: "a summary of the cluster's health, groups and problems",
+  description: "`/api/v1/problems` adds the cause and the next steps for each problem.",
   answers: { 200: json("The summary.", async () => (await import("../schemas/status.ts")).SUMMARY) },
   async handle({ agent, version }) {
     const { briefOf } = await import("../../status/brief.ts");
@@ -56,9 +56,9 @@ const status = route({
   method: "GET",
   path: "/api/v1/status",
   right: "view",
-  summary: "the cluster as this server sees it",
-  description: "Everything that `baton status` shows. Ignore fields that you do not know: later versions add some.",
-  answers: { 200: json("The cluster.", statusSchema) },
+  summary: "the full cluster status, as this server sees it",
+  description: "Everything that `baton status` shows. Ignore unknown fields: later versions may add fields.",
+  answers: { 200: json("The cluster status.", statusSchema) },
   handle: ({ agent, version }) => reply(200, withVerdict({ version, ...agent.view() })),
 });
 
@@ -68,16 +68,20 @@ const statuses = route({
   path: "/api/v1/statuses",
   // It makes other servers work.
   right: "operate",
-  summary: "the cluster as each server sees it",
-  description: "In a partition the views differ. `baton report` has them all.",
+  summary: "the cluster status as each server sees it",
+  description: "During a network partition, the servers' views differ. `baton report` includes all of them.",
   answers: {
     200: json(
-      "The views.",
+      "The status from each server.",
       async () =>
         z.object({
-          server: text("the server that answers"),
-          statuses: z.record(z.string(), await statusSchema()).check(z.describe("by the server that sees it")),
-          missing: z.array(z.object({ server: text("a server that did not answer"), why: text("the reason") })),
+          server: text("the responding server"),
+          statuses: z.record(z.string(), await statusSchema()).check(
+            z.describe("the statuses, keyed by the reporting server"),
+          ),
+          missing: z.array(
+            z.object({ server: text("a server that did not respond"), why: text("why its status is missing") }),
+          ),
         }),
     ),
   },
@@ -96,13 +100,13 @@ const problems = route({
   method: "GET",
   path: "/api/v1/problems",
   right: "view",
-  summary: "everything that is wrong, and what to do",
+  summary: "all current problems, with their causes and next steps",
   description: "The most urgent problem comes first. Commands, health checks and metrics read the same list.",
   answers: {
     200: json(
-      "The list.",
+      "The list of problems.",
       z.object({
-        server: text("the server that answers"),
+        server: text("the responding server"),
         verdict: VERDICT,
         problems: z.array(PROBLEM),
       }),
@@ -120,8 +124,8 @@ const prometheus = route({
   method: "GET",
   path: "/metrics",
   right: "view",
-  summary: "the numbers of the status for Prometheus",
-  answers: { 200: { description: "The page.", type: METRICS_TYPE, schema: z.string() } },
+  summary: "metrics in the Prometheus text format",
+  answers: { 200: { description: "The metrics.", type: METRICS_TYPE, schema: z.string() } },
   handle: ({ agent, version }) => reply(200, metrics(agent.view(), version)),
 });
 
@@ -131,9 +135,9 @@ const state = route({
   path: "/api/v1/state",
   // The state shows how this server could be deceived: the latest messages, with their senders.
   right: "operate",
-  summary: "everything that the engine of this server remembers",
-  description: "For bug reports. Its parts change between versions of Baton.",
-  answers: { 200: json("The state.", z.record(z.string(), z.unknown())) },
+  summary: "the internal state of this server's agent",
+  description: "Intended for bug reports. The format changes between versions of Baton.",
+  answers: { 200: json("The agent's internal state.", z.record(z.string(), z.unknown())) },
   handle: ({ agent }) => reply(200, agent.engineState() as Record<string, unknown>),
 });
 
@@ -142,12 +146,15 @@ const events = route({
   method: "GET",
   path: "/api/v1/events",
   right: "view",
-  summary: "new lines of the journal, as server-sent events",
-  description:
-    "Each event is a line of the journal in JSON. A client that comes back with the id of its latest event " +
-    "gets what it has missed. The event `gap` says that some lines are missing.",
+  summary: "a stream of new journal entries, as server-sent events",
+  description: "Each event is a journal entry in JSON. A client that reconnects with the ID of its last event " +
+    "receives the entries that it missed. A `gap` event means that some entries are no longer available.",
   resumable: true,
-  answers: { 200: eventStream("The events, until the tokens of this server change; then the client comes back.") },
+  answers: {
+    200: eventStream(
+      "The event stream. It closes when this server's API tokens change; the client must then reconnect.",
+    ),
+  },
   handle: ({ events, latestEvent }) => reply(200, events.open(latestEvent)),
 });
 
@@ -158,7 +165,7 @@ const overview = route({
   method: "GET",
   path: "/api",
   right: "view",
-  summary: "this list",
+  summary: "a list of all API routes",
   answers: { 200: plainText("A line for each route.") },
   handle: ({ routes }) =>
     reply(200, routes.map(({ method, path, summary }) => `${method.padEnd(4)} ${path}: ${summary}\n`).join("")),
@@ -170,7 +177,7 @@ const document = route({
   path: "/api/v1/openapi.json",
   right: "view",
   summary: "this API as an OpenAPI 3.1 document",
-  answers: { 200: json("The document.", z.record(z.string(), z.unknown())) },
+  answers: { 200: json("The OpenAPI document.", z.record(z.string(), z.unknown())) },
   // Few ask for it, and no agent has to have its parts in memory before that.
   handle: async ({ routes }) => reply(200, await (await import("../openapi.ts")).openApi(routes)),
 });
