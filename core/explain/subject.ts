@@ -163,7 +163,7 @@ function explainMonitor(view: AgentView, module: ModuleView): Explanation {
       ...(monitor?.forcedBy
         ? [`${monitor.forcedBy} has forced this monitor to fail; its actual check results are ignored.`]
         : []),
-      ...(monitor && monitor.failures > 0 ? [`The check has failed ${monitor.failures} times in a row.`] : []),
+      ...(monitor && monitor.failures > 0 ? [`Consecutive failed checks: ${monitor.failures}.`] : []),
       ...((monitor?.begun ?? 0) > 1
         ? [`Recovery has been triggered ${monitor!.begun} times within the last hour.`]
         : []),

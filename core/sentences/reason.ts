@@ -67,7 +67,7 @@ const DRILL_SENTENCES: Wording<DrillHappenings> = {
   "drill-ended": (result) => {
     const { group, by, outageMs, promisedMs, limitMs } = result;
     const passed = outageMs !== null && outageMs <= limitMs;
-    const limit = limitMs < promisedMs ? "--max-outage allows" : "baton check predicts";
+    const limit = limitMs < promisedMs ? "--max-outage allows" : "baton check promises";
     return `The drill of ${group} by ${by} ${passed ? "passed" : "failed"}: ${outageText(result)}; ` +
       `${limit} an outage of at most ${duration(limitMs)}.`;
   },

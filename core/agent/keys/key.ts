@@ -32,8 +32,10 @@ export async function readKeys(path: string, account?: Account): Promise<Uint8Ar
   } catch (error) {
     const missing = error instanceof Deno.errors.NotFound;
     throw new KeyError(
-      `the key file ${path} ${missing ? "does not exist" : `can't be read (${(error as Error).message})`}; ` +
-        `create it with \`baton key > ${path}\` and copy it to every server`,
+      missing
+        ? `the key file ${path} does not exist; create it with \`baton key > ${path}\` and copy it to every server`
+        // Advice to create a key would destroy the one that the cluster uses.
+        : `the key file ${path} can't be read (${(error as Error).message}); check its owner and permissions`,
     );
   }
   const open = await exposed(path, account);

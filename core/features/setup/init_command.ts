@@ -197,7 +197,7 @@ function tellResult(
       ...step(`baton check ${file}`, "shows the failover behavior and times"),
       ...step(`baton iam-policy -c ${file}`, "prints the IAM policy for the servers' role"),
       folded(`  copy ${file} and ${key} to ${names}, and run chmod 600 on the key`),
-      ...step("baton check --here", "on each server: checks readiness for a failover"),
+      ...step("baton check --here", "on each server: checks failover readiness"),
       ...step("baton install --now", "on each server, as root"),
     ].join("\n"));
 }
