@@ -19,6 +19,7 @@ async function deno(args: string[], env: Record<string, string> = {}): Promise<s
 
 await deno(["run", "-A", "packaging/console.ts"]);
 await deno(["run", "-A", "packaging/plugin_types.ts"]);
+await deno(["run", "-A", "packaging/api_shapes.ts"]);
 await Deno.writeTextFile(`${ROOT}/docs/openapi.json`, await deno(["run", "-A", "main.ts", "schema", "--api"]));
 await Deno.writeTextFile(`${ROOT}/examples/cluster.schema.json`, await deno(["run", "-A", "main.ts", "schema"]));
 await Deno.mkdir(`${ROOT}/docs/reference`, { recursive: true });

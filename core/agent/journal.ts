@@ -14,12 +14,17 @@ import { plainValue } from "../base/plain_text.ts";
 import { sentenceOf } from "../sentences/reason.ts";
 import { rename, whenFree } from "../base/held_files.ts";
 
-/** A line of the journal. */
+/**
+ * A journal entry: an event or decision, with its details.
+ *
+ * @api JournalLine
+ */
 export type JournalLine = Reason & {
-  /** The wall clock time in ISO 8601. */
+  /** When the entry was written (ISO 8601). */
   time: string;
+  /** The server that wrote the entry. */
   server: string;
-  /** A whole sentence. */
+  /** The human-readable message. */
   text: string;
 };
 

@@ -13,11 +13,17 @@ const BOUNDS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000] as const;
 
 /** The counts since the agent started. */
 export interface HistogramView {
+  /** The number of samples since the agent started. */
   count: number;
-  /** All times together, in milliseconds. */
+  /** The sum of all samples, in milliseconds. */
   sumMs: number;
-  /** For each bound the number of times that were at most so long. */
-  within: { ms: number; count: number }[];
+  /** The cumulative buckets of the histogram. */
+  within: {
+    /** The upper bound of the histogram bucket, in milliseconds. */
+    ms: number;
+    /** The number of samples at or below the bound. */
+    count: number;
+  }[];
 }
 
 /** The times of one agent. */
@@ -41,10 +47,15 @@ export class Histogram {
   }
 }
 
-/** The lateness that one source has caused. */
+/**
+ * A histogram of timer delays of more than 5 ms.
+ *
+ * @api Delay
+ */
 export interface LateBy extends HistogramView {
-  /** The name of a callback, or one of the two below. */
+  /** The cause of the delays. */
   source: string;
+  /** The longest delay, in milliseconds. */
   worstMs: number;
 }
 

@@ -9,7 +9,11 @@ import type { Finding } from "../plugin/finding.ts";
 import type { OutageEvidence } from "../sentences/outage.ts";
 import type { Worded } from "../sentences/view.ts";
 
-/** The preflights for the status. */
+/**
+ * The latest preflight results, and which servers could run each group.
+ *
+ * @api Preflight
+ */
 export interface PreflightState {
   /** The latest report of this server; null until there was one. */
   own: PreflightReport | null;
@@ -19,17 +23,23 @@ export interface PreflightState {
   readiness: Readiness[];
 }
 
-/** The preflight of one server. */
+/**
+ * The results of one server's preflight checks.
+ *
+ * @api PreflightReport
+ */
 export interface PreflightReport {
+  /** The server that was checked. */
   server: string;
-  /** The version of Baton. */
+  /** The server's version of Baton. */
   version: string;
-  /** The SHA-256 of its cluster.yaml in hex. */
+  /** The SHA-256 of the server's cluster.yaml. */
   digest: string;
-  /** Counts the preflights since the agent started. */
+  /** The sequence number of this preflight since the agent started. */
   run: number;
-  /** The wall clock time at its end, ISO 8601. */
+  /** When the preflight finished (ISO 8601). */
   at: string;
+  /** How long the preflight took, in milliseconds. */
   elapsedMs: number;
   findings: ReportedFinding[];
 }
@@ -38,25 +48,38 @@ export interface PreflightReport {
  * A finding, with the group that it concerns: one group, `*` for all of them, or null for none (the cluster as a
  * whole).
  */
-export interface ReportedFinding extends Finding {
+export interface ReportedFinding extends Omit<Finding, "missing"> {
+  /** The affected group; `*` means all groups. */
   group: string | null;
 }
 
 /** The readiness of a server to take a group; null when there is no report. */
 export interface Readiness {
+  /** The name of the group. */
   group: string;
+  /** The server that might take over the group. */
   server: string;
+  /** True if the server could run the group; null if unknown. */
   ready: boolean | null;
-  /** "ready to take failover1", or what would fail. */
+  /** The server's readiness, as a sentence. */
   message: string;
 }
 
-/** The file as the status shows it. */
+/**
+ * The state of this server's configuration.
+ *
+ * @api File
+ */
 export interface FileView extends FileNews {
-  /** The operator who applied the file, or the reason for a rollback. */
+  /** The operator who applied the configuration, or the reason for a rollback. */
   by: string;
-  /** The condition for which the agent waits before it runs the committed or the edited file; null if there is none. */
+  /** The condition that the agent waits for before it runs the new configuration; null if there is none. */
   waits: Worded<FileWait> | null;
+  /**
+   * Each entry is the configuration state that another server last reported.
+   *
+   * @opaque
+   */
   others: PeerFile[];
 }
 
@@ -65,36 +88,45 @@ export interface PeerFile extends FileNews {
   server: string;
 }
 
-/** The changes of a group. */
+/**
+ * A group's latest outage, as `baton why` reports it, and its outage totals.
+ *
+ * @api GroupChanges
+ */
 export interface GroupChanges {
   /** Null if the history has none. */
   latest: LatestChange | null;
-  /** How often the group was down since the agent started, and for how long all in all, in milliseconds. */
+  /** The number of outages of the group since the agent started. */
   outages: number;
+  /** The total duration of the group's outages, in milliseconds. */
   outagesMs: number;
-  /** How often another server took it since the agent started. */
+  /** The number of failovers and switchovers of the group since the agent started. */
   failovers: number;
 }
 
 /** The latest change of a group. */
 export interface LatestChange {
-  /** The server that carried it before; null if the history knows none. */
+  /** The active server before the change; null if unknown. */
   from: string | null;
-  /** The server that carries it since; null if it is down. */
+  /** The active server after the change; null if the group is down. */
   to: string | null;
-  /** How long clients have been served again, or without the group. In milliseconds. */
+  /** The time since service resumed or, if the group is still down, since it went down, in milliseconds. */
   agoMs: number;
-  /** The longest that clients can have been without it, in milliseconds; null if this is not known, or not over. */
+  /** The upper bound of the outage, in milliseconds; null if unknown or still ongoing. */
   outageMs: number | null;
-  /** How much shorter that may have been, in milliseconds; null if nobody knows. */
+  /** How much shorter than `outageMs` the outage may have been, in milliseconds; null if unknown. */
   laterMs: number | null;
   /**
-   * How much longer clients were without it that could not reach `from` either while no majority heard it. In
-   * milliseconds; 0 if one heard it all the time.
+   * The additional outage for clients that could not reach `from` while it was cut off from the cluster, in
+   * milliseconds.
    */
   cutOffMs: number;
-  /** The operator whose drill caused it; null if no drill did. */
+  /** The operator whose drill caused the change; null if it was not a drill. */
   drill: string | null;
-  /** The evidence for the beginning of the outage; null if it is not known. */
+  /**
+   * How the start of the outage was determined: failed, stopped, switch, agent-ended, ended or silent.
+   *
+   * @open
+   */
   how: OutageEvidence | null;
 }

@@ -11,13 +11,14 @@ import type { GroupPins } from "../cluster/freeze/pin.ts";
 import { MAX_CLOCK_MS, MAX_COUNT, MAX_PROMISE_MS } from "../cluster/numbers.ts";
 import type { GroupNews, Heartbeat, Pulse } from "../cluster/protocol/message.ts";
 import { MAX_OBSTACLES, type Obstacle, OBSTACLE_KINDS } from "../cluster/protocol/obstacle.ts";
-import { type Standing, STANDING_KINDS } from "../cluster/protocol/standing.ts";
+import { type Standing, STANDING_KINDS, type StandingKind } from "../cluster/protocol/standing.ts";
 import { STRAY_KINDS, type Trouble, TROUBLE_KINDS } from "../cluster/protocol/trouble.ts";
 import type { Asker, Condition } from "../cluster/reasons/why.ts";
 import { checkTiming } from "../cluster/timing.ts";
 import { type DurableState, FIRST_VERSION } from "../cluster/votes/durable.ts";
 import type { MachineFacts } from "../os/os.ts";
 import { MARK, MOST_MARKS } from "./votes/cluster_mark.ts";
+import { schemaOf } from "./schema_of.ts";
 
 // Checks reasons that come from outside. Another version of Baton may have kinds and facts that this one does not know.
 // Reasons are for people, so they are cut to size and never refused: a server that refuses a heartbeat takes its sender
@@ -97,18 +98,18 @@ const voteRecord = z.strictObject({
   under: z.exactOptional(count),
 });
 /** The pins of a group (`core/cluster/freeze/pins.ts`). */
-export const pins: z.ZodMiniType<GroupPins> = byServer(
+export const pins = schemaOf<GroupPins>()(byServer(
   z.strictObject({ number: count, boot: z.exactOptional(name) }),
-);
+));
 const moment = z.strictObject({ epoch: count, generation: count });
 /** The record of a group's data (`core/cluster/copies/copies.ts`). */
-export const dataRecord: z.ZodMiniType<DataRecord> = z.strictObject({
+export const dataRecord = schemaOf<DataRecord>()(z.strictObject({
   epoch: count,
   generation: count,
   current: byServer(name),
   failures: z.exactOptional(byServer(count)),
   since: z.exactOptional(z.string().check(z.regex(/^[\w :+-]{1,40}$/))),
-});
+}));
 const intent = z.object({
   version: count,
   run: z.boolean(),
@@ -148,7 +149,7 @@ const timing = z.object({
 })
   .check(z.refine((times) => checkTiming(times).length === 0));
 /** The edition of the file (`core/cluster/files/edition.ts`). */
-export const edition: z.ZodMiniType<Edition> = z.object({
+export const edition = schemaOf<Edition>()(z.object({
   generation: count,
   digest: text(64),
   servers,
@@ -162,7 +163,7 @@ export const edition: z.ZodMiniType<Edition> = z.object({
   times: z.exactOptional(
     z.object({ generation: count, before: z.object({ timing, killStopMs: z.exactOptional(promiseMs) }) }),
   ),
-});
+}));
 const editionRecord = {
   edition,
   cleared: marks,
@@ -171,19 +172,19 @@ const editionRecord = {
   stage: count.check(z.maximum(RETIMED)),
 };
 /** The stamp in a record of the witness. */
-export const stamp: z.ZodMiniType<Stamp> = z.strictObject({
+export const stamp = schemaOf<Stamp>()(z.strictObject({
   generation: count,
   changed: count,
   servers,
   asked: servers,
-});
+}));
 const machine = z.array(text(128)).check(z.maxLength(64));
 const machines = z.exactOptional(
   byServer(z.object({ number: count, names: machine, gone: z.exactOptional(z.literal(true)) })),
 );
 /** The condition of a server. */
 export const condition: z.ZodMiniType<Condition> = reasonSchema<Condition>();
-const trouble: z.ZodMiniType<Trouble> = z.object({
+const trouble = schemaOf<Trouble>()(z.object({
   kind: z.enum(TROUBLE_KINDS),
   group: name,
   name,
@@ -194,37 +195,37 @@ const trouble: z.ZodMiniType<Trouble> = z.object({
   message: z.exactOptional(words),
   is: z.exactOptional(z.object({ kind: z.enum(STRAY_KINDS), name: words })),
   port: z.exactOptional(z.int()),
-});
+}));
 /** One that this version does not know is left out: a server that refuses a heartbeat takes its sender for dead. */
 const troubles = z.pipe(
   z.array(z.unknown()),
   z.transform((all) => all.slice(0, 64).flatMap((one) => trouble.safeParse(one).data ?? [])),
 );
-const obstacle: z.ZodMiniType<Obstacle> = z.object({
+const obstacle = schemaOf<Obstacle>()(z.object({
   kind: z.enum(OBSTACLE_KINDS),
   group: z.exactOptional(name),
   name: words,
   blocks: z.exactOptional(z.literal(true)),
   code: z.exactOptional(z.int()),
   message: z.exactOptional(words),
-});
+}));
 const obstacles = z.pipe(
   z.array(z.unknown()),
   z.transform((all) => all.slice(0, MAX_OBSTACLES).flatMap((one) => obstacle.safeParse(one).data ?? [])),
 );
 
 /** The part of a heartbeat that is new each time. */
-export const pulseSchema: z.ZodMiniType<Pulse> = z.object({
+export const pulseSchema = schemaOf<Pulse>()(z.object({
   from: name,
   incarnation: name,
   sequence: count,
   sentMs: clockMs,
   acks: byServer(z.object({ incarnation: name, sentMs: clockMs, taken: z.boolean() })),
   signs: z.exactOptional(byServer(z.object({ incarnation: name, sentMs: clockMs }))),
-});
+}));
 
 /** The name of a group, and what a heartbeat says of it. */
-export const groupLineSchema: z.ZodMiniType<[string, GroupNews]> = z.tuple([
+export const groupLineSchema = schemaOf<[string, GroupNews]>()(z.tuple([
   name,
   z.object({
     voteRecord,
@@ -257,10 +258,13 @@ export const groupLineSchema: z.ZodMiniType<[string, GroupNews]> = z.tuple([
       z.array(z.object({ monitor: name, failedOn: servers, startTookMs: z.exactOptional(clockMs) })),
     ),
   }),
-]);
+]));
 
-/** The rest of a heartbeat. */
-export const serverNewsSchema: z.ZodMiniType<Omit<Heartbeat, keyof Pulse | "groups">> = z.object({
+/** The rest of a heartbeat. Only a suspension has `via`. */
+export const serverNewsSchema = schemaOf<
+  Omit<Heartbeat, keyof Pulse | "groups">,
+  `.standing.${"drain" | "reset"}.*.via`
+>()(z.object({
   votes: z.array(name).check(z.maxLength(64)),
   voterSet: z.array(name).check(z.maxLength(64)),
   leaving: z.boolean(),
@@ -295,10 +299,10 @@ export const serverNewsSchema: z.ZodMiniType<Omit<Heartbeat, keyof Pulse | "grou
   askedToLeave: z.exactOptional(z.literal(true)),
   troubles: z.exactOptional(troubles),
   obstacles: z.exactOptional(obstacles),
-});
+}));
 
-/** The durable memory. */
-export const durableSchema: z.ZodMiniType<DurableState> = z.object({
+/** The durable memory. `via` is never stored. */
+export const durableSchema = schemaOf<DurableState, `.standing.${StandingKind}.*.via`>()(z.object({
   version: z.exactOptional(version),
   voteRecords: z.record(name, voteRecord),
   // A version without freezes has written none.
@@ -326,15 +330,15 @@ export const durableSchema: z.ZodMiniType<DurableState> = z.object({
   vouched: z.exactOptional(z.array(name).check(z.maxLength(64))),
   editions: z.exactOptional(z.object(editionRecord)),
   machines,
-});
+}));
 
 /** The facts in a state about the machine on which it was written. */
-export const factsSchema: z.ZodMiniType<MachineFacts> = z.object({
+export const factsSchema = schemaOf<MachineFacts>()(z.object({
   instance: z.exactOptional(text(64)),
   uuid: z.exactOptional(text(64)),
   installation: z.exactOptional(text(64)),
   volumes: z.exactOptional(z.array(text(64)).check(z.maxLength(64))),
-});
+}));
 
 /**
  * Returns `state` without impossible wishes of operators, and the names of what they are about. The rest of the memory

@@ -11,15 +11,20 @@ import type { Seen } from "../problems/seen.ts";
 
 /** A time that has passed since a change, in milliseconds. */
 export interface Age {
+  /** How long the current state has lasted, in milliseconds. */
   forMs: number;
-  /** False if it was so when this agent began to look, so that it may have begun earlier. */
+  /** False if the state may have begun before the agent first observed it. */
   seen: boolean;
 }
 
-/** How long everything has been as it is. */
+/**
+ * How long the verdict, each problem and each group's state have lasted.
+ *
+ * @api Lasting
+ */
 export interface AgesView {
   verdict: Age;
-  /** By the key of the problem (`keyOf`), in milliseconds. */
+  /** Each entry is how long the problem has lasted, in milliseconds. */
   problems: Record<string, number>;
   /** By the name of the group. */
   groups: Record<string, Age>;

@@ -22,25 +22,37 @@ import type { WitnessState } from "./votes/witness_runner.ts";
 
 /** The agent as the status endpoint sees it. */
 export interface AgentView {
+  /** The name of the cluster. */
   cluster: string;
+  /** The responding server. */
   server: string;
+  /** The SHA-256 of the configuration that this server runs. */
   configDigest: string;
+  /** When the agent started (ISO 8601). */
   startedAt: string;
   view: ToldView;
   tieBreakers: TieBreakerState[];
-  /** The state of the fence, with whether the other servers could be stopped; null if there is no fence. */
+  /** Whether the other servers could be fenced; null if no fence is configured. */
   fence: FenceState | null;
-  /** The latest answer of the witness; null if there is no witness. */
+  /** The latest response of the witness; null if no witness is configured. */
   witness: WitnessState | null;
-  /** EC2's word on the instances of the other servers; null without `aws.watchInstances`. */
+  /** The status that EC2 reports for the other servers' instances; null without `aws.watchInstances`. */
   instances?: InstancesView | null;
-  /** The progress of a change of the key. */
+  /** The progress of a key rotation. */
   keys?: KeyView;
-  /** The paths to the other servers. `down`: nothing has arrived for many heartbeats. */
-  paths: (Omit<PathState, "heardMs" | "downMs"> & { silentMs: number | null; down: boolean })[];
+  /** The heartbeat paths to the other servers. */
+  paths: (Omit<PathState, "heardMs" | "downMs"> & {
+    /** The time since the last packet on this path, in milliseconds; null if none has ever arrived. */
+    silentMs: number | null;
+    /** True if no packet has arrived on this path for many heartbeat intervals. */
+    down: boolean;
+  })[];
   checks: Record<string, LatestCheck | null>;
-  /** The troubles that this server has found, and those that it hears of. */
-  troubles?: (Trouble & { server: string })[];
+  /** The faults that this server has detected, and those that other servers report. */
+  troubles?: (Trouble & {
+    /** The server that detected the fault. */
+    server: string;
+  })[];
   /** The last output of the programs of each resource's latest activation, by the name of the resource. */
   starts?: Record<string, StartOutput>;
   /** How long each resource's latest start and stop took here, by its name. */
@@ -48,25 +60,37 @@ export interface AgentView {
   /** The activity and the resource use of each drop-in. */
   dropIns?: DropInState[];
   modules: ModuleView[];
-  /** The versions of `cluster.yaml` that the agent has and runs; null if it takes up no new ones. */
+  /** The committed and the running configuration; null if the agent does not reload its configuration. */
   file?: FileView | null;
   /** The findings of the latest preflights, and which server is ready to take which group. */
   preflight?: PreflightState;
   /** The actions that `--no-power` has withheld, the latest last; null without `--no-power`. */
   noPower?: { withheld: JournalLine[] } | null;
-  /** The problem with the folder for state and journal; null while there is none. */
+  /** The problem with the state directory, which also holds the journal. */
   stateFolder?: string | null;
-  /** How long everything has been as it is. */
+  /** How long the verdict, each problem and the state of each group have lasted. */
   lasting?: AgesView;
-  /** How late the agent does what is due. */
+  /**
+   * A histogram of the delay with which the agent handles its timers.
+   *
+   * @api Lateness
+   */
   lateness?: HistogramView;
-  /** The same by what has kept it, the worst first. */
+  /** The agent's timer delays by cause, worst first. */
   lateBy?: LateBy[];
-  /** How long the writes of the state took. */
+  /**
+   * A histogram of the time taken to write the agent's state to disk.
+   *
+   * @api Writes
+   */
   writes?: HistogramView;
-  /** The latest change of each group, as the history tells it. */
+  /** The latest start, move or outage of each group, by its name. */
   changes?: Record<string, GroupChanges>;
-  /** Why the history is not written now; null while it is. */
+  /**
+   * Why the history cannot be written at present; null if it is being written.
+   *
+   * @opaque
+   */
   history?: HistoryTrouble | null;
   reasons: JournalLine[];
 }
@@ -118,12 +142,19 @@ export function unguardedGroups(engine: Pick<Engine, "view" | "queries">): strin
 
 /** A resource, monitor, tie-breaker or witness of `cluster.yaml`, or the fence. */
 export interface ModuleView {
+  /** The name in cluster.yaml. */
   name: string;
+  /**
+   * One of resource, monitor, tie-breaker, witness or fence.
+   *
+   * @open
+   */
   kind: PluginKind;
+  /** The type in cluster.yaml. */
   type: string;
-  /** The one-sentence description of the type. */
+  /** The type's description, in one sentence. */
   description: string;
-  /** The group to which a resource belongs. */
+  /** The group that the resource belongs to. */
   group?: string;
 }
 

@@ -24,7 +24,7 @@ of cluster.yaml, your editor can complete and describe every key:
     const options = readOptions("schema", argv, schema.options);
     print(
       JSON.stringify(
-        options.boolean("api") ? await openApi(await allRoutes(FEATURES)) : await jsonSchema(builtIns),
+        options.boolean("api") ? openApi(await allRoutes(FEATURES)) : await jsonSchema(builtIns),
         null,
         2,
       ),

@@ -121,12 +121,27 @@ export interface InstanceState {
 
 /** The health of an instance, as EC2 sees it. A read can be older than the latest change. */
 export interface InstanceStatus {
+  /** The EC2 instance ID that the server reports in its heartbeats. */
   id: string;
+  /**
+   * The state of the instance.
+   *
+   * @open
+   */
   state: InstanceStateName;
-  /** The status checks that fail. */
+  /**
+   * Each entry is a failing EC2 status check.
+   *
+   * @open
+   */
   impaired: ("system" | "instance" | "attached EBS")[];
   /** The events that AWS has scheduled, such as `instance-retirement`, each with its time in ISO 8601. */
-  events: { code: string; notBefore: string }[];
+  events: {
+    /** An event that AWS has scheduled. */
+    code: string;
+    /** The earliest start of the event (ISO 8601). */
+    notBefore: string;
+  }[];
 }
 
 /** A route that a VPC Route Server has learnt. */

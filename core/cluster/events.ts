@@ -38,11 +38,9 @@ export interface EngineVerdict {
   activity?: "busy" | "blocked" | "absent";
 }
 
-/** The failure of an activation, a deactivation or a script. */
+/** A failure that has a numeric code. */
 export interface Failure extends Said {
   code: number;
-  /** True if it did not end in time. */
-  timedOut?: boolean;
 }
 
 /** The record of a group in a witness: a voter's vote record, and its author. */

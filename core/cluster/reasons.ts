@@ -12,13 +12,20 @@ import { SWITCH_CODES } from "./reasons/switch.ts";
 
 /** One decision or observation. */
 export type Reason = Happening & {
-  /** A stable word for `baton explain`: `claim`, `lease-lost`, `activation-failed` ... Several kinds may share one. */
+  /**
+   * A stable name for `baton explain`, such as `claim` or `lease-lost`. Several kinds may share one code.
+   *
+   * @open
+   */
   code: ReasonCode;
   level: "info" | "warning" | "error";
   // The subject of the reason, if it is one of these.
+  /** The group that the entry concerns. */
   group?: string;
   epoch?: number;
+  /** The monitor that the entry concerns. */
   monitor?: string;
+  /** The resource that the entry concerns. */
   resource?: string;
 };
 

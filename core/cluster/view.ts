@@ -19,23 +19,67 @@ import { type GroupStatus, mayBeActive } from "./groups/status.ts";
 
 /** The cluster as one server sees it. */
 export interface View {
+  /** The responding server. */
   me: string;
+  /** True if this server's agent is shutting down. */
   leaving: boolean;
-  /** The cluster version. Left out: the viewing agent speaks only the first. */
+  /** The cluster version. Absent if the agent supports only the first. */
   version?: VersionView;
-  votes: { held: string[]; total: number; majority: number; visible: string[]; quorum: boolean };
+  votes: {
+    /** Each entry is a vote that this server holds. */
+    held: string[];
+    /** The total number of votes in the cluster. */
+    total: number;
+    /** The number of votes required for quorum. */
+    majority: number;
+    /** Each entry is a vote that this server can currently count on. */
+    visible: string[];
+    /** True if this server has quorum. */
+    quorum: boolean;
+  };
   /** Null if no tie-breaker is configured. */
-  tieBreaker: { reached: boolean | null; message: string; weak: true } | null;
+  tieBreaker: {
+    /** True if the witness or tie-breaker is reachable; null if not contacted yet. */
+    reached: boolean | null;
+    /** The latest response of the witness or tie-breaker. */
+    message: string;
+    /** True when both sides of a network partition may get this vote. */
+    weak: true;
+  } | null;
   /** Null if no witness is configured. */
-  witness: { reached: boolean | null; message: string; weak: false } | null;
+  witness: {
+    /** True if the witness or tie-breaker is reachable; null if not contacted yet. */
+    reached: boolean | null;
+    /** The latest response of the witness or tie-breaker. */
+    message: string;
+    /** True when both sides of a network partition may get this vote. */
+    weak: false;
+  } | null;
   /** Servers that are, or have to be, certainly off. Null if there is no fence. */
-  fence: { required: boolean; targets: { server: string; stopped: boolean; said: Why | string }[] } | null;
-  /**
-   * The disk of the viewing server. `lastMs`: the duration of the latest write; `waitingMs`: that of the one in flight;
-   * null if there is none.
-   */
-  disk: { lastMs: number | null; waitingMs: number | null; slow: Condition | null };
-  /** The work that remains for the files that were applied. Left out: nothing. */
+  fence: {
+    required: boolean;
+    targets: {
+      /** The server to fence. */
+      server: string;
+      /** True if the server is confirmed to be off. */
+      stopped: boolean;
+      /**
+       * The result of the latest fencing attempt as structured data, if available.
+       *
+       * @opaque
+       */
+      said: Why | string;
+    }[];
+  } | null;
+  /** The speed at which this server persists its state. A time is null if there is no such write. */
+  disk: {
+    /** How long the latest write of the agent's state took, in milliseconds. */
+    lastMs: number | null;
+    /** How long the current write of the agent's state has taken so far, in milliseconds. */
+    waitingMs: number | null;
+    slow: Condition | null;
+  };
+  /** The remaining work of a configuration change; absent if there is none. */
   files?: FilesView;
   servers: ServerView[];
   groups: GroupView[];
@@ -44,193 +88,265 @@ export interface View {
 
 /** The state of a change of the file. */
 export interface FilesView {
-  /** The generation of a file that does not have the viewing server; null if none is known. */
+  /** The generation of the configuration that removed this server. */
   removedBy: number | null;
-  /**
-   * A later file than the viewing server has; null if none is known. `servers`: those that only the witness names for
-   * it.
-   */
-  later: { generation: number; servers: readonly string[] } | null;
-  /** Groups that may still run as an earlier file had them, and those among them for which other groups wait. */
+  /** A newer configuration than this server has; null if none is known. */
+  later: {
+    /** A newer configuration generation that this server lacks. */
+    generation: number;
+    /** Each entry is a server that may have the newer configuration. */
+    servers: readonly string[];
+  } | null;
+  /** Each entry is a group that may still be running under an earlier configuration. */
   uncleared: string[];
+  /** Each entry is a group in `uncleared` that must be seen stopped before other groups can start. */
   givers: string[];
-  /** The servers for which a change of the timing waits. */
+  /** Each entry is a server that a change of `timing` is waiting for. */
   retimes: string[];
 }
 
 /** A server as the viewing one hears it. */
 export interface ServerView {
+  /** The name in cluster.yaml. */
   name: string;
   status: "online" | "offline" | "unknown";
-  /** True if the server has left in order. */
+  /** True if the server's agent was stopped gracefully. */
   left: boolean;
-  /** Null for the viewing server itself and for a server that was never heard. */
+  /**
+   * The time since the server's last heartbeat, in milliseconds; null for the responding server, or if none has arrived.
+   */
   silentMs: number | null;
-  /** Why the server is there but not understood; null if it is understood, or silent. */
-  unclear: { cause: Obscurity; message: string } | null;
-  /** The late answers of the server. Left out: it answers in time, or there is no tie-breaker. */
+  /** Why the server's packets arrive but cannot be used; null if they can, or if none arrive. */
+  unclear: {
+    /**
+     * A machine-readable name for why the server's packets cannot be used.
+     *
+     * @open
+     */
+    cause: Obscurity;
+    /** A description of the unusable packets. */
+    message: string;
+  } | null;
+  /** Present if the server acknowledges heartbeats late, in a cluster with a tie-breaker. */
   late?: LateView;
+  /** Each entry is a vote that the server holds. */
   votes: string[];
-  /** True if the server says that it ends no machine (`--no-power`), neither its own nor another. */
+  /** True if the server's agent runs with --no-power (no shutdown, reboot or fencing). */
   noPower: boolean;
-  /** The newest cluster version of its agent, as it was last heard. Left out: it never was. */
+  /** The newest cluster version that the server's agent supports, as last reported. */
   speaks?: number;
-  /** True if a new machine with its name waits until the old one is proven gone. */
+  /** A replacement machine with this name is waiting for proof that the old one is off. */
   replacement?: true;
-  /** The drain of the server. Left out: it is not drained. */
+  /** Present if the server is drained. */
   drained?: DrainView;
-  /** The reasons why it could not take groups over. Left out: it is not heard, or is of an earlier release. */
+  /** The reasons why the server could not take over groups; absent if unknown. */
   obstacles?: Obstacle[];
 }
 
 /** The late answers of a server. */
 export interface LateView {
-  /** How old the heartbeats are that it confirms. */
+  /** The age of the heartbeats that the server acknowledges, in milliseconds. */
   tookMs: number;
-  /** The silence after which it takes over from the viewing server. */
+  /** How long the server waits without heartbeats before it takes over from the responding server, in milliseconds. */
   waitsMs: number;
 }
 
 /** A drain. */
 export interface DrainView {
+  /** The operator who requested the drain. */
   by: string;
-  /** The words of the operator; null if there are none. */
+  /** The reason given for the drain. */
   reason: string | null;
-  /** True if the server also gives up groups that no other server can take. */
+  /** True if groups that no other server can take over are stopped. */
   force: boolean;
-  /** False if the server is not known to have heard of it. */
+  /** False if the server may not have received the drain request yet. */
   known: boolean;
   /**
-   * The groups that it still has, each with what it waits for. Null: it is on its way, and not online on another server
-   * yet.
+   * The groups that have not finished moving, each with what it waits for. `why` is null while the group is on its
+   * way to another server.
    */
   left: { group: string; why: Why | null }[];
 }
 
 /** A group. */
 export interface GroupView {
+  /** The name in cluster.yaml. */
   name: string;
-  /** The state on the viewing server. */
+  /** The group's state on this server. */
   status: GroupStatus;
+  /** A counter that increases each time a server acquires the group. */
   epoch: number;
-  /** The server on which the group is active or on its way, as far as this server knows. */
+  /** The server on which the group is running, starting or stopping. */
   carrier: string | null;
   /**
-   * False without a majority in sight, or if the witness hears its carrier: then a server that is not heard may carry the group, and no carrier does not
-   * mean nowhere.
+   * False if an unreachable server may be running the group: this server has no quorum, or the witness shows another
+   * active server. A `carrier` of null then does not mean that the group is down.
    */
   known: boolean;
-  /**
-   * The place of the group when its carrier was last heard, and how long ago that was. Null if the place is known, or
-   * nobody has said it.
-   */
-  lastKnown: { server: string; agoMs: number } | null;
-  /** How long the group has been in this state on the viewing server, in milliseconds. */
+  /** The last known location of the group. Null if the present location is known, or if none was ever reported. */
+  lastKnown: {
+    /** The last known active server. */
+    server: string;
+    /** The time since that server was last reachable, in milliseconds. */
+    agoMs: number;
+  } | null;
+  /** How long the group has been in this state on this server, in milliseconds. */
   forMs: number;
-  /** How long this server may still serve the group; null if it may not. */
+  /** The time left on this server's lease for the group, in milliseconds; null if it has no lease. */
   leaseLeftMs: number | null;
   /** How long the latest start and stop on the viewing server took, in milliseconds; null before the first. */
-  took?: { startMs: number | null; stopMs: number | null };
-  /** How long a stop may take that an emergency would not cut off, in milliseconds. */
+  took?: {
+    /** How long the latest start took on this server, in milliseconds; null if there was none. */
+    startMs: number | null;
+    /** How long the latest stop took on this server, in milliseconds; null if there was none. */
+    stopMs: number | null;
+  };
+  /** The longest that a stop can take without being cut short during self-fencing, in milliseconds. */
   uncutStopMs?: number;
   why: Why;
-  /** Why the group waits here; null if it waits for nothing. */
+  /** The reason that the group waits on this server; null if it does not. */
   waiting: Why | null;
   voteRecord: VoteRecord;
-  /** The freeze of the group. Left out: it is not frozen, and is not to be. */
+  /** Present if the group is frozen, or a freeze has been requested. */
   frozen?: FrozenView;
   /**
    * The server on which a new resource has failed to stop. `settled`: that is the viewing server, and nothing else of the
    * group is left there. Left out: the group is not blocked.
    */
-  blocked?: { server: string; settled: boolean };
-  /** The group runs on a server whose agent is restarting, and fails over after `leftMs`. Left out: it does not. */
-  restarting?: { server: string; leftMs: number };
-  /** The pause of the group. `leftMs`: until `maxPause` ends it; null on another server. Left out: none is known. */
-  paused?: { server: string; leftMs: number | null };
+  blocked?: {
+    /** The server on which a new resource has failed to stop. */
+    server: string;
+    /** True if the group is blocked on this server and all its other resources have stopped. */
+    settled: boolean;
+  };
+  /** Present if the group runs on a server whose agent is restarting. */
+  restarting?: {
+    /** The server on which the group keeps running while its agent restarts. */
+    server: string;
+    /** Milliseconds until the group fails over if that agent does not return. */
+    leftMs: number;
+  };
+  /** Present if the group is known to be paused. `maxPause` limits the pause. */
+  paused?: {
+    /** The server on which the group is paused; its status there is offline-pending. */
+    server: string;
+    /** How long the pause may still last, in milliseconds; null on another server. */
+    leftMs: number | null;
+  };
   /** The preferred server to which `failback: auto` does not return yet, because of a check. Left out: there is none. */
   failback?: FailbackView;
-  /** The rules by which the group should run apart from others. Left out: there are none. */
-  apartFrom?: { rule: string; groups: string[] }[];
-  /** The servers on which its service has been running since before the installation. Left out: there are none. */
+  /** The exclusion rules that apply to the group; absent if there are none. */
+  apartFrom?: {
+    /** The name of an exclusion rule that keeps groups on different servers. */
+    rule: string;
+    /** Each entry is another group in the exclusion rule. */
+    groups: string[];
+  }[];
+  /** Each entry is a server on which the service has been running since before Baton was installed. */
   preexisting?: string[];
   intent: Intent;
-  /** True if no other server takes the group over by itself. */
+  /** True if failover is manual: no standby takes over automatically. */
   byHand: boolean;
-  /** Groups that must be online before this one starts. */
+  /** Each entry is a group that must be online before this group starts. */
   startAfter: string[];
-  /** Groups that must be down before this one stops. Left out: there are none. */
+  /** Each entry is a group that must be down before this group stops. */
   stopAfter?: readonly string[];
-  /** `failure`: the failure of the latest order to the resource on the viewing server; null if it did not fail. */
-  /** `optional`: the final action of its start says `continue`, so the group goes on without it. */
-  resources: { name: string; status: GroupStatus; failure: Failure | null; optional: boolean }[];
-  /** The state of the group on each of its servers, in its order. */
-  servers: { name: string; status: GroupStatus | "unknown"; ready: boolean; why: Condition | null; errors: number }[];
+  /** The group's resources on this server. `failure` is that of the latest start or stop; null if it succeeded. */
+  resources: {
+    /** The name in cluster.yaml. */
+    name: string;
+    status: GroupStatus;
+    failure: Failure | null;
+    /** True if the group keeps running when this resource fails to start. */
+    optional: boolean;
+  }[];
+  /** The state of the group on each of its servers, in order of preference. */
+  servers: {
+    /** The name of the server. */
+    name: string;
+    status: GroupStatus | "unknown";
+    /** True if the server is eligible to run the group. */
+    ready: boolean;
+    why: Condition | null;
+    /** The number of errors recorded for the group on this server. */
+    errors: number;
+  }[];
 }
 
 /** A failback that waits. */
 export interface FailbackView {
+  /** The preferred server to which the group has not yet failed back. */
   to: string;
-  /** The monitor that has to pass there; null if only an operator can clear the errors of that server. */
+  /** The monitor that must pass before the failback; null if the failback waits for baton reset. */
   monitor: string | null;
-  /** How long it has to pass, in milliseconds; null if that is not known. */
+  /** How long the monitor must keep passing before the failback, in milliseconds. */
   passesMs: number | null;
 }
 
 /** A freeze. */
 export interface FrozenView {
-  /** The server to which the group is pinned; null if there is none yet. */
+  /** The server on which the group is frozen; null if there is none yet. */
   server: string | null;
-  /** True if enough votes remember the freeze, so the agent of that server may be stopped. */
+  /** True once the freeze is confirmed, so that the server's agent may be stopped. */
   confirmed: boolean;
-  /** True if an operator has thawed the group, and the freeze has not ended yet. */
+  /** True after a thaw, until the freeze has ended. */
   ending: boolean;
-  /** Servers that are heard and do not remember the freeze. */
+  /** Each entry is a reachable server that has not recorded the freeze. */
   missing: string[];
-  /**
-   * How long the freeze should still last, in milliseconds; negative if it should have ended. Null if nobody has said
-   * how long.
-   */
+  /** The planned time left in the freeze, in milliseconds; negative if overdue; null if no duration was set. */
   leftMs: number | null;
 }
 
-/** A monitor. */
+/**
+ * A monitor and the progress of its recovery.
+ *
+ * @api Monitor
+ */
 export interface MonitorView {
+  /** The name in cluster.yaml. */
   name: string;
   status: MonitorStatus;
+  /** The numeric code; `baton explain` describes it. */
   code: number | null;
-  /** The symptom; null if nothing more than the number is known. */
+  /** A machine-readable name for the result of the latest check. */
   symptom: string | null;
+  /** The result of the latest check, as text. */
   message: string;
-  /** Failures in a row, and how many of them make an error. */
+  /** The number of consecutive failed checks. */
   failures: number;
+  /** The number of consecutive failed checks that put the monitor in error. */
   of: number;
-  /** The group that its recovery is about; null if it is about the server or all groups. */
+  /** The group that the monitor recovers; null if its target is the server or all groups. */
   group: string | null;
+  /** The number of script runs in the current recovery. */
   scripts: number;
+  /** The number of local restarts in the current recovery. */
   reactivations: number;
+  /** The number of failovers in the current recovery. */
   failovers: number;
-  /** How often its recovery began within the last hour. */
+  /** The number of recoveries triggered within the last hour. */
   begun: number;
-  /** How often it began since the agent started. */
+  /** The number of recoveries triggered since the agent started. */
   recoveries: number;
-  /** The operator who makes the monitor fail; null if nobody does. */
+  /** The operator who forced the monitor to fail with `baton fail`. */
   forcedBy: string | null;
-  /** The resources whose suspension includes it. Left out: none. */
+  /** Each entry is a resource whose suspension also suspends this monitor. */
   covers?: string[];
-  /** Left out: nobody has suspended it. */
+  /** Present if the monitor is suspended. */
   suspended?: SuspensionView;
 }
 
 /** A suspension of a monitor. */
 export interface SuspensionView {
-  /** The monitor with which this implicit watch is suspended. Left out: it is suspended itself. */
+  /** The monitor whose suspension also suspends this built-in monitor. */
   with?: string;
+  /** The operator who suspended the monitor. */
   by: string;
+  /** The reason given for the suspension. */
   reason: string | null;
-  /** The time that is left, in milliseconds; null if it lasts until somebody resumes the monitor. */
+  /** The time left in the suspension, in milliseconds; null if it lasts until the monitor is resumed. */
   leftMs: number | null;
-  /** Servers that are not known to have heard of it. */
+  /** Each entry is a server that may not have received the suspension yet. */
   unheard: string[];
 }
 

@@ -18,24 +18,45 @@ export interface Misdeed {
   count: number;
 }
 
-/** The state of a drop-in, for the status. */
+/**
+ * A drop-in (a user-supplied plugin) and its usage statistics.
+ *
+ * @api DropIn
+ */
 export interface DropInState {
+  /** The type in cluster.yaml. */
   type: string;
+  /**
+   * One of resource, monitor, tie-breaker, witness or fence.
+   *
+   * @open
+   */
   kind: PluginKind;
+  /** The path of the drop-in's file. */
   file: string;
-  /** The process that it runs in; null when it has none. */
+  /** The ID of the process that runs the drop-in. */
   pid: number | null;
-  /** True when it does not share its process. */
+  /** True when no other drop-in runs in this process. */
   alone: boolean;
-  /** The memory of that process; null when it can't be determined. */
+  /** The memory used by the process, in MiB. */
   memoryMb: number | null;
+  /** The CPU time that the process has used, in milliseconds. */
   cpuMs: number | null;
+  /** The number of calls to the drop-in. */
   calls: number;
+  /** How many calls failed. */
   failures: number;
+  /** How long the latest call took, in milliseconds. */
   latestMs: number | null;
+  /** How long the longest call took, in milliseconds. */
   longestMs: number | null;
+  /**
+   * Why the drop-in's process was last killed; null if it never was.
+   *
+   * @opaque
+   */
   misdeed: Misdeed | null;
-  /** The reason why the current version of its file is not in use; null when it is. */
+  /** Why the new version of the drop-in's file is not in use. */
   outdated: string | null;
 }
 

@@ -6,8 +6,9 @@
 import * as z from "zod/mini";
 import type { Right } from "./access.ts";
 import { REFUSAL } from "./refusal.ts";
-import { text } from "./schemas/reason.ts";
+import { text } from "./fields.ts";
 import { type Answer, bodyOf, type Fields, type Route } from "./route.ts";
+import SHAPES from "./shapes.json" with { type: "json" };
 
 /** The version of the API, which is also in its paths. */
 const API_VERSION = "1.0.0";
@@ -41,8 +42,8 @@ const SECURITY: Readonly<Record<Right, readonly Record<string, string[]>[]>> = {
 type Json = Record<string, unknown>;
 
 /** Returns the document. */
-export async function openApi(routes: readonly Route[]): Promise<Json> {
-  const schemas: Json = {};
+export function openApi(routes: readonly Route[]): Json {
+  const schemas: Json = { ...SHAPES };
   const paths: Record<string, Json> = {};
   for (const route of routes) {
     const { id, method, path, right, summary, description, answers } = route;
@@ -79,7 +80,7 @@ export async function openApi(routes: readonly Route[]): Promise<Json> {
             },
           }
           : {}),
-        responses: { ...await answersOf(answers, schemas), ...refusals },
+        responses: { ...answersOf(answers, schemas), ...refusals },
       },
     };
   }
@@ -105,11 +106,10 @@ export async function openApi(routes: readonly Route[]): Promise<Json> {
   };
 }
 
-async function answersOf(answers: Readonly<Record<number, Answer>>, schemas: Json): Promise<Json> {
+function answersOf(answers: Readonly<Record<number, Answer>>, schemas: Json): Json {
   const described: Json = {};
   for (const [status, { description, type, schema }] of Object.entries(answers)) {
-    const loaded = typeof schema === "function" ? await schema() : schema;
-    described[status] = { description, content: content(type, loaded, schemas) };
+    described[status] = { description, content: content(type, schema, schemas) };
   }
   return described;
 }

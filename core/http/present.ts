@@ -9,9 +9,9 @@ import { tellProblem, type ToldProblem } from "../sentences/problems/tell.ts";
 
 /** The present state of such a group, as an agent knows it. */
 export interface Present {
-  /** True if the group is certainly online nowhere. A server in a minority can't know that. */
+  /** True if the group is known to be offline on all servers. A server without quorum cannot know that. */
   certain: boolean;
-  /** The causes that keep it down, with the next steps. */
+  /** The problems that keep the group down, with the next steps. */
   problems: ToldProblem[];
 }
 

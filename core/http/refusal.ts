@@ -7,7 +7,8 @@ import * as z from "zod/mini";
 import type { FileRefusal } from "../cluster/reasons/file.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { explained, FAULT_CODES } from "../base/fault.ts";
-import { REASON, text } from "./schemas/reason.ts";
+import { text } from "./fields.ts";
+import { type ReasonBody, shape } from "./shapes.ts";
 
 /** The statuses of refusals, with the fault code of each. */
 const NUMBERS = {
@@ -26,7 +27,7 @@ const NUMBERS = {
 /** The body of a refusal. */
 export const REFUSAL = z.object({
   error: text("why the request was refused, with the code for `baton explain` at the end"),
-  why: z.optional(REASON),
+  why: z.optional(shape<ReasonBody>("Reason")),
 }).check(z.meta({ id: "Refusal", description: "A refused request." }));
 
 /** The status of a refusal. */

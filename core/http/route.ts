@@ -23,8 +23,8 @@ export interface Answer<Body = unknown> {
   description: string;
   /** The content type. JSON is written by the endpoint; other types are text. */
   type: string;
-  /** Only the document needs it, so a large one is loaded for that. */
-  schema: z.ZodMiniType<Body> | (() => Promise<z.ZodMiniType<Body>>);
+  /** Only the OpenAPI document uses it. */
+  schema: z.ZodMiniType<Body>;
 }
 
 /** The possible answers by their status. Refusals need no declaration. */

@@ -179,7 +179,7 @@ export type GuardCommands = readonly (readonly [string, ...string[]])[];
 
 /** How a resource of a built-in type stops. */
 export interface ResourceTraits extends StopTraits {
-  /** What the resource occupies on its server: an IP address, a service, a mount point or an attached volume. */
+  /** The thing that the resource occupies on its server: an IP address, a service, a mount point or an attached volume. */
   occupies?: { kind: "address" | "service" | "mount" | "volume"; name: string };
   /** True if the resource's automatic monitor runs the resource's own program to check its status. */
   monitorsItself?: true;
@@ -277,7 +277,7 @@ export interface ResourcePlugin<Options = Record<string, unknown>> extends Prefl
    */
   cloudOnly?: boolean;
   /**
-   * What the resource uses exclusively. `baton check` rejects a configuration in which two resources claim the same
+   * The things that the resource uses exclusively. `baton check` rejects a configuration in which two resources claim the same
    * thing. Default: no claims.
    */
   claims?: readonly Claim[];

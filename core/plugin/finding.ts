@@ -16,13 +16,13 @@ export interface Finding {
   status: FindingStatus;
   /** The error code, without the 100 that is added for warnings; null if the status is `ok`. */
   code: number | null;
-  /** The symptom, as in {@linkcode Verdict}. Absent if the code is specific enough, or if the status is `ok`. */
+  /** A stable name for the kind of failure. Absent if the code is specific enough, or if the status is `ok`. */
   symptom?: string;
   /** The checked item: the name of a resource, a server or a file. */
   subject: string;
   /** The result, as a sentence without a final period. */
   message: string;
-  /** What the operator should do; empty if there is no advice. */
+  /** The action that the operator should take; empty if there is no advice. */
   remedy: string;
   /** For mirrored data: the size of this server's partition, which the other servers compare with their own. */
   volume?: VolumeSize;
@@ -35,6 +35,7 @@ export interface Finding {
 
 /** The size of the partition that holds one replica of mirrored data. */
 export interface VolumeSize {
+  /** The size of the data partition, in KiB. */
   sizeKiB: number;
   /** The part of the partition that holds mirrored data; 0 if there is no replica yet. */
   usedKiB: number;

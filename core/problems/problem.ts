@@ -25,9 +25,15 @@ export type Severity = "critical" | "warning" | "notice";
 
 /** The thing with the problem. */
 export interface Subject {
+  /**
+   * The kind of the affected object: group, server, resource, monitor, vote, drop-in or cluster.
+   *
+   * @open
+   */
   kind: "group" | "server" | "resource" | "monitor" | "vote" | "drop-in" | "cluster";
+  /** The name of the affected object. */
   name: string;
-  /** The group that the problem is about too, if the subject itself is no group. */
+  /** The group that the problem also affects. */
   group?: string;
 }
 
@@ -241,11 +247,17 @@ export type Problem = { [Kind in ProblemKind]: ProblemOf<Kind> }[ProblemKind];
 
 /** A problem of one kind. */
 export interface ProblemOf<Kind extends ProblemKind> {
+  /** The kind of problem; later versions may add kinds. */
   kind: Kind;
   severity: Severity;
   subject: Subject;
-  /** How long the problem has lasted, in milliseconds; null if this is not known. */
+  /** How long the problem has lasted, in milliseconds; null if unknown. */
   forMs: number | null;
+  /**
+   * Details that depend on the kind of problem; they may change in later versions.
+   *
+   * @opaque
+   */
   facts: Problems[Kind];
 }
 

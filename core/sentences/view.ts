@@ -11,31 +11,67 @@ import { asker, clause, predicate, told } from "./why.ts";
 /** A reason with its text. */
 export type Worded<Reason> = Reason & { text: string };
 
-/** A group with texts. */
+/**
+ * A group as this server sees it.
+ *
+ * @api Group
+ */
 export interface ToldGroup extends GroupView {
   why: Worded<Why>;
   waiting: Worded<Why> | null;
-  /** `by`: the author, as text; `because`: the part of the cluster that wants it, if it was no operator. */
-  intent: GroupView["intent"] & { by: string; because?: Exclude<Asker, string> };
-  servers: (GroupView["servers"][number] & { why: Worded<Condition> | null })[];
+  /** The requested state of the group. */
+  intent: Omit<GroupView["intent"], "by"> & {
+    /** Who requested this state. */
+    by: string;
+    /**
+     * The cause of the request as structured data, if no operator made it.
+     *
+     * @opaque
+     */
+    because?: Exclude<Asker, string>;
+  };
+  servers: (Omit<GroupView["servers"][number], "why"> & { why: Worded<Condition> | null })[];
 }
 
-/** A server with texts. */
+/**
+ * A server, as the responding server sees it.
+ *
+ * @api Server
+ */
 export interface ToldServer extends ServerView {
   drained?: ToldDrain;
 }
 
-/** A drain with texts. */
+/**
+ * A drain: the server moves its groups to other servers and accepts none.
+ *
+ * @api Drain
+ */
 export interface ToldDrain extends DrainView {
-  left: { group: string; why: Worded<Why> | null }[];
+  left: {
+    /** A group that has not finished moving off the server. */
+    group: string;
+    why: Worded<Why> | null;
+  }[];
 }
 
-/** The cluster with texts. */
+/**
+ * The cluster as this server sees it.
+ *
+ * @api View
+ */
 export interface ToldView extends View {
   servers: ToldServer[];
-  /** `message`: the result of the latest attempt, as text. */
-  fence: { required: boolean; targets: (NonNullable<View["fence"]>["targets"][number] & { message: string })[] } | null;
-  disk: View["disk"] & { slow: Worded<Condition> | null };
+  /** The servers that are fenced, or must be. Null if no fence is configured. */
+  fence: {
+    /** True if every failover waits for fencing. */
+    required: boolean;
+    targets: (NonNullable<View["fence"]>["targets"][number] & {
+      /** The result of the latest fencing attempt. */
+      message: string;
+    })[];
+  } | null;
+  disk: Omit<View["disk"], "slow"> & { slow: Worded<Condition> | null };
   groups: ToldGroup[];
 }
 

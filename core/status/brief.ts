@@ -5,9 +5,18 @@
  */
 import type { GroupReport, ProblemReport, StatusReport } from "./report.ts";
 
-/** The body of `GET /api/v1/summary`. */
+/**
+ * A summary of the cluster status.
+ *
+ * @api Summary
+ */
 export interface Brief extends Pick<StatusReport, "verdict" | "cluster" | "server"> {
-  groups: (Pick<GroupReport, "name" | "state" | "serving"> & { active: string | null; readyStandbys: string[] })[];
+  groups: (Pick<GroupReport, "name" | "state" | "serving"> & {
+    /** The server on which the group is running, starting or stopping; null if none is known. */
+    active: string | null;
+    /** Each entry is a server that could take over now. */
+    readyStandbys: string[];
+  })[];
   problems: Pick<ProblemReport, "kind" | "severity" | "what">[];
 }
 

@@ -20,11 +20,13 @@ const SCHEMA = 1;
 /** The status. Times are in ISO 8601, durations in milliseconds; null means that something is not known. */
 export interface StatusReport {
   schema: typeof SCHEMA;
+  /** The name of the cluster. */
   cluster: string;
-  /** The server that was asked, and its version of Baton. */
+  /** The responding server. */
   server: string;
   version: string;
   at: string;
+  /** The overall health: the severity of the worst problem, ignoring notices. */
   verdict: Verdict;
   since: string | null;
   groups: GroupReport[];
@@ -47,9 +49,15 @@ export interface StatusReport {
 
 /** A group. */
 export interface GroupReport {
+  /** The name of the group. */
   name: string;
+  /**
+   * One of online, starting, stopping, failed, unknown, stopped or down.
+   *
+   * @open
+   */
   state: Place["state"];
-  /** True if it is online, and nothing shows that it does not serve its clients. */
+  /** True if the group is online and no check shows that its service is failing. */
   serving: boolean;
   /** True if it is paused, and may resume. Its `state` is `stopping` meanwhile. */
   paused?: true;
@@ -80,10 +88,12 @@ export interface ChangeReport {
 
 /** A problem, in the order of the list: the most urgent first. */
 export interface ProblemReport {
+  /** The stable name of the problem. */
   kind: string;
   severity: Severity;
   subject: Subject;
   since: string | null;
+  /** The problem in one sentence. */
   what: string;
   why: string;
   todo: string[];

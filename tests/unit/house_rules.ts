@@ -185,6 +185,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   mysql2: ["plugins"],
   nodemailer: ["core/features/notify"],
   pg: ["plugins"],
+  typescript: ["packaging"],
   yaml: ["core/config"],
   zod: ["core/agent", "core/cli", "core/http", "core/features", "core/config", "plugins", "sandbox"],
   "@sinonjs/fake-timers": [],

@@ -1,6 +1,8 @@
 /** How long the latest start and stop of a resource that succeeded here took, in milliseconds; null before the first. */
 export interface Took {
+  /** How long the latest start of this resource took on this server, in milliseconds. */
   startMs: number | null;
+  /** How long the latest stop of this resource took on this server, in milliseconds. */
   stopMs: number | null;
 }
 

@@ -8,13 +8,19 @@ import type { ExecResult } from "../../os/exec_result.ts";
 import { plainText } from "../../base/plain_text.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 
-/** The output of a program of an activation. */
+/**
+ * The output of a program that ran while a resource started.
+ *
+ * @api StartOutput
+ */
 export interface StartOutput {
+  /** The program that was run. */
   program: string;
+  /** The program's exit status. */
   status: number;
-  /** The wall clock time at which it ended, in ISO 8601. */
+  /** When the program exited (ISO 8601). */
   at: string;
-  /** The last lines, the latest last. */
+  /** Each entry is a line of output; the most recent line comes last. */
   lines: string[];
 }
 

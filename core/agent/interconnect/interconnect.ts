@@ -59,8 +59,11 @@ export interface InterconnectSettings {
 
 /** One path to one server. */
 export interface PathState {
+  /** The server at the other end of the heartbeat path. */
   server: string;
+  /** The index of the heartbeat path, starting at 0. */
   path: number;
+  /** The other server's address on this path. */
   address: string;
   /**
    * The time at which something authentic last came from there, on the clock of `performance.now()`; null if nothing

@@ -21,9 +21,9 @@ const LIVING_MS = 60_000;
 
 /** The progress of a change of the key, for people. */
 export interface KeyView {
-  /** The number of keys that are accepted here: one, or two while the key changes. */
+  /** The number of accepted cluster keys; two during a key rotation. */
   accepted: number;
-  /** Living servers that do not accept the first key yet. */
+  /** Each entry is a server that does not accept the newest key yet. */
   waiting: string[];
 }
 

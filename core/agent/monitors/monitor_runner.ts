@@ -25,12 +25,17 @@ import type { CrashWatch } from "./crash_watch.ts";
 /** The number of checks whose time the status has. */
 const RECENT_CHECKS = 20;
 
-/** The latest check of a monitor, for the status. */
+/**
+ * The latest check of a monitor.
+ *
+ * @api Check
+ */
 export interface LatestCheck {
-  /** The wall clock time in ISO 8601. */
+  /** When the check finished (ISO 8601). */
   time: string;
+  /** How long the check took, in milliseconds. */
   elapsedMs: number;
-  /** How long the latest checks took, in whole milliseconds, the oldest first. */
+  /** Each entry is the duration of a recent check, in milliseconds; the oldest comes first. */
   recentMs?: number[];
   verdict: Verdict;
 }

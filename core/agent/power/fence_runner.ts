@@ -16,22 +16,35 @@ import { saidOf, shownSaid } from "../fault_text.ts";
 
 /** The latest finding on whether another server could be stopped. */
 export interface FenceTarget {
+  /** The server that would be fenced. */
   target: string;
-  /** The status of the latest look; null until there was one. */
+  /**
+   * The status of the latest fencing readiness check.
+   *
+   * @open
+   */
   ready: Verdict["status"] | null;
+  /** The numeric code; `baton explain` describes it. */
   code: number | null;
-  /** The symptom; null if nothing more than the number is known. */
+  /** A machine-readable name for the result of the latest readiness check. */
   symptom: string | null;
+  /** The result of the latest readiness check, as text. */
   message: string;
-  /** The wall clock time in ISO 8601. */
+  /** When the latest readiness check ran (ISO 8601). */
   checkedAt: string | null;
-  /** True while the server is being stopped. */
+  /** True while the server is being fenced. */
   stopping: boolean;
 }
 
 /** The fence for the status. */
 export interface FenceState {
+  /** The type in cluster.yaml. */
   type: string;
+  /**
+   * The setting that determines when a failover waits for fencing.
+   *
+   * @open
+   */
   wait: FenceConfig["wait"];
   targets: FenceTarget[];
 }

@@ -16,9 +16,12 @@ import { INSTANCE_ID } from "../schemas.ts";
 
 /** EC2's latest word. */
 export interface InstancesView {
-  /** Why there is none; null if EC2 has answered, or was not asked yet. */
+  /** The failure of the latest request to EC2; null if it succeeded, or if none was sent yet. */
   failure: Said | null;
-  servers: (InstanceStatus & { server: string })[];
+  servers: (InstanceStatus & {
+    /** The name of another server. */
+    server: string;
+  })[];
 }
 
 /** The surroundings of the watch. */

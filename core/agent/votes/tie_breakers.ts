@@ -16,13 +16,15 @@ import { faultText, saidOf, shownSaid } from "../fault_text.ts";
 
 /** The latest answer of one tie-breaker. */
 export interface TieBreakerState {
+  /** The name in cluster.yaml. */
   name: string;
+  /** The type in cluster.yaml. */
   type: string;
-  /** True if it answered; null until it was asked. */
+  /** True if the witness or tie-breaker is reachable; null if not contacted yet. */
   reached: boolean | null;
-  /** The answer in words, with the number of a failure. */
+  /** The response of the witness or tie-breaker, or why there was none. */
   message: string;
-  /** The failure of the latest question; null if it did not fail. */
+  /** The failure of the latest request; null if it succeeded. */
   failure: Said | null;
 }
 

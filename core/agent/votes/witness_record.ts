@@ -7,14 +7,15 @@ import * as z from "zod/mini";
 import type { WitnessRecord } from "../../cluster/events.ts";
 import { currentWitnessRecord } from "../../compat/preview_layouts.ts";
 import { count, dataRecord, firstProblem, pins, promiseMs, stamp } from "../schemas.ts";
+import { schemaOf } from "../schema_of.ts";
 
 /** The number of the layout with a stamp. A record without one has the layout of 0.1.0, and no number. */
 const STAMPED_FORMAT = 2;
 
 const name = z.string().check(z.minLength(1), z.maxLength(256));
 
-/** The schema is strict, because an unknown part could change what the others mean. */
-const schema: z.ZodMiniType<WitnessRecord & { format?: number }> = z.strictObject({
+/** The schema is strict, because an unknown part could change what the others mean. `under` is never written. */
+const schema = schemaOf<WitnessRecord & { format?: typeof STAMPED_FORMAT }, ".under">()(z.strictObject({
   format: z.exactOptional(z.literal(STAMPED_FORMAT)),
   epoch: count,
   holder: z.nullable(name),
@@ -26,7 +27,7 @@ const schema: z.ZodMiniType<WitnessRecord & { format?: number }> = z.strictObjec
   pins: z.exactOptional(pins),
   data: z.exactOptional(dataRecord),
   stamp: z.exactOptional(stamp),
-});
+}));
 
 /** The mark of the cluster (`cluster_mark.ts`) follows the name of the writer, where 0.1.0 lets it pass. */
 const MARKED = /^(.+) of ([0-9a-f]{16})$/;

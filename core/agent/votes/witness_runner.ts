@@ -25,14 +25,17 @@ export type WitnessCommand = Extract<Command, { do: "witness-read" | "witness-wr
 
 /** The latest answer of the witness, about any group. */
 export interface WitnessState {
+  /** The name in cluster.yaml. */
   name: string;
+  /** The type in cluster.yaml. */
   type: string;
-  /** True if it answered; null until it was asked. */
+  /** True if the witness or tie-breaker is reachable; null if not contacted yet. */
   reached: boolean | null;
+  /** The response of the witness or tie-breaker, or why there was none. */
   message: string;
-  /** The failure of the latest question, if it has a number; otherwise null. */
+  /** The failure of the latest request, if it has a numeric code; otherwise null. */
   failure: Said | null;
-  /** The duration of its latest answer; null if there was none yet. */
+  /** The witness's latest response time, in milliseconds. */
   latencyMs: number | null;
 }
 

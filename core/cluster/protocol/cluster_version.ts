@@ -46,8 +46,9 @@ export interface ClusterVersionState {
 
 /** The versions, for the status. */
 export interface VersionView {
+  /** The cluster version in use. */
   uses: number;
-  /** The version to which the cluster could rise now; null if there is none. */
+  /** The cluster version that `baton raise-version` could switch to now. */
   couldUse: number | null;
 }
 

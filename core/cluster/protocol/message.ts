@@ -130,15 +130,17 @@ export interface SwitchRelease {
 
 /** The version of the file that a server has. */
 export interface FileNews {
-  /** The number of files that were applied; 0 if none ever was. */
+  /** The number of configurations that were applied; 0 if none ever was. */
   generation: number;
-  /** SHA-256 in hex of its committed configuration. Before 0.3.0: of the file on its disk. */
+  /** The SHA-256 of the committed configuration, in hex. Before 0.3.0: of cluster.yaml on disk. */
   digest: string;
-  /** SHA-256 in hex of the file that its agent runs with. */
+  /** The SHA-256 of the configuration that the agent runs. */
   running: string;
-  /** The digest of the shared settings of an edited file with which its agent has started. Left out: there is none. */
+  /**
+   * The digest of the cluster-wide settings in an edited cluster.yaml, pending until all servers have the same edit.
+   */
   presents?: string;
-  /** A short digest of each committed drop-in file, by its path. Left out: it has none, or does not say. */
+  /** A short digest of each committed drop-in file, by its path. Absent if there are none, or if unknown. */
   dropIns?: Readonly<Record<string, string>>;
 }
 
@@ -227,13 +229,15 @@ export interface IncidentNews {
 
 /** The wish of operators (and failback) for a group. The highest version wins everywhere. */
 export interface Intent {
+  /** A counter that increases with each request. The highest version wins on all servers. */
   version: number;
+  /** True when the group should be online. */
   run: boolean;
-  /** The server to which the group moves, once. */
+  /** The target server of a one-time move. */
   to?: string;
-  /** True if a monitor asked for the move as a failover. Then errors that are recorded against servers remain. */
+  /** True if a monitor requested the move as a failover. The servers' recorded errors then remain. */
   recovery?: true;
-  /** The group is to be frozen where it is (`freeze/pins.ts`). Left out: it is not. */
+  /** Present if a freeze of the group has been requested. */
   frozen?: Frozen;
   /** The operator, or the part of the cluster, that asked; for the journal. */
   by: Asker;
@@ -241,11 +245,11 @@ export interface Intent {
 
 /** The operator's note on a freeze, for people. */
 export interface Frozen {
-  /** At most 200 characters. */
+  /** The reason given for the freeze; at most 200 characters. */
   reason?: string;
-  /** How long the freeze should last, in milliseconds. It does not end by itself. Left out: nobody has said it. */
+  /** How long the freeze should last, in milliseconds; absent if not given. It does not end by itself. */
   forMs?: number;
-  /** How long it has lasted, in milliseconds. Left out: it has just begun, or there is no `forMs`. */
+  /** How long the freeze has lasted, in milliseconds; absent if it has just begun, or without `forMs`. */
   lastedMs?: number;
 }
 

@@ -16,15 +16,21 @@ export const OBSTACLE_KINDS = ["start", "preflight", "vote", "write", "write-unt
 
 /** One obstacle of one server. */
 export interface Obstacle {
+  /**
+   * One of start, preflight, vote, write or write-untested; later versions may add more.
+   *
+   * @open
+   */
   kind: typeof OBSTACLE_KINDS[number];
-  /** Left out: it concerns all groups. */
+  /** The affected group; absent if all groups are affected. */
   group?: string;
   /** The resource, check, vote or file that has failed. */
   name: string;
-  /** True if the group is known not to work there, so that no planned change should send it there. */
+  /** True if the group is known not to work on this server, so that a move to it requires `force`. */
   blocks?: true;
+  /** The numeric code; `baton explain` describes it. */
   code?: number;
-  /** Left out: the heartbeat has no room for it. */
+  /** A description of the failure; absent if it did not fit into the heartbeat. */
   message?: string;
 }
 

@@ -25,27 +25,41 @@ export const TROUBLE_KINDS = [
 
 /** Something that is wrong with a group on one server. */
 export interface Trouble {
+  /**
+   * One of monitor-error, resource-down, unchecked, stray, awaited, not-listening or maintenance; later versions may add more.
+   *
+   * @open
+   */
   kind: typeof TROUBLE_KINDS[number];
+  /** The affected group. */
   group: string;
-  /** The monitor or resource. */
+  /** The affected monitor or resource. */
   name: string;
-  /** True if it shows that the service does not serve its clients. */
+  /** True if the fault shows that the group is not serving clients. */
   unserved?: true;
-  /** Why the group stays up although this monitor is in error. */
+  /** Why the group stays up despite the error. */
   kept?: Kept;
-  /** True if `cluster.yaml` says that the group goes on without the resource. */
+  /** True if the group keeps running without the resource. */
   optional?: true;
+  /** The numeric code; `baton explain` describes it. */
   code?: number;
-  /** The words of the check or the start. Left out: there are none, or the heartbeat has no room for them. */
+  /** A description of the fault; absent if there is none, or if it did not fit into the heartbeat. */
   message?: string;
-  /** The stray thing. Left out: a program of the user says that it runs. */
+  /** The thing that runs where it should not. Absent if a user's program reports that it runs. */
   is?: Stray;
+  /** The port on which nothing listens at the group's address. */
   port?: number;
 }
 
 /** A thing on a machine, with its name there. */
 export interface Stray {
+  /**
+   * One of unit, service, address or mount.
+   *
+   * @open
+   */
   kind: typeof STRAY_KINDS[number];
+  /** Its name in the operating system. */
   name: string;
 }
 

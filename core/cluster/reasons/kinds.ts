@@ -8,15 +8,30 @@
  */
 
 /** Any one of the kinds in a map of kinds to their facts. */
-export type Union<Kinds> = { [Kind in keyof Kinds]: { kind: Kind } & Kinds[Kind] }[keyof Kinds];
+export type Union<Kinds> = {
+  [Kind in keyof Kinds]: {
+    /**
+     * The kind of event; it determines which other fields are present.
+     *
+     * @open
+     */
+    kind: Kind;
+  } & Kinds[Kind];
+}[keyof Kinds];
 
 /**
- * Words from outside (a plugin, AWS, an operating system), and their number, which `baton explain` takes. Baton shows
- * these words, and never decides by them.
+ * A failure reported by a plugin, AWS or the operating system, with its numeric code if it has one. Baton shows the
+ * message, and never decides by it.
+ *
+ * @api Failure
  */
 export interface Said {
+  /** The numeric code; `baton explain` describes it. */
   code?: number;
-  /** The symptom (`core/base/symptom.ts`). Another version, or a drop-in, may have words of its own. */
+  /** A machine-readable name for the symptom; docs/types.md lists the names. */
   symptom?: string;
+  /** The error message. */
   message: string;
+  /** True if the failure was a timeout. */
+  timedOut?: boolean;
 }

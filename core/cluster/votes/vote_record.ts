@@ -7,19 +7,23 @@
  * @module
  */
 
-/** A voter's memory of one group. */
+/**
+ * The vote that this server has persisted for a group.
+ *
+ * @api VoteRecord
+ */
 export interface VoteRecord {
-  /** The epoch of the latest yes; 0 if there was none. */
+  /** The epoch of the latest vote that this server granted; 0 if it has granted none. */
   epoch: number;
-  /** The server that got it; null if there was none. */
+  /** The server that received the vote; null if there was none. */
   holder: string | null;
-  /** True if the holder said that it has won a majority for this epoch. */
+  /** True if the holder has reported that it won a majority for this epoch. */
   won: boolean;
-  /** True if the holder said that it is through with this epoch, because everything stopped or never started. */
+  /** True if the holder has reported that it is finished with this epoch: everything stopped, or never started. */
   released: boolean;
   /**
-   * The earlier epoch under which the holder may be active, if this voter has gone on to `epoch` without a yes to it.
-   * Left out: it is `epoch` itself.
+   * The earlier epoch under which the holder may be active, if this voter has advanced to `epoch` without voting for
+   * it. Absent if that is `epoch` itself.
    */
   under?: number;
 }

@@ -23,33 +23,11 @@ import { rename } from "../../base/held_files.ts";
 import { exposed } from "../../base/ownership.ts";
 import { writePrivate } from "../../base/private_files.ts";
 import { digestOf, replaceSynced, sameRights, syncFolder } from "../../base/synced_files.ts";
-import type { Edition } from "../../cluster/files/edition.ts";
 import { type DropInFiles, dropInFilesSchema, installDropIns, stageDropIns, writeDropIns } from "./drop_in_files.ts";
 import { Trial } from "./trial.ts";
 
 /** The version of the file that a server has, and how the servers take it up. */
-export interface Applied {
-  /** The number of files that were applied; 0 if none ever was. */
-  generation: number;
-  /** The SHA-256 of its bytes in hex. */
-  digest: string;
-  /** The order in which the agents start again with it. */
-  order: string[];
-  /** Agents that carry groups may start again too. Their groups move, or are down for that time. */
-  mayMove: boolean;
-  by: string;
-  /** This is the rollback from a file with which a server could not start. It can't be rolled back itself. */
-  back?: boolean | undefined;
-  /** Left out: it was applied by the rules of the first cluster version. */
-  edition?: Edition | undefined;
-  /**
-   * The servers that take part, the coordinator first; whether one is left out; the generation that the plan started
-   * from; and the servers that never return. Left out by earlier releases.
-   */
-  plan?: { asked: readonly string[]; strict: boolean; after: number; gone?: readonly string[] | undefined } | undefined;
-  /** The digest of the shared settings with which all servers have started. Each of them commits its own text. */
-  presented?: string | undefined;
-}
+export type Applied = z.output<typeof appliedSchema>;
 
 /** The longest `by` of an {@linkcode Applied}, in characters. */
 export const MAX_BY = 256;
@@ -57,15 +35,26 @@ export const MAX_BY = 256;
 const servers = z.array(z.string()).check(z.maxLength(64));
 
 /** The schema of what is on disk. */
-export const appliedSchema: z.ZodMiniType<Applied> = z.object({
+export const appliedSchema = z.object({
+  /** The number of configurations that were applied; 0 if none ever was. */
   generation: count,
+  /** The SHA-256 of its bytes, in hex. */
   digest: z.string().check(z.maxLength(64)),
+  /** The order in which the agents restart with it. */
   order: servers,
+  /** Agents that run groups may restart too. Their groups move, or are down for that time. */
   mayMove: z.boolean(),
   by: z.string().check(z.maxLength(MAX_BY)),
+  /** This is the rollback from a configuration with which a server could not start. It can't be rolled back itself. */
   back: z.optional(z.boolean()),
+  /** Absent if it was applied by the rules of the first cluster version. */
   edition: z.optional(edition),
+  /**
+   * The servers that take part, the coordinator first; whether one is left out; the generation that the plan started
+   * from; and the servers that never return. Earlier releases omit it.
+   */
   plan: z.optional(z.object({ asked: servers, strict: z.boolean(), after: count, gone: z.optional(servers) })),
+  /** The digest of the shared settings with which all servers have started. Each of them commits its own text. */
   presented: z.optional(z.string().check(z.maxLength(64))),
 });
 

@@ -144,10 +144,10 @@ export class Coordinator {
       generation,
       order,
       plan: {
-        asked: proposal?.asked ?? [host.server, ...others],
+        asked: [...proposal?.asked ?? [host.server, ...others]],
         strict: proposal?.strict ?? false,
         after,
-        ...request.gone?.length ? { gone: request.gone } : {},
+        ...request.gone?.length ? { gone: [...request.gone] } : {},
       },
       ...(proposal && { edition: proposal.edition }),
     };

@@ -14,17 +14,13 @@ import { type DropInFiles, dropInFilesSchema } from "./drop_in_files.ts";
 const MAX_TEXT = 256 * 1024;
 
 /** A file with its version. */
-export interface FileVersion {
-  applied: Applied;
-  text: string;
-  /** Left out: none came with it. */
-  dropIns?: DropInFiles | undefined;
-}
+export type FileVersion = z.output<typeof versionSchema>;
 
 /** The schema of a file with its version. */
-export const versionSchema: z.ZodMiniType<FileVersion> = z.object({
+export const versionSchema = z.object({
   applied: appliedSchema,
   text: z.string().check(z.maxLength(MAX_TEXT)),
+  /** Absent if no drop-ins came with the configuration. */
   dropIns: z.optional(dropInFilesSchema),
 });
 

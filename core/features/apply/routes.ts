@@ -3,7 +3,7 @@ import type { ApplyRefused } from "./coordinator.ts";
 import { defined } from "../../base/defined.ts";
 import { Refused } from "../../http/refusal.ts";
 import { json, reply, type Route, route } from "../../http/route.ts";
-import { text } from "../../http/schemas/reason.ts";
+import { text } from "../../http/fields.ts";
 
 const OUTCOME = z.object({
   generation: z.number().check(z.describe("the generation number of this configuration")),

@@ -19,13 +19,7 @@ export interface Rejected {
   why: StartFailure;
 }
 
-interface Remembered {
-  digest: string;
-  /** The words of the latest failed start; empty if there are none. */
-  why: string;
-  /** The number of agents that were started with the file. */
-  starts: number;
-}
+type Remembered = z.output<typeof schema>;
 
 /** An agent that has run for this long has started. */
 const SETTLED_MS = 10_000;
@@ -37,9 +31,11 @@ const MAX_STARTS = 3;
 /** The longest reason, in characters. Longer ones are cut. */
 const MAX_WHY = 1_000;
 
-const schema: z.ZodMiniType<Remembered> = z.object({
+const schema = z.object({
   digest: z.string(),
+  /** The error of the latest failed start; empty if there is none. */
   why: z.string(),
+  /** The number of agents that were started with the configuration. */
   starts: count,
 });
 

@@ -3,7 +3,7 @@ import { defined } from "../../base/defined.ts";
 import { hindranceText } from "./refusals.ts";
 import { Refused } from "../../http/refusal.ts";
 import { json, reply, type Route, route } from "../../http/route.ts";
-import { ms, text } from "../../http/schemas/reason.ts";
+import { ms, text } from "../../http/fields.ts";
 
 /** The longest outage that somebody may name, in milliseconds. */
 const MAX_OUTAGE_MS = 3_600_000;

@@ -1,23 +1,15 @@
 import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
 import { json, reply, route } from "../../http/route.ts";
-import { facts, ms, text } from "../../http/schemas/reason.ts";
+import { ms, text } from "../../http/fields.ts";
+import { shape } from "../../http/shapes.ts";
+import type { HistoryRecord } from "./story/record.ts";
 
 /** The number of records of each server if the request does not say it. */
 const LIMIT = 1_000;
 
 const number = (description: string) =>
   z.optional(z.string().check(z.regex(/^\d{1,15}$/), z.describe(`a whole number: ${description}`)));
-
-const RECORD = z.object({
-  server: text("the server that wrote the record"),
-  incarnation: text("identifies the run of the agent that wrote the record"),
-  number: z.number().check(z.describe("the record's sequence number within that run of the agent")),
-  atMs: ms("the time on that agent's monotonic clock"),
-  wallMs: ms("the server's wall-clock time, since 1970"),
-  cause: z.optional(z.number().check(z.describe("the number of the record that caused this one"))),
-  event: facts("what happened; `type` determines the other fields"),
-}).check(z.meta({ id: "HistoryRecord", description: "An observation, decision or action of one server." }));
 
 export const history = route({
   id: "getHistory",
@@ -39,7 +31,7 @@ export const history = route({
       z.object({
         server: text("the responding server"),
         nowMs: ms("the responding server's wall-clock time, since 1970"),
-        records: z.array(RECORD),
+        records: z.array(shape<HistoryRecord>("HistoryRecord")),
         missing: z.array(
           z.object({ server: text("a server whose records are missing"), why: text("why the records are missing") }),
         ),

@@ -9,7 +9,12 @@ export interface JoinedHistory {
   nowMs: number;
   records: HistoryRecord[];
   /** Servers whose records are missing, with the reason. */
-  missing: { server: string; why: string }[];
+  missing: {
+    /** A server whose records are missing. */
+    server: string;
+    /** Why the records are missing. */
+    why: string;
+  }[];
   /** Present if no agent was asked, and the records come from the file of `server`. */
   fromFile?: true;
 }

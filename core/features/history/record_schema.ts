@@ -9,12 +9,15 @@ import { MAX_COUNT } from "../../cluster/numbers.ts";
 import type { Reason } from "../../cluster/reasons.ts";
 import type { HistoryRecord } from "./story/record.ts";
 import { clockMs, count, name, reasonSchema } from "../../agent/schemas.ts";
+import { schemaOf } from "../../agent/schema_of.ts";
 
 const number = z.int().check(z.minimum(-MAX_COUNT), z.maximum(MAX_COUNT));
 const signedMs = z.number().check(z.minimum(-MAX_COUNT), z.maximum(MAX_COUNT));
 const text = z.string().check(z.maxLength(65_536));
 const status = z.enum(["online", "offline", "online-pending", "offline-pending", "online-failure", "offline-failure"]);
-const failure = z.exactOptional(z.object({ code: number, message: text, timedOut: z.exactOptional(z.boolean()) }));
+const failure = z.exactOptional(
+  z.object({ code: number, symptom: z.exactOptional(text), message: text, timedOut: z.exactOptional(z.boolean()) }),
+);
 
 const heard = { peer: name, incarnation: name, sentMs: clockMs };
 
@@ -57,7 +60,7 @@ const eventSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("lost"), count }),
 ]);
 
-const recordSchema: z.ZodMiniType<HistoryRecord> = z.object({
+const recordSchema = schemaOf<HistoryRecord>()(z.object({
   server: name,
   incarnation: name,
   number: count,
@@ -65,7 +68,7 @@ const recordSchema: z.ZodMiniType<HistoryRecord> = z.object({
   wallMs: clockMs,
   cause: z.exactOptional(count),
   event: eventSchema,
-});
+}));
 
 /** Returns the records in `values` that this version knows. */
 export function recordsIn(values: readonly unknown[]): HistoryRecord[] {

@@ -9,17 +9,32 @@ import { may } from "../../http/access.ts";
 import { type Present, presentOf } from "../../http/present.ts";
 import { Refused } from "../../http/refusal.ts";
 import { json, reply, route } from "../../http/route.ts";
-import { text } from "../../http/schemas/reason.ts";
+import { text } from "../../http/fields.ts";
+import { shape } from "../../http/shapes.ts";
 
-/** The story of a group, as data with its sentences. */
+/**
+ * The latest start, move or outage of a group, with its cause and its timeline.
+ *
+ * @api Why
+ */
 export type WhyAnswer = Omit<FoundStory["told"], "story" | "earlier"> & {
+  /** Null if the history has no matching start, move or outage. */
   story: ToldStory | null;
-  /** `ms`: when it began, since 1970 by the clock of the server that answers; null if this is not known. */
-  earlier: { group: string; ms: number | null; outageMs: number | null; title: string }[];
-  /** Left out by the agents of earlier releases. */
+  /** Up to five earlier moves or outages, latest first. */
+  earlier: {
+    /** A group. */
+    group: string;
+    /** When the change began, since 1970 by the clock of `reference`, in milliseconds. */
+    ms: number | null;
+    /** The maximum length of the outage, in milliseconds; null if unknown or still ongoing. */
+    outageMs: number | null;
+    /** A summary of the change, in one or two sentences. */
+    title: string;
+  }[];
+  /** Up to three recent shutdowns and reboots by Baton, latest first. Earlier releases omit it. */
   powerActions?: ToldStory["because"];
   missing: FoundStory["missing"];
-  /** Null if the story has an end, or if no agent was asked. */
+  /** The problems that keep the group down now; null if the outage is over. */
   present: Present | null;
 };
 
@@ -58,7 +73,7 @@ export const why = route({
       ),
     ),
   },
-  answers: { 200: json("The cause and timeline of the change.", async () => (await import("./story_schema.ts")).WHY) },
+  answers: { 200: json("The cause and timeline of the change.", shape<WhyAnswer>("Why")) },
   async handle({ agent, caller, looks, query: { group, at } }) {
     // All servers have to read their histories for it.
     if (!may(caller, "operate") && !looks.take(performance.now())) {

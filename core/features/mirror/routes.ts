@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
 import { json, reply, type Route, route } from "../../http/route.ts";
-import { text } from "../../http/schemas/reason.ts";
+import { text } from "../../http/fields.ts";
 
 const flag = (description: string) => z.optional(z.boolean().check(z.describe(description)));
 

@@ -8,7 +8,8 @@ import * as z from "zod/mini";
 import type { Alert } from "./alert.ts";
 import type { Arrival } from "./events.ts";
 import type { OpenProblems } from "./ledger.ts";
-import { alertSchema } from "./question.ts";
+import { ALERT_FIELDS, alertSchema } from "./question.ts";
+import { schemaOf } from "../../agent/schema_of.ts";
 
 /** The number of the layout. */
 const FORMAT = 1;
@@ -32,7 +33,7 @@ export interface MemoryFile {
   replace(text: string): Promise<void>;
 }
 
-const schema: z.ZodMiniType<Memory> = z.object({
+const schema = schemaOf<Memory, ".receivers.events.status">()(z.object({
   arrivals: z.array(
     z.object({
       group: z.string(),
@@ -44,11 +45,11 @@ const schema: z.ZodMiniType<Memory> = z.object({
   ),
   receivers: z.array(z.object({
     name: z.string(),
-    events: z.array(z.extend(alertSchema, { status: z.literal("event") })),
+    events: z.array(z.object({ ...ALERT_FIELDS, status: z.literal("event") })),
     open: z.array(alertSchema),
     seen: z.array(z.string()),
   })),
-});
+}));
 
 /** The memory of an agent that has none. */
 export const NO_MEMORY: Memory = { arrivals: [], receivers: [] };

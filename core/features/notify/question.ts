@@ -5,17 +5,15 @@
  */
 import * as z from "zod/mini";
 import type { Question } from "../../agent/channel/question.ts";
-import type { SharedLedger } from "./ledger.ts";
+import { schemaOf } from "../../agent/schema_of.ts";
+import type { Alert } from "./alert.ts";
 
 /** The ledger of a server, and how far it is with sending: it `asks` the others first. */
-export interface ReceiverState extends SharedLedger {
-  turn: "none" | "asks" | "sends";
-}
+export type ReceiverState = z.output<typeof stateSchema>;
 
-/** The shape of an alert about a problem. */
-export const alertSchema = z.object({
+/** The fields of an alert, apart from its status. */
+export const ALERT_FIELDS = {
   key: z.string(),
-  status: z.enum(["firing", "resolved"]),
   kind: z.string(),
   severity: z.enum(["critical", "warning", "notice"]),
   subject: z.object({
@@ -27,19 +25,27 @@ export const alertSchema = z.object({
   why: z.string(),
   todo: z.array(z.string()),
   since: z.string(),
+};
+
+/** The schema of an alert about a problem. A ledger never holds an event. */
+export const alertSchema = schemaOf<Alert, ".status">()(
+  z.object({ ...ALERT_FIELDS, status: z.enum(["firing", "resolved"]) }),
+);
+
+const ledger = z.object({
+  entries: z.array(z.object({ alert: alertSchema, version: z.int() })),
+  seen: z.array(z.string()),
 });
 
-const ledger = { entries: z.array(z.object({ alert: alertSchema, version: z.int() })), seen: z.array(z.string()) };
+const stateSchema = z.extend(ledger, { turn: z.enum(["none", "asks", "sends"]) });
+const askedSchema = z.object({ name: z.string(), ledger: z.nullable(ledger) });
 
 /** The name of a receiver, with the ledger of the asking server if it has just sent something. */
-export interface ReceiverAsked {
-  name: string;
-  ledger: SharedLedger | null;
-}
+export type ReceiverAsked = z.output<typeof askedSchema>;
 
 /** Asks about a receiver. Null: the other server has none with this name. */
 export const receiverQuestion: Question<ReceiverAsked, ReceiverState | null> = {
   name: "receiver",
-  asked: z.object({ name: z.string(), ledger: z.nullable(z.object(ledger)) }),
-  answered: z.nullable(z.object({ turn: z.enum(["none", "asks", "sends"]), ...ledger })),
+  asked: askedSchema,
+  answered: z.nullable(stateSchema),
 };

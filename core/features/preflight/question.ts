@@ -10,15 +10,10 @@ import { MAX_COUNT } from "../../cluster/numbers.ts";
 import type { HeardPath } from "./peers.ts";
 import type { Question } from "../../agent/channel/question.ts";
 import { clockMs, count } from "../../agent/schemas.ts";
+import { schemaOf } from "../../agent/schema_of.ts";
 
 /** The state that one agent tells another. */
-export interface PeerState {
-  version: string;
-  digest: string;
-  paths: HeardPath[];
-  /** The report of the latest preflight; null until there was one. */
-  report: PreflightReport | null;
-}
+export type PeerState = z.output<typeof stateSchema>;
 
 /** An answer, with the difference between the clocks. */
 export interface PeerReply extends PeerState {
@@ -34,38 +29,42 @@ const MAX_TEXT = 600;
 const text = z.string().check(z.maxLength(4_096));
 /** A number that `baton explain` takes, or a drop-in's own. */
 const code = z.int().check(z.minimum(-MAX_COUNT), z.maximum(MAX_COUNT));
-const stateSchema: z.ZodMiniType<PeerState> = z.object({
+const pathSchema = schemaOf<HeardPath>()(
+  z.object({ server: text, path: count, address: text, silentMs: z.nullable(clockMs) }),
+);
+const reportSchema = schemaOf<PreflightReport>()(z.object({
+  server: text,
   version: text,
   digest: text,
-  paths: z.array(z.object({ server: text, path: count, address: text, silentMs: z.nullable(clockMs) })).check(
+  run: count,
+  at: text,
+  elapsedMs: clockMs,
+  findings: z.array(z.object({
+    status: z.enum(["ok", "warning", "error", "unknown"]),
+    code: z.nullable(code),
+    symptom: z.exactOptional(text),
+    subject: text,
+    message: text,
+    remedy: text,
+    group: z.nullable(text),
+    // Absent from a version without it, and from everything but mirrors.
+    volume: z.exactOptional(z.object({ sizeKiB: count, usedKiB: count })),
+  })).check(z.maxLength(1_000)),
+}));
+const stateSchema = z.object({
+  version: text,
+  digest: text,
+  paths: z.array(pathSchema).check(
     z.maxLength(1_000),
   ),
-  report: z.nullable(z.object({
-    server: text,
-    version: text,
-    digest: text,
-    run: count,
-    at: text,
-    elapsedMs: clockMs,
-    findings: z.array(z.object({
-      status: z.enum(["ok", "warning", "error", "unknown"]),
-      code: z.nullable(code),
-      symptom: z.exactOptional(text),
-      subject: text,
-      message: text,
-      remedy: text,
-      group: z.nullable(text),
-      // Absent from a version without it, and from everything but mirrors.
-      volume: z.exactOptional(z.object({ sizeKiB: count, usedKiB: count })),
-    })).check(z.maxLength(1_000)),
-  })),
+  /** The report of the latest preflight; null until there was one. */
+  report: z.nullable(reportSchema),
 });
 
+const answerSchema = z.object({ wallMs: clockMs, state: stateSchema });
+
 /** An answer, with the wall clock of the server that gives it. */
-export interface PreflightAnswer {
-  wallMs: number;
-  state: PeerState;
-}
+export type PreflightAnswer = z.output<typeof answerSchema>;
 
 /**
  * Asks an agent for its latest preflight. With `fresh`, somebody waits for a new one: the other agent begins one, and
@@ -74,7 +73,7 @@ export interface PreflightAnswer {
 export const preflightQuestion: Question<{ fresh: boolean }, PreflightAnswer> = {
   name: "preflight",
   asked: z.object({ fresh: z.boolean() }),
-  answered: z.object({ wallMs: clockMs, state: stateSchema }),
+  answered: answerSchema,
 };
 
 /** Returns the answer to a question, with the present wall clock time. */

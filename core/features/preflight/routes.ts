@@ -1,5 +1,7 @@
 import * as z from "zod/mini";
+import type { PreflightState } from "../../agent/reports.ts";
 import { json, reply, type Route, route } from "../../http/route.ts";
+import { shape } from "../../http/shapes.ts";
 
 const preflight = route({
   id: "runPreflight",
@@ -13,10 +15,7 @@ const preflight = route({
     all: z.optional(z.boolean().check(z.describe("true to check all servers; default false (this server only)"))),
   },
   answers: {
-    200: json(
-      "The findings of the preflight checks.",
-      async () => (await import("../../http/schemas/preflight.ts")).PREFLIGHT,
-    ),
+    200: json("The findings of the preflight checks.", shape<PreflightState>("Preflight")),
   },
   handle: async ({ agent, body: { all = false } }) => reply(200, await agent.preflight(all)),
 });

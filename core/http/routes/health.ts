@@ -10,7 +10,7 @@ import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
 import { serves } from "../../problems/troubles.ts";
 import { json, reply, type Route, route } from "../route.ts";
-import { text } from "../schemas/reason.ts";
+import { text } from "../fields.ts";
 
 /** The problems of the answering server that make it useless for its cluster, whatever the other servers do. */
 const UNHEALTHY: readonly ProblemKind[] = ["no-majority", "state-folder", "leaving"];

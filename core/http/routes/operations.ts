@@ -13,7 +13,7 @@ import { clause } from "../../sentences/why.ts";
 import { MAX_REASON } from "../audit.ts";
 import { Refused } from "../refusal.ts";
 import { type Fields, json, reply, type Route, route } from "../route.ts";
-import { ms, text } from "../schemas/reason.ts";
+import { ms, text } from "../fields.ts";
 
 /** The longest name, in characters. */
 const MAX_NAME = 256;

@@ -2,14 +2,16 @@ import * as z from "zod/mini";
 import type { AgentView } from "../../agent/agent.ts";
 import { plainValue } from "../../base/plain_text.ts";
 import { problemsOf, type Verdict, verdictOf } from "../../problems/problems.ts";
-import { tellProblem } from "../../sentences/problems/tell.ts";
+import { tellProblem, type ToldProblem } from "../../sentences/problems/tell.ts";
+import type { Brief } from "../../status/brief.ts";
 import type { StatusReport } from "../../status/report.ts";
 import { metrics, METRICS_TYPE } from "../metrics.ts";
 import { eventStream, json, reply, route } from "../route.ts";
-import { PROBLEM, text, VERDICT } from "../schemas/reason.ts";
+import { text } from "../fields.ts";
+import { shape, type StatusBody } from "../shapes.ts";
 import type { StatusSource } from "../source.ts";
 
-const statusSchema = async () => (await import("../schemas/status.ts")).STATUS;
+const STATUS = shape<StatusBody>("Status");
 
 const plainText = (description: string) => ({ description, type: "text/plain; charset=utf-8", schema: z.string() });
 
@@ -44,7 +46,7 @@ const summary = route({
   right: "view",
   summary: "a summary of the cluster's health, groups and problems",
   description: "`/api/v1/problems` adds the cause and the next steps for each problem.",
-  answers: { 200: json("The summary.", async () => (await import("../schemas/status.ts")).SUMMARY) },
+  answers: { 200: json("The summary.", shape<Brief>("Summary")) },
   async handle({ agent, version }) {
     const { briefOf } = await import("../../status/brief.ts");
     return reply(200, briefOf(await currentReport(agent, version)));
@@ -58,7 +60,7 @@ const status = route({
   right: "view",
   summary: "the full cluster status, as this server sees it",
   description: "Everything that `baton status` shows. Ignore unknown fields: later versions may add fields.",
-  answers: { 200: json("The cluster status.", statusSchema) },
+  answers: { 200: json("The cluster status.", STATUS) },
   handle: ({ agent, version }) => reply(200, withVerdict({ version, ...agent.view() })),
 });
 
@@ -73,16 +75,15 @@ const statuses = route({
   answers: {
     200: json(
       "The status from each server.",
-      async () =>
-        z.object({
-          server: text("the responding server"),
-          statuses: z.record(z.string(), await statusSchema()).check(
-            z.describe("the statuses, keyed by the reporting server"),
-          ),
-          missing: z.array(
-            z.object({ server: text("a server that did not respond"), why: text("why its status is missing") }),
-          ),
-        }),
+      z.object({
+        server: text("the responding server"),
+        statuses: z.record(z.string(), STATUS).check(
+          z.describe("the statuses, keyed by the reporting server"),
+        ),
+        missing: z.array(
+          z.object({ server: text("a server that did not respond"), why: text("why its status is missing") }),
+        ),
+      }),
     ),
   },
   async handle({ agent }) {
@@ -95,6 +96,16 @@ const statuses = route({
   },
 });
 
+/**
+ * All current problems.
+ *
+ * @api Problems
+ */
+interface ProblemsBody extends Pick<StatusReport, "server" | "verdict"> {
+  /** The problems, the most urgent first. */
+  problems: ToldProblem[];
+}
+
 const problems = route({
   id: "getProblems",
   method: "GET",
@@ -105,11 +116,7 @@ const problems = route({
   answers: {
     200: json(
       "The list of problems.",
-      z.object({
-        server: text("the responding server"),
-        verdict: VERDICT,
-        problems: z.array(PROBLEM),
-      }),
+      shape<ProblemsBody>("Problems"),
     ),
   },
   handle({ agent }) {
@@ -179,7 +186,7 @@ const document = route({
   summary: "this API as an OpenAPI 3.1 document",
   answers: { 200: json("The OpenAPI document.", z.record(z.string(), z.unknown())) },
   // Few ask for it, and no agent has to have its parts in memory before that.
-  handle: async ({ routes }) => reply(200, await (await import("../openapi.ts")).openApi(routes)),
+  handle: async ({ routes }) => reply(200, (await import("../openapi.ts")).openApi(routes)),
 });
 
 export const OVERVIEW = [overview, document];

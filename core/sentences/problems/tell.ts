@@ -20,7 +20,11 @@ const WORDS: Words<keyof Problems> = {
   ...MAINTENANCE_WORDS,
 };
 
-/** A problem with its words. */
+/**
+ * A problem in the cluster, with its cause and next steps.
+ *
+ * @api Problem
+ */
 export type ToldProblem = Problem & Told;
 
 /** Returns the problem with its words. */

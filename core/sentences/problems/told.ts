@@ -2,11 +2,11 @@ import type { Problems, Subject } from "../../problems/problem.ts";
 
 /** A problem in words. */
 export interface Told {
-  /** The problem in one short line, without a full stop. */
+  /** The problem in one short line, without a final period. */
   what: string;
-  /** The cause or the consequence, in sentences. */
+  /** The cause or the consequence of the problem. */
   why: string;
-  /** The next steps, the most urgent first; each is a sentence without its full stop, or ends with a command. */
+  /** The next steps, the most urgent first. Each is a sentence without a final period, or ends with a command. */
   todo: string[];
 }
 

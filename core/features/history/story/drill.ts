@@ -6,9 +6,15 @@ import type { Placed, Timeline } from "./timeline.ts";
 
 /** A rehearsed failover, and who asked for it. */
 export interface Drill {
+  /** Who started the drill. */
   by: string;
+  /**
+   * One of move, agent, isolation or power.
+   *
+   * @open
+   */
   how: DrillHow;
-  /** The measurements; null if nobody has waited for it. */
+  /** The drill's result; null if none was recorded. */
   result: Extract<Reason, { kind: "drill-ended" }> | null;
 }
 

@@ -24,24 +24,35 @@ export type PhaseCause =
 /** A part of an outage. */
 export interface Phase {
   /**
-   * `stop`, `emergency-stop`: the former active server took something down. `detection`: the others waited for a silent
-   * server or its dead man's switch, or the checks had to fail. `fence`: they made certain that it was off.
-   * `agent-start`: the agent of the next active server did not run before. `votes`: they chose that server. `start`: it
-   * started a resource, or the service needed time to answer. `waiting`: nothing of that has happened yet.
-   *
-   * The API promises this list, so finer distinctions go into `cause`.
+   * `stop`, `emergency-stop`: the former active server stopped a resource. `detection`: the others waited for an
+   * unreachable server or its dead man's switch, or for checks to fail. `fence`: they made certain that it was off.
+   * `agent-start`: the next active server's agent was not running. `votes`: the servers elected it. `start`: it
+   * started a resource, or waited for the service to respond. `waiting`: none of these has happened yet. This list is
+   * fixed; `cause` has finer distinctions.
    */
   kind: "stop" | "emergency-stop" | "detection" | "fence" | "agent-start" | "votes" | "start" | "waiting";
-  /** Absent: `kind` says it all. */
+  /**
+   * More specific than `kind`: restart, check, administrator, pause, repair, script, unrecovered or no-server; later
+   * releases may add values.
+   *
+   * @open
+   */
   cause?: PhaseCause;
+  /** The start of the phase, since 1970 by the clock of `reference`, in milliseconds. */
   fromMs: number;
+  /** The end of the phase, since 1970 by the clock of `reference`, in milliseconds. */
   toMs: number;
-  /** The server that did it. */
+  /** The server that acted in this phase. */
   server: string;
+  /** The resource that was started or stopped. */
   resource?: string;
-  /** The resource could not be started or stopped. */
+  /** Present if the resource could not be started or stopped. */
   failure?: Failure;
-  /** The line of the journal that ended the phase, or that says what it waited for. */
+  /**
+   * The journal entry that ended the phase, or that says what it waited for.
+   *
+   * @opaque
+   */
   reason?: Reason;
 }
 

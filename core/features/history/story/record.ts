@@ -8,20 +8,29 @@ import type { Cause, Failure } from "../../../cluster/events.ts";
 import type { GroupStatus } from "../../../cluster/groups/status.ts";
 import type { Reason } from "../../../cluster/reasons.ts";
 
-/** One record. */
+/**
+ * An observation, decision or action of one server.
+ *
+ * @api HistoryRecord
+ */
 export interface HistoryRecord {
-  /** The server that wrote it. */
+  /** The server that wrote the record. */
   server: string;
-  /** The life of the agent that wrote it. */
+  /** Identifies the run of the agent that wrote the record. */
   incarnation: string;
-  /** The number in this incarnation; it only grows. 0 is for `alive`. */
+  /** The record's sequence number within that run of the agent; 0 for the event `alive`. */
   number: number;
-  /** The time on the monotonic clock of this incarnation, in milliseconds. */
+  /** The time on that agent's monotonic clock, in milliseconds. */
   atMs: number;
-  /** The time on the wall clock of the server, in milliseconds since 1970. Never used to order records. */
+  /** The server's wall-clock time, in milliseconds since 1970. It is never used to order records. */
   wallMs: number;
-  /** The number of the record of the same incarnation that led to this one; absent if there is none. */
+  /** The number of the record, of the same run, that caused this one. */
   cause?: number;
+  /**
+   * The event; its `type` determines its other fields.
+   *
+   * @opaque
+   */
   event: HistoryEvent;
 }
 

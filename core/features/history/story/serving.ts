@@ -12,7 +12,9 @@ import type { Placed, Timeline } from "./timeline.ts";
 
 /** A server that carried a group, and under which epoch. */
 export interface Carriage {
+  /** The server. */
   server: string;
+  /** The epoch under which the server acquired the group. */
   epoch: number;
 }
 
@@ -32,19 +34,25 @@ export interface Served extends Carriage {
 
 /** The end of a time for which a server served. */
 export interface End {
-  /** On the timeline, in milliseconds. */
+  /** When the outage began, since 1970 by the clock of `reference`, in milliseconds. */
   ms: number;
   /**
-   * The evidence. `failed`: a check of the service passed at `ms`, and the next one did not. `stopped`: the agent took the group down. `switch`: the agent stood still, so its dead man's switch
-   * did, at `ms` or a little later. `agent-ended`: it died at `ms`. `ended`: it died after this last sign of its life,
-   * and its own records show no other end. `silent`: it can't be asked, so it may also have run on unheard.
+   * The evidence for the start of the outage. `failed`: a check of the service passed at `ms`, and the next one
+   * failed. `stopped`: the agent stopped the group. `switch`: the agent hung, so its dead man's switch stopped the
+   * group at `ms` or slightly later. `agent-ended`: the agent died at `ms`. `ended`: the agent died after this last
+   * sign of life, and its records show no other cause. `silent`: the server is unreachable, so it may have kept
+   * running.
+   *
+   * @open
    */
   how: OutageEvidence;
-  /** How much later it may have been, in milliseconds; null if nobody knows. */
+  /**
+   * How much later the outage may have begun, unless `from` kept serving while unreachable, in milliseconds; null if unknown.
+   */
   laterMs: number | null;
   /**
-   * How long before `ms` the server was last heard, if it stopped because of that; else 0. In milliseconds. Nobody
-   * knows whether clients could reach it in this time.
+   * How long before `ms` the server was last reachable, in milliseconds, if it stopped for that reason; otherwise 0.
+   * Baton does not know whether clients could reach it during this time.
    */
   cutOffMs: number;
   /** The record that shows it. */

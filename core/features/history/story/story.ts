@@ -15,30 +15,28 @@ import { type ClockDifference, type Placed, type Timeline, timelineOf } from "./
 
 /** A time in which a group served nobody. */
 export interface Story {
+  /** The group. */
   group: string;
-  /** The server that carried the group before; null if there was none. */
+  /** The active server before the outage; null if there was none. */
   from: Carriage | null;
-  /** The server that carried it afterwards; null if nobody does yet. */
+  /** The active server after the outage; null if there is none yet. */
   to: Carriage | null;
-  /** The drill that it belongs to; null if there was none. */
+  /** The drill that caused the change; null if there was none. */
   drill: Drill | null;
-  /** How it began; null if the records do not show it. */
+  /** The start of the outage; null if the history does not show it. */
   began: Pick<End, "ms" | "how" | "laterMs" | "cutOffMs"> | null;
   /** Resources that could not be started on the server that carried it afterwards. */
   without: readonly string[];
-  /** True if the group was only paused. */
+  /** True: the group was only paused, and its processes resumed. */
   resumed?: true;
-  /** When clients were served again; null if they are not yet. */
+  /** When clients were served again, since 1970 by the clock of `reference`, in milliseconds. */
   servedMs: number | null;
-  /** When Baton had confirmed everything; null if it has not yet. */
+  /** When Baton confirmed that the group was online, since 1970 by the clock of `reference`, in milliseconds. */
   onlineMs: number | null;
-  /**
-   * The longest that the outage can have been, in milliseconds; null if its beginning or its end is not known. `began`
-   * says how exact it is.
-   */
+  /** The maximum length of the outage, in milliseconds; null if unknown or still ongoing. */
   outageMs: number | null;
   phases: Phase[];
-  /** The lines of the journal that led to it, the first cause first. */
+  /** The journal entries that led to the change, the root cause first. */
   because: Reason[];
 }
 
@@ -50,12 +48,17 @@ export type Change = Pick<
 
 /** The answer to `baton why`. */
 export interface Told {
-  /** The server whose clock the times are given in. */
+  /** The responding server; all times are by its clock. */
   reference: string;
   /** The latest story; null if there is none in the records. */
   story: Story | null;
   /** Where each group has been online since then. */
-  now: (Carriage & { group: string; sinceMs: number })[];
+  now: (Carriage & {
+    /** A group. */
+    group: string;
+    /** When the group came online there, since 1970 by the clock of `reference`, in milliseconds. */
+    sinceMs: number;
+  })[];
   /** The changes before it that the records show, the latest first; at most five. Without the first start of a group. */
   earlier: Change[];
   clocks: ClockDifference[];

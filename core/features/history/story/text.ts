@@ -15,14 +15,31 @@ import { measured } from "../../../base/durations.ts";
 import { list, quoted } from "../../../sentences/words.ts";
 import { voters } from "../../../sentences/why.ts";
 
-/** A story with its sentences. */
+/**
+ * A start, move or outage of a group. Its phases add up to the outage.
+ *
+ * @api Story
+ */
 export interface ToldStory extends Story {
+  /** A summary of the change, in one or two sentences. */
   title: string;
+  /** Each entry is a sentence about how the outage began. */
   beginning: string[];
   drill: (Drill & { result: (NonNullable<Drill["result"]> & { text: string }) | null }) | null;
+  /** Each entry is a resource that could not be started. */
   without: string[];
-  phases: (Phase & { text: string })[];
+  phases: ToldPhase[];
   because: (Reason & { text: string })[];
+}
+
+/**
+ * One phase of an outage, and what the time was spent on.
+ *
+ * @api Phase
+ */
+export interface ToldPhase extends Phase {
+  /** The phase, described in a sentence. */
+  text: string;
 }
 
 /** Adds the sentences to a story. For `certain` see {@linkcode storyTitle}. */

@@ -15,10 +15,11 @@ export interface Placed {
 
 /** The wall clock of a server, compared with that of the reference server. */
 export interface ClockDifference {
+  /** Another server. */
   server: string;
-  /** Positive if it is ahead. In milliseconds. */
+  /** How far that server's clock is ahead, in milliseconds. */
   aheadMs: number;
-  /** False if nobody has measured it. Then the times of this server are those of its own wall clock. */
+  /** False if the clock offset has not been measured. That server's times are then by its own wall clock. */
   measured: boolean;
 }
 
