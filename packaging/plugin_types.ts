@@ -68,7 +68,8 @@ export async function pluginTypes(root: string): Promise<string[]> {
 
 /** Returns the interfaces and types of a formatted file, each with its comment. */
 function declarationsIn(source: string): [name: string, lines: string[]][] {
-  const lines = source.split("\n");
+  // The tags of `api_shapes.ts` mean nothing to the author of a drop-in.
+  const lines = source.replaceAll(/\n +\*\n +\* @(?:api .*|open|opaque)$/gm, "").split("\n");
   const found: [string, string[]][] = [];
   for (let index = 0; index < lines.length; index++) {
     const match = /^(export )?(interface|type) (\w+)/.exec(lines[index]!);

@@ -75,16 +75,13 @@ export interface FileView extends FileNews {
   by: string;
   /** The condition that the agent waits for before it runs the new configuration; null if there is none. */
   waits: Worded<FileWait> | null;
-  /**
-   * Each entry is the configuration state that another server last reported.
-   *
-   * @opaque
-   */
+  /** The configuration state that each other server last reported. */
   others: PeerFile[];
 }
 
 /** The file of one server as another server knows it. */
 export interface PeerFile extends FileNews {
+  /** The name of the other server. */
   server: string;
 }
 

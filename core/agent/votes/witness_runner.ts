@@ -203,11 +203,10 @@ export class WitnessRunner {
       this.#foreign.set(group, foreign ?? null);
       return foreign === undefined ? { kind: "record", version, record: read.record } : unreached(foreign);
     }
-    return {
-      kind: "unreached",
-      message: `the witness record ${key} can't be parsed (${read.problem}): it was written by another program or by ` +
-        "a later version of Baton; stop all servers before you remove the record",
-    };
+    const message =
+      `the witness record ${key} can't be parsed (${read.problem}): it was written by another program or by ` +
+      "a later version of Baton; stop all servers before you remove the record";
+    return { kind: "unreached", message };
   }
 
   async #write(

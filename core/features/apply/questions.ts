@@ -8,7 +8,7 @@ import type { FileRefusal } from "../../cluster/reasons/file.ts";
 import { done, type Question } from "../../agent/channel/question.ts";
 import { reasonSchema } from "../../agent/schemas.ts";
 import { type Applied, appliedSchema } from "./config_store.ts";
-import { type DropInFiles, dropInFilesSchema } from "./drop_in_files.ts";
+import { dropInFilesSchema } from "./drop_in_files.ts";
 
 /** The longest `cluster.yaml`, in characters. */
 const MAX_TEXT = 256 * 1024;

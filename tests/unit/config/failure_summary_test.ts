@@ -1,0 +1,62 @@
+import assert from "node:assert/strict";
+import { failureSummaries } from "../../../core/config/failure_summary.ts";
+import { exampleLoader } from "./examples.ts";
+import { fromText } from "./from_text.ts";
+
+const TWO = "servers: { a: 10.0.1.10, b: 10.0.2.10 }";
+const WITNESS = "quorum: { witness: { type: s3, bucket: votes } }";
+const SERVICE = "db: { type: service, service: db }";
+const CHECKED = "db: { type: service, service: db, check: { type: tcp, port: 80, interval: 1s, timeout: 2s } }";
+const SCRIPT = "app: { type: script, start: [a], stop: [b] }";
+
+async function summary({ resources = CHECKED, keys = "", top = `${TWO}\n${WITNESS}`, isWindows = false }) {
+  const text = `cluster: c\n${top}\ngroups: { g: { ${keys} resources: { ${resources} } } }`;
+  return failureSummaries(await fromText(text, exampleLoader), isWindows).get("g");
+}
+
+Deno.test("failure summary: a checked service restarts, fails over and pauses", async () => {
+  assert.deepEqual(await summary({}), {
+    crash: "a restart, then failover within 8 s (14 s for a hang)",
+    powerLoss: "failover after 10 s",
+    networkOutage:
+      "runs for 6.1 s without quorum, then pauses for up to 60 s; a standby with quorum takes over after 10 s",
+  });
+});
+
+Deno.test("failure summary: only a monitor of the service detects its crash", async () => {
+  const unwatched = "not detected by this group's monitors; add a check";
+  assert.equal((await summary({ resources: SCRIPT })).crash, unwatched);
+  assert.equal((await summary({ resources: "vip: { type: aws-vip, ip: 10.1.0.20 }" })).crash, unwatched);
+  assert.match(
+    (await summary({ resources: SERVICE })).crash,
+    /^detected within 1 s by dbw; .*restart.*, then failover$/,
+  );
+});
+
+Deno.test("failure summary: it promises no failover that the cluster would not perform", async () => {
+  const cases = [
+    [{ top: TWO }, "no failover, because the standby has no quorum"],
+    [{ keys: "failover: manual," }, "down until an operator starts it (failover: manual)"],
+    [{ keys: "servers: [a]," }, "down until its only server returns"],
+    [{ top: "servers: { a: 10.0.1.10 }" }, "down until its only server returns"],
+  ];
+  for (const [parts, powerLoss] of cases) {
+    const found = await summary(parts);
+    assert.equal(found.powerLoss, powerLoss);
+    assert.doesNotMatch(found.networkOutage, /takes over/);
+    if (parts.top !== TWO) assert.doesNotMatch(found.crash, /failover/);
+  }
+});
+
+Deno.test("failure summary: a stop time and a fence delay the failover", async () => {
+  const slow = await summary({ resources: SCRIPT, keys: "stopTime: 20s," });
+  assert.match(slow.networkOutage, /then gets 20 s to stop; a standby with quorum takes over after 30\.\d+ s$/);
+  assert.match(slow.powerLoss, /^failover after 30\.\d+ s$/);
+  const fenced = await summary({ top: `${TWO}\nfence: { type: script, command: [off] }` });
+  assert.equal(fenced.powerLoss, "failover after 10 s, once the fence has stopped the server");
+});
+
+Deno.test("failure summary: it promises no pause for a script, or on Windows", async () => {
+  assert.match((await summary({ resources: SCRIPT })).networkOutage, /, then is stopped;/);
+  assert.doesNotMatch((await summary({ isWindows: true })).networkOutage, /pauses/);
+});
