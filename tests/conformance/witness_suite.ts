@@ -252,7 +252,7 @@ const STEPS: Record<string, Step> = {
     for (const call of [() => one.read(key), () => one.write(key, null, "text")]) {
       const fault = await failure(call());
       assert.equal(fault.uncertain, true);
-      assert.match(fault.message, /was denied|was refused|was not accepted with these credentials/);
+      assert.match(fault.message, /was denied|was refused|failed authentication/);
       assert.match(fault.remedy, /credentials|user/);
     }
   },
