@@ -165,7 +165,7 @@ Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (te
       const [asked, read] = [(await readState(context))!, (await readState(context))!];
       assert.deepEqual(read, { ...asked, peer: { ...asked.peer, differingKiB: read.peer.differingKiB } });
     }
-    await assert.rejects(activate(two), /it is older than the other copy/);
+    await assert.rejects(activate(two), /can't be used: it is outdated/);
     await network.heal();
     await together(one);
   });

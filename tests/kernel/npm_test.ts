@@ -29,7 +29,7 @@ Deno.test("npm: baton install makes a service of the package, and baton restart 
     await guest.up("systemctl -q is-active app", SLOW_MS);
     const pid = () => guest.run("systemctl show -p MainPID --value app");
     const before = await pid();
-    assert.match(await guest.run(`${BATON} restart --wait 180`, SLOW_MS), /main ran all the time/);
+    assert.match(await guest.run(`${BATON} restart --wait 180`, SLOW_MS), /main kept running/);
     assert.equal(await pid(), before);
   });
 });

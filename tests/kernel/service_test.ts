@@ -138,10 +138,10 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
 
   await step("the journal of systemd has the lines with their priorities and fields", async () => {
     const lines = (filter: string) => guest.run(`journalctl --no-pager -o cat -u baton ${filter}`);
-    assert.match(await lines("BATON_GROUP=web BATON_CODE=won BATON_EPOCH=1"), /^n1 takes web with epoch 1: .*\n$/);
+    assert.match(await lines("BATON_GROUP=web BATON_CODE=won BATON_EPOCH=1"), /^n1 acquired web \(epoch 1\): .*\n$/);
     const grave = await lines("-p warning");
     assert.match(grave, /^Monitor sound detected an error/m);
-    assert.doesNotMatch(grave, /takes web/);
+    assert.doesNotMatch(grave, /acquired web/);
   });
 
   await step("uninstall leaves no unit", async () => {
@@ -159,7 +159,7 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
     await guest.run("systemctl enable --now baton", SLOW_MS);
     run = await upAnew(run);
     const agent = await shown(guest, "baton", "MainPID");
-    assert.match(await installed("1.1.0"), /the agent has restarted; web ran all the time/);
+    assert.match(await installed("1.1.0"), /the agent has restarted; web kept running/);
     assert.notEqual(await shown(guest, "baton", "MainPID"), agent);
     assert.equal(await shown(guest, "app", "InvocationID"), run);
     await guest.run("dpkg --purge baton && test ! -e /var/lib/baton", SLOW_MS);
@@ -249,12 +249,12 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     "what KillMode leaves is waited for and ended, unless it is meant to stay",
     ["start leaky", done],
     ["stopAndKeep leaky", done],
-    ["switchStopWithin3s leaky", /^threw no answer/],
+    ["switchStopWithin3s leaky", /^threw no response/],
     ["sh pgrep -cxf sleep.7001", /^0 1$/],
     ["stopWithin6s leaky", done],
     ["sh pgrep -xf sleep.7001", none],
     ["start whole.target", done],
-    ["switchStopWithin3s whole.target", /^threw no answer/],
+    ["switchStopWithin3s whole.target", /^threw no response/],
     ["switchKill whole.target", ok],
     ["switchStop whole.target", ok],
     ["sh pgrep -xf /bin/sleep.7003", none],
@@ -288,9 +288,9 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     ["start handed", done],
     ["members handed", /^$/],
     ...["boxed", "handed"].flatMap((unit): Call[] => [
-      [`switchKill ${unit}`, /^1 a kill does not end/],
+      [`switchKill ${unit}`, /^1 killing processes is not enough/],
       // The stop may have finished by now.
-      [`switchKill ${unit}`, /^0$|^1 a kill does not end/],
+      [`switchKill ${unit}`, /^0$|^1 killing processes is not enough/],
       [`switchStop ${unit}`, ok],
       [`sh test -e /run/${unit}`, ok],
     ]),

@@ -62,7 +62,10 @@ Deno.test("nginx: README.md, on two servers where it already runs, leads to a fa
     const commands = /Then on both:\s+```sh\n([^`]*)/.exec(README)![1]!.replaceAll("sudo ", "");
     const install = (guest: Guest) => guest.run(`cd ${HOME} && PATH=$PATH:/host && { ${commands} } 2>&1`, SLOW_MS);
     const said = (await install(b)).replaceAll(/\s+/g, " ");
-    assert.match(said, /nginx is running here.*adopts it without a restart.*runs \/etc\/baton\/cluster.yaml/);
+    assert.match(
+      said,
+      /nginx is running here.*adopts it without a restart.*is running with \/etc\/baton\/cluster.yaml/,
+    );
     assert.doesNotMatch(said, /warning/);
     assert.equal(await b.run("stat -c '%U %a' /etc/baton/baton.key /usr/local/bin/baton"), "root 600\nroot 755\n");
     const asUser = await b.run(

@@ -120,10 +120,10 @@ export class MirrorCluster implements AsyncDisposable {
     );
     await refuses("--keep-data", /mounted on \/mnt/);
     await first.run("umount /mnt/log /mnt");
-    await refuses("", /160 MiB,\s+ext4\)\s+has\s+data/);
-    await refuses("--keep-data", /make\s+the\s+volume\s+larger/);
+    await refuses("", /160 MiB,\s+ext4\)\s+contains\s+data/);
+    await refuses("--keep-data", /enlarge\s+the\s+volume/);
     for (const guest of [first, second]) await guest.partition(0, 164);
-    await refuses("--keep-data", /make\s+the\s+volume\s+larger/);
+    await refuses("--keep-data", /enlarge\s+the\s+volume/);
     for (const guest of [first, second]) await guest.partition(1, 104);
     await this.baton(first, "mirror create --yes --keep-data");
     await this.baton(second, "mirror create --yes");

@@ -149,7 +149,7 @@ export const SINGLE_FAULTS: Readonly<Record<string, MirrorFault>> = {
       return !carrier.isOn || seen?.status === "offline";
     });
     await sleep(DETECTION_MS / 5);
-    if (!/Two servers carry/.test((await cluster.log(standby)).slice(logged))) return figure;
+    if (!/Split brain: orders is active on two servers/.test((await cluster.log(standby)).slice(logged))) return figure;
     await cluster.baton(standby, "start orders");
     return `${figure}; an operator had to start the group`;
   },
@@ -190,7 +190,10 @@ export const DOUBLE_FAULTS: Readonly<Record<string, MirrorFault>> = {
     await carrier.start();
     await cluster.waits(carrier, cluster.vote === "witness" ? /^copy-behind$/ : /^copy-unsure$/);
     if (cluster.vote !== "witness") return;
-    assert.match(JSON.stringify(await cluster.group(carrier)), /went on alone since [\d :-]+ UTC under epoch \d+/);
+    assert.match(
+      JSON.stringify(await cluster.group(carrier)),
+      /continued writing alone since [\d :-]+ UTC \(epoch \d+\)/,
+    );
   },
   async "latest-copy-returns-first"(scene) {
     await loseOneAfterTheOther(scene);

@@ -21,7 +21,7 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await cluster.drbd(carrier, /StandAlone/);
     await cluster.waits(standby, /^copy/);
     const said = await cluster.baton(carrier, "mirror status");
-    assert.match(said, /both copies have writes/);
+    assert.match(said, /each replica has writes/);
     await assert.rejects(cluster.baton(standby, `mirror recover --discard ${carrier.name} --yes`));
     for (const guest of [standby, carrier]) {
       await cluster.baton(guest, `mirror recover --discard ${standby.name} --yes`);
@@ -53,10 +53,10 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
   },
   async "create-on-a-used-copy"({ cluster, carrier, standby }) {
     const create = (guest: Guest, flags = "") => cluster.baton(guest, `mirror create --yes ${flags}`);
-    await assert.rejects(create(carrier, "--overwrite"), /uses\s+the\s+data/);
+    await assert.rejects(create(carrier, "--overwrite"), /is\s+using\s+the\s+mirror/);
     // As a new instance with the retained volume.
     await standby.run("systemctl stop baton && drbdadm down md && rm /var/lib/baton/mirrors/md/created");
-    await assert.rejects(create(standby, "--overwrite"), /votes\s+know\s+no\s+other/);
+    await assert.rejects(create(standby, "--overwrite"), /cluster\s+can't\s+confirm\s+that\s+the\s+other/);
     await standby.run("systemctl start baton");
     await cluster.recover();
     const id = () =>
@@ -85,7 +85,7 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
   async "silent-corruption"({ cluster, carrier, standby }) {
     await standby.run(`dd if=/dev/urandom of=${PARTITION} bs=4k seek=40000 count=2 oflag=direct`);
     assert.match(await cluster.baton(carrier, "mirror verify --yes --follow"), /\d+ KiB that differ/);
-    assert.match(await cluster.baton(carrier, "mirror recover --yes --follow"), /both copies are the same/);
+    assert.match(await cluster.baton(carrier, "mirror recover --yes --follow"), /both replicas are in sync/);
     const digest = `dd if=${PARTITION} bs=4k skip=40000 count=2 iflag=direct | md5sum`;
     assert.equal(await standby.run(digest), await carrier.run(digest));
   },
