@@ -154,8 +154,8 @@ async function fences(talk: Conversation, own: string, target: string): Promise<
     await talk.call(
       "aws-stop of an instance that EC2 does not know",
       () => awsStop.stop(context(own, UNKNOWN)),
-      `Fault 5 certain: EC2 knows no instance ${UNKNOWN} of server1 in this region, which does not prove that it ` +
-        "is off",
+      `Fault 5 certain: EC2 can't find the instance ${UNKNOWN} (server server1) in this region; this does not prove ` +
+        "that the server is off",
     );
     await reaches(talk, target, "running");
     await talk.call(
@@ -172,7 +172,7 @@ async function fences(talk: Conversation, own: string, target: string): Promise<
     await talk.call(
       "aws-stop by one that is stopped itself",
       () => awsStop.stop(context(target, own)),
-      "Fault 5 certain: server2 does not stop server1, because its own instance <nitro> is stopped: a server " +
+      "Fault 5 certain: server2 will not fence server1, because its own instance <nitro> is stopped: a server " +
         "that is being stopped must not stop others",
     );
   } finally {

@@ -198,7 +198,7 @@ async function zones(talk: Conversation): Promise<void> {
     {
       name: "zone-unknown",
       moto: "Fault 5 certain: The availability zone 'ap-northeast-1x' does not exist " +
-        "(DescribeAvailabilityZones answered without it)",
+        "(DescribeAvailabilityZones did not return it)",
     },
   );
 }

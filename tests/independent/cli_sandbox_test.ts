@@ -162,7 +162,7 @@ Deno.test("aws cli: a route that somebody changed is error 8, and is repaired in
       ENI2,
     ],
     "awsvipw1",
-    /detected an error\. \(8 : the routing for the VIP 10\.1\.0\.20 was changed: rtb-0000ab01 leads to eni-5a3a7902/,
+    /detected an error\. \(8 : the routing for the VIP 10\.1\.0\.20 was changed: rtb-0000ab01 points to eni-5a3a7902/,
   ));
 
 Deno.test("aws cli: an address that somebody took away is error 7, and is taken back in place", () =>
@@ -177,5 +177,5 @@ Deno.test("aws cli: an address that somebody took away is error 7, and is taken 
       "--allow-reassociation",
     ],
     "awseipw1",
-    /detected an error\. \(7 : the EIP 203\.0\.113\.10 is not on eni-249f6c6d but on eni-3c8a1e5f/,
+    /detected an error\. \(7 : the EIP 203\.0\.113\.10 should be associated with eni-249f6c6d, but is associated with eni-3c8a1e5f/,
   ));

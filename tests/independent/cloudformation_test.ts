@@ -18,7 +18,7 @@ const GATEWAYS = VIP.replace(
   / {2}nat: .*/,
   "  endpoint: { type: tcp, host: ec2.ap-northeast-1.amazonaws.com, port: 443 }",
 )
-  .replace(/ {2}# Can this server leave[^]*$/, "");
+  .replace(/ {2}# Checks connectivity beyond[^]*$/, "");
 const ROUTED = await Deno.readTextFile(join(ROOT, "examples", "route-server.yaml"));
 const BUCKET = "votes-of-mine";
 const witnessed = (text: string) => text.replace(/quorum:\n.*/, `quorum: { store: { type: s3, bucket: ${BUCKET} } }`);

@@ -15,7 +15,7 @@ import type { AwsCli } from "./aws_cli.ts";
 import { deployed, template, ZONES } from "./stack.ts";
 
 /** The findings that are about moto: it has no role for the servers, and carries out a dry run of a route. */
-const OF_MOTO = /^an access key is used|carried out ReplaceRoute, although it was a dry run/;
+const OF_MOTO = /^a long-term access key is in use|executed ReplaceRoute, although the request was a dry run/;
 
 const kind = Deno.args[0]!;
 const folder = await Deno.makeTempDir();

@@ -102,9 +102,9 @@ Deno.test("witness s3: a store that ignores conditions is found out", async () =
   const context = bench.context(parsed(s3.options, store.at(relay.url)) as unknown as S3Options);
   assert.equal((await probeConditions(s3, context)).honoured, true);
   const cases: [RegExp, RegExp][] = [
-    [/^if-(none-)?match:/i, /created again/],
-    [/^if-none-match:/i, /created again/],
-    [/^if-match:/i, /replaced by its old version/],
+    [/^if-(none-)?match:/i, /overwrote an existing record/],
+    [/^if-none-match:/i, /overwrote an existing record/],
+    [/^if-match:/i, /conditional on an outdated version/],
   ];
   for (const [strip, said] of cases) {
     relay.strip = strip;

@@ -9,5 +9,5 @@ await boot({ privateFiles: true });
 Deno.test("each step of the demo holds under deno.exe", async () => {
   const { code, text } = await launchDeno("task", "demo", "--exit", ...only).ended;
   assert.equal(code, 0, text);
-  console.log(`figure: ${/\d+ of \d+ steps held.*/.exec(text)}`);
+  console.log(`figure: ${/\d+ of \d+ steps passed.*/.exec(text)}`);
 });

@@ -61,12 +61,15 @@ Deno.test("the service", async (test) => {
   };
 
   await step("is checked, installed and started", async () => {
-    assert.match(await succeed(EXE, "check", "--here", "--server", "windows"), /only its owner can read it/);
+    assert.match(
+      await succeed(EXE, "check", "--here", "--server", "windows"),
+      /only\s+the\s+owner\s+can\s+read\s+the\s+cluster\s+key/,
+    );
     // The second command replaces the first.
     for (const server of ["linux", "windows"]) {
       assert.match(await succeed(EXE, "install", "--server", server, "--json"), /"state": ?"done"/);
     }
-    assert.match(await succeed(EXE, "install", "--server", "windows", "--now"), /the service baton runs /);
+    assert.match(await succeed(EXE, "install", "--server", "windows", "--now"), /the service baton is running with /);
     await pair.moveToWindows();
     await probeIs("normal");
     assert.match(await succeed(EXE, "status"), /shop +online +windows/);
@@ -99,7 +102,7 @@ Deno.test("the service", async (test) => {
     for (const pid of before) signalTo(pid, "SIGKILL");
     await pair.until("a new host runs", () => hosts().some((pid) => !before.includes(pid)));
     const { agent } = pair;
-    assert.match(await succeed(EXE, "restart"), /shop ran all the time/);
+    assert.match(await succeed(EXE, "restart"), /shop kept running/);
     await pair.ready();
     assert.notEqual(pair.agent, agent);
     assert.deepEqual(pair.group, group);

@@ -41,7 +41,7 @@ Deno.test("each structure and each field has the size and the offset of the head
 
 Deno.test("each function has as many parameters as in the headers, also those that Wine lacks", async () => {
   const calls = ["kernel32", "iphlpapi", "advapi32", "user32"].flatMap((name) => {
-    const text = Deno.readTextFileSync(new URL(`../../core/os/windows/win32/${name}.ts`, import.meta.url));
+    const text = Deno.readTextFileSync(new URL(`../../core/win32/${name}.ts`, import.meta.url));
     return [...text.matchAll(/(\w+): \{\s*parameters: \[([^\]]*)\]/g)]
       .map(([, called, list]) => `${called}(${(list!.match(/\w+/g) ?? []).map(() => 0)});`);
   });

@@ -36,7 +36,7 @@ test("files that a virus scanner holds are written and replaced when it lets go"
 wineTest("a key that others can read is refused, and one from PowerShell is the same key", async (folder) => {
   const [file, key] = [`${folder}\\baton.key`, "k".repeat(64)];
   await Deno.writeTextFile(file, key);
-  await assert.rejects(readKeys(file), /can be read by others; run `icacls .* \/remove:g \*S-1-1-0`/);
+  await assert.rejects(readKeys(file), /is readable by other users; run `icacls .* \/remove:g \*S-1-1-0`/);
   await writePrivate(file, key);
   await Deno.writeFile(file, Buffer.from(`\ufeff${key}\r\n`, "utf16le"));
   assert.deepEqual(await readKeys(file), [new TextEncoder().encode(key)]);
@@ -46,5 +46,5 @@ test("rights are read and set, also at a path of over 260 characters", async (fo
   const deep = folder + `\\${"d".repeat(100)}`.repeat(3);
   await makePrivateFolder(deep);
   assert.deepEqual([await exposed(deep), await hidingCommand(deep)], [undefined, undefined]);
-  if (IS_WINE) assert.match((await exposed("Z:\\tmp"))!.message, /can be changed by Everyone/);
+  if (IS_WINE) assert.match((await exposed("Z:\\tmp"))!.message, /can be modified by Everyone/);
 });

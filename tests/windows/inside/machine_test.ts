@@ -19,7 +19,7 @@ wineTest("the adapters are those that the lab has made", async () => {
   assert.deepEqual(own, [{ ip: "10.9.0.1", prefix: 24 }, { ip: "fd00::a", prefix: 64 }]);
   await assert.rejects(os.addAddress("eth7", "10.9.0.7", signal), { symptom: "not-on-server" });
   // Wine can't change addresses. So a removal that succeeds has left the server's own address alone.
-  await assert.rejects(os.addAddress("eth0", "10.9.0.7", signal), /error 50 of Windows/);
+  await assert.rejects(os.addAddress("eth0", "10.9.0.7", signal), /Windows error 50\b/);
   await os.removeAddress("10.9.0.1", signal);
 });
 

@@ -30,8 +30,8 @@ test("a batch file gets its words and variables, and no word becomes a command",
   await Deno.writeTextFile(file, "@tool print 65001 %1 %2 %CLP_EVENT%\r\n@exit /b 7\r\n");
   const { status, stdout } = await os.exec(["env", "CLP_EVENT=A=B", file, "start", "a & echo b"], { signal });
   assert.deepEqual([status, stdout], [7, "start\na & echo b\nA=B\n"]);
-  await assert.rejects(said(file, '" & echo b'), /a batch file can't get/);
-  assert.match((await programFinding("app", "start", [file, "x".repeat(9_000)])).message, /Windows allows 8191/);
+  await assert.rejects(said(file, '" & echo b'), /batch file arguments can't contain/);
+  assert.match((await programFinding("app", "start", [file, "x".repeat(9_000)])).message, /Windows allows only 8191/);
   assert.equal((await programFinding("app", "start", [file])).status, "ok");
   await assert.rejects(said("nowhere"), { symptom: "program-missing" });
 });

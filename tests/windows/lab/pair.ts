@@ -167,8 +167,11 @@ ${more}`.replaceAll("\n", "\r\n");
     await this.gateway.answer(false);
     signalTo(this.linux.pid!, "SIGSTOP");
     try {
-      await this.until("the emergency stop has succeeded", () => timeOf("Everything of shop is down") !== undefined);
-      return timeOf("Everything of shop is down")! - timeOf("Emergency stop of shop")!;
+      await this.until(
+        "the emergency stop has succeeded",
+        () => timeOf("all resources of shop are stopped") !== undefined,
+      );
+      return timeOf("all resources of shop are stopped")! - timeOf("Emergency stop (self-fencing) of shop")!;
     } finally {
       signalTo(this.linux.pid!, "SIGCONT");
       await this.gateway.answer(true);
