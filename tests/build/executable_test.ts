@@ -47,7 +47,7 @@ Deno.test("it answers like the one from source, with the same exit statuses", ()
     assert.match(typo.err, /did you mean status\?/);
     const missing = await runBare(built.path, ["check"], folder);
     assert.equal(missing.status, 2);
-    assert.match(missing.err, /there is no cluster\.yaml/);
+    assert.match(missing.err, /no configuration found at cluster\.yaml/);
     const silent = await runBare(built.path, ["status", "--url", "http://127.0.0.1:9"], folder);
     assert.equal(silent.status, 1);
     const key = await runBare(built.path, ["key"], folder);
@@ -66,7 +66,7 @@ Deno.test("an agent without AWS resources is soon heard, and does not load the S
       const { firstHeartbeatMs, memory, second } = await startAlone(built.path, join(folder, String(run)));
       firstHeartbeatsMs.push(firstHeartbeatMs);
       assert.equal(second.status, 1);
-      assert.match(second.err, /another agent is running with the state folder/);
+      assert.match(second.err, /another agent is running with the state directory/);
       if (run === 4) console.log(`without AWS resources: ${describeMemory(memory)}`);
       assert.ok(memory.rssMb < MAX_PLAIN_MB, describeMemory(memory));
     }

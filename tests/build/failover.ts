@@ -51,7 +51,7 @@ export async function failOver(kind: "vip" | "eip", executable: string, folder: 
     assert.deepEqual(cluster.observer.carriers(), ["server2"], "the dead man's switch left something behind");
     // The history has a thread of its own, which the executable has to contain.
     const why = await server2.baton("why");
-    assert.match(why.text, /failover1 went from server1 to server2\./);
+    assert.match(why.text, /failover1 moved from server1 to server2\./);
 
     server1.start();
     await until("server1 is ready again", () => ready(server1, server2));

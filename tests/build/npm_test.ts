@@ -95,12 +95,12 @@ for (const from of ["a tarball", "a git URL"]) {
           async () => await online(two) && cluster.observer.answering() === two.name,
         );
         assert.deepEqual([cluster.observer.carriers(), cluster.observer.overlaps], [[two.name], 0]);
-        assert.match((await two.baton("why")).text, /failover1 went from server1 to server2\./);
+        assert.match((await two.baton("why")).text, /failover1 moved from server1 to server2\./);
       } finally {
         await cluster.close();
       }
       if (from === "a tarball") {
-        assert.match(await run(folder, baton, "demo", "--only", "witness", "--exit"), /(\d+) of \1 steps held/);
+        assert.match(await run(folder, baton, "demo", "--only", "witness", "--exit"), /(\d+) of \1 steps passed/);
       }
     }));
 }

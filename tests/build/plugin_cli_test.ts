@@ -24,13 +24,13 @@ Deno.test("plugin new, test, --conformance and list work in an executable", asyn
     }
     const once = await baton("test", "plugins/my-monitor.ts", ...given);
     assert.equal(once.status, 0, once.err);
-    assert.match(once.out, /^check {2}\d+ ms {2}normal {2}127\.0\.0\.1:\d+ listens\n {2}connectMs [\d.]+$/m);
+    assert.match(once.out, /^check {2}\d+ ms {2}normal {2}127\.0\.0\.1:\d+ is listening\n {2}connectMs [\d.]+$/m);
     const suite = await baton("test", "plugins/my-monitor.ts", "--conformance", ...given);
     assert.equal(suite.status, 0, suite.out + suite.err);
-    assert.match(suite.out, /4 held, 0 broken, 3 left out/);
+    assert.match(suite.out, /4 passed, 0 failed, 3 skipped/);
     const resource = await baton("test", "plugins/my-resource.ts", "--conformance");
     assert.equal(resource.status, 0, resource.out + resource.err);
-    assert.match(resource.out, /8 held, 0 broken, 3 left out/);
+    assert.match(resource.out, /8 passed, 0 failed, 3 skipped/);
     const listed = JSON.parse((await baton("list", "--json")).out);
     const own = listed.types.filter(({ file }: { file: string | null }) => file !== null);
     assert.deepEqual(own.map(({ type }: { type: string }) => type), ["my-monitor", "my-resource"]);

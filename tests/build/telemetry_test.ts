@@ -46,8 +46,8 @@ monitors: { bad: { type: script, command: ["false"], retries: 0, recovery: { tar
       withinMs: 20_000,
     });
     assert.equal(await server.stop(), 0);
-    assert.match(sent, /one takes web with epoch 1/);
-    assert.match(await Deno.readTextFile(join(folder, "agent.log")), /one takes web with epoch 1/);
+    assert.match(sent, /one acquired web \(epoch 1\)/);
+    assert.match(await Deno.readTextFile(join(folder, "agent.log")), /one acquired web \(epoch 1\)/);
     assert.deepEqual([sent.includes(token), new Set(sent.match(/^\S+/gm))], [false, new Set(["/v1/logs"])]);
   } finally {
     await server.kill();

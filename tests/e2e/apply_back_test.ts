@@ -51,7 +51,7 @@ Deno.test("apply: a server that can't start with the new file goes on with the f
     assert.match(
       said,
       new RegExp(
-        `file was replaced: all servers now have generation 2, applied by server2, which can't start with generation 1: .*:${port}`,
+        `a newer configuration replaced this one: all servers now have generation 2, applied by server2, which can't start with generation 1: .*:${port}`,
       ),
     );
     const after = await cluster.answer(server1);
@@ -61,7 +61,10 @@ Deno.test("apply: a server that can't start with the new file goes on with the f
       ["server1", before.view.groups[0]!.epoch],
     );
     const reasons = (await cluster.answer(cluster.machine("server2"))).reasons.filter(({ code }) => code === "file");
-    assert.match(reasons.map(({ text }) => text).join("\n"), /No agent can start here with the file .*can't be bound/);
+    assert.match(
+      reasons.map(({ text }) => text).join("\n"),
+      /The agent can't start here with configuration .*can't be bound/,
+    );
     for (const { folder } of cluster.machines) {
       assert.equal(await Deno.readTextFile(join(folder, "cluster.yaml")), cluster.file());
     }
@@ -84,7 +87,7 @@ Deno.test("apply: a carrier that can't start with the new file comes back with t
     await cluster.start();
     const { said, status } = await applyThatFails(cluster, "server1");
     assert.equal(status, 1, said);
-    assert.match(said, /server2 runs the new file after/);
+    assert.match(said, /server2 uses the new configuration after/);
     await until("the group is carried", async () => {
       const seen = await Promise.all(cluster.machines.map((machine) => cluster.seen(machine)));
       return seen.every((one) => one?.view.servers.every(({ status }) => status === "online")) &&
@@ -104,7 +107,7 @@ Deno.test("apply: a server that could not remember the file refuses it while eve
     assert.equal(refused.status, 1, refused.text);
     assert.match(
       refused.text,
-      /nothing was changed: server2: the state folder can't take the note of it, .*applied\.json\.next/,
+      /nothing was changed: server2: can't write .*applied\.json\.next in the state directory/,
     );
     assert.equal((await cluster.answer(server1)).file.generation, 0);
     await Deno.remove(obstacle, { recursive: true });
@@ -123,7 +126,7 @@ Deno.test("status and operations work while cluster.yaml can't be read, and stat
     assert.equal(shown.status, 0, shown.text);
     const said = shown.text.replace(/\s+/g, " ");
     assert.match(said, /WARNING: the cluster\.yaml of server2 can't be used .*cluster\.yaml:\d+:\d+: .*baton reload/);
-    assert.match(shown.text, /warning: .*cluster\.yaml:\d+:\d+: .* still runs with the earlier version of the file/);
+    assert.match(shown.text, /warning: .*cluster\.yaml:\d+:\d+: .* is still running with the previous configuration/);
     const moved = await server2.baton("move", "failover1", "server2", "--url", server2.statusUrl);
     assert.equal(moved.status, 0, moved.text);
     // Without an agent it is the file that counts.

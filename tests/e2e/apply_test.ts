@@ -60,11 +60,11 @@ Deno.test("apply: a new group comes into agents that go on; for another last res
     const four = cluster.file({ groups: ADDED, servers: 4, top: "emergencyStop: reboot\n" });
     const refused = await cluster.apply(server3, four);
     assert.equal(refused.status, 1, refused.text);
-    assert.match(refused.text, /\(failover1 on server1, failover2 on server\d\): allow it with --allow-restart/);
+    assert.match(refused.text, /\(failover1 on server1, failover2 on server\d\): allow this with --allow-restart/);
     const carriers = (await cluster.answer(server3)).view.groups.map(({ carrier }) => carrier);
     const grown = await cluster.apply(server3, four, "--allow-restart");
     assert.equal(grown.status, 0, grown.text);
-    const order = [...grown.text.matchAll(/^(server\d) runs the new file/gm)].map((match) => match[1]);
+    const order = [...grown.text.matchAll(/^(server\d) uses the new configuration/gm)].map((match) => match[1]);
     const wanted = [...NAMES].sort((a, b) => Number(carriers.includes(a)) - Number(carriers.includes(b)));
     assert.deepEqual(order, wanted, `carriers: ${carriers.join(", ")}`);
     await cluster.allRun(four);
@@ -99,7 +99,7 @@ Deno.test("apply: what one server refuses, and what is not sound in a running cl
     ).replace("[server1, server2, server3]", "[server1, server2, server5]");
     const votes = await cluster.apply(server1, two, "--allow-restart");
     assert.equal(votes.status, 1, votes.text);
-    assert.match(votes.text, /votes can only change one at a time.*changes 2 \(without server3, with server5\)/);
+    assert.match(votes.text, /votes can only change one at a time.*changes 2 votes \(removes server3, adds server5\)/);
 
     assert.deepEqual(await startedAt(cluster), before);
     for (const { folder } of cluster.machines) {
@@ -126,9 +126,9 @@ Deno.test("apply: a server that was dead, and one that dies before the file coun
     const text = cluster.file({ interval: "3s" });
     const missed = await cluster.apply(server1, text);
     assert.equal(missed.status, 1, missed.text);
-    assert.match(missed.text, /server3 is not heard: start its agent, or leave it out with --without server3/);
+    assert.match(missed.text, /server3 is unreachable: start its agent, or skip it with --without server3/);
     const wrong = await cluster.apply(server1, text, "--without", "server2");
-    assert.match(wrong.text, /--without server2: this server is heard, so it can take part/);
+    assert.match(wrong.text, /--without server2: that server is reachable, so it must not be skipped/);
     const { status, text: said } = await cluster.apply(server1, text, "--without", "server3");
     assert.equal(status, 0, said);
     await cluster.allRun(text, ["server1", "server2"]);
@@ -172,8 +172,8 @@ export default { kind: "monitor", description: "Well.", options: {},
     const { status, text: said } = await applied;
     assert.equal(status, 0, said);
     assert.match(
-      said,
-      /All servers have generation 1, except server3 \(it can't be reached over TCP at\s+.*:\s+nobody\s+listens\s+there\),\s+which/,
+      said.replaceAll(/\s+/g, " "),
+      /All servers have configuration generation 1, except server3 \(the server can't be reached over TCP at .*: no process is listening on that port\), which/,
     );
     await cluster.allRun(text, ["server2"]);
     await until(
@@ -184,7 +184,7 @@ export default { kind: "monitor", description: "Well.", options: {},
     const shown = await server1!.baton("status", "--url", server1!.statusUrl);
     assert.match(
       shown.text,
-      /^WARNING: server1 still runs the previous cluster\.yaml.*\n +server3 restarts first/m,
+      /^WARNING: server1 still runs the previous cluster\.yaml.*\n +server3 must restart first/m,
     );
 
     assert.equal(await Deno.readTextFile(join(server3!.folder, "cluster.yaml")), cluster.file());
@@ -223,7 +223,7 @@ Deno.test("apply: other options of one group move that group once; no agent star
     assert.equal(refused.status, 1, refused.text);
     assert.match(
       refused.text,
-      /groups that change have to move \(failover2 on server2\): allow it with --allow-restart/,
+      /changed groups must move \(failover2 on server2\): allow this with --allow-restart/,
     );
     const { status, text: said } = await cluster.apply(server3, text, "--allow-restart");
     assert.equal(status, 0, said);
@@ -245,7 +245,7 @@ Deno.test("apply: other options of one group move that group once; no agent star
     for (const machine of cluster.machines) {
       // Server3 is none of the servers of failover2, and has nothing to remove.
       const { reasons } = await cluster.answer(machine);
-      assert.deepEqual(reasons.filter(({ text }) => text.includes("could not be removed")), []);
+      assert.deepEqual(reasons.filter(({ text }) => text.includes("Startup cleanup failed")), []);
     }
   }));
 

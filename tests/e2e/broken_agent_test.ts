@@ -28,7 +28,10 @@ for (const how of ["error", "rejection"]) {
       const lines = journal.trim().split("\n").map((line) => JSON.parse(line) as { code: string; text: string });
       const said = lines.filter(({ code }) => code === "broken").map(({ text }) => text);
       assert.equal(said.length, 1, said.join("\n"));
-      assert.match(said[0]!, /this must not happen \(at faulty_agent\.ts:\d+:\d+\); the agent leaves in order\.$/);
+      assert.match(
+        said[0]!,
+        /this must not happen \(at faulty_agent\.ts:\d+:\d+\); the agent is shutting down gracefully\.$/,
+      );
       assert.ok(lines.some(({ code }) => code === "deactivated"), "its group did not go down in order");
       assert.equal(cluster.observer.overlaps, 0);
     } finally {

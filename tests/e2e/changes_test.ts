@@ -133,7 +133,7 @@ Deno.test("changes: a second cluster with the same name and bucket writes nothin
     const [one, two] = await fleet.start(staging, fileOf(staging), newKey());
     await command(one, ["move", "web", "server2"]);
     await until("staging has moved", () => answers(two));
-    await until("its status says why", async () => /another cluster/.test(await statusText(one)));
+    await until("its status says why", async () => /another\s+cluster/.test(await statusText(one)));
     assert.match((await one.baton("check", "--here", "--server", "server1")).text, /another\s+cluster/);
     assert.deepEqual([writer(), typeof before], [before, "string"]);
     await lostNothing();

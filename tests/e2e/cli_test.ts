@@ -20,7 +20,7 @@ Deno.test("baton without a command explains itself on standard error and ends wi
   const { status, out, err } = await baton([]);
   assert.equal(status, 2);
   assert.equal(out, "");
-  assert.match(err, /baton run +run the agent/);
+  assert.match(err, /baton run +run this server's agent/);
 });
 
 Deno.test("baton help NAME explains every command that baton help lists", async () => {
@@ -37,21 +37,21 @@ Deno.test("baton help NAME explains every command that baton help lists", async 
 Deno.test("a mistyped command or option is answered with the one that was meant", async () => {
   const [command, option] = await Promise.all([baton(["staus"]), baton(["status", "--jsom"])]);
   assert.equal(command.status, 2);
-  assert.match(command.err, /there is no command staus; did you mean status\?/);
+  assert.match(command.err, /unknown command staus; did you mean status\?/);
   assert.equal(option.status, 2);
   assert.match(option.err, /no option --jsom; did you mean --json\?/);
 });
 
 Deno.test("baton check prints the derived times and says what the tie-breaker is worth", async () => {
-  const { status, out } = await baton(["check", VIP]);
+  const { status, out } = await baton(["check", "--verbose", VIP]);
   assert.equal(status, 0);
   assert.match(out, /^ok .*vip\.yaml: 2\s+servers,\s+1\s+group,\s+2\s+resources,\s+4\s+monitors/);
   assert.match(out, /safety: .*<=\s+detection\s+10 s/);
   assert.match(out, /weak vote/);
-  assert.match(out, /, type:\n {2}baton witness -c \S+guide-vip\.yaml\n$/);
+  assert.match(out, /replace it with a witness:\n {2}baton witness -c \S+guide-vip\.yaml\n$/);
   const sound = await baton(["check", VIP.replace("guide-", "")]);
   assert.equal(sound.status, 0);
-  assert.match(sound.out, /The witness witness is a sound vote: at most one side of a partition can have\s+it/);
+  assert.match(sound.out, /The witness prevents split brain: only one side of a partition gets its vote/);
   assert.doesNotMatch(sound.out, /weak vote|baton witness/);
 });
 
@@ -118,7 +118,7 @@ groups: { g: { startup: manual, resources: { app: { type: script, start: ["true"
     await Deno.writeTextFile(join(dir, "baton.key"), `${"ab".repeat(32)}\n`, { mode: 0o600 });
     const ran = await baton(["run", "-c", path, "--server", "server1", "--status", "nonsense"]);
     assert.equal(ran.status, 2, ran.err);
-    assert.match(ran.err, /--status nonsense: write it like 127\.0\.0\.1:7711/);
+    assert.match(ran.err, /--status nonsense: expected HOST:PORT, such as 127\.0\.0\.1:7711/);
     assert.deepEqual((await Array.fromAsync(Deno.readDir(dir))).map(({ name }) => name).sort(), [
       "baton.key",
       "cluster.yaml",
@@ -130,7 +130,7 @@ groups: { g: { startup: manual, resources: { app: { type: script, start: ["true"
     for (const wait of ["soon", "-1"]) {
       const moved = await baton(["move", "g", "server1", "-c", path, "--url", url, `--wait=${wait}`]);
       assert.equal(moved.status, 2, moved.err);
-      assert.match(moved.err, /--wait .*: give a number of seconds/);
+      assert.match(moved.err, /--wait .*: expected a number of seconds/);
     }
     assert.deepEqual(asked, []);
     assert.equal((await baton(["move", "g", "server1", "-c", path, "--url", url, "--wait", "0"])).status, 0);
@@ -157,11 +157,11 @@ Deno.test("iam-policy and init say which option fills in what they do not know",
       baton(["iam-policy", "-c", VIP, "--account", "123456789012"]),
       baton(["init", "--yes", "--out", join(dir, "cluster.yaml")], env),
     ]);
-    assert.match(without.err, /^replace ACCOUNT by .*--account/m);
+    assert.match(without.err, /^replace ACCOUNT in the policy with .*--account/m);
     assert.ok(!given.err.includes("ACCOUNT"), given.err);
     assert.deepEqual([init.status, init.err.trim()], [
       2,
-      "error: the region is not known; give --region (explain 311)",
+      "error: the AWS region can't be determined; specify --region (explain 311)",
     ]);
   } finally {
     await removeFolder(dir);
@@ -175,8 +175,8 @@ Deno.test("baton simulate ends with 0, 1 or 2: it is survived, it is not, it can
     baton(["simulate", "-c", VIP, "--crash", "server9"]),
   ]);
   assert.deepEqual([crash.status, cut.status, wrong.status], [0, 1, 2], crash.err + cut.err);
-  assert.match(crash.out, /two carriers: never/);
-  assert.match(cut.out, /two carriers: for \d+ ms \(weak vote\)/);
+  assert.match(crash.out, /split brain: never/);
+  assert.match(cut.out, /split brain: for \d+ ms \(weak vote\)/);
   assert.match(wrong.err, /there is no server server9/);
 });
 
@@ -195,7 +195,7 @@ Deno.test("a wrong file ends every command with 2 and one line for each problem,
       const lines = err.trim().split("\n");
       assert.equal(lines.length, 2, err);
       assert.match(lines[0]!, /cluster\.yaml:\d+:\d+: .*timming.*timing/);
-      assert.match(lines[1]!, /failover1.*awsvip1\.ip: .*without its prefix/);
+      assert.match(lines[1]!, /failover1.*awsvip1\.ip: .*without a prefix length/);
     }
   } finally {
     await removeFolder(dir);
@@ -205,7 +205,7 @@ Deno.test("a wrong file ends every command with 2 and one line for each problem,
 Deno.test("status without an agent ends with 1 and says where it looked", async () => {
   const { status, err } = await baton(["status", "--url", "http://127.0.0.1:9"]);
   assert.equal(status, 1);
-  assert.match(err, /no agent answers at http:\/\/127\.0\.0\.1:9 /);
+  assert.match(err, /no agent responds at http:\/\/127\.0\.0\.1:9 /);
 });
 
 Deno.test("no colours reach a pipe", async () => {

@@ -24,7 +24,7 @@ async function drill(machine: Machine, ...args: string[]): Promise<{ status: num
   let said = { status: -1, text: "" };
   await until("the drill begins", async () => {
     said = await machine.baton("drill", "failover1", "--yes", ...args);
-    return !/no drill while/.test(said.text);
+    return !/drill refused: (?!no standby is eligible|without |\S+ does not fail over)/.test(said.text);
   }, { withinMs: 60_000, told: () => Promise.resolve(said.text) });
   return said;
 }
@@ -66,12 +66,15 @@ Deno.test("baton drill: a move, a killed agent and an isolation, as a client see
     const { epoch } = (await answerOf(server1)).view.groups[0]!;
     await server2.baton("drain", "server2");
     const refused = await server2.baton("drill", "failover1", "--yes");
-    assert.deepEqual([refused.status, /no drill while failover1 has no reserve/.test(refused.text)], [1, true]);
+    assert.deepEqual([refused.status, /drill refused: failover1 has no eligible standby/.test(refused.text)], [
+      1,
+      true,
+    ]);
     await server2.baton("undrain", "server2");
     let said = "";
     await until("a dry run says what would happen", async () => {
       said = (await server2.baton("drill", "failover1", "--how", "agent")).text;
-      return /would lose server1, whose agent would be killed, and server2 would take it\./
+      return /would lose its active server server1, whose agent would be killed, and server2 would take over\./
         .test(said.replaceAll(/\s+/g, " "));
     }, { withinMs: 60_000, told: () => Promise.resolve(said) });
     assert.equal((await answerOf(server1)).view.groups[0]!.epoch, epoch);
@@ -85,9 +88,9 @@ Deno.test("baton drill: a move, a killed agent and an isolation, as a client see
     const { text } = await server1.baton("why");
     assert.match(
       text.replaceAll(/\s+/g, " "),
-      /The drill of failover1 by \S+ has passed: the probe was not served for/,
+      /The drill of failover1 by \S+ passed: the probe failed for/,
     );
-    assert.match(text.replaceAll(/\s+/g, " "), /failover1 went from server2 to server1, in a drill by \S+\. Clients/);
+    assert.match(text.replaceAll(/\s+/g, " "), /failover1 moved from server2 to server1, in a drill by \S+\. Clients/);
     await server2.kill();
     server2.start();
     await until("server2 is back", () => allReady(server1));
@@ -98,8 +101,8 @@ Deno.test("baton drill: a move, a killed agent and an isolation, as a client see
     await until("server1 is heard again", () => allReady(server2));
     assert.ok(await online(server2));
     const journal = await server1.baton("journal", "--since", "10min");
-    assert.match(journal.text, /begins a drill of failover1: server1 is isolated for/);
-    assert.match(journal.text, /server1 is not isolated any more/);
+    assert.match(journal.text, /started a failover drill of failover1: server1 is isolated for/);
+    assert.match(journal.text, /server1 is no longer isolated/);
     assert.equal(observer.overlaps, 0);
   } finally {
     clearInterval(looking);
@@ -129,15 +132,15 @@ Deno.test("baton drill: the fence stops the machine of the carrier, with consent
     assert.equal(refused.status, 1);
     assert.match(
       refused.text.replaceAll(/\s+/g, " "),
-      /because the fence stops a silent server; .* add --consent-power/,
+      /because an unreachable server is fenced; .* add --consent-power/,
     );
     assert.ok(await online(server1));
 
     const { status, text } = await drill(server2, "--how", "power", "--consent-power");
     assert.equal(status, 0, text);
     const said = text.replaceAll(/\s+/g, " ");
-    assert.match(said, /failover1 went from server1 to server2, in a drill by/);
-    assert.match(said, /The machine of server1 is off\. Start it again\. passed: baton check promises/);
+    assert.match(said, /failover1 moved from server1 to server2, in a drill by/);
+    assert.match(said, /server1 is powered off\. Start it again\. passed: baton check promises/);
     assert.equal(server1.pid, undefined, "the machine is off");
     assert.ok(await online(server2));
     assert.equal(cluster.observer.overlaps, 0);

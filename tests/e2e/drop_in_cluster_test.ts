@@ -99,7 +99,7 @@ async function settled(server: Server): Promise<number[]> {
       view.checks.spinner1?.verdict.status === "unknown";
   }, 20_000);
   assert.deepEqual(view!.checks.fine1?.verdict.measurements, { answer: 42 });
-  assert.match(view!.checks.spinner1!.verdict.message, /no answer within 300 ms|was killed/);
+  assert.match(view!.checks.spinner1!.verdict.message, /no response within 300 ms|was killed/);
   const pids = view!.dropIns!.map(({ pid }) => pid).filter((pid): pid is number => pid !== null);
   assert.ok(pids.length >= 2 && !pids.includes(server.process.pid));
   return pids;

@@ -52,7 +52,7 @@ const SPINS = "that spins while it is loaded";
 
 const bad: [string, string, RegExp][] = [
   ["that is broken", "export default {{{", /not valid TypeScript or JavaScript/],
-  [SPINS, "for (;;);", /load did not end|was killed/],
+  [SPINS, "for (;;);", /load did not return|was killed/],
   [
     "without an option that was there",
     file("'new'").replace("size:", "length:"),

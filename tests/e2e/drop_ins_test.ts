@@ -101,7 +101,7 @@ Deno.test("one that changes what its neighbours inherit loses their company", as
     const [a, bad] = [await agent.load("a", "monitor"), await agent.load("polluter", "monitor")];
     await agent.check(bad, 2_000);
     await eventually("it is alone", () => agent.dropIns.states().every(({ alone }) => alone));
-    assert.match(agent.dropIns.states()[1]!.misdeed!.reason, /it changed Array\.prototype\.map/);
+    assert.match(agent.dropIns.states()[1]!.misdeed!.reason, /it modified the shared object Array\.prototype\.map/);
     assert.equal((await agent.check(a, 30_000)).status, "normal");
   });
 });
@@ -153,12 +153,12 @@ Deno.test("a drop-in can do what it was allowed and nothing else", async () => {
   assert.equal(little.own, "beside");
   assert.equal(little.folder, "yes");
   for (const what of ["read", "write", "spawn", "env", "sys"]) assert.match(little[what]!, /^NotCapable/, what);
-  assert.match(little.run!, new RegExp(`may not run ${SHELL}`));
+  assert.match(little.run!, new RegExp(`is not allowed to run ${SHELL}`));
   assert.match(little.net!, /refuses connections/);
   assert.match(little.power!, /a drop-in can't use os\.power/);
   const more = await tried({ net: false, run: [SHELL], read: [SYSTEM_FILE], env: ["PATH"] });
   assert.equal(more.run, "hello");
-  assert.match(more.other!, /may not run hostname/);
+  assert.match(more.other!, /is not allowed to run hostname/);
   assert.match(more.spawn!, /^NotCapable/);
   assert.match(more.net!, /net access/);
   for (const what of ["read", "env"]) assert.doesNotMatch(more[what]!, /^NotCapable/, what);
@@ -233,14 +233,14 @@ const refusals: [string, string, RegExp][] = [
   [
     "another contract",
     FINE.replace("kind:", "api: 2, kind:"),
-    /api is 2: this Baton supports version 1 of the contract/,
+    /api is 2, but this Baton release supports only version 1 of the plugin API/,
   ],
   ["a wrong kind", FINE.replace('"monitor"', '"quorum"'), /bad is a quorum, but it is used as a monitor/],
   ["an import that fails", 'import "./nowhere.js";\n' + FINE, /bad\.ts.*could not be loaded: .*nowhere\.js/],
   ["a file that throws", "throw new Error('no way');", /bad\.ts:1:7 could not be loaded: no way/],
   ["a file that ends the program", "Deno.exit(0);", /bad\.ts:1:6 could not be loaded: it called exit|called exit\(0\)/],
-  ["a file that never ends", "for (;;);", /was killed: .*blocked the event loop|did not end/],
-  ["a file that never has loaded", "await new Promise(() => setInterval(() => {}, 999));", /load did not end/],
+  ["a file that never ends", "for (;;);", /was killed: .*blocked the event loop|did not return/],
+  ["a file that never has loaded", "await new Promise(() => setInterval(() => {}, 999));", /load did not return/],
 ];
 
 for (const [what, text, message] of refusals) {

@@ -207,5 +207,5 @@ story("curl gets the text of the status, a short summary, and the main routes", 
   ]]);
   for (const path of ["/status", "/api/v1/status"]) assert.equal(JSON.parse(await get(path)).verdict, "ok");
   assert.equal(await get("/health"), "healthy\n");
-  assert.match(await get("/helth"), /there is no \/helth; .*\/api\/v1\/summary.*\/health/);
+  assert.match(await get("/helth"), /unknown path \/helth; .*\/api\/v1\/summary.*\/health/);
 });

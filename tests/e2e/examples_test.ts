@@ -59,7 +59,7 @@ Deno.test({
       await control("-l", join(folder, "log"), "-o", settings, "start");
       runs = true;
       const well = await check({ role: "primary" });
-      assert.deepEqual([well.status, well.message], ["normal", `PostgreSQL at 127.0.0.1:${port} answers as primary`]);
+      assert.deepEqual([well.status, well.message], ["normal", `PostgreSQL at 127.0.0.1:${port} responds as primary`]);
       assert.ok(well.measurements!.queryMs! > 0);
       assert.match((await check({ role: "standby" })).message, /is a primary, not the standby/);
       const denied = await check({ user: "stranger" });

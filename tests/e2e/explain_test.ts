@@ -31,7 +31,7 @@ groups: { g: { resources: { app: { type: script, start: ["true"], stop: ["true"]
         /^error: the program ip does not exist on this server; install it.* \(explain (\d+)\)$/m.exec(err) ?? [];
       assert.equal(code, "99", err);
       const { out } = await baton(["explain", code!]);
-      assert.match(out, /A program is missing, or its folder is not in PATH/);
+      assert.match(out, /A program is missing, or its directory is not in PATH/);
     } finally {
       await removeFolder(dir);
     }

@@ -129,7 +129,7 @@ groups:
       assert.deepEqual(calls(/ db /), [`${active.name} db stop`, `${standby.name} db start`]);
       assert.match(
         await Deno.readTextFile(join(active.folder, "agent.log")),
-        /graceful stop of old[^]*old is released/,
+        /graceful stop of old[^]*Released old/,
       );
       await Deno.writeTextFile(path("app.conf"), "");
       await Deno.remove(powerFile(active));

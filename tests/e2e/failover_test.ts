@@ -25,7 +25,7 @@ for (const kind of ["vip", "eip"] as const) {
       const status = await answerOf(server2);
       assert.match(
         status.reasons.findLast(({ code }) => code === "won")?.text ?? "",
-        /^server2 takes failover1 with epoch \d+: .*server1 has been silent for [\d.]+ m?s.*2 of 3\.$/,
+        /^server2 acquired failover1 \(epoch \d+\): .*server1 has been unreachable for [\d.]+ m?s.*2 of 3\.$/,
       );
 
       server1.start();

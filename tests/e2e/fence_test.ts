@@ -57,14 +57,17 @@ async function failover(edit: (yaml: string) => string): Promise<void> {
     await until(
       "the fence is known to work",
       async () =>
-        /normal\s+server1\s+i-\w+ is running and may be stopped/.test(
+        /normal\s+server1\s+i-\w+ is running and this server is allowed to stop it/.test(
           (await server2.baton("status", "-o", "wide")).text,
         ),
     );
     const unsure = await server2.baton("confirm-stopped", "server1");
     assert.equal(unsure.status, 2);
     const refused = await server2.baton("confirm-stopped", "server1", "--yes");
-    assert.deepEqual([refused.status, /server1 is not off: it was heard [\d.]+ m?s ago/.test(refused.text)], [1, true]);
+    assert.deepEqual([
+      refused.status,
+      /server1 is not off: its last heartbeat arrived [\d.]+ m?s ago/.test(refused.text),
+    ], [1, true]);
 
     cluster.isolate(server1);
     await until("server2 carries", async () => await online(server2) && cluster.observer.answering() === "server2");
@@ -74,7 +77,7 @@ async function failover(edit: (yaml: string) => string): Promise<void> {
     const { reasons } = await answerOf(server2);
     const at = (code: string) => reasons.findLastIndex((reason) => reason.code === code);
     assert.ok(at("fencing") >= 0 && at("fencing") < at("fence-confirmed") && at("fence-confirmed") < at("won"));
-    assert.match(reasons[at("fence-confirmed")]!.text, /server1 is off for certain: i-\w+ is stopped/);
+    assert.match(reasons[at("fence-confirmed")]!.text, /server1 is confirmed to be off: i-\w+ is stopped/);
 
     cluster.heal();
     await startInstance(cluster, instanceOf("server1"));

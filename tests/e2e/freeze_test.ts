@@ -57,11 +57,11 @@ Deno.test("freeze: the agent is stopped and started while the service runs, and 
     assert.equal(await one.stop(), 0);
     await pause(AWAY_MS);
     assert.equal(cluster.observer.answering(), "server1");
-    assert.match((await two.baton("status")).text, /frozen on server1, whose agent is away/);
+    assert.match((await two.baton("status")).text, /frozen on server1, whose agent is unreachable/);
     assert.match((await two.baton("explain", "failover1")).text, /start the agent on server1/);
     one.start();
     await until("the agent goes on with the group", () => online(one));
-    assert.match(await done(two, "thaw", "failover1"), /not frozen any more/);
+    assert.match(await done(two, "thaw", "failover1"), /no longer frozen/);
     const { sent, lost } = await stop();
     assert.equal(lost, 0, `${lost} of ${sent} requests were lost`);
     console.log(`${sent} requests in ${Math.round(performance.now() - sinceMs)} ms, ${lost} lost`);
@@ -86,7 +86,7 @@ Deno.test("freeze: an agent of a version that can't read the state does not star
     await write(later);
     const checked = await one.baton("check", "--here", "--server", "server1");
     assert.equal(checked.status, 2, checked.text);
-    assert.match(checked.text.replaceAll(/\s+/g, " "), /its format is 99, and this version reads formats up to/);
+    assert.match(checked.text.replaceAll(/\s+/g, " "), /its format is 99, and this version only reads formats up to/);
     const run = await one.baton("run", "--server", "server1");
     assert.equal(run.status, 1, run.text);
     assert.match(run.text.replaceAll(/\s+/g, " "), /its format is 99, .* Nothing was changed.*explain 308/);

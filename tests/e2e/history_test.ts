@@ -106,7 +106,7 @@ Deno.test("baton why: kill -9 of the carrier, told by the survivor, by the dead 
     assert.equal(reported.status, 0, reported.text);
     const report = await Deno.readTextFile(file);
     assert.doesNotMatch(report, /^not available/m);
-    for (const part of ["server1 is silent", "failover1 went from server1 to server2", "eth0 "]) {
+    for (const part of ["server1 is unreachable", "failover1 moved from server1 to server2", "eth0 "]) {
       assert.ok(report.includes(part), part);
     }
     const key = await Deno.readTextFile(join(folder, "baton.key"));
@@ -115,9 +115,9 @@ Deno.test("baton why: kill -9 of the carrier, told by the survivor, by the dead 
     // On the server without an agent, its own part is read from its file.
     const own = await server1.baton("why");
     assert.equal(own.status, 0, own.text);
-    assert.match(own.text, /: failover1 (came online on server1|went from server2 to server1)\./);
+    assert.match(own.text, /: failover1 (came online on server1|moved from server2 to server1)\./);
     assert.doesNotMatch(own.text, /has been online/);
-    assert.match(own.text, /No agent answers here, so this is only what this server has written itself\./);
+    assert.match(own.text, /The local agent is not responding, so only this server's own history is shown\./);
 
     server1.start();
     await until("server1 is back", () => allReady(server2));

@@ -18,7 +18,7 @@ export interface Hostile {
 /** The memory that Wine adds to each process, in MiB. */
 const WINE_MB = ON_WINDOWS ? 150 : 0;
 const NEVER = "await new Promise(() => setInterval(() => {}, 1_000));";
-const late = /no answer within [\d.]+ m?s|was killed/;
+const late = /no response within [\d.]+ m?s|was killed/;
 
 /** The collection. */
 export const HOSTILE: readonly Hostile[] = [
@@ -37,7 +37,7 @@ export const HOSTILE: readonly Hostile[] = [
     settings: { memoryMb: 160 + WINE_MB },
     code: 99,
     reason:
-      /was killed: (it uses \d+ MiB of memory; the limit is \d+ MiB|it (ended with|was killed by) .*memory runs out)/,
+      /was killed: (it used \d+ MiB of memory; the limit is \d+ MiB|it (exited with|was killed by) .*ran out of memory)/,
   },
   {
     does: "leaks buffers",
@@ -45,7 +45,7 @@ export const HOSTILE: readonly Hostile[] = [
       "const kept = []; for (;;) { kept.push(new Uint8Array(4e6).fill(1)); await new Promise((r) => setTimeout(r, 5)); }",
     settings: { memoryMb: 200 + WINE_MB },
     code: 99,
-    reason: new RegExp(`was killed: it uses \\d+ MiB of memory; the limit is ${200 + WINE_MB} MiB`),
+    reason: new RegExp(`was killed: it used \\d+ MiB of memory; the limit is ${200 + WINE_MB} MiB`),
   },
   {
     does: "throws from a timer",
@@ -59,12 +59,12 @@ export const HOSTILE: readonly Hostile[] = [
     code: 99,
     reason: /an unhandled rejection: nobody/,
   },
-  { does: "never answers", check: NEVER, code: 6, reason: /did not end after it was aborted/ },
+  { does: "never answers", check: NEVER, code: 6, reason: /did not return after it was aborted/ },
   {
     does: "ignores the abort and answers much later",
     check: "await new Promise((r) => setTimeout(r, 2_500)); return { status: 'normal', message: 'late' };",
     code: 6,
-    reason: /did not end after it was aborted/,
+    reason: /did not return after it was aborted/,
   },
   { does: "calls Deno.exit", check: `Deno.exit(0); ${NEVER}`, code: 99, reason: /called exit\(0\)/ },
   {
@@ -79,21 +79,21 @@ export const HOSTILE: readonly Hostile[] = [
     check:
       `const block = new Uint8Array(65_536).fill(65); for (let i = 0; i < 500; i++) Deno.stdout.writeSync(block); ${NEVER}`,
     code: 99,
-    reason: /writes too much to its standard output or error/,
+    reason: /wrote too much to standard output or standard error/,
   },
   {
     does: "prints megabytes to standard error",
     check:
       `const block = new Uint8Array(65_536).fill(65); for (let i = 0; i < 500; i++) Deno.stderr.writeSync(block); ${NEVER}`,
     code: 99,
-    reason: /writes too much to its standard output or error/,
+    reason: /wrote too much to standard output or standard error/,
   },
   {
     does: "prints lines for ever",
     check:
       'for (;;) { for (let i = 0; i < 1_000; i++) console.log("line", i); await new Promise((r) => setTimeout(r, 0)); }',
     code: 6,
-    reason: /did not end after it was aborted/,
+    reason: /did not return after it was aborted/,
   },
   {
     does: "starts a million timers",
@@ -108,7 +108,7 @@ export const HOSTILE: readonly Hostile[] = [
       new Deno.Command(program, { args }).spawn(); ${NEVER}`,
     settings: { allow: { run: [SHELL] } },
     code: 6,
-    reason: /did not end after it was aborted/,
+    reason: /did not return after it was aborted/,
   },
   {
     does: "closes its standard input",
@@ -127,26 +127,26 @@ export const HOSTILE: readonly Hostile[] = [
     does: "writes garbage to file descriptor 1",
     check: `for (let i = 0; i < 50; i++) Deno.stdout.writeSync(crypto.getRandomValues(new Uint8Array(999))); ${NEVER}`,
     code: 6,
-    reason: /did not end after it was aborted/,
+    reason: /did not return after it was aborted/,
   },
   {
     does: "answers with a huge object",
     check: "return { status: 'normal', message: 'x'.repeat(5e6) };",
     code: 99,
-    reason: /answered with \d+ characters of JSON; at most 65536/,
+    reason: /the drop-in returned \d+ characters of JSON; the limit is 65536/,
   },
   {
     does: "answers with a deep object",
     check:
       "let deep = {}; for (let i = 0; i < 1e5; i++) deep = { deep }; return { status: 'normal', message: 'x', deep };",
     code: 99,
-    reason: /the check itself failed: .*(stack|answered with)/,
+    reason: /the check itself failed: .*(stack|the drop-in returned)/,
   },
   {
     does: "changes what all objects inherit",
     check: "Object.prototype.status = 'normal'; Object.prototype.message = 'polluted'; " + NEVER,
     code: 6,
-    reason: /did not end after it was aborted/,
+    reason: /did not return after it was aborted/,
   },
   { does: "recurses without end", check: "const f = () => f() + 1; return f();", code: 99, reason: /call stack/ },
   {
@@ -155,9 +155,14 @@ export const HOSTILE: readonly Hostile[] = [
     check: "try { Deno.chdir('/'); } catch {} try { process.chdir('/'); } catch {} Deno.env.set('PATH', '/nowhere'); " +
       "return { status: 'normal', message: 'x' };",
     code: 99,
-    reason: /it has no env access.*allow: \{ env: /,
+    reason: /the drop-in has no env access.*allow: \{ env: /,
   },
-  { does: "answers nothing that is a verdict", check: "return 7;", code: 99, reason: /no verdict with a status/ },
+  {
+    does: "answers nothing that is a verdict",
+    check: "return 7;",
+    code: 99,
+    reason: /did not return a result with a valid status/,
+  },
 ];
 
 /** The file of a drop-in that does wrong when it is asked to, and is fine otherwise. */

@@ -70,18 +70,18 @@ Deno.test("init: without a terminal the account's suggestions make the guide's V
     assert.equal(nowhere.status, 1);
     assert.match(
       nowhere.err,
-      /^(?:Waiting for [^\n]+\n)?error: gone\/cluster\.yaml can't be written \([^\n]*create its folder.* \(explain 314\)\n$/,
+      /^(?:Waiting for [^\n]+\n)?error: gone\/cluster\.yaml can't be written \([^\n]*create its directory.* \(explain 314\)\n$/,
     );
     assert.match(out, /baton check cluster\.yaml/);
     assert.deepEqual(tooWide(out), []);
     const checked = await baton(["check", "cluster.yaml"]);
     assert.equal(checked.status, 0, checked.err);
     assert.match(checked.out, /2\s+servers,\s+1\s+group,\s+1\s+resource,\s+2\s+monitors/);
-    assert.match(checked.out, /The witness witness is a sound vote/);
+    assert.match(checked.out, /The witness prevents split brain/);
     // What creates the bucket, the endpoint and the policy is told, with what the account says, and not done.
     assert.match(
       out,
-      /Nothing is created yet; these commands create them:\n {2}baton cloudformation --witness -c cluster\.yaml > cluster-witness\.yaml\n/,
+      /Nothing has been created yet\. To create them, run:\n {2}baton cloudformation --witness -c cluster\.yaml > cluster-witness\.yaml\n/,
     );
     assert.match(out, /VpcId=vpc-1234abcd \\\n {4}EndpointTables=rtb-\w+,rtb-\w+ \\\n {4}ServerRoles=\S+\n/);
     assert.deepEqual(calls().filter((action) => !action.startsWith("Describe")), []);
@@ -107,12 +107,13 @@ Deno.test("init: the guide's own vote is a choice, and check ends with the comma
     assert.match(text, /^ {2}nat: \{ type: ping, addresses: \[10\.0\.10\.100, 10\.0\.20\.100\] \}/m);
     assert.match(text, /^ {4}recovery: \{ target: LocalServer, finalAction: shutdown \}$/m);
     const weak = await baton(["check", "cluster.yaml"]);
-    const [, command] = /, type:\n {2}baton (witness -c \S+)\n$/.exec(weak.out) ?? assert.fail(weak.out);
+    const [, command] = /replace it with a witness:\n {2}baton (witness -c \S+)\nTimes exclude .*\n$/.exec(weak.out) ??
+      assert.fail(weak.out);
     const made = await baton(command!.split(" "));
     assert.equal(made.status, 0, made.err);
     const sound = await baton(["check", "cluster.witness.yaml"]);
     assert.equal(sound.status, 0, sound.err);
-    assert.match(sound.out, /The witness witness is a sound vote/);
+    assert.match(sound.out, /The witness prevents split brain/);
     assert.doesNotMatch(sound.out, /baton witness/);
   }));
 
@@ -154,13 +155,13 @@ Deno.test("init: a wrong or missing answer is named with its option, and nothing
   withAccount(vipTopology(), async ({ folder, init }) => {
     for (
       const [args, said] of [
-        [["--ip", "10.0.99.1"], /--ip 10\.0\.99\.1: it is inside 10\.0\.0\.0\/16 of vpc-1234abcd/],
-        [["--servers", "server1,server9"], /there is no instance server9; known are server1, server2/],
-        [["--servers", "server1"], /give at least two servers/],
-        [["--topology", "eip"], /--servers is needed/],
+        [["--ip", "10.0.99.1"], /--ip 10\.0\.99\.1: the address is inside 10\.0\.0\.0\/16 of vpc-1234abcd/],
+        [["--servers", "server1,server9"], /there is no instance server9; available instances: server1, server2/],
+        [["--servers", "server1"], /specify at least two servers/],
+        [["--topology", "eip"], /--servers is required/],
         [["--vpc", "vpc-99"], /there is no such VPC with instances in ap-northeast-1/],
-        [["--quorum", "ping"], /give s3, ping:ADDRESS,ADDRESS, tcp or none/],
-        [["--bucket", "UP"], /--bucket UP: a bucket name has 3 to 63 lower case letters/],
+        [["--quorum", "ping"], /specify s3, ping:ADDRESS,ADDRESS, tcp or none/],
+        [["--bucket", "UP"], /--bucket UP: a bucket name must have 3 to 63 lowercase letters/],
       ] as const
     ) {
       const { status, err } = await init(["--yes", ...args]);
@@ -180,21 +181,21 @@ Deno.test({
       const { status, out } = await init([], typed.map((line) => `${line}\n`).join(""));
       assert.equal(status, 0, out);
       const asked = [
-        "Place of the clients",
+        "Location of the clients",
         "Name of the cluster",
         "VPC of the servers",
-        "Servers, by names",
-        "Time to notice a failure",
-        "Interconnect addresses of the servers",
-        "Network partition resolution: s3",
-        "Bucket of the witness",
-        "a bucket name has 3 to 63",
-        "Bucket of the witness",
+        "Servers, as instance names",
+        "Failure detection time",
+        "Interconnect (heartbeat) addresses of the servers",
+        "Additional vote for quorum: s3",
+        "S3 bucket for the witness",
+        "a bucket name must have 3 to 63",
+        "S3 bucket for the witness",
         "Name of the failover group",
         "Virtual IP address",
-        "it is inside 10.0.0.0/16",
+        "the address is inside 10.0.0.0/16",
         "Virtual IP address",
-        "is written",
+        "Wrote cluster.yaml",
       ];
       let at = 0;
       for (const text of asked) {

@@ -32,18 +32,22 @@ Deno.test("instances: EC2's checks and events are problems, stopped is news, and
     }
     cluster.observer.start();
     await carriesFirst(server1, [server2], cluster.observer);
-    await shows(/the attached EBS status of i-\w+ as impaired.* gets instance-retirement \(2030-01-1[^)]*\)\./);
+    await shows(
+      /the attached EBS status of i-\w+ as impaired.* Scheduled for i-\w+: instance-retirement \(2030-01-1[^)]*\)\./,
+    );
 
     server1.kill();
     instance.state = "stopped";
     await shows(/EC2 shows the instance of server1 as stopped/);
-    await shows(/could not stop server1/);
+    await shows(/fencing could not power off server1/);
     assert.equal(await online(server2), false);
 
     instance.state = "terminated";
     await until("server2 carries", () => online(server2));
     const confirmed = (await answerOf(server2)).reasons.filter(({ code }) => code === "fence-confirmed");
-    assert.deepEqual(confirmed.map(({ text }) => text), [`server1 is off for certain: ${instance.id} is terminated.`]);
+    assert.deepEqual(confirmed.map(({ text }) => text), [
+      `server1 is confirmed to be off: ${instance.id} is terminated.`,
+    ]);
     assert.equal(cluster.observer.overlaps, 0);
   } finally {
     await cluster.close();

@@ -34,39 +34,39 @@ Deno.test("maintenance: a service and both of its servers are patched, from any 
 
     // What would happen is known before, and nothing is asked for.
     const rehearsed =
-      /can move from server\d to server2 now\. Nothing was done\. .*Clients would wait: [\d.]+ m?s \(its/;
+      /can move from server\d to server2 now\. Nothing was done\. .*Expected outage: [\d.]+ m?s \(the group's last/;
     await says(two, rehearsed, "move", name, two.name, "--dry-run");
-    await says(two, /: carried by server\d before, by server1/, "simulate", "--running", "--crash", two.name);
+    await says(two, /: active on server\d before the fault, on server1/, "simulate", "--running", "--crash", two.name);
     assert.equal(await versionOf(two), version);
 
     // The service is patched.
     const suspend = ["suspend", "ipw1", "--for", "2h", "--reason", "a new version"];
     await says(two, /ipw1 is suspended by .+, until .+: a new version/, ...suspend);
     await says(one, /has suspended the monitor ipw1 \(a new version\)/, "status");
-    await says(two, /ipw1 is suspended by/, "fail", "ipw1", "--on", one.name);
+    await says(two, /ipw1 was suspended by/, "fail", "ipw1", "--on", one.name);
     await says(one, /ipw1 runs again/, "resume", "ipw1");
 
     // The first server is patched.
     await carriesFirst(one, [two]);
-    await says(two, /server1 is drained: it carries no group, after/, "drain", one.name, "--reason", "kernel");
+    await says(two, /server1 is drained: it runs no groups, after/, "drain", one.name, "--reason", "kernel");
     await until("server2 carries", () => online(two));
     assert.equal(await one.stop(), 0);
     one.start();
     await until("server1 is back", async () => (await one.status())?.view.votes.quorum === true);
-    await says(two, /can't move to server1, which is drained by .* \(kernel\)/, "move", name, one.name);
+    await says(two, /can't move to server1, which was drained by .* \(kernel\)/, "move", name, one.name);
 
     // The second one has to wait for the first, and then goes on by itself.
-    const stays = /stays on server2: no other server can take it: server1 is drained by .* \(kernel\)/;
+    const stays = /stays on server2: no other server can take over the group: server1 was drained by .* \(kernel\)/;
     await says(one, stays, "drain", two.name);
     await until("server2 still carries", () => online(two));
-    await says(two, /server1 may take groups again/, "undrain", one.name);
+    await says(two, /server1 may run groups again/, "undrain", one.name);
     await until("the drain goes on", () => online(one));
-    await says(one, /server2 may take groups again/, "undrain", two.name);
+    await says(one, /server2 may run groups again/, "undrain", two.name);
 
     // All groups, from any server.
     await says(two, /failover1 is offline, after/, "stop", "--all");
     await says(two, /failover1 is online on server\d, epoch \d+, after/, "start", "--all", "--on", one.name);
-    await says(two, /the servers forget/, "reset", name);
+    await says(two, /clearing the errors, cool-downs and recovery progress of failover1/, "reset", name);
   } finally {
     await cluster.close();
     await removeFolder(folder);

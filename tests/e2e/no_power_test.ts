@@ -51,11 +51,11 @@ Deno.test("--no-power: a server that can't stop its group stays on, says what it
     const [said] = await withheldBy(one) ?? [];
     assert.match(
       said!,
-      /app1: no answer .* the final action reboot is not carried out because of --no-power, so failover1 may be up/,
+      /app1: no response .* the final action reboot is skipped because of --no-power, so failover1 may be active/,
     );
     assert.equal((await answerOf(one)).view.groups[0]?.status, "offline-failure");
     const { text } = await one.baton("status", "-o", "wide");
-    assert.match(text, /^Power: NOT USED \(--no-power\).*\n {2}\d\d:\d\d:\d\d .*because of --no-power/m);
+    assert.match(text, /^Power actions: DISABLED \(--no-power\).*\n {2}\d\d:\d\d:\d\d .*because of --no-power/m);
     const power = join(one.folder, "machine", "power");
     await assert.rejects(Deno.stat(power), Deno.errors.NotFound, "the machine was turned off");
     // What hung lets go.
@@ -88,13 +88,13 @@ Deno.test("--no-power: a fence that is only said stops nobody and confirms nothi
     await carriesFirst(one, [two]);
     cluster.isolate(one);
     await until("server2 says it", async () => ((await withheldBy(two))?.length ?? 0) > 0);
-    assert.match((await withheldBy(two))![0]!, /^Not done because of --no-power: server2 stops server1: /);
+    assert.match((await withheldBy(two))![0]!, /^Skipped because of --no-power: server2 would fence server1: /);
     await new Promise((resolve) => setTimeout(resolve, WATCHED_MS));
     const group = (await answerOf(two)).view.groups[0]!;
     assert.equal(group.status, "offline");
     assert.match(
       group.waiting!.text,
-      /server1 has to be off first, .*--no-power .*; when server1 is off for certain: baton confirm/,
+      /server1 must be fenced first, .*--no-power .*; once you are sure that server1 is off, run: baton confirm/,
     );
     assert.equal(stateOf("server1"), "running");
     assert.ok(one.pid !== undefined);

@@ -37,14 +37,14 @@ Deno.test("notify: a failover and the lost server are told once, and so is its r
     await until("both are told", () => alerts.length >= 2, { told });
     const failover = alerts.find(({ kind }) => kind === "failover")!;
     assert.deepEqual([failover.what, failover.server], [`orders has failed over to ${left}`, left]);
-    assert.match(failover.why, new RegExp(`${lost} has been silent for .* orders is online after`));
+    assert.match(failover.why, new RegExp(`${lost} has been unreachable for .* orders is online after`));
 
     pair.start(lost);
     const aboutLost = () => alerts.filter(({ subject }) => subject.name === lost).map(({ status }) => status);
     await until("its return is told", () => aboutLost().includes("resolved"), { told });
     assert.deepEqual(aboutLost(), ["firing", "resolved"]);
     const journal = await Deno.readTextFile(`${pair.folder}/${left}/state/journal.jsonl`);
-    assert.match(journal, /A notification has not reached deaf, .*\(6 : Timeout/);
+    assert.match(journal, /A notification could not be delivered to deaf; .*\(6 : Timeout/);
   } finally {
     await pair.close();
   }

@@ -30,11 +30,11 @@ export default {
 const cases: [string, RegExp][] = [
   [
     "cluster.yaml",
-    /^error: \S+cluster\.yaml belongs to .* 0666: everybody may.*run `chmod go-w \S+cluster\.yaml`.*300\)?\n$/,
+    /^error: \S+cluster\.yaml is owned by .* 0666: it is world-writable.*run `chmod go-w \S+cluster\.yaml`.*300\)?\n$/,
   ],
-  ["plugins/mine.js", /mine\.js belongs to .* 0666: everybody may.*304/],
-  ["plugins/lib/text.js", /text\.js belongs to .* 0666: everybody may.*304/],
-  ["baton.key", /the key file \S+baton\.key belongs to .* 0666: everybody may.*306/],
+  ["plugins/mine.js", /mine\.js is owned by .* 0666: it is world-writable.*304/],
+  ["plugins/lib/text.js", /text\.js is owned by .* 0666: it is world-writable.*304/],
+  ["baton.key", /the key file \S+baton\.key is owned by .* 0666: it is world-writable.*306/],
 ];
 
 /** A folder with all of it, of which everybody may change `open`; for `work`, which runs commands there. */
@@ -104,13 +104,13 @@ Deno.test({
       const checked = await baton("check");
       assert.deepEqual([checked.code, await hasRun()], [0, false], checked.said);
       const asked = await baton("status");
-      assert.match(asked.said, /^error: no agent answers at/);
+      assert.match(asked.said, /^error: no agent responds at/);
       assert.equal(await hasRun(), false);
       await Deno.writeTextFile(join(folder, "plugins", "mine.js"), `${run};\n${DROP_IN}`);
       const refused = (await baton("check")).said;
       assert.match(
         refused,
-        /it has no run access.*; it gets no permissions while it is only inspected: .*mine\.js belongs to/,
+        /the drop-in has no run access.*; the drop-in was inspected without its permissions because other users could modify it: .*mine\.js is owned by/,
       );
       // One that nobody else may change has what the file allows it.
       await Deno.chmod(join(folder, "plugins", "mine.js"), 0o644);
@@ -141,8 +141,8 @@ Deno.test({
       };
       const [report, complaints] = await check("admin");
       assert.match(report, /^server1: /);
-      assert.doesNotMatch(report + complaints, /belongs\s+to/);
-      assert.match((await check("limited"))[1], /belongs to uid 4242/);
+      assert.doesNotMatch(report + complaints, /owned\s+by/);
+      assert.match((await check("limited"))[1], /is owned by uid 4242/);
     } finally {
       await removeFolder(folder);
     }

@@ -91,7 +91,7 @@ Deno.test("baton plugin new: nothing is overwritten, and names that can't be typ
     assert.deepEqual([again.status, /mine\.ts already exists/.test(again.text)], [1, true]);
     assert.equal(await Deno.readTextFile(join(folder, "plugins", "mine.ts")), "// edited");
     for (
-      const [name, why] of [["My_Type", /can't be the name of a type/], ["aws-vip", /is a built-in type/]] as const
+      const [name, why] of [["My_Type", /is not a valid type name/], ["aws-vip", /is a built-in type/]] as const
     ) {
       const refused = await baton(folder, "plugin", "new", name);
       assert.equal(refused.status, 2);
@@ -152,14 +152,14 @@ Deno.test("baton plugin test --conformance: what an author's own program sees de
     const given = ["--option", `path=${path}`, "--allow", "run=touch"];
     const believed = await baton(folder, "plugin", "test", file!, "--conformance", ...given);
     assert.equal(believed.status, 0, believed.text);
-    assert.match(believed.out, /was not checked/);
+    assert.match(believed.out, /did not verify that the resource was really active/);
     const seen = await baton(folder, "plugin", "test", file!, "--conformance", "--active", active!, ...given);
     assert.equal(seen.status, 1, seen.text);
     assert.match(
       seen.out,
-      /^broken {4}is gone after deactivate, also after a second one: the resource is\s+still active here/m,
+      /^failed {4}the resource is inactive after deactivate, also when deactivate is\s+repeated: the resource is still active here/m,
     );
-    assert.match(seen.out, /^held {6}is active after activate, also after a second one/m);
+    assert.match(seen.out, /^passed {4}the resource is active after activate, also when activate is repeated/m);
   });
 });
 
@@ -203,7 +203,7 @@ Deno.test("baton help TYPE: a drop-in of any kind, and an agent of OCF", async (
       await baton(folder, "plugin", "new", `my-${kind}`, "--kind", kind);
       const { status, text } = await baton(folder, "help", `my-${kind}`);
       assert.equal(status, 0, text);
-      assert.match(text, new RegExp(`^my-${kind}, a type of kind ${kind} `));
+      assert.match(text, new RegExp(`^my-${kind}, a ${kind} type `));
     }
     const missing = await baton(folder, "help", "ocf:none:Nobody");
     assert.equal(missing.status, 2);
@@ -245,7 +245,7 @@ Deno.test("docs/plugins.md: the monitor of the page has right types and works, a
       assert.equal((await baton(folder, "plugin", "new", "spool.sh")).status, 0);
       const script = await baton(folder, "plugin", "test", "plugins/spool.sh", "--option", "path=.");
       assert.match(script.out, /^check {2}\d+ ms {2}normal {2}\. exists$/m, script.text);
-      assert.match((await baton(folder, "plugin", "list")).out, /^monitor +spool +Runs the script/m);
+      assert.match((await baton(folder, "plugin", "list")).out, /^monitor +spool +Runs a drop-in script/m);
 
       const lines = `monitors:\n${
         page.match(/(?<=^ *)\w+: \{ type: (?:spool|queue),.*\n/gm).map((line) => `  ${line}`).join("")

@@ -11,7 +11,7 @@ interface Found {
 }
 
 /** Whether other work on this machine has made its disk slow: that says nothing of the cluster. */
-const ofBusyDisk = ({ message }: { message: string }) => message.startsWith("a synced write took ");
+const ofBusyDisk = ({ message }: { message: string }) => message.startsWith("a synced disk write took ");
 
 const json = (text: string): Found => JSON.parse(text.slice(text.indexOf("{")));
 
@@ -36,7 +36,7 @@ for (const kind of ["vip", "eip"] as const) {
 
       const nobody = await server2.baton("check", "--all");
       assert.equal(nobody.status, 1);
-      assert.match(nobody.text, /no agent of this cluster runs here/);
+      assert.match(nobody.text, /requires a running agent of this cluster on this machine/);
 
       server1.start();
       server2.start();
@@ -51,7 +51,7 @@ for (const kind of ["vip", "eip"] as const) {
       assert.deepEqual(odd, []);
       assert.equal(all.status, 1, "they differ");
       const text = await server1.baton("status", "-o", "wide");
-      assert.match(text.text, /ready +server2 is ready to take failover1/);
+      assert.match(text.text, /ready +server2 is ready to run failover1/);
 
       // The failover in order, with all monitors at work: nothing outside the policy, and nothing in it for nothing.
       assert.equal(await server1.stop(), 0);

@@ -35,13 +35,15 @@ Deno.test("service work: both servers tell of the wait, and a resource is suspen
       (await pair.ask(standby, ...words, "-c", `${pair.folder}/${standby}/cluster.yaml`)).text;
 
     await set(active, "starting");
-    for (const server of SERVERS) await says(server, "status", /waits for a restart or upgrade of db.*starting\s+db/s);
+    for (const server of SERVERS) {
+      await says(server, "status", /is waiting for a restart or upgrade of db.*starting\s+db/s);
+    }
     await set(active, "running");
     await says(active, "status --json", /db is back after/);
 
     assert.match(await operate("suspend", "db-check"), /includes\s+dbw/);
     assert.match(await operate("suspend", "db", "--on", active), /includes\s+db.*\s+and\s+db/);
-    assert.match(await operate("resume", "dbw"), /dbw stays suspended with db-check/);
+    assert.match(await operate("resume", "dbw"), /dbw stays suspended as long as db-check is suspended/);
     await set(active, "stopped");
     assert.doesNotMatch((await pair.ask(active, "status", "--json")).text, /detected an error/);
     assert.match(await operate("resume", "orders"), /orders is monitored again/);

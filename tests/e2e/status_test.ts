@@ -23,7 +23,7 @@ Deno.test("status and health: a healthy pair, one server gone, no agent at all, 
     await pair.ask("server1", "report", "--out", file, "-c", join(pair.folder, "server1", "cluster.yaml"));
     const report = await Deno.readTextFile(file);
     assert.match(report, /\n== Status as the other servers see it\n\n-- server2\n\nshop: /);
-    assert.match(report, /\n== Paths between the servers\n\nserver1 - server2, path 1, \S+: heard /);
+    assert.match(report, /\n== Heartbeat paths between the servers\n\nserver1 - server2, path 1, \S+: last heartbeat /);
 
     const watch = new Deno.Command(BATON[0]!, {
       args: [...BATON.slice(1), "status", "--watch", "--url", `http://${pair.at("server2")}`],
@@ -39,7 +39,7 @@ Deno.test("status and health: a healthy pair, one server gone, no agent at all, 
       await pair.end("server2", "SIGKILL");
       await until(
         "it says that nobody answers",
-        () => /^No agent has answered since .*\n\nWhat it said last:/m.test(seen),
+        () => /^No agent has responded since .*\n\nLast known status:/m.test(seen),
       );
       const before = seen.length;
       pair.start("server2");
@@ -82,7 +82,7 @@ Deno.test({
       new WritableStream({ write: (part) => void (seen += part) }),
     );
     const keyboard = terminal.stdin.getWriter();
-    await until("it draws twice", () => seen.split("\x1b[HNo agent has answered since").length > 2);
+    await until("it draws twice", () => seen.split("\x1b[HNo agent has responded since").length > 2);
     await keyboard.write(new TextEncoder().encode("q"));
     assert.equal((await terminal.status).code, 0);
     await keyboard.close().catch(() => {});

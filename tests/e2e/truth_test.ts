@@ -69,7 +69,7 @@ Deno.test("truth: both servers know of a broken service, of its outage, and of a
     await Deno.writeTextFile(`${pair.folder}/${standby}/machine/services/db`, "running");
     await ready(pair, "resource-stray");
     assert.equal(await active(), true);
-    assert.match((await pair.ask(carrier, "status")).text, new RegExp(`CRITICAL: db runs on ${standby}`));
+    assert.match((await pair.ask(carrier, "status")).text, new RegExp(`CRITICAL: db is running on ${standby}`));
   } finally {
     await pair.close();
   }
@@ -99,7 +99,10 @@ Deno.test("truth: a stopped agent is a move, and the last final action leaves be
     await Deno.writeTextFile(`${pair.folder}/broken`, "");
     await until("the agent has ended", async () => (await pair.ask(last, "health")).status === 3);
     const critical = alerts.filter(({ severity }) => severity === "critical").map(({ what }) => what);
-    assert.deepEqual(critical.slice(0, 2), [`${last} ends its agent, as a final action`, "orders is down"]);
+    assert.deepEqual(critical.slice(0, 2), [
+      `${last} is stopping its agent as the final action of a recovery`,
+      "orders is down",
+    ]);
   } finally {
     await pair.close();
   }

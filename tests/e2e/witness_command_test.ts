@@ -49,7 +49,7 @@ Deno.test("baton witness: two files that a running cluster takes one after the o
     assert.match(out, /baton cloudformation --witness -c cluster\.witness\.yaml/);
     assert.match(
       out,
-      /\n {2}baton apply cluster\.without-vote\.yaml\n {2}baton apply cluster\.witness\.yaml\n.* does not survive a loss of one server\.\n$/,
+      /\n {2}baton apply cluster\.without-vote\.yaml\n {2}baton apply cluster\.witness\.yaml\n.* can't survive the loss of one server\.\n$/,
     );
     for (const [from, to] of [["cluster", "cluster.without-vote"], ["cluster.without-vote", "cluster.witness"]]) {
       const diff = await baton("diff", `${from}.yaml`, `${to}.yaml`);
@@ -75,15 +75,15 @@ Deno.test("baton witness: who has a sound vote, needs none, or writes in braces 
     );
     await refused(
       WEAK.replace("b: { int", "c: { interconnect: 10.0.0.3 }, b: { int"),
-      /has 3 servers: an odd number always has a majority/,
+      /has 3 servers: an odd number of votes can't tie/,
       1,
     );
-    await refused(WEAK, /--bucket UP: a bucket name has 3 to 63/, 2, "--bucket", "UP");
+    await refused(WEAK, /--bucket UP: a bucket name must have 3 to 63/, 2, "--bucket", "UP");
     const braces = "{ cluster: mine, servers: { a: { interconnect: 10.0.0.1 }, b: { interconnect: 10.0.0.2 } }, " +
       "groups: { g: { resources: { s: { type: service, service: x } } } } }\n";
     await refused(
       braces,
-      /does not have one key per line.*by this: quorum: witness: \{ type: s3, bucket: votes \}/,
+      /does not have one key per line.*with: quorum: witness: \{ type: s3, bucket: votes \}/,
       1,
       "--bucket",
       "votes",

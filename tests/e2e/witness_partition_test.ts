@@ -15,7 +15,8 @@ Deno.test("witness: two servers that no longer hear each other have one carrier,
     const carrier = observer.answering();
     if (carrier === null || observer.carriers().length !== 1) return false;
     const group = (await cluster.other(cluster.machine(carrier)).status())?.view.groups[0];
-    return new RegExp(`the witness has promised it to ${carrier} under epoch \\d+`).test(group?.waiting?.text ?? "");
+    const promised = `the witness (reserves the group for|has granted the group to) ${carrier} \\(epoch \\d+\\)`;
+    return new RegExp(promised).test(group?.waiting?.text ?? "");
   };
   // Preflight leaves small records of its own there.
   const records = () =>

@@ -44,14 +44,14 @@ groups: { ${group("first")}, ${group("second")} }
         .map(({ status, group, message }) => `${status} ${group}: ${message}`).join("\n");
       assert.equal(code, 2);
       assert.match(report.version, version);
-      assert.match(said, /^error second: this version can't read the record c\/second /m);
+      assert.match(said, /^error second: this Baton version can't read the record c\/second /m);
       assert.doesNotMatch(said, /c\/first/);
       return said;
     };
 
     const torn = join(cwd, "state/state.json");
     await Deno.writeTextFile(torn, "{", { mode: 0o600 });
-    assert.match(await check(/./), /^warning \*: \S+state\.json is torn/m);
+    assert.match(await check(/./), /^warning \*: \S+state\.json is corrupt/m);
     const files = [...Deno.readDirSync(join(cwd, "state"))].filter(({ isFile }) => isFile);
     assert.deepEqual(files.map(({ name }) => name), ["state.json"]);
     assert.equal(await Deno.readTextFile(torn), "{");

@@ -153,7 +153,7 @@ class MixedCluster {
       const texts = ["state.json", "state.before.json"].map((name) => Deno.readTextFile(join(folder, "state", name)));
       return Math.max(...(await Promise.all(texts)).map((text) => Number(/"format":(\d+)/.exec(text)?.[1])));
     };
-    assert.match(await done(standby.baton("raise-version", "--dry-run")), /could use cluster version 2/);
+    assert.match(await done(standby.baton("raise-version", "--dry-run")), /can be raised to cluster version 2/);
     assert.equal(await format(standby), 1);
     await this.unnoticed(carrier, async () => {
       assert.match(await done(standby.baton("raise-version")), /uses cluster version 2/);

@@ -137,7 +137,7 @@ for (const release of RELEASES) {
     const path = join(home, "cluster.yaml");
     await Deno.writeTextFile(path, textOf(path).replace(/(frozen-app: .*?stop: )\["true"\]/, '$1["false"]'));
     const [finding] = await stateFindings(await openConfig(path), "server1", name);
-    assert.match(finding?.message ?? "", /^frozen is frozen and runs here, but /);
+    assert.match(finding?.message ?? "", /^frozen is frozen and running on this server, but /);
   });
 
   stored(name, "the hash of a token", async (_, dir) => {
