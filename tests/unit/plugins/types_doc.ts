@@ -12,12 +12,12 @@ import type { OptionSpec } from "../../../core/plugin/options.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 
 /** Where the lists begin; what stands above is written by hand. */
-export const MARK = "<!-- The lists below are made from the declarations of the types. -->";
+export const MARK = "<!-- The lists below are generated from the type declarations. -->";
 
 const KINDS: readonly (readonly [kind: PluginKind, title: string])[] = [
   ["resource", "Resources"],
   ["monitor", "Monitors"],
-  ["quorum", "Votes"],
+  ["quorum", "Witnesses and tie-breakers"],
   ["fence", "Fences"],
 ];
 
@@ -75,9 +75,10 @@ function symptomList(): string[] {
     "",
     "## Symptoms",
     "",
-    "A failure has a number, a message for people, and a symptom for programs: the `symptom` in `GET /api/v1/status`, in the " +
-    "journal and in `baton check --json`. `baton explain` finds the cause by it. In brackets: the numbers that it " +
-    "comes with.",
+    "Baton reports each failure with an error code, a human-readable message and a symptom. The symptom is a stable " +
+    "name that scripts can match: it is the `symptom` field in `GET /api/v1/status`, in the journal and in the " +
+    "output of `baton check --json`. `baton explain` uses it to find the likely cause. Each entry below shows a " +
+    "symptom, the error codes that it occurs with (in parentheses), and its possible causes.",
     "",
     ...lines,
   ];
@@ -95,16 +96,16 @@ function defaultOf(spec: OptionSpec): string {
 }
 
 function describe(spec: OptionSpec): string {
-  const words = spec.oneOf === undefined ? "" : ` (${spec.oneOf.map((word) => `\`${word}\``).join(", ")})`;
-  const own = spec.distinct ? "; no two servers may have the same" : "";
+  const words = spec.oneOf === undefined ? "" : ` (one of ${spec.oneOf.map((word) => `\`${word}\``).join(", ")})`;
+  const own = spec.distinct ? "; must be different for each server" : "";
   return `${spec.description}${words}${own}`;
 }
 
 /** The things that no two resources may share. */
 function claimsOf(plugin: Plugin): string[] {
   const said = (plugin.kind === "resource" ? plugin.claims ?? [] : []).map(({ what, options, within }) =>
-    `${what} (${options.map((name) => `\`${name}\``).join(", ")}), once ` +
-    (within === "cluster" ? "in the cluster" : "on each server")
+    `${what} (${options.map((name) => `\`${name}\``).join(", ")}), unique ` +
+    (within === "cluster" ? "across the cluster" : "on each server")
   );
   return said.length === 0 ? [] : ["", `Claims: ${said.join("; ")}.`];
 }
@@ -113,9 +114,9 @@ function claimsOf(plugin: Plugin): string[] {
 function timesOf(plugin: Plugin): [name: string, value: string, what: string][] {
   const { defaults = {} } = plugin as { defaults?: Record<string, number | string | undefined> };
   const names: Record<string, string> = {
-    activateTimeoutMs: "time to activate",
-    activateRetries: "retries of the activation",
-    deactivateTimeoutMs: "time to deactivate",
+    activateTimeoutMs: "activation timeout",
+    activateRetries: "activation retries",
+    deactivateTimeoutMs: "deactivation timeout",
     intervalMs: "interval",
     timeoutMs: "timeout",
     retries: "retries",
@@ -138,5 +139,5 @@ function timesOf(plugin: Plugin): [name: string, value: string, what: string][] 
 /** The default time of a tie-breaker or witness; undefined where the time means nothing. */
 function shorterThan(key: string, witness: boolean): string | undefined {
   if (!witness) return "the heartbeat interval if that is shorter";
-  return key === "intervalMs" ? undefined : "a quarter of the lease if that is shorter";
+  return key === "intervalMs" ? undefined : "a quarter of the lease time if that is shorter";
 }

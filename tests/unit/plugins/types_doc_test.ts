@@ -12,6 +12,6 @@ Deno.test("docs/types.md has every type, option and default as they are declared
   assert.equal(
     plain(await Deno.readTextFile(FILE)),
     plain(current),
-    "write it anew: BATON_WRITE_TYPES=1 deno test -A tests/unit/plugins/types_doc_test.ts && deno fmt docs/types.md",
+    "regenerate it: BATON_WRITE_TYPES=1 deno test -A tests/unit/plugins/types_doc_test.ts && deno fmt docs/types.md",
   );
 });
