@@ -5,11 +5,11 @@ import { subnetCidrsOf } from "../../../core/aws/shapes.ts";
 Deno.test("a call that its caller gave up says why, in whatever form that was given", () => {
   const call = { action: "DescribeVpcs", subject: "vpc-1234abcd" };
   const table: [unknown, RegExp][] = [
-    [new Error("the agent stops"), /was abandoned before an answer came: the agent stops$/],
-    [new RangeError(""), /was abandoned before an answer came: RangeError$/],
-    ["no longer needed", /was abandoned before an answer came: no longer needed$/],
-    [undefined, /was abandoned before an answer came: undefined$/],
-    [new DOMException("late", "TimeoutError"), /timed out: the caller's deadline passed before an answer came$/],
+    [new Error("the agent stops"), /was aborted before a response arrived: the agent stops$/],
+    [new RangeError(""), /was aborted before a response arrived: RangeError$/],
+    ["no longer needed", /was aborted before a response arrived: no longer needed$/],
+    [undefined, /was aborted before a response arrived: undefined$/],
+    [new DOMException("late", "TimeoutError"), /timed out: no response arrived before the operation's deadline$/],
   ];
   for (const [reason, said] of table) {
     const fault = abandonedFault(reason, call);

@@ -141,15 +141,15 @@ Deno.test("what is full, taken, held by others, attached to nothing or not possi
   assert.match(said("PrivateIpAddressLimitExceeded"), /instance type that supports more/);
   assert.match(said("Gateway.NotAttached"), /attach an internet gateway/);
   assert.match(said("Resource.AlreadyAssociated"), /has another Elastic IP.*privateIp/);
-  assert.match(said("InvalidIPAddress.InUse"), /find out what uses eipalloc-1 with eni-1 now/);
+  assert.match(said("InvalidIPAddress.InUse"), /find out what uses eipalloc-1 with eni-1 and release it there/);
   assert.match(said("UnsupportedOperation"), /does not support AssociateAddress/);
   // An Elastic IP of a NAT gateway: EC2 answers with the code for wrong credentials.
   const words = "You do not have permission to access the specified resource.";
-  assert.match(said("AuthFailure", words), /find out who holds eipalloc-1 .*NAT gateway/);
+  assert.match(said("AuthFailure", words), /find out what owns eipalloc-1 .*NAT gateway/);
   assert.doesNotMatch(said("AuthFailure", words), /credentials/);
   assert.match(
     said("OperationNotPermitted", "You are not allowed to manage 'ela-attach' attachments."),
-    /find out who holds .*load balancer/,
+    /find out what owns .*load balancer/,
   );
 });
 
@@ -167,7 +167,7 @@ Deno.test("a page of a proxy or portal is no answer of AWS, and certificates are
   assert.match(fault.message, /the certificate of the EC2 endpoint is not trusted/);
   assert.match(fault.remedy, /aws\.caBundle .*AWS_CA_BUNDLE/);
   const name = awsFault(Object.assign(new Error("no"), { code: "ERR_TLS_CERT_ALTNAME_INVALID" }), call);
-  assert.match(name.remedy, /for another name/);
+  assert.match(name.remedy, /for another host name/);
 });
 
 Deno.test("trying again is hopeless for what is certain and what is denied, not for credentials that are renewed", () => {

@@ -25,7 +25,7 @@ Deno.test("a role that gives nothing is named after three tries, and no role aft
   const never = client(Infinity);
   await assert.rejects(
     fetchCredentials(never, imds("baton"), 5_000, signal),
-    /the role baton is attached, but provides none/,
+    /the role baton is attached, but provides no credentials/,
   );
   assert.equal(never.count.asked, 3);
   const bare = client(Infinity);

@@ -31,6 +31,6 @@ Deno.test("a list is read page by page to its end, and one without an end is giv
   assert.deepEqual(three.asked, [undefined, "page 2", "page 3"]);
   assert.equal((await paged(50).list()).length, 50);
   const endless = paged(Infinity);
-  await assert.rejects(endless.list(), (error) => error instanceof Fault && /after 50 pages/.test(error.message));
+  await assert.rejects(endless.list(), (error) => error instanceof Fault && /more than 50 pages/.test(error.message));
   assert.equal(endless.asked.length, 50);
 });

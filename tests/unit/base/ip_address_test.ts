@@ -47,7 +47,7 @@ Deno.test("unusable: addresses that no server can have for others, and why", () 
   const kinds: [string, RegExp][] = [
     ["127.0.0.1", /loopback/],
     ["::1", /loopback/],
-    ["0.0.0.0", /not the address of a machine/],
+    ["0.0.0.0", /not a valid host address/],
     ["169.254.169.254", /link-local/],
     ["fe80::1", /link-local/],
     ["239.1.2.3", /multicast/],

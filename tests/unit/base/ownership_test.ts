@@ -24,14 +24,14 @@ const cases: [string, Parameters<typeof exposedAs>[1], Account, RegExp | undefin
     "another's",
     { uid: 4242, gid: 0, mode: 0o100600, ...FILE },
     ROOT,
-    /uid 4242 and has the mode 0600: anyone who can.*chown root \/x/,
+    /uid 4242 and has mode 0600: anyone with write access.*chown root \/x/,
   ],
   ["another's link", { uid: 4242, gid: 0, mode: 0o120777, ...FILE, isSymlink: true }, ROOT, /chown -h root \/x/],
   ["our link", { uid: 0, gid: 0, mode: 0o120777, ...FILE, isSymlink: true }, ROOT, undefined],
-  ["everybody's", { uid: 0, gid: 0, mode: 0o100666, ...FILE }, ROOT, /mode 0666: everybody.*chmod go-w \/x/],
-  ["a group's", { uid: 0, gid: 50, mode: 0o100664, ...FILE }, ROOT, /the group 50 may.*chmod g-w \/x/],
+  ["everybody's", { uid: 0, gid: 0, mode: 0o100666, ...FILE }, ROOT, /mode 0666: it is world-writable.*chmod go-w \/x/],
+  ["a group's", { uid: 0, gid: 50, mode: 0o100664, ...FILE }, ROOT, /writable by group 50.*chmod g-w \/x/],
   ["root's group's", { uid: 0, gid: 0, mode: 0o100664, ...FILE }, ROOT, undefined],
-  ["a folder of everybody's", { uid: 0, gid: 0, mode: 0o40777, ...FOLDER }, ROOT, /mode 0777: everybody/],
+  ["a folder of everybody's", { uid: 0, gid: 0, mode: 0o40777, ...FOLDER }, ROOT, /mode 0777: it is world-writable/],
   ["a sticky folder of everybody's", { uid: 0, gid: 0, mode: 0o41777, ...FOLDER }, ROOT, undefined],
 ];
 for (const [what, info, self, wanted] of cases) {
@@ -59,7 +59,7 @@ Deno.test("ownership: a file is as safe as the folders and links on the way to i
     await Deno.chmod(join(folder, "a"), 0o755);
     await Deno.chmod(file, 0o666);
     for (const path of [file, linked]) {
-      assert.match((await exposed(path, SELF))?.message ?? "", /file belongs to .* 0666/);
+      assert.match((await exposed(path, SELF))?.message ?? "", /file is owned by .* 0666/);
     }
   }));
 
@@ -73,6 +73,9 @@ Deno.test("ownership: links that go round in circles end", () =>
 
 Deno.test("ownership: the advice for a file in a user's home is to move it, and not to take the home away", () => {
   const info = { uid: 4242, gid: 4242, mode: 0o40755, isDirectory: true, isSymlink: false };
-  assert.match(adviceFor(exposedAs("/home/admin", info, ROOT)!), /move it out of that home folder.* \/etc\/baton/);
+  assert.match(
+    adviceFor(exposedAs("/home/admin", info, ROOT)!),
+    /move the file out of that home directory.* \/etc\/baton/,
+  );
   assert.match(adviceFor(exposedAs("/srv/baton", info, ROOT)!), /run `chown root \/srv\/baton`/);
 });

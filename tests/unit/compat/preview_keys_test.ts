@@ -10,8 +10,8 @@ Deno.test("preview: an old key is read as the new one, and a warning in its line
   assert.deepEqual([old.emergencyStop, old.timing.leaseMs], ["reboot", 4_500]);
   assert.deepEqual({ ...old, warnings: [], digest: "" }, { ...today, digest: "" });
   assert.deepEqual(warningLines("f", text, old.warnings), [
-    "f:2: emergencyStop: is the new name of selfFence, which goes on working",
-    "f:3: timing.lease: is the new name of timing.permit, which goes on working",
+    "f:2: emergencyStop: is the new name of selfFence, which still works",
+    "f:3: timing.lease: is the new name of timing.permit, which still works",
   ]);
 });
 
@@ -19,7 +19,7 @@ Deno.test("preview: a mistake is reported by the name that the file has, and bot
   const [wrong] = await problemsOf(yaml({ top: "selfFence: explode" }));
   assert.match(wrong!, /^cluster.yaml:2:12: selfFence: /);
   const [twice] = await problemsOf(yaml({ top: "emergencyStop: reboot\nselfFence: shutdown" }));
-  assert.match(twice!, /^cluster.yaml:3:1: selfFence: is here for the second time; .* line 2/);
+  assert.match(twice!, /^cluster.yaml:3:1: selfFence: is a duplicate key; .* line 2/);
   const [elsewhere] = await problemsOf(yaml({ top: "aws: { permit: 1s }" }));
   assert.match(elsewhere!, /aws.permit: is not a known key/);
 });

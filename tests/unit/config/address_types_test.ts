@@ -71,16 +71,16 @@ const refused: readonly (readonly [options: string, problem: RegExp])[] = [
   [`type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, assumeRole: [baton-routes], ${ENIS}`, /must be the ARN of a role/],
   [
     `type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, tables: [rtb-1], assumeRole: ["${ROLE} rtb-1"], ${ENIS}`,
-    /rtb-1 is named twice/,
+    /rtb-1 is listed more than once/,
   ],
   [`type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, sourceDestCheck: "off", ${ENIS}`, /must be one of warn, disable/],
   [`type: aws-eip, allocation: eipalloc-1, privateIp: "fd00::1", ${ENIS}`, /needs an IPv4 address/],
   [`type: aws-secondary-ip, ip: 127.0.0.5, ${ENIS}`, /loopback/],
   ["type: aws-dns, zone: Z1, name: db.example.com, value: db2", /an A record needs an IPv4 address/],
   ["type: aws-dns, zone: example.com, name: db.example.com, value: 10.0.0.1", /must be the id of a hosted zone/],
-  ["type: aws-dns, zone: Z1, name: db.example.com, value: 10.0.0.1, ttl: 1.5s", /whole seconds/],
+  ["type: aws-dns, zone: Z1, name: db.example.com, value: 10.0.0.1, ttl: 1.5s", /a whole number of seconds/],
   ["type: floating-ip, ip: fe80::1", /link-local/],
-  ["type: floating-ip, ip: 192.0.2.20, announcements: 0", /is less than 1/],
+  ["type: floating-ip, ip: 192.0.2.20, announcements: 0", /must be at least 1/],
 ];
 for (const [options, problem] of refused) {
   Deno.test(`refused: ${options.slice(0, 100)}`, async () => {

@@ -25,7 +25,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   "a tab": ["cluster: c\n\tkey: x", "2:1: can't be parsed as YAML: Tabs are not allowed as indentation"],
   "two documents": [
     "cluster: c\n---\nx: 1",
-    "2:1: can't be parsed as YAML: more than one document; remove the line ---",
+    "2:1: can't be parsed as YAML: the file contains more than one YAML document; remove the line ---",
   ],
   "an unknown tag": [
     yaml({ top: "key: !secret x" }),
@@ -33,13 +33,15 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "an alias without anchor": [
     monitor("m: *nothing"),
-    "7:6: monitors.m: *nothing refers to nothing; put &nothing before the value that it means",
+    "7:6: monitors.m: the alias *nothing has no anchor; put &nothing before the value that it refers to",
   ],
   "everything missing": [
     "key: k",
     "1:1: cluster: is missing: the name of the cluster",
-    "1:1: servers: is missing: the servers, 1 to 32, by name; `a: 10.0.1.10` is short for its interconnect",
-    "1:1: groups: is missing: the failover groups, by name",
+    "1:1: servers: is missing: the 1 to 32 servers of the cluster, by name; `a: 10.0.1.10` is short for `a: { " +
+    "interconnect: 10.0.1.10 }`",
+    "1:1: groups: is missing: failover groups, by name; the resources of a group run on one server and fail over " +
+    "together",
   ],
   "unknown keys": [
     yaml({ top: "timming: fast\ncolour: red" }),
@@ -50,26 +52,26 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "a key twice": [
     yaml({ top: "key: a\nkey: b" }),
-    "3:1: key: is here for the second time; remove this one or the one in line 2",
+    "3:1: key: is a duplicate key; remove it here or in line 2",
   ],
   "wrong types": [
     yaml({ top: "key: 5\nstatus: 7711\naws: { region: tokyo, timeout: 5 }\nemergencyStop: [reboot]\nstate:" }),
-    "2:6: key: must be text: put quotes around it (it is 5)",
-    "3:9: status: must be text: put quotes around it (it is 7711)",
-    '4:16: aws.region: must be a region like ap-northeast-1 (it is "tokyo")',
-    "4:32: aws.timeout: has no unit: write a number with its unit, like 500ms, 5s or 2m (it is 5)",
-    '5:16: emergencyStop: must be text (it is ["reboot"])',
-    "6:1: state: has no value; give one (folder for state and journal; default /var/lib/baton, on Windows " +
-    "%ProgramData%\\baton) or remove the key",
+    "2:6: key: must be a string: put quotes around it (got 5)",
+    "3:9: status: must be a string: put quotes around it (got 7711)",
+    '4:16: aws.region: must be a region like ap-northeast-1 (got "tokyo")',
+    "4:32: aws.timeout: has no unit: use a number with a unit, such as 500ms, 5s or 2m (got 5)",
+    '5:16: emergencyStop: must be a string (got ["reboot"])',
+    "6:1: state: has no value; remove the key, or set it: directory for the agent's state and journal; default: " +
+    "/var/lib/baton, or %ProgramData%\\baton on Windows",
   ],
   "a map for a value": [
     yaml({ top: "key: { a: 1 }" }),
-    "2:6: key: is a map of keys; it must be a value: file with the key that all servers share, relative to this file; " +
-    "default baton.key",
+    "2:6: key: is a map of keys; it must be a plain value: file with the secret cluster key that all servers share, " +
+    "relative to cluster.yaml; default: baton.key",
   ],
   "a word that is nearly right": [
     yaml({ top: "emergencyStop: rebot" }),
-    '2:16: emergencyStop: must be one of stop-service, shutdown, reboot (it is "rebot"); did you mean reboot?',
+    '2:16: emergencyStop: must be one of stop-service, shutdown, reboot (got "rebot"); did you mean reboot?',
   ],
   "exclusions": [
     yaml({
@@ -77,8 +79,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     }),
     "2:11: survivor: there is no server server9; did you mean server1?",
     "4:20: exclusions.apart.groups: there is no group h; did you mean g?",
-    "5:20: exclusions.alone.groups: a rule needs two groups or more; one alone excludes nothing",
-    '5:34: exclusions.alone.kind: must be one of normal, absolute (it is "total")',
+    "5:20: exclusions.alone.groups: an exclusion rule requires at least two different groups",
+    '5:34: exclusions.alone.kind: must be one of normal, absolute (got "total")',
   ],
   "monitors that can't say whether a standby is healthy": [
     yaml({
@@ -86,14 +88,14 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
       monitors: "monitors:\n  m: { type: aws-az, zone: z }\n" +
         "  n: { type: aws-az, zone: z, timing: active, recovery: { target: g } }",
     }),
-    "7:30: groups.g.healthy.monitors.2: n runs only where its target is active, so it can't check a standby " +
-    "server; set its timing to always",
+    "7:30: groups.g.healthy.monitors.2: the monitor n runs only where its recovery target is active, so it can't " +
+    "check a standby; set its timing to always",
     "7:33: groups.g.healthy.monitors.3: there is no monitor o; did you mean m?",
   ],
   "a name that is none": [
     monitor('"a b": { type: aws-az, zone: z }'),
-    "7:3: monitors.a b: can't be a name; it must be a name of letters, digits, dots, dashes and underscores, at most " +
-    "63 long, a letter or digit first",
+    "7:3: monitors.a b: is not a valid name; it must be a name of at most 63 letters, digits, dots, dashes and " +
+    "underscores that starts with a letter or digit",
   ],
   "interconnects": [
     yaml({
@@ -101,47 +103,48 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
         "  c: { hostname: x }\n  d: 5\n  e: { interconnect: 10.0.0.2:70000 }\n  f: { interconnect: 0.0.0.0 }",
       quorum: "",
     }),
-    '4:33: servers.a.interconnect.2: "host1" is not an IP address; write an IP address like 10.0.110.10, with a ' +
-    "port 10.0.110.10:7710 or [fd00::1]:7710",
-    "5:22: servers.b.interconnect: 10.0.0.1:7710 is already an address of a; each server has its own",
-    "6:3: servers.c.interconnect: is missing: IP addresses for heartbeats, preferred one first; with :port if it is not 7710",
-    "7:6: servers.d: value 1 of the list must be text: put quotes around it (it is 5)",
-    "8:22: servers.e.interconnect: port 70000 does not exist; give 1 to 65535",
-    "9:22: servers.f.interconnect: other servers can't send to 0.0.0.0; write an IP address like 10.0.110.10, with a port 10.0.110.10:7710 " +
-    "or [fd00::1]:7710",
+    '4:33: servers.a.interconnect.2: "host1" is not an IP address; use an address such as 10.0.110.10, or with a ' +
+    "port, 10.0.110.10:7710 or [fd00::1]:7710",
+    "5:22: servers.b.interconnect: 10.0.0.1:7710 is already an address of a; each server needs its own address",
+    "6:3: servers.c.interconnect: is missing: the server's IP addresses for heartbeats, in order of preference; " +
+    "append :PORT to use a port other than 7710",
+    "7:6: servers.d: value 1 of the list must be a string: put quotes around it (got 5)",
+    "8:22: servers.e.interconnect: 70000 is not a valid port; use 1 to 65535",
+    "9:22: servers.f.interconnect: other servers can't send heartbeats to 0.0.0.0; use an address such as " +
+    "10.0.110.10, or with a port, 10.0.110.10:7710 or [fd00::1]:7710",
   ],
   "the port of the interconnect": [
     yaml({ top: "status: 0.0.0.0:7710" }),
-    "2:9: status: the interconnect already uses port 7710 there, also for TCP; choose another",
+    "2:9: status: the interconnect already uses port 7710 (UDP and TCP) on that address; choose another port",
   ],
   "one address in two spellings": [
     yaml({ servers: 'servers:\n  a: { interconnect: "fd00:0::1" }\n  b: { interconnect: "[FD00::1]:7710" }' }),
-    "5:22: servers.b.interconnect: [fd00::1]:7710 is already an address of a; each server has its own",
+    "5:22: servers.b.interconnect: [fd00::1]:7710 is already an address of a; each server needs its own address",
   ],
   "no servers": [
     "cluster: c\nservers: {}\ngroups: { g: { resources: { a: { type: script, start: [a], stop: [b] } } } }",
-    "2:10: servers: has no server; give 1 to 32",
+    "2:10: servers: is empty; define 1 to 32 servers",
   ],
   "too many servers": [
     yaml({
       servers: "servers:\n" +
         Array.from({ length: 33 }, (_, n) => `  s${n}: { interconnect: 10.0.1.${n + 1} }`).join("\n"),
     }),
-    "3:1: servers: has 33 servers; give 1 to 32",
+    "3:1: servers: has 33 servers, but the limit is 32",
   ],
   "timing that is not safe": [
     yaml({ top: "timing: { detection: 8s, lease: 7s }" }),
-    "2:22: timing.detection: two servers could carry at once: (lease 7 s + pause 800 ms + stop 3.2 s) * 1.001 / " +
-    "0.999 is more than the detection time 8 s; a detection time of 11.1 s would be safe",
+    "2:22: timing.detection: this timing allows a split brain: (lease 7 s + pause 800 ms + stop 3.2 s) * 1.001 / " +
+    "0.999 for clock drift exceeds the detection time 8 s; a detection time of 11.1 s would be safe",
   ],
   "timing that is not live": [
     yaml({ top: "timing:\n  interval: 3s", quorum: "" }),
     "3:13: timing.interval: a healthy server would lose its lease: heartbeat interval 3 s * 4 + round trip 50 ms = 12.05 s " +
-    "is not less than the lease 5 s; an interval of 1.2 s would do",
+    "is not less than the lease 5 s; an interval of 1.2 s would be short enough",
   ],
   "timing that is no preset": [
     yaml({ top: "timing: fats" }),
-    '2:9: timing: must be one of fast, standard, relaxed (it is "fats"); did you mean fast?',
+    '2:9: timing: must be one of fast, standard, relaxed (got "fats"); did you mean fast?',
   ],
   "timing as a list": [
     yaml({ top: "timing: [8s]" }),
@@ -149,43 +152,48 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "timing out of range": [
     yaml({ top: "timing: { detection: 0.4s }" }),
-    '2:22: timing.detection: is less than 500 ms (it is "0.4s")',
+    '2:22: timing.detection: must be at least 500 ms (got "0.4s")',
   ],
   "a tie-breaker that is asked too rarely": [
     yaml({ quorum: "quorum:\n  nat: { type: ping, targets: [10.0.0.9], interval: 5s }" }),
-    "5:53: quorum.nat.interval: a server that only the tie-breaker confirms would lose its lease: interval 5 s + " +
-    "timeout 1 s + heartbeat interval 1 s is not less than the lease 5 s; use 1 s for each",
+    "5:53: quorum.nat.interval: a server that depends on the tie-breaker for quorum would lose its lease: interval 5 " +
+    "s + timeout 1 s + heartbeat interval 1 s must be less than the lease of 5 s; set both interval and timeout to " +
+    "1 s",
   ],
   "a tie-breaker that is asked often enough but for the heartbeat that its answer is counted from": [
     yaml({ quorum: "quorum:\n  nat: { type: ping, targets: [10.0.0.9], interval: 2500ms, timeout: 1500ms }" }),
-    "5:53: quorum.nat.interval: a server that only the tie-breaker confirms would lose its lease: interval 2.5 s " +
-    "+ timeout 1.5 s + heartbeat interval 1 s is not less than the lease 5 s; use 1 s for each",
+    "5:53: quorum.nat.interval: a server that depends on the tie-breaker for quorum would lose its lease: interval " +
+    "2.5 s + timeout 1.5 s + heartbeat interval 1 s must be less than the lease of 5 s; set both interval and " +
+    "timeout to 1 s",
   ],
   "two witnesses": [
     yaml({ quorum: "quorum:\n  one: { type: store, bucket: b }\n  two: { type: store, bucket: c }" }),
-    "6:3: quorum.two: two is a second witness beside one, but a cluster can have only one; remove one of them",
+    "6:3: quorum.two: two is a second witness in addition to one, but a cluster can have only one; remove one of them",
   ],
   "a witness and a tie-breaker": [
     yaml({ quorum: "quorum:\n  s: { type: store, bucket: b }\n  nat: { type: ping, targets: [10.0.0.9] }" }),
-    "6:3: quorum.nat: s is a witness and nat a tie-breaker, but a cluster can't have both: both sides of a partition " +
-    "could get the tie-breaker's weak vote, and the witness's vote would then prove nothing; keep the witness, or the tie-breakers",
+    "6:3: quorum.nat: s is a witness and nat is a tie-breaker, but a cluster can't have both: both sides of a " +
+    "network partition could get the tie-breaker's vote, so the witness could no longer prevent split brain; keep " +
+    "either the witness or the tie-breakers",
   ],
   "tie-breakers and a witness": [
     yaml({
       quorum: "quorum:\n  nat: { type: ping, targets: [10.0.0.9] }\n  gw: { type: ping, targets: [10.0.0.8] }\n" +
         "  s: { type: store, bucket: b }",
     }),
-    "7:3: quorum.s: s is a witness and nat a tie-breaker, but a cluster can't have both: both sides of a partition " +
-    "could get the tie-breaker's weak vote, and the witness's vote would then prove nothing; keep the witness, or the tie-breakers",
+    "7:3: quorum.s: s is a witness and nat is a tie-breaker, but a cluster can't have both: both sides of a network " +
+    "partition could get the tie-breaker's vote, so the witness could no longer prevent split brain; keep either " +
+    "the witness or the tie-breakers",
   ],
   "an interval of a witness": [
     yaml({ quorum: "quorum:\n  s: { type: store, bucket: b, interval: 1s }" }),
-    "5:42: quorum.s.interval: has no meaning for a witness, which is asked when its vote is needed; remove it",
+    "5:42: quorum.s.interval: does not apply to a witness, which is contacted whenever its vote is needed; remove " +
+    "this key",
   ],
   "a witness that is waited for too long": [
     yaml({ quorum: "quorum:\n  s: { type: store, bucket: b, timeout: 2500ms }" }),
-    "5:41: quorum.s.timeout: a read and a write would outlive the lease: 2 * timeout 2.5 s is not less than the lease " +
-    "5 s; use 1.25 s",
+    "5:41: quorum.s.timeout: the lease could expire during one read and one write of the witness: 2 * timeout 2.5 s " +
+    "must be less than the lease of 5 s; set timeout to 1.25 s",
   ],
   "a witness without its options": [
     yaml({ quorum: "quorum:\n  s: { type: store }" }),
@@ -193,62 +201,64 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "the name of a witness": [
     yaml({ quorum: "quorum:\n  g: { type: store, bucket: b }" }),
-    "6:11: groups.g: the group g has the same name as the witness in line 5; names are unique in the cluster",
+    "6:11: groups.g: the group g has the same name as the witness in line 5; names must be unique in the cluster",
   ],
   "tieBreaker without tie-breakers": [
     yaml({ top: "tieBreaker: all", quorum: "" }),
-    "2:1: tieBreaker: says how tie-breakers count together, but quorum has none; remove the key, or add " +
+    "2:1: tieBreaker: applies only to tie-breakers, but quorum defines none; remove this key, or add " +
     "tie-breakers",
   ],
   "tieBreaker with a witness": [
     yaml({ top: "tieBreaker: any", quorum: "quorum: { s: { type: store, bucket: b } }" }),
-    "2:1: tieBreaker: says how tie-breakers count together, but quorum has none; remove the key, or add " +
+    "2:1: tieBreaker: applies only to tie-breakers, but quorum defines none; remove this key, or add " +
     "tie-breakers",
   ],
   "tieBreaker beside a device that can't be read": [
     yaml({ top: "tieBreaker: most", quorum: "quorum: { nat: { type: pong } }" }),
-    '2:13: tieBreaker: must be one of any, all (it is "most")',
+    '2:13: tieBreaker: must be one of any, all (got "most")',
     "4:24: quorum.nat.type: there is no quorum type pong: did you mean ping?",
   ],
-  "no groups": [yaml({ groups: "groups: {}" }), "5:9: groups: has no group; give at least one"],
+  "no groups": [yaml({ groups: "groups: {}" }), "5:9: groups: is empty; define at least one group"],
   "groups without content": [
     yaml({ groups: "groups:\n  g: { resources: {} }\n  h: { servers: [], resources: }\n  i: {}\n  j:" }),
-    "6:19: groups.g.resources: has no resource; give at least one",
-    "7:17: groups.h.servers: is an empty list: give at least one value",
-    "7:21: groups.h.resources: is empty; it must be a map of names: the resources by name, in the order of " +
-    "activation; they are deactivated in reverse",
-    "8:3: groups.i.resources: is missing: the resources by name, in the order of activation; they are " +
-    "deactivated in reverse",
+    "6:19: groups.g.resources: is empty; define at least one resource",
+    "7:17: groups.h.servers: is an empty list: specify at least one value",
+    "7:21: groups.h.resources: is empty; it must be a map of names: the group's resources, by name; they start in " +
+    "the listed order and stop in reverse order",
+    "8:3: groups.i.resources: is missing: the group's resources, by name; they start in the listed order and stop in " +
+    "reverse order",
     "9:3: groups.j: is empty; it must be a map of keys: a failover group",
   ],
   "unknown servers": [
     yaml({ groups: `groups:\n  g:\n    servers: [server1, sever2, server1]\n    resources: { a: { ${SCRIPT} } }` }),
     "7:24: groups.g.servers.2: there is no server sever2; did you mean server2?",
-    "7:32: groups.g.servers.3: server1 is here twice; keep one of them",
+    "7:32: groups.g.servers.3: server1 is listed twice; remove the duplicate",
   ],
   "a resource twice": [
     group(`a: { ${SCRIPT} }\n      a: { ${SCRIPT} }`),
-    "9:7: groups.g.resources.a: is here for the second time; remove this one or the one in line 8",
+    "9:7: groups.g.resources.a: is a duplicate key; remove it here or in line 8",
   ],
   "one name for several things": [
     group(`g: { ${SCRIPT} }`) + "monitors: { g: { type: aws-az, zone: z }, nat: { type: aws-az, zone: z } }",
-    "8:7: groups.g.resources.g: the resource g has the same name as the group in line 6; names are unique in the cluster",
-    "9:13: monitors.g: the monitor g has the same name as the group in line 6; names are unique in the cluster",
-    "9:43: monitors.nat: the monitor nat has the same name as the tie-breaker in line 4; names are unique in the " +
+    "8:7: groups.g.resources.g: the resource g has the same name as the group in line 6; names must be unique in the " +
+    "cluster",
+    "9:13: monitors.g: the monitor g has the same name as the group in line 6; names must be unique in the cluster",
+    "9:43: monitors.nat: the monitor nat has the same name as the tie-breaker in line 4; names must be unique in the " +
     "cluster",
   ],
   "the name of a companion": [
     group(`v1: { ${VIP}, eni: eni-1 }`) + "monitors: { vw1: { type: aws-az, zone: z } }",
-    "8:7: groups.g.resources.v1.monitor: the companion monitor vw1 has the same name as the monitor in line 9; " +
-    "names are unique in the cluster",
+    "8:7: groups.g.resources.v1.monitor: the automatic monitor vw1 has the same name as the monitor in line 9; " +
+    "names must be unique in the cluster",
   ],
   "a reserved name": [
     group(`LocalServer: { ${SCRIPT} }`),
-    "8:7: groups.g.resources.LocalServer: LocalServer means the server itself as a recovery target; choose another name",
+    "8:7: groups.g.resources.LocalServer: the name LocalServer is reserved for the server itself as a recovery " +
+    "target; choose another name",
   ],
   "no type": [
     group("a: { start: [a] }"),
-    "8:7: groups.g.resources.a.type: is missing: a built-in type, or the name of a drop-in",
+    "8:7: groups.g.resources.a.type: is missing: resource type: a built-in type, or the name of a drop-in",
   ],
   "an unknown type": [
     group("a: { type: scirpt, start: [a] }"),
@@ -265,7 +275,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "a VIP with a prefix": [
     group("v1: { type: aws-vip, ip: 10.1.0.20/24, vpc: v, eni: eni-1 }"),
-    "8:32: groups.g.resources.v1.ip: write the address without its prefix: 10.1.0.20",
+    "8:32: groups.g.resources.v1.ip: must be an address without a prefix length: 10.1.0.20",
   ],
   "an option that is missing": [
     group(`v1: { ${VIP} }`),
@@ -273,7 +283,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "an option that is missing for one server": [
     group(`v1: { ${VIP}, individually: { server2: { eni: eni-2 } } }`),
-    "8:7: groups.g.resources.v1.eni: is missing for server1; give it here for all servers, or in " +
+    "8:7: groups.g.resources.v1.eni: is missing for server1; set it here for all servers, or under " +
     "individually.server1: network interface",
   ],
   "overrides": [
@@ -282,9 +292,9 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     ),
     "8:79: groups.g.resources.v1.individually.sever2: there is no server sever2; did you mean server2?",
     "8:114: groups.g.resources.v1.individually.server2.enni: is not a known key; did you mean eni?",
-    "8:127: groups.g.resources.v1.individually.server2.type: is the same for all servers; only options of the type can " +
-    "differ",
-    "8:141: groups.g.resources.v1.individually.server2.eni: must be text: put quotes around it (it is 4)",
+    "8:127: groups.g.resources.v1.individually.server2.type: must be the same on all servers; only the options of " +
+    "the type can be set under individually",
+    "8:141: groups.g.resources.v1.individually.server2.eni: must be a string: put quotes around it (got 4)",
   ],
   "the plugin's own rules": [
     group("v1: { type: aws-vip, ip: 10.9.9.9, vpc: v, eni: eni-1, individually: { server2: { ip: 10.1.0.20 } } }"),
@@ -292,23 +302,23 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "a plugin that throws": [
     group("a: { type: throwing }"),
-    "8:7: groups.g.resources.a: validate of its plugin failed: oh no",
+    "8:7: groups.g.resources.a: the plugin's validate function failed: oh no",
   ],
   "a plugin with the name of a common key": [
     group("a: { type: clash }"),
-    "8:18: groups.g.resources.a.type: the type clash declares an option monitor, which every resource has already; " +
-    "rename it in the plugin",
+    "8:18: groups.g.resources.a.type: the type clash declares the option monitor, which is a reserved key of every " +
+    "resource; rename the option in the plugin",
   ],
   "deadlines and final actions": [
     group(`a: { ${SCRIPT}, activation: { timeout: 0s, retries: -1 }, deactivation: { finalAction: stop-group } }`),
-    '8:72: groups.g.resources.a.activation.timeout: is less than 100 ms (it is "0s")',
-    "8:85: groups.g.resources.a.activation.retries: is less than 0 (it is -1)",
-    "8:120: groups.g.resources.a.deactivation.finalAction: must be one of none, stop-service, shutdown, reboot (it is " +
+    '8:72: groups.g.resources.a.activation.timeout: must be at least 100 ms (got "0s")',
+    "8:85: groups.g.resources.a.activation.retries: must be at least 0 (got -1)",
+    "8:120: groups.g.resources.a.deactivation.finalAction: must be one of none, stop-service, shutdown, reboot (got " +
     '"stop-group")',
   ],
   "a companion that is none": [
     group(`a: { ${SCRIPT}, monitor: { interval: 5s } }`),
-    "8:49: groups.g.resources.a.monitor: the type script has no monitor of its own; remove the key, or add a " +
+    "8:49: groups.g.resources.a.monitor: the type script has no automatic monitor; remove this key, or define a " +
     "monitor under monitors",
   ],
   "companion settings": [
@@ -316,8 +326,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     "8:74: groups.g.resources.v1.monitor.deeep: is not a known key; did you mean deep?",
     "8:87: groups.g.resources.v1.monitor.timing: is not a known key; the known keys are interval, timeout, " +
     "retries, successes, startDelay, recovery, ip, settle, deep",
-    "8:113: groups.g.resources.v1.monitor.recovery: a companion runs where its target is active; set the group g " +
-    "or one of its resources as target",
+    "8:113: groups.g.resources.v1.monitor.recovery: a resource's automatic monitor runs only where its recovery " +
+    "target is active; set recovery.target to the group g or one of its resources",
   ],
   "recovery targets": [
     monitor(
@@ -325,19 +335,19 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
         "  n: { type: aws-az, zone: z, recovery: { target: nat } }",
     ),
     "7:51: monitors.m.recovery.target: there is no group or resource ap; did you mean app?",
-    "8:51: monitors.n.recovery.target: nat is not a group or resource, but the tie-breaker in line 4; give " +
-    "LocalServer, all groups, or a group or resource",
+    "8:51: monitors.n.recovery.target: nat is not a group or resource, but the tie-breaker in line 4; use " +
+    "LocalServer, all groups, or the name of a group or resource",
   ],
   "recovery of the server itself": [
     monitor("m: { type: aws-az, zone: z, recovery: { failovers: 1, finalAction: stop-group } }"),
-    "7:54: monitors.m.recovery.failovers: is 1, but a server can't be reactivated or moved; set it to 0, or name a " +
-    "group or resource as target",
-    "7:70: monitors.m.recovery.finalAction: stop-group needs a group; name a group or resource as target, or use " +
-    "stop-service",
+    "7:54: monitors.m.recovery.failovers: is 1, but the target LocalServer can't be reactivated or failed over; set " +
+    "this key to 0, or set target to a group or resource",
+    "7:70: monitors.m.recovery.finalAction: stop-group requires a group; set target to a group or resource, or use " +
+    "stop-service (which stops the Baton agent)",
   ],
   "active without a target": [
     monitor("m: { type: aws-az, zone: z, timing: active }"),
-    "7:39: monitors.m.timing: timing active needs a target; name a group or resource in recovery.target",
+    "7:39: monitors.m.timing: timing: active requires a recovery target; set recovery.target to a group or resource",
   ],
 };
 
@@ -353,7 +363,10 @@ Deno.test("config, bad file: the place is where the key or its value is written"
     for (const problem of lines) {
       const match = /^(\d+):(\d+): ([^:]+): (.*)$/.exec(problem);
       const [, line, column, keyPath, message] = match ?? [];
-      if (keyPath === undefined || keyPath.includes(" ") || /^is missing|companion/.test(message ?? "")) continue;
+      if (
+        keyPath === undefined || keyPath.includes(" ") ||
+        /^is missing|^(the|a resource's) automatic monitor/.test(message ?? "")
+      ) continue;
       const written = text.split("\n")[Number(line) - 1] ?? "";
       const key = keyPath.split(".").at(-1) ?? "";
       const before = written.slice(0, Number(column) - 1);

@@ -71,15 +71,19 @@ Deno.test("change: what two files at a time can't bear is refused, or needs grou
     assert.equal(refusals.length, 1, `${from}: ${refusals.join("; ")}`);
     assert.match(refusals[0]!, why);
   };
-  await refused("cluster: cluster", "cluster: other", /cluster can't become other while it runs/);
+  await refused("cluster: cluster", "cluster: other", /a running cluster can't be renamed from cluster to other/);
   await refused("key: baton.key", "key: other.key", /baton key --add/);
-  await refused("cluster: cluster", "cluster: cluster\nstate: /elsewhere", /this folder holds the votes/);
+  await refused(
+    "cluster: cluster",
+    "cluster: cluster\nstate: /elsewhere",
+    /the state directory holds the server's votes/,
+  );
   const replaced = await change("10.0.110.10 }", "10.0.110.99 }");
   assert.deepEqual([replaced.reach, replaced.replaced, replaced.refusals], ["live", ["server1"], []]);
   await refused(
     /quorum:\n.*\n/,
     "quorum: { s: { type: s3, bucket: my-votes } }\n",
-    /changes 2 \(without the tie-breaker, with the witness\)/,
+    /changes 2 votes \(removes the tie-breaker, adds the witness\)/,
   );
   assert.deepEqual((await change("10.0.110.10 }", "[10.0.110.99, 10.0.110.10] }")).refusals, []);
 
@@ -96,7 +100,7 @@ Deno.test("change: what two files at a time can't bear is refused, or needs grou
     const { reach, down, witness: changed } = await change(from, to, witness);
     assert.deepEqual([reach, down, changed], ["live", [], true]);
   }
-  assert.match((await change("10.0.10.100, ", "")).warnings[0]!, /both sides could find a tie-breaker/);
+  assert.match((await change("10.0.10.100, ", "")).warnings[0]!, /both sides could get a tie-breaker's vote/);
   // Nobody has other tie-breakers when there are none: that is a vote less, or more.
   const [, tieBreakers] = /(quorum:\n.*\n)/.exec(VIP)!;
   assert.deepEqual((await change(tieBreakers!, "")).warnings, []);

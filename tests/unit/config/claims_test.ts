@@ -77,7 +77,7 @@ const refused: Readonly<Record<string, [Parameters<typeof file>[0], RegExp]>> = 
   ],
   "the port of a mirror that the interconnect uses": [
     { g1: { a: `${mirrored("/dev/sdb1", "/dev/drbd0")}, port: 7710` } },
-    /a\.port: the interconnect of server1 uses port 7710, also for TCP; choose another/,
+    /a\.port: server1 already uses port 7710 \(UDP and TCP\) for its interconnect; choose another port/,
   ],
   "one EBS volume in two groups": [
     { g1: { a: ebs("/dev/sdf") }, g2: { b: ebs("/dev/sdg") } },
@@ -135,7 +135,7 @@ const refused: Readonly<Record<string, [Parameters<typeof file>[0], RegExp]>> = 
   ],
   "one DNS record that says the same on every server": [
     { g1: { a: "type: aws-dns, zone: Z1, name: db.example.com, value: 10.0.0.1" } },
-    /a\.value: is 10\.0\.0\.1 for both server1 and server2, but each needs its own/,
+    /a\.value: is 10\.0\.0\.1 for both server1 and server2, but each server needs its own value/,
   ],
   "one service in two groups, in two spellings": [
     { g1: { a: service("postgresql") }, g2: { b: service("postgresql.service") } },
@@ -143,7 +143,7 @@ const refused: Readonly<Record<string, [Parameters<typeof file>[0], RegExp]>> = 
   ],
   "one ENI for all servers": [
     { g1: { a: "type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, eni: eni-1" } },
-    /a\.eni: is eni-1 for both server1 and server2, but each needs its own/,
+    /a\.eni: is eni-1 for both server1 and server2, but each server needs its own value/,
   ],
   "the ENI of another server, in another group and of another type": [
     {
@@ -152,11 +152,11 @@ const refused: Readonly<Record<string, [Parameters<typeof file>[0], RegExp]>> = 
         b: "type: aws-eip, allocation: eipalloc-1, individually: { server3: { eni: eni-3 }, server4: { eni: eni-2 } }",
       },
     },
-    /b\.individually\.server4\.eni: eni-2 is given for server4, but it is the network interface of server2 \(line 9: groups\.g1\.resources\.a\.individually\.server2\.eni\)/,
+    /b\.individually\.server4\.eni: eni-2 is set for server4, but it is already the network interface of server2 \(line 9: groups\.g1\.resources\.a\.individually\.server2\.eni\)/,
   ],
   "a floating IP that is an interconnect address": [
     { g1: { a: floating("192.0.2.4") } },
-    /a\.ip: 192\.0\.2\.4 is an interconnect address of server4, which would lose it/,
+    /a\.ip: 192\.0\.2\.4 is an interconnect address of server4, and a resource would take it away from that server/,
   ],
   "a secondary IP that is an interconnect address": [
     { g1: { a: `type: aws-secondary-ip, ip: 10.0.0.2, ${enis(1)}` } },
@@ -248,7 +248,7 @@ Deno.test("claims: a list claims each of its values, and what each server has fo
     const problems = await problemsOf(file(groups), loader);
     assert.equal(problems.length, 2, problems.join("\n"));
     assert.match(problems[0]!, /b\.ips: the IP address 10\.1\.0\.20 already belongs to a of the group g1/);
-    assert.match(problems[1]!, /b\.nic: eni-2 is given for server1, but it is the network interface of server2/);
+    assert.match(problems[1]!, /b\.nic: eni-2 is set for server1, but it is already the network interface of server2/);
   });
 });
 

@@ -64,10 +64,10 @@ Deno.test("config: the problems of a fence", async () => {
     ["fence: { type: aws-stop, individually: { server1: { instance: i-1 } } }", /missing for server2/],
     [
       "fence: { type: aws-stop, instance: i-1 }",
-      /fence\.instance: is i-1 for both server1 and server2, but each needs its own/,
+      /fence\.instance: is i-1 for both server1 and server2, but each server needs its own value/,
     ],
     [`fence: { type: aws-stop, ${OWN}, wait: never }`, /fence\.wait: must be one of auto, always/],
-    [`fence: { type: aws-stop, ${OWN}, timeout: 10ms }`, /fence\.timeout: is less than 1000 ms/],
+    [`fence: { type: aws-stop, ${OWN}, timeout: 10ms }`, /fence\.timeout: must be at least 1000 ms/],
     [`fence: { type: aws-stop, ${OWN}, skipOsShutdown: sometimes }`, /skipOsShutdown: must be one of auto/],
     ["fence: { type: aws-stop, instance: web }", /must be the id of an instance/],
     ["fence: { type: aws-stpo }", /no fence type aws-stpo: did you mean aws-stop/],
@@ -86,12 +86,12 @@ Deno.test("config: two servers with a fence and no further vote are nothing to w
   const fence = "fence: { type: script, command: [/bin/off] }";
   assert.deepEqual((await read(yaml(fence, ""))).warnings, []);
   assert.deepEqual((await read(yaml(fence))).warnings, []);
-  assert.match((await read(yaml("", ""))).warnings[0] ?? "", /has no majority/);
+  assert.match((await read(yaml("", ""))).warnings[0] ?? "", /has no quorum/);
   const four = yaml(fence, "").replace(
     "server2: { interconnect: 10.0.0.2 }",
     "server2: { interconnect: 10.0.0.2 }, server3: { interconnect: 10.0.0.3 }, server4: { interconnect: 10.0.0.4 }",
   );
-  assert.match((await read(four)).warnings[0] ?? "", /have no majority/);
+  assert.match((await read(four)).warnings[0] ?? "", /have no quorum/);
   const one = yaml(fence, "").replace(", server2: { interconnect: 10.0.0.2 }", "");
-  assert.match((await read(one)).warnings[0] ?? "", /fence: there is no other server/);
+  assert.match((await read(one)).warnings[0] ?? "", /fence: has no effect, because the cluster has only one server/);
 });

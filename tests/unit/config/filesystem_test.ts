@@ -33,7 +33,10 @@ Deno.test("filesystem: the time to deactivate must leave some for ending those w
   assert.deepEqual(await problemsOf("path: /srv/data, patience: 2m, deactivation: { timeout: 3m }"), []);
   for (const more of ["patience: 55s", "patience: 10s, deactivation: { timeout: 12s }"]) {
     const [problem, ...others] = await problemsOf(`path: /srv/data, ${more}`);
-    assert.match(problem ?? "", /data1\.patience: is .* s, and 5 s more are needed after it, but the deactivation has/);
+    assert.match(
+      problem ?? "",
+      /data1\.patience: is .* s, and stopping the resource takes another 5 s after that, but the deactivation timeout is only/,
+    );
     assert.deepEqual(others, []);
   }
 });
@@ -41,7 +44,7 @@ Deno.test("filesystem: the time to deactivate must leave some for ending those w
 Deno.test("filesystem: a password is refused where every account of the server could read it, and not repeated", async () => {
   for (const option of ["password=hunter2", "pass=hunter2", "secret=hunter2"]) {
     const [problem, ...others] = await problemsOf(`path: /srv/data, mountOptions: [ro, "${option}"]`);
-    assert.match(problem ?? "", /mountOptions has a password/);
+    assert.match(problem ?? "", /mountOptions contains a password/);
     assert.doesNotMatch(problem ?? "", /hunter2/);
     assert.deepEqual(others, []);
   }

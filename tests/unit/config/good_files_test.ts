@@ -250,7 +250,9 @@ Deno.test("config: a type whose vote is sound is a witness", async () => {
   const spec = toSpec(config);
   assert.deepEqual([spec.tieBreaker, spec.witness], [false, true]);
   assert.ok(
-    describeTiming(config).includes("witness s: a read and a write 2 * timeout 1.25 s = 2.5 s < lease 5 s"),
+    describeTiming(config).includes(
+      'witness "s": one read and one write take at most 2 * timeout 1.25 s = 2.5 s < lease 5 s',
+    ),
   );
 });
 
@@ -282,20 +284,20 @@ Deno.test("config: a sound file may still be warned about", async () => {
   const warnings = async (count: number, quorum?: string) =>
     (await read(yaml({ servers: server(count), ...(quorum === undefined ? {} : { quorum }) }))).warnings;
   assert.deepEqual(await warnings(2, ""), [
-    "quorum: 2 servers without a tie-breaker or a witness; after a crash of one server the other has no majority " +
-    "and takes over nothing",
+    "quorum: 2 servers without a tie-breaker or a witness; if one server fails, the other has no quorum and can't " +
+    "take over",
   ]);
   assert.deepEqual(await warnings(4, ""), [
-    "quorum: 4 servers without a tie-breaker or a witness; after a loss of 2 servers the other 2 have no majority and take over " +
-    "nothing",
+    "quorum: 4 servers without a tie-breaker or a witness; if 2 servers fail, the other 2 have no quorum and can't " +
+    "take over",
   ]);
   assert.deepEqual(await warnings(3), [
-    "quorum: a tie-breaker adds nothing to an odd number of servers (3); remove it",
+    "quorum: a tie-breaker adds no fault tolerance to an odd number of servers (3); remove it",
   ]);
   const store = "quorum: { s: { type: store, bucket: b } }";
   assert.deepEqual(await warnings(3, store), [
-    "quorum: a witness adds nothing to an odd number of servers: of 4 votes 3 are a majority, so 1 of them may " +
-    "be lost, as without it; remove it",
+    "quorum: a witness adds no fault tolerance to an odd number of servers: quorum requires 3 of 4 votes, so the " +
+    "cluster can lose 1 with or without the witness; remove it",
   ]);
   assert.deepEqual([await warnings(2, store), await warnings(32, store)], [[], []]);
   assert.deepEqual([await warnings(2), await warnings(3, ""), await warnings(1, "")], [[], [], []]);
@@ -304,7 +306,8 @@ Deno.test("config: a sound file may still be warned about", async () => {
       "individually: { server2: { start: [c] } } } } } }",
   }));
   assert.deepEqual(unused.warnings, [
-    "groups.g.resources.a.individually.server2: server2 never uses it; its servers are server1",
+    "groups.g.resources.a.individually.server2: has no effect, because this entry applies only to server1 and not to " +
+    "server2",
   ]);
 });
 
@@ -372,24 +375,28 @@ Deno.test("config: every derived time is printed with its formula", async () => 
   const config = await read(yaml({ monitors: "monitors: { az: { type: aws-az, zone: z, startDelay: 5s } }" }));
   assert.deepEqual(describeTiming(config), [
     "heartbeat interval: 1 s",
-    "lease: 5 s after a heartbeat that a majority confirmed",
-    "detection: 10 s of silence, then another server may take over",
-    "emergency stop: lease 5 s + pause 1 s + stop 3.97 s = 9.97 s after the last confirmed heartbeat, then shutdown if " +
-    "something still runs",
+    "lease: 5 s from the last heartbeat that a majority acknowledged",
+    "detection: 10 s without heartbeats, then a standby may take over",
+    "self-fencing: lease 5 s + pause 1 s + stop 3.97 s = 9.97 s after the last acknowledged heartbeat, then shutdown " +
+    "if a resource is still running",
     "safety: (lease 5 s + pause 1 s + stop 3.97 s) * 1.001 / 0.999 = 9.99 s <= detection 10 s",
     "liveness: interval 1 s * (2 + 2 lost) + round trip 50 ms = 4.05 s < lease 5 s",
     "tie-breaker nat: interval 1 s + timeout 1 s + heartbeat interval 1 s = 3 s < lease 5 s",
-    "stop 3.97 s: emergency stop 2.9 s (addresses 372 ms, stop scripts and services together 1.7 s, kill 297 ms, once more " +
-    "446 ms), then shutdown 993 ms",
-    "stops: 1 group on server1 with 1 stop command * 50 ms on a busy machine = 50 ms of 1.7 s (enough for 34)",
-    "group g: lease 5 s, stop 3.97 s, another server may take it after 10 s; it runs through 1.9 s without any vote; " +
-    "stopTime would give its stop commands their own time in an emergency, and let it run through 6.1 s",
-    "group g: if its agent dies, another server waits 10 s; with a witness or a third server, and no wait for a fence, it need not",
-    "group g: activation at most 60 s * (1 + 5 retries) + 15.5 s between them = 6 min 16 s",
-    "group g: deactivation at most 60 s",
-    "group g: clients wait at most 7 min 18 s for a move: deactivation 60 s + votes 2.1 s + activation 6 min 16 s",
-    "group g: clients wait at most 6 min 28 s if its server is lost: detection 10.1 s + votes 2.1 s + activation 6 min 16 s",
-    "monitor az: an error is known after at most (interval 60 s + timeout 10 s) * (1 + 2 retries) = 3.5 min, the first " +
-    "check after 5 s",
+    "stop time 3.97 s: self-fencing gets 2.9 s (remove addresses 372 ms, stop scripts and services 1.7 s, kill 297 " +
+    "ms, retry 446 ms), then shutdown 993 ms",
+    "self-fencing load: 1 group on server1 with 1 stop command * 50 ms on a busy machine = 50 ms of the available " +
+    "1.7 s (enough for 34 commands)",
+    "group g: lease 5 s, self-fencing within 3.97 s, failover possible after 10 s; the group tolerates a loss of " +
+    "quorum for 1.9 s; setting stopTime would give its stop commands dedicated time during self-fencing, and let " +
+    "the group tolerate a loss of quorum for 6.1 s",
+    "group g: if the agent on the active server dies, a standby waits 10 s; this wait can be skipped only with a " +
+    "witness or a third server, and without wait: always under fence",
+    "group g: a start takes at most 60 s * (1 + 5 retries) + 15.5 s between them = 6 min 16 s",
+    "group g: a stop takes at most 60 s",
+    "group g: clients wait at most 7 min 18 s in a switchover: stop 60 s + voting 2.1 s + start 6 min 16 s",
+    "group g: clients wait at most 6 min 28 s if the active server fails: detection 10.1 s + voting 2.1 s + start 6 " +
+    "min 16 s",
+    "monitor az: detects a failure within (interval 60 s + timeout 10 s) * (1 + 2 retries) = 3.5 min, with a start " +
+    "delay of 5 s",
   ]);
 });

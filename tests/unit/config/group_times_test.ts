@@ -32,9 +32,12 @@ Deno.test("group times: a lease that the file states holds, with a stop time too
 
 Deno.test("group times: check prints them, and refuses a wait that no voter would promise", async () => {
   const lines = describeTiming(await read(file(SCRIPT, "stopTime: 20s,"))).join("\n");
-  assert.match(lines, /group g: lease 8\.29 s, .* after 30\.03 s; it runs through 6\.1 s .* get 20 s in an emergency/);
-  assert.match(lines, /if its server is lost: detection 31 s/);
-  assert.match((await problemsOf(file(SCRIPT, "stopTime: 595s,"))).join(), /stopTime: .*write 588s or less/);
+  assert.match(
+    lines,
+    /group g: lease 8\.29 s, .* after 30\.03 s; the group tolerates a loss of quorum for 6\.1 s; .* get 20 s to stop it gracefully/,
+  );
+  assert.match(lines, /if the active server fails: detection 31 s/);
+  assert.match((await problemsOf(file(SCRIPT, "stopTime: 595s,"))).join(), /stopTime: .*set stopTime to 588s or less/);
 });
 
 /** Reads a group of built-in types. */
@@ -53,9 +56,9 @@ Deno.test("group times: check promises no early release for what exists only in 
     const resources = [{ ...group.resources[0], plugin: await exampleLoader(type, "resource") }];
     return describeRelease({ ...config, servers, quorum: [] }, { ...group, resources });
   };
-  assert.match(await said("aws-vip"), /takes it as soon as it is down/);
+  assert.match(await said("aws-vip"), /takes over as soon as the group is down/);
   for (const type of ["aws-eip", "aws-dns", "aws-ebs"]) {
-    assert.match(await said(type), /waits 10 s, .* can't take down vip/);
+    assert.match(await said(type), /waits 10 s, .* can't deactivate vip/);
   }
 });
 
@@ -83,5 +86,8 @@ Deno.test("group times: which groups pause, which have the long lease, and which
 
 Deno.test("group times: on Windows a service gets that warning too", async () => {
   const [warning] = stopTimeWarnings(await real([SERVICE, FLOATING]), true);
-  assert.match(warning, /^groups\.g: db can't be paused, .* killed, and the machine reset .* stopTime: 30s$/);
+  assert.match(
+    warning,
+    /^groups\.g: db can't be paused, .* kill the service, and reboot or shut down the server .* stopTime: 30s$/,
+  );
 });

@@ -5,12 +5,12 @@ import { problemsOf, read, yaml } from "./fakes.ts";
 const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]>> = {
   "https without a certificate": [
     yaml({ top: "https: { listen: 0.0.0.0:7712, key: tls.key }" }),
-    "2:1: https.certificate: is missing: PEM file with the certificate of this server, and those between it and its CA; read " +
-    "again when it changes",
+    "2:1: https.certificate: is missing: PEM file with this server's TLS certificate and any intermediate " +
+    "certificates; reloaded when it changes",
   ],
   "https at the port of something else": [
     yaml({ top: "https: { listen: 0.0.0.0:7711, certificate: tls.crt, key: tls.key }" }),
-    "2:18: https.listen: status already uses port 7711 there; choose another",
+    "2:18: https.listen: the status endpoint already uses port 7711 on that address; choose another port",
   ],
 };
 

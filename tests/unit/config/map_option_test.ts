@@ -42,8 +42,8 @@ Deno.test("map options: nested values, lists, bad names and values that are no m
     ["{ a: [1] }", /it must be a single value/],
     ["[a=1]", /must be a map/],
     ["text", /must be a map/],
-    ['{ "1 a": 1 }', /a letter, then letters/],
-    ["{ a-b: 1, a_b: 2 }", /the same variable BATON_OPTION_A_B/],
+    ['{ "1 a": 1 }', /must start with a letter, followed by at most 62 letters/],
+    ["{ a-b: 1, a_b: 2 }", /the same environment variable BATON_OPTION_A_B/],
   ];
   for (const [given, wanted] of cases) {
     const problems = await problemsOf(yaml(given));

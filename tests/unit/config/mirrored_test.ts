@@ -42,14 +42,17 @@ Deno.test("mirrored: the engine knows it, and the monitor runs on both servers a
     0,
   ]);
   const told = describeTiming(config).filter((line) => line.startsWith("mirror md1: ")).join("\n");
-  assert.match(told, /ping interval 2 s \+ ping timeout 1 s = 3 s < detection 10 s/);
+  assert.match(told, /within 3 s \(ping interval 2 s \+ ping timeout 1 s\); the cluster's detection time is 10 s/);
 });
 
 Deno.test("mirrored: a second mirror in a group, and a third server, are refused with the reason", async () => {
-  assert.match(await problemsOf(file([mirror("md1", 0), mirror("md2", 1)])), /the data of md1 is mirrored already/);
+  assert.match(
+    await problemsOf(file([mirror("md1", 0), mirror("md2", 1)])),
+    /only one mirror disk, and this group already has md1/,
+  );
   assert.match(
     await problemsOf(file([mirror("md1", 0)], "[server1, server2, server3]")),
-    /mirror-disk needs 2 servers, one for each copy of the data, but the group has 3/,
+    /mirror-disk requires exactly 2 servers, one for each replica of the data, but the group has 3/,
   );
 });
 
@@ -88,7 +91,7 @@ Deno.test("mirrored: a detection time within which the mirror can't notice a los
   const problems = (time: string) => problemsOf(`${file([mirror("md1", 0)])}\ntiming: { detection: ${time} }\n`);
   assert.match(
     await problems("1s"),
-    /timing: the mirror of failover1 can't notice a lost server within 1 s; .* 1\.5 s/,
+    /timing: the mirror disk of failover1 can't detect a lost server within 1 s; .* 1\.5 s/,
   );
   assert.equal(await problems("1.5s"), "");
 });
@@ -104,5 +107,5 @@ Deno.test("mirrored: each volume claims its device, and their number is the same
   assert.match(await problemsOf(file([uneven])), /different numbers of volumes/);
   assert.match(await problemsOf(file([mirror("md1", 0), mirror("md2", 1)])), /dataPartition: \[A, B\]/);
   const [before, after] = await Promise.all([mirror("md1", 0), two()].map((line) => fromText(file([line]), load)));
-  assert.match(changeOf(before, after).refusals.join(), /has 1 volume and can't get 2/);
+  assert.match(changeOf(before, after).refusals.join(), /can't change from 1 volume to 2/);
 });

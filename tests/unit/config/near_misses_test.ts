@@ -64,12 +64,12 @@ Deno.test("what is accepted and would fail later gets a warning that shows what 
   for (
     const [from, to, said] of [
       [START, "[/etc/init.d/x start]", /app\.start: .*\[\/etc\/init\.d\/x, start\]/],
-      [START, "[x, '>', /tmp/log, '&']", /no shell runs this command/],
+      [START, "[x, '>', /tmp/log, '&']", /this command runs without a shell/],
       [START, '["C:\\tools\\run.bat"]', /app\.start: .*backslash/],
       [START, "[x, –v]", /U\+2013/],
       [START, "[x, '{{ env }}']", /template/],
       ["host: db", "host: 'db:5432'", /one\.host: .*port: 5432/],
-      ["us-east-1", "us-east-1a", /is a zone/],
+      ["us-east-1", "us-east-1a", /is an Availability Zone/],
     ]
   ) assert.match((await warningsOf(from, to)).join("\n"), said);
   for (
@@ -88,14 +88,14 @@ Deno.test("what is refused has its cause in the message", async () => {
   for (
     const [from, to, said] of [
       ["[/etc/init.d/x, start]", '["C:\\Program Files\\start.bat"]', /single quotes/],
-      ["[/etc/init.d/x, start]", "x start >log", /only a shell understands/],
+      ["[/etc/init.d/x, start]", "x start >log", /contains shell syntax/],
       ["timing: standard", "timing:\u00a0standard", /U\+00A0/],
       ["timing: standard", "timing: “standard”", /typographic quote/],
       ["timing: standard", "timing: {{ timing }}", /template/],
       ["90s", "2M", /is not a duration/],
       ["90s", "30s1m", /is not a duration/],
-      ["10.1.0.20", "10.1.0.20/24", /without its prefix/],
-      ["&tcp {", "&tcp { <<: [*tcp, *tcp],", /can merge only other maps/],
+      ["10.1.0.20", "10.1.0.20/24", /without a prefix length/],
+      ["&tcp {", "&tcp { <<: [*tcp, *tcp],", /merge key accepts only other maps/],
     ]
   ) await assert.rejects(read(FILE.replace(from, to)), said);
 });
@@ -104,7 +104,7 @@ Deno.test("the limits of groups agree with the size of real heartbeats", async (
   const head = FILE.slice(0, FILE.indexOf("  shop:\n"));
   const group = (_, i) => `  g${i}: { resources: { r${i}: { type: script, start: [a], stop: [b] } } }\n`;
   const file = (length) => head + Array.from({ length }, group).join("");
-  await assert.rejects(read(file(GROUPS.most + 1)), /fit no heartbeat/);
+  await assert.rejects(read(file(GROUPS.most + 1)), /do not fit in a heartbeat/);
   const world = new World(toSpec(await read(file(20))), 1);
   const sizes = [];
   for (const machine of world.machines) {

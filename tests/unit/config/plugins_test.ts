@@ -33,7 +33,7 @@ Deno.test("config, plugins: what is allowed reaches the loader; words stand for 
 Deno.test("config, plugins: nothing written is nothing allowed; what nobody uses is a warning", async () => {
   const { of, warnings } = await settings("plugins: { other: { allow: { run: [sh] } } }");
   assert.deepEqual(of.get("aws-az"), { allow: {}, memoryMb: 256, stateDir: "/var/lib/baton/plugins" });
-  assert.ok(warnings.includes("plugins.other: nothing in this file uses the type other"));
+  assert.ok(warnings.includes("plugins.other: nothing in the configuration uses the type other"));
 });
 
 Deno.test("config, plugins: what a type finds wrong in another process refuses the file, however late it says so", async () => {
@@ -56,6 +56,6 @@ Deno.test("config, plugins: unknown keys and values are problems with their plac
     await problems("plugins: { a: { allow: { nets: all } } }"),
     /plugins\.a\.allow\.nets: .*did you mean net/,
   );
-  assert.match(await problems("plugins: { a: { memory: 5 } }"), /plugins\.a\.memory: is less than 96/);
-  assert.match(await problems("plugins: { a: { allow: { run: [7] } } }"), /run: value 1 of the list must be text/);
+  assert.match(await problems("plugins: { a: { memory: 5 } }"), /plugins\.a\.memory: must be at least 96/);
+  assert.match(await problems("plugins: { a: { allow: { run: [7] } } }"), /run: value 1 of the list must be a string/);
 });

@@ -13,35 +13,35 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
       "m: { type: aws-az, zone: z, recovery: { target: g, reactivations: 0, script: { command: [bin/x], count: -1 }, " +
         "before: { reactivation: { command: [/x] }, failovr: {}, finalAction: { timeout: 0s } } } }",
     ),
-    "7:91: monitors.m.recovery.script.command: begins with the relative path bin/x; write the absolute path, or a name " +
-    "that is in PATH",
-    "7:107: monitors.m.recovery.script.count: is less than 0 (it is -1)",
-    "7:137: monitors.m.recovery.before.reactivation: would never run, because reactivations is 0; raise that, or remove " +
-    "the script",
+    "7:91: monitors.m.recovery.script.command: starts with the relative path bin/x; use an absolute path, or the " +
+    "name of a program in PATH",
+    "7:107: monitors.m.recovery.script.count: must be at least 0 (got -1)",
+    "7:137: monitors.m.recovery.before.reactivation: this script would never run, because reactivations is 0; raise " +
+    "reactivations, or remove the script",
     "7:156: monitors.m.recovery.before.failovr: is not a known key; did you mean failover?",
     "7:169: monitors.m.recovery.before.finalAction.command: is missing: program and arguments, run without a shell; exit " +
     "status 0 means success",
-    '7:193: monitors.m.recovery.before.finalAction.timeout: is less than 100 ms (it is "0s")',
+    '7:193: monitors.m.recovery.before.finalAction.timeout: must be at least 100 ms (got "0s")',
   ],
   "a final action for a resource": [
     monitor(
       "m: { type: aws-az, zone: z, recovery: { target: g, finalAction: stop-resource, failoverTarget: stabel } }",
     ),
-    "7:67: monitors.m.recovery.finalAction: stop-resource needs a resource; name a resource as target, or use " +
+    "7:67: monitors.m.recovery.finalAction: stop-resource requires a resource; set target to a resource, or use " +
     "stop-group",
-    '7:98: monitors.m.recovery.failoverTarget: must be one of stable, priority (it is "stabel"); did you mean stable?',
+    '7:98: monitors.m.recovery.failoverTarget: must be one of stable, priority (got "stabel"); did you mean stable?',
   ],
   "activation without an end": [
     group(`a: { ${SCRIPT}, activation: { finalAction: shutdown, onTimeout: fial } }`),
-    "8:76: groups.g.resources.a.activation.finalAction: has no effect, because the group fails over as often as " +
-    "needed; set a number with failovers",
-    '8:97: groups.g.resources.a.activation.onTimeout: must be one of fail, stop-service, shutdown, reboot (it is "fial"); ' +
+    "8:76: groups.g.resources.a.activation.finalAction: has no effect, because the number of failovers is unlimited; " +
+    "set activation.failovers",
+    '8:97: groups.g.resources.a.activation.onTimeout: must be one of fail, stop-service, shutdown, reboot (got "fial"); ' +
     "did you mean fail?",
   ],
   "the last server": [
     yaml({ top: "lastServer: kep\nmaxPowerActions: -1" }),
-    '2:13: lastServer: must be one of act, keep (it is "kep"); did you mean keep?',
-    "3:18: maxPowerActions: is less than 0 (it is -1)",
+    '2:13: lastServer: must be one of act, keep (got "kep"); did you mean keep?',
+    "3:18: maxPowerActions: must be at least 0 (got -1)",
   ],
   "resources that need each other": [
     yaml({
@@ -49,8 +49,10 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
         `groups:\n  g:\n    resources:\n      a: { ${SCRIPT}, dependsOn: b }\n      b: { ${SCRIPT}, dependsOn: [c] }\n` +
         `      c: { ${SCRIPT}, dependsOn: [a, d] }`,
     }),
-    "8:60: groups.g.resources.a.dependsOn: forms a circle: a needs b needs c needs a; remove one of them",
-    "10:60: groups.g.resources.c.dependsOn: there is no resource d; did you mean a? (resources of the same group)",
+    "8:60: groups.g.resources.a.dependsOn: forms a dependency cycle: a needs b needs c needs a; remove one of these " +
+    "dependencies",
+    "10:60: groups.g.resources.c.dependsOn: there is no resource d; did you mean a? (dependsOn can only refer to " +
+    "resources of the same group)",
   ],
   "groups that wait for each other": [
     yaml({
@@ -58,11 +60,11 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
         `groups:\n  g: { startAfter: [h], stopAfter: { groups: [x], at: [never] }, resources: { a: { ${SCRIPT} } } }\n` +
         `  h: { startAfter: [{ group: g, timeout: 1 }], stopAfter: h, resources: { b: { ${SCRIPT} } } }`,
     }),
-    "6:20: groups.g.startAfter: forms a circle: g waits for h waits for g; remove one of them",
+    "6:20: groups.g.startAfter: forms a dependency cycle: g waits for h waits for g; remove one of these dependencies",
     "6:36: groups.g.stopAfter: there is no group x; did you mean g?",
-    '6:55: groups.g.stopAfter.at: must be some of group, server, cluster (it is "never")',
-    "7:42: groups.h.startAfter.1.timeout: has no unit: write a number with its unit, like 500ms, 5s or 2m (it is 1)",
-    "7:59: groups.h.stopAfter: forms a circle: h waits for h; remove one of them",
+    '6:55: groups.g.stopAfter.at: must be one or more of group, server, cluster (got "never")',
+    "7:42: groups.h.startAfter.1.timeout: has no unit: use a number with a unit, such as 500ms, 5s or 2m (got 1)",
+    "7:59: groups.h.stopAfter: forms a dependency cycle: h waits for h; remove one of these dependencies",
   ],
 };
 

@@ -60,7 +60,7 @@ Deno.test("check: mistakes are reported at their place", async () => {
   await assert.rejects(read(`${APP}, check: { type: tcp, port: 1, timing: always }`), /timing: is not a known key/);
   await assert.rejects(
     read(`${APP}, check: { type: tcp, port: 1, recovery: { target: LocalServer } }`),
-    /check\.recovery\.target: a check recovers its own group/,
+    /check\.recovery\.target: a check can only recover its own group/,
   );
 });
 
@@ -155,7 +155,10 @@ Deno.test("no start waits for a monitor that only reports, or for one under heal
 
 Deno.test("check prints the time within which a broken service fails over", async () => {
   const lines = (config) => describeRecovery(named(config, "app-check"), config.groups).join("\n");
-  assert.match(lines(await checked()), /within 17 s \(error 8 s \+ restart 9 s\), or 8 s if.*\n.*raises that bound/);
+  assert.match(
+    lines(await checked()),
+    /within 17 s \(error detection 8 s \+ restart 9 s\), or within 8 s if.*\n.*until failover can grow/,
+  );
   assert.match(lines(await checked("", "timeout: 40s")), /within 48 s .*commands$/);
   assert.equal(lines(await checked("failovers: 0")), "");
 });

@@ -17,11 +17,12 @@ Deno.test("check counts what one server may have to stop against the stop time, 
   const [warning] = crowded.warnings.filter((text) => text.includes("too short"));
   assert.match(
     warning ?? "none",
-    /^timing: the stop time is too short for what one server may have to stop: 20 groups on server1 with 20 stop commands have 642 ms .* 32 ms each, .* 50 ms for each.*detection: 6s \}/,
+    /^timing: the stop time is too short for self-fencing: 20 groups on server1 with 20 stop commands must stop within 642 ms .* 32 ms per command, .* needs about 50 ms\..*detection: 6s \}/,
   );
   assert.ok(
     describeTiming(crowded).includes(
-      "stops: 20 groups on server1 with 20 stop commands * 50 ms on a busy machine = 1 s of 642 ms (enough for 12)",
+      "self-fencing load: 20 groups on server1 with 20 stop commands * 50 ms on a busy machine = 1 s of the " +
+        "available 642 ms (enough for 12 commands)",
     ),
   );
   // What is asked for is enough.
@@ -49,6 +50,6 @@ Deno.test("the longest detection time is advised where it does, and none where i
     const fast = { detectionMs: 3_000, intervalMs: 250, leaseMs: 1_200, pauseMs: 300, stopMs: 1_000 };
     return stopLoadWarnings({ ...config, timing: fast, groups: [{ ...group!, resources }] })[0];
   };
-  assert.match(advice(2_059)!, /; write timing: \{ detection: 600s \}, or put the groups on more servers$/);
-  assert.match(advice(2_060)!, /gets all of it; put the groups on more servers$/);
+  assert.match(advice(2_059)!, /; set timing: \{ detection: 600s \}, or spread the groups over more servers$/);
+  assert.match(advice(2_060)!, /inherits the same load; spread the groups over more servers$/);
 });

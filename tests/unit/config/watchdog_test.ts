@@ -30,8 +30,8 @@ Deno.test("watchdog: left out there is none; otherwise it is required and has th
 Deno.test("watchdog: check prints the sum that makes it sound", async () => {
   const lines = describeTiming(await read(file("{ timeout: 4s }")));
   assert.deepEqual(lines.filter((line) => line.startsWith("watchdog")), [
-    "watchdog /dev/watchdog: (lease 5 s + watchdog timeout 4 s + feeding interval 500 ms) * 1.001 / 0.999 = 9.52 s <= " +
-    "detection 10 s; fed every 500 ms",
+    "watchdog /dev/watchdog: (lease 5 s + watchdog timeout 4 s + keepalive interval 500 ms) * 1.001 / 0.999 = 9.52 s " +
+    "<= detection 10 s; keepalive every 500 ms",
   ]);
 });
 
@@ -40,16 +40,24 @@ Deno.test("watchdog: what can't be sound is refused with the numbers", async () 
     [
       "{ timeout: 5s }",
       "standard",
-      /watchdog\.timeout: the reset would come too late: .* = 10\.522 s is more than the detection time 10 s; use 2 s to 4 s/,
+      /watchdog\.timeout: the watchdog would reset the machine too late: .* = 10\.522 s exceeds the detection time of 10 s; use a timeout of 2 s to 4 s/,
     ],
-    ["{ timeout: 4s }", "fast", /the reset would come too late.*; use 1 s/],
+    ["{ timeout: 4s }", "fast", /the watchdog would reset the machine too late.*; use a timeout of 1 s/],
     [
       "{ timeout: 1s }",
       "standard",
-      /a healthy server would be reset: feeding interval 250 ms \+ pause 1 s = 1\.25 s is/,
+      /the watchdog could reset a healthy server: keepalive interval 250 ms \+ pause 1 s = 1\.25 s must be/,
     ],
-    ["{ timeout: 1s }", "{ detection: 1500ms }", /no timeout in whole seconds is possible: raise the detection time/],
-    ["{ timeout: 2500ms }", "standard", /watchdog\.timeout: is 2\.5 s: watchdog devices count whole seconds/],
+    [
+      "{ timeout: 1s }",
+      "{ detection: 1500ms }",
+      /no whole number of seconds is a valid timeout: raise the detection time/,
+    ],
+    [
+      "{ timeout: 2500ms }",
+      "standard",
+      /watchdog\.timeout: is 2\.5 s, but a watchdog timeout must be a whole number of seconds/,
+    ],
     ["{ device: /dev/sda, timeout: 4s }", "standard", /watchdog\.device: .*\/dev\/watchdog0/],
     ["{ device: /dev/watchdog }", "standard", /watchdog\.timeout: is missing/],
     ["{ timeout: 4s, nowayout: true }", "standard", /nowayout: is not a known key/],

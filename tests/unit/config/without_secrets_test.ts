@@ -25,5 +25,5 @@ monitors: { a: { url: "http://me:hunter10@web/up?token=hunter11" }, b: { url: "h
 });
 
 Deno.test("nothing is shown of a file in which secrets can't be found", () => {
-  assert.throws(() => withoutSecrets("a: { password: x", new Set(["password"])), /secrets can't be found/);
+  assert.throws(() => withoutSecrets("a: { password: x", new Set(["password"])), /secrets can't be removed/);
 });

@@ -38,7 +38,7 @@ Deno.test("cell: while it pauses it says why and how long", async () => {
   cell.failed("it fell over");
   await assert.rejects(cell.host(), /was killed \(it fell over\) and restarts in \d+ ms/);
   await cell.close();
-  await assert.rejects(cell.host(), /the agent stops/);
+  await assert.rejects(cell.host(), /the agent is stopping/);
 });
 
 Deno.test("flow: no more than its limit in a stretch of time", () => {

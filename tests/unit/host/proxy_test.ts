@@ -15,7 +15,7 @@ async function answered(method: string, answer: unknown, ...args: unknown[]): Pr
 
 Deno.test("proxy: a verdict loses what does not belong to it", async () => {
   const verdict = { status: "error", code: 7, message: "m".repeat(9_000), measurements: { aMs: 1, b: "2" }, more: 1 };
-  const left = " (left out: b, which is not a finite number)";
+  const left = " (ignored: b, which is not a finite number)";
   assert.deepEqual(await answered("check", verdict), {
     status: "error",
     code: 7,
@@ -43,15 +43,15 @@ Deno.test("proxy: what is said is one line that does nothing to a terminal or a 
 });
 
 const wrong: [string, unknown, RegExp][] = [
-  ["check", { status: "fine", message: "" }, /no verdict/],
-  ["check", null, /no verdict/],
-  ["ready", undefined, /no verdict/],
-  ["stop", undefined, /did not say how it knows/],
-  ["guard", [["ip", 7]], /no list of at most 64 commands/],
-  ["guard", [[]], /no list of at most 64 commands/],
-  ["kill", "rm", /kill of mine gave no list/],
-  ["read", { version: 1 }, /no version and text/],
-  ["write", {}, /no version for what it wrote/],
+  ["check", { status: "fine", message: "" }, /did not return a result/],
+  ["check", null, /did not return a result/],
+  ["ready", undefined, /did not return a result/],
+  ["stop", undefined, /must return a string with evidence/],
+  ["guard", [["ip", 7]], /must return an array of at most 64 commands/],
+  ["guard", [[]], /must return an array of at most 64 commands/],
+  ["kill", "rm", /the kill function of mine must return an array/],
+  ["read", { version: 1 }, /must return null or a record with version and text/],
+  ["write", {}, /must return "conflict" or the new version of the record/],
   ["preflight", [{ status: "ok" }], /a finding without/],
 ];
 
@@ -91,7 +91,7 @@ Deno.test("failures: what was thrown may be anything", () => {
       throw new Error();
     },
   };
-  assert.match(failureOf(hostile).message, /can't be shown/);
+  assert.match(failureOf(hostile).message, /can't be displayed/);
   assert.equal(failureOf(new Error("x".repeat(9_999))).message.length, 2_001);
   assert.equal((errorOf({ kind: "fault", message: "m", code: -1 }) as Fault).code, 99);
 });

@@ -10,7 +10,7 @@ Deno.test("notify: people read the most urgent alert first, with its cause and t
   assert.deepEqual(textOf(TWO).split("\n\n"), [
     "CRITICAL: <g> is down\nNo server is ready. Since 2026-01-02 03:04:05 UTC.\nTo do: type baton explain <g>",
     "RESOLVED: h is down",
-    "Sent by server1 of the cluster shop.\nhttps://server1.example.com/",
+    "Sent by server1 in cluster shop.\nhttps://server1.example.com/",
   ]);
 });
 

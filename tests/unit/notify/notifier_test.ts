@@ -149,8 +149,8 @@ timerTest("notifier: a final action that could not be told is told after the reb
 Deno.test("notifier: a memory of another format or shape is refused with the reason", async () => {
   const recall = (text: string) =>
     new StoredMemory({ read: () => Promise.resolve(text), replace: () => Promise.resolve() }).recall();
-  await assert.rejects(recall('{"format":2}'), /its format is 2, and this version reads 1/);
-  await assert.rejects(recall('{"format":1,"arrivals":[],"receivers":7}'), /receivers has another shape/);
+  await assert.rejects(recall('{"format":2}'), /the file has format 2, but this release reads 1/);
+  await assert.rejects(recall('{"format":1,"arrivals":[],"receivers":7}'), /the field receivers is invalid/);
 });
 
 Deno.test("farewell: it never delays an end on which another server may count", () => {

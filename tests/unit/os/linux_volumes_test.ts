@@ -85,7 +85,7 @@ Deno.test("linux: a file system whose disk was taken away does not count as one 
     for (const number of ["259:0", "259:1"]) await Deno.mkdir(join(links, number), { recursive: true });
     await volumes.ask(mount, signal);
     await Deno.remove(join(links, "259:1"));
-    await assert.rejects(volumes.ask(mount, signal), /\/dev\/nvme1n1 is gone, but still mounted at/);
+    await assert.rejects(volumes.ask(mount, signal), /\/dev\/nvme1n1 no longer exists, but is still mounted at/);
     // A container may see no devices at all.
     await Deno.remove(links, { recursive: true });
     await volumes.ask(mount, signal);
@@ -112,7 +112,7 @@ Deno.test("linux: a disk is in use for as long as the kernel has its file system
     assert.deepEqual(await users(), []);
     for (const place of ["sys/fs/ext4/baton1", "sys/fs/xfs/baton1", "sys/fs/btrfs/1234-abcd/devices/baton1"]) {
       await Deno.mkdir(join(root, place), { recursive: true });
-      assert.deepEqual(await users(), ["the kernel, which has not written everything yet"], place);
+      assert.deepEqual(await users(), ["the kernel, which is still flushing writes"], place);
       await Deno.remove(join(root, place));
     }
     assert.deepEqual(await users(), []);

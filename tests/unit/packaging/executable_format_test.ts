@@ -93,6 +93,6 @@ Deno.test("without its program, an executable is the runtime that it was made fr
   assert.deepEqual(withoutProgram(elf([[0, 300]], [], 999)), elf([[0, 300]], [], 300));
   for (const other of [portable(".text", ".rsrc"), portable(".pedata"), portable(".text", ".pedata").slice(0, 600)]) {
     assert.equal(peEnd(other), undefined);
-    assert.throws(() => withoutProgram(other), /not an executable that Deno has compiled/);
+    assert.throws(() => withoutProgram(other), /not an executable compiled by Deno/);
   }
 });

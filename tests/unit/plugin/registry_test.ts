@@ -57,7 +57,7 @@ Deno.test("a built-in is loaded from the table", async () => {
 
 Deno.test("a drop-in keeps a name that a later release has given to a built-in", async () => {
   assert.equal((await load({ "service.js": MONITOR }, "service")).description, "Checks something.");
-  assert.match((await load({}, "service")).description, /service of the operating system/);
+  assert.match((await load({}, "service")).description, /a systemd unit or Windows service/);
 });
 
 Deno.test("every type that the preview lacked yields to a drop-in, also a future one", () => {
@@ -85,14 +85,14 @@ Deno.test("an edited drop-in is loaded anew", async () => {
 
 const withMember = (member: string, value: string) => MONITOR.replace(/};$/, `  ${member}: ${value},\n};`);
 const refusals: [string, Record<string, string>, string, PluginKind, RegExp][] = [
-  ["a name that is no type name", {}, "../evil", "monitor", /"\.\.\/evil" can't be a type name: use lower case/],
-  ["an upper case name", {}, "Tcp", "monitor", /can't be a type name/],
+  ["a name that is no type name", {}, "../evil", "monitor", /"\.\.\/evil" is not a valid type name: use lowercase/],
+  ["an upper case name", {}, "Tcp", "monitor", /is not a valid type name/],
   [
     "an unknown type, with the nearest",
     {},
     "tpc",
     "monitor",
-    /no monitor type tpc: did you mean tcp\?; no tpc\.ts, \.js or/,
+    /no monitor type tpc: did you mean tcp\?; found no drop-in tpc\.ts, \.js or/,
   ],
   ["an unknown type that is like none", {}, "nothing-like-it", "monitor", /built-in types are service, tcp/],
   ["a built-in of another kind", {}, "aws-vip", "monitor", /aws-vip is a resource type, not a monitor type/],
@@ -146,7 +146,7 @@ const refusals: [string, Record<string, string>, string, PluginKind, RegExp][] =
     { "a.ts": withMember("retries", "3") },
     "a",
     "monitor",
-    /retries is not a member of a monitor: allowed are/,
+    /retries is not a valid property of a monitor plugin: the valid properties are/,
   ],
   [
     "a wrong option type",
@@ -167,7 +167,7 @@ const refusals: [string, Record<string, string>, string, PluginKind, RegExp][] =
     { "a.ts": withMember("defaults", "{ intervalMs: '1s' }") },
     "a",
     "monitor",
-    /defaults\.intervalMs is "1s": times are whole milliseconds/,
+    /defaults\.intervalMs is "1s": times \(in milliseconds\) and counts must be non-negative integers/,
   ],
   [
     "a syntax error, with its place",

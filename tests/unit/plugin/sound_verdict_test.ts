@@ -11,7 +11,7 @@ Deno.test("sound verdict: what is one stays as it is, without what does not belo
     message: "",
   });
   for (const none of [undefined, null, 1, [], {}, { status: "fine", message: "" }, { status: "normal" }]) {
-    assert.throws(() => said(none), /mine gave no verdict/);
+    assert.throws(() => said(none), /mine did not return a result/);
   }
 });
 
@@ -27,14 +27,14 @@ Deno.test("sound verdict: numbers that are none and numbers without a name are r
   };
   const { status, message, measurements: kept } = said({ status: "error", code: 5, message: "is down", measurements });
   assert.deepEqual([status, kept], ["error", { okMs: 3 }]);
-  assert.match(message, /^is down \(left out: loadPercent, which is not a finite number, aMs, which .*, bMs, which /);
+  assert.match(message, /^is down \(ignored: loadPercent, which is not a finite number, aMs, which .*, bMs, which /);
   assert.match(
     said({ status: "normal", message: "ok", measurements: { "": 1 } }).message,
-    /^ok \(left out: a measurement without a name/,
+    /^ok \(ignored: a measurement with an empty or overlong name/,
   );
   const many = Object.fromEntries(Array.from({ length: 50 }, (_, index) => [`n${index}`, index]));
   const { measurements: first = {}, message: told } = said({ status: "normal", message: "ok", measurements: many });
-  assert.deepEqual([Object.keys(first).length, told], [32, "ok (left out: all measurements after the first 32)"]);
+  assert.deepEqual([Object.keys(first).length, told], [32, "ok (ignored: all measurements after the first 32)"]);
 });
 
 Deno.test("sound verdict: a symptom is one word, and any other is left out", () => {

@@ -7,8 +7,8 @@ Deno.test("findings: only the default route is the way out of a subnet", () => {
     wayOutFinding("vip", [{ id: "rtb-1", main: true, subnetIds: [], routes } as never], { subnetId: "s" } as never);
   assert.match(find(local).message, /has no default route/);
   for (const destination of ["0.0.0.0/0", "::/0"]) {
-    assert.match(find(local, { destination, target: "nat-1", state: "active" }).message, /leads to nat-1$/);
-    assert.match(find(local, { destination, target: "nat-1", state: "blackhole" }).message, /does not exist any more/);
+    assert.match(find(local, { destination, target: "nat-1", state: "active" }).message, /points to nat-1$/);
+    assert.match(find(local, { destination, target: "nat-1", state: "blackhole" }).message, /no longer exists/);
   }
 });
 

@@ -49,5 +49,8 @@ Deno.test("bgp: resources with the same peer write the same file for it", () => 
 
 Deno.test("bgp: the peers need the IP version of the address", () => {
   assert.deepEqual(addressProblems(OPTIONS), []);
-  assert.match(addressProblems({ ...OPTIONS, source: "fd00::1" }).join(), /^fd00::1 is not of the same IP version/);
+  assert.match(
+    addressProblems({ ...OPTIONS, source: "fd00::1" }).join(),
+    /^fd00::1 and 10\.1\.0\.20 have different IP versions/,
+  );
 });

@@ -14,6 +14,6 @@ async function tooLate(reason: DeactivateContext<unknown>["reason"]): Promise<st
 }
 
 Deno.test("release in the cloud: an emergency stop leaves to the next carrier what an operator's stop must do", async () => {
-  assert.match((await tooLate("emergency-stop")).join(), /too late.*; the next carrier will take it/);
+  assert.match((await tooLate("emergency-stop")).join(), /too late.*; the next active server will take it over/);
   await assert.rejects(tooLate("stop"), /too late/);
 });

@@ -13,7 +13,7 @@ Deno.test("a refusal says who may do what about it", () => {
   const cases: [ReturnType<typeof answer>, { uncertain?: boolean; token?: boolean; elsewhere?: boolean }, RegExp][] = [
     [answer(401, 16, "etcdserver: invalid auth token"), { token: true }, /passwordFile/],
     [answer(400, 3, "etcdserver: revision of auth store is old"), { token: true }, /passwordFile/],
-    [answer(400, 3, "etcdserver: user name is empty"), {}, /set user/],
+    [answer(400, 3, "etcdserver: user name is empty"), {}, /set the options user/],
     [answer(400, 3, "etcdserver: authentication failed, invalid user ID or password"), {}, /password/],
     [answer(403, 7, "etcdserver: permission denied"), {}, /role/],
     [answer(412, 9, "etcdserver: authentication is not enabled"), { uncertain: false }, /remove user/],
@@ -68,9 +68,9 @@ Deno.test("options that can't work are refused without asking anybody", () => {
   for (
     const bad of ["etcd1:2379", "etcd1", "ftp://etcd1:2379", "http://u:p@etcd1:2379", "http://etcd1/v3", "http://e?x=1"]
   ) {
-    assert.match(problems({ endpoints: [bad] })[0] ?? "", /write http:\/\/host:port/, bad);
+    assert.match(problems({ endpoints: [bad] })[0] ?? "", /use http:\/\/host:port/, bad);
   }
-  assert.match(problems({ endpoints, user: "u" })[0] ?? "", /user and passwordFile belong together/);
-  assert.match(problems({ endpoints, keyFile: "k" })[0] ?? "", /certFile and keyFile belong together/);
-  assert.match(problems({ endpoints: ["http://e:1"], caFile: "ca" })[0] ?? "", /write https/);
+  assert.match(problems({ endpoints, user: "u" })[0] ?? "", /user and passwordFile must be set together/);
+  assert.match(problems({ endpoints, keyFile: "k" })[0] ?? "", /certFile and keyFile must be set together/);
+  assert.match(problems({ endpoints: ["http://e:1"], caFile: "ca" })[0] ?? "", /use an https URL/);
 });

@@ -58,14 +58,14 @@ for (const [what, resource, monitor, common] of cases) {
       async () => await resource.activate(activateContext(bench.context(wrong), "failover", 7)),
       (error) => {
         assert.ok(error instanceof Fault && error.code === FAULT_CODES.requestFailed && !error.uncertain);
-        assert.match(error.message, /eni-b is on i-b, but server1 runs on i-a/);
-        assert.match(error.remedy, /set eni of server1 .* i-a/);
+        assert.match(error.message, /eni-b is attached to i-b, but server1 runs on i-a/);
+        assert.match(error.remedy, /set eni for server1 .* i-a/);
         return true;
       },
     );
     assert.deepEqual(changes(bench), []);
     assert.deepEqual(await bench.addresses(), []);
-    await assert.rejects(async () => await resource.prepare!(bench.context(wrong)), /eni-b is on i-b/);
+    await assert.rejects(async () => await resource.prepare!(bench.context(wrong)), /eni-b is attached to i-b/);
   });
 
   Deno.test(`${what}: with the ENI of another server its monitor is in error, also where the routes lead there`, async () => {
@@ -74,7 +74,7 @@ for (const [what, resource, monitor, common] of cases) {
     await bench.os.addAddress("eth0", common.ip ?? "10.0.0.10", signal);
     const verdict = await monitor.check(bench.context(wrong));
     assert.deepEqual([verdict.status, verdict.code], ["error", FAULT_CODES.requestFailed]);
-    assert.match(verdict.message, /eni-b is on i-b, but server1 runs on i-a/);
+    assert.match(verdict.message, /eni-b is attached to i-b, but server1 runs on i-a/);
   });
 
   Deno.test(`${what}: a deactivation with the ENI of another server takes nothing from that one`, async () => {
@@ -94,7 +94,7 @@ for (const [what, resource, monitor, common] of cases) {
     await hideMac(bench);
     await assert.rejects(
       async () => await resource.activate(activateContext(bench.context(right), "failover", 7)),
-      /eni-a is on i-c, but server1 runs on i-a/,
+      /eni-a is attached to i-c, but server1 runs on i-a/,
     );
   });
 
@@ -105,7 +105,7 @@ for (const [what, resource, monitor, common] of cases) {
     await resource.activate(activateContext(bench.context(right), "failover", 7));
     assert.deepEqual(bench.warnings, []);
     await resource.activate(activateContext(silent(bench.context(right)), "failover", 8));
-    assert.match(bench.warnings.join(), /it is not known whether eni-a is on this server: .*it is silent/);
+    assert.match(bench.warnings.join(), /can't determine whether eni-a is attached to this server: .*it is silent/);
   });
 }
 
@@ -122,7 +122,7 @@ Deno.test("an ENI that has come here is known to be here, also when EC2 can't be
   const context = () => bench.context({ allocation: EIP, eni: ENI });
   await hideMac(bench);
   bench.ec2.enis.get(ENI)!.instanceId = "i-c";
-  await assert.rejects(async () => await eip.prepare!(context()), /eni-a is on i-c/);
+  await assert.rejects(async () => await eip.prepare!(context()), /eni-a is attached to i-c/);
   bench.ec2.enis.get(ENI)!.instanceId = "i-a";
   await eip.activate(activateContext(context(), "failover", 7));
   bench.ec2.failing.set("networkInterface", new Fault(FAULT_CODES.timeout, "no answer", { uncertain: true }));
@@ -171,7 +171,10 @@ Deno.test("a preflight says of the ENI what an activation will do, whether its h
           const context = mute ? silent(plain) : plain;
           const { status } = await foreseen(bench, context, what !== "aws-eip");
           const activated = await Promise.resolve(resource.activate(activateContext(context, "failover", 7)))
-            .then(() => bench.warnings.some((line) => /is not known/.test(line)) ? "unknown" : "ok", () => "error");
+            .then(
+              () => bench.warnings.some((line) => /can't determine whether/.test(line)) ? "unknown" : "ok",
+              () => "error",
+            );
           seen.push(status);
           assert.equal(status, activated, `${what}, ${eni}${hidden ? ", no such NIC" : ""}${mute ? ", silent" : ""}`);
         }

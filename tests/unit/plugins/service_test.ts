@@ -23,7 +23,7 @@ async function said(enabled: string, os = {}, above: unknown[] = []): Promise<st
 
 Deno.test("preflight of a service: what systemd would refuse to start, and what it starts by itself", async () => {
   assert.match(await said("disabled"), /^ok null the service db is installed \(stopped\)/);
-  assert.match(await said("enabled"), /^warning 50 the service db starts at boot by itself.*systemctl disable db/);
+  assert.match(await said("enabled"), /^warning 50 the service db starts automatically at boot.*systemctl disable db/);
   for (const state of ["masked", "masked-runtime"]) {
     assert.match(await said(state), /^error 5 the service db is masked, so systemd refuses.*systemctl unmask db/);
   }
@@ -31,7 +31,10 @@ Deno.test("preflight of a service: what systemd would refuse to start, and what 
 
 Deno.test("preflight of a service: the units through which a boot starts it are named", async () => {
   const os = { selfStarts: () => Promise.resolve({ atBoot: true, by: ["db.socket"] }) };
-  assert.match(await said("disabled", os), /^warning 50 .*at boot \(through db.socket\).*systemctl disable db.socket:/);
+  assert.match(
+    await said("disabled", os),
+    /^warning 50 .*at boot \(through db.socket\).*systemctl disable db.socket \(/,
+  );
 });
 
 Deno.test("preflight of a service: what Windows starts by itself", async () => {
@@ -48,9 +51,12 @@ Deno.test("preflight of a service: dependents on Windows that start it, or that 
     dependentServices: () => Promise.resolve(["Agent", "Reports"]),
   };
   const [boot, failure, left] = (await said("", os, [{ type: "service", options: { service: "agent" } }])).split("\n");
-  assert.match(boot!, /^warning 50 .*through Agent.*; sc.exe config Agent start= demand:/);
+  assert.match(boot!, /^warning 50 .*through Agent.*; sc.exe config Agent start= demand \(/);
   assert.match(failure!, /after a failure/);
-  assert.match(left!, /^warning .*also stops Reports, which no start brings back; add each as a service after db1/);
+  assert.match(
+    left!,
+    /^warning .*also stops Reports, which Baton would not start again; add each dependent service to the group as a service resource after db1/,
+  );
 });
 
 Deno.test("a service that runs is seen, one on its way is not known, any other is missing", async () => {

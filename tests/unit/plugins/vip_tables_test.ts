@@ -75,7 +75,7 @@ Deno.test("tables limits what is touched; a listed one without the route, or tha
     });
     const verdict = await awsVipMonitor.check(bench.context({ ...OPTIONS, tables: [id] }));
     assert.deepEqual([verdict.status, verdict.code], ["error", FAULT_CODES.routeChanged]);
-    assert.match(verdict.message, new RegExp(`${id} leads to no network interface`));
+    assert.match(verdict.message, new RegExp(`${id} points to no network interface`));
   }
 });
 
@@ -99,7 +99,7 @@ Deno.test("the tables of another account are changed by its role, together with 
   assert.deepEqual(targets(account), { "rtb-8": ENI, "rtb-9": undefined });
   account.tables[0]!.routes[0]!.eniId = PEER_ENI;
   const verdict = await awsVipMonitor.check(bench.context({ ...OPTIONS, assumeRole: [ROLE] }));
-  assert.match(verdict.message, /rtb-8 leads to eni-b/);
+  assert.match(verdict.message, /rtb-8 points to eni-b/);
   await activate(bench, { ...OPTIONS, assumeRole: [`${ROLE} rtb-8 rtb-9`], createRoute: true, tables: ["rtb-1"] });
   assert.deepEqual(targets(account), { "rtb-8": ENI, "rtb-9": ENI });
 });
@@ -137,7 +137,7 @@ Deno.test("a check that can't be switched off stops the activation; one that can
   await awsVip.prepare?.(bench.context({ ...OPTIONS, sourceDestCheck: "disable" }));
   bench.ec2.failing.set("networkInterface", new Fault(5, "throttled", { uncertain: true }));
   await activate(bench, { ...OPTIONS, sourceDestCheck: "disable" });
-  assert.match(bench.warnings.join(), /could not be found out .*: throttled/);
+  assert.match(bench.warnings.join(), /could not determine whether .*: throttled/);
   bench.ec2.failing.clear();
   bench.ec2.enis.get(ENI)!.sourceDestCheck = true;
   bench.ec2.failing.set("setSourceDestCheck", new Fault(5, "ec2:ModifyNetworkInterfaceAttribute is denied"));
@@ -151,7 +151,7 @@ Deno.test("the options of aws-vip are checked before anything runs", () => {
   assert.match(String(problems({ ip: "fe80::1" })), /link-local/);
   assert.match(
     String(problems({ tables: ["rtb-1", "rtb-2"], assumeRole: [`${ROLE} rtb-2`] })),
-    /rtb-2 is named twice/,
+    /rtb-2 is listed more than once/,
   );
 });
 

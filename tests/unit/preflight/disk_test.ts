@@ -12,7 +12,10 @@ Deno.test("a synced write that takes longer than a quarter of a lease is a warni
   const [finding, ...more] = speedFindings("state /var/lib/baton", 1_600.4, limitMs);
   assert.deepEqual(more, []);
   assert.equal(finding!.status, "warning");
-  assert.match(finding!.message, /^a synced write took 1.6 s, and with this timing a disk is slow above 1.3 s: /);
+  assert.match(
+    finding!.message,
+    /^a synced disk write took 1.6 s, above the limit of 1.3 s for the configured timing; /,
+  );
   const entry = CODES.find(({ code }) => code === finding!.code)!;
   assert.ok(entry.causes.some(({ what }) => what.startsWith("The disk is slow")));
 });

@@ -61,7 +61,7 @@ Deno.test("a server that is there but not understood is an error, with its cause
   const found = peerFindings(news("nobody answers", [path("server1", null)], [["server1", message]]))
     .filter(({ status }) => status === "error");
   assert.deepEqual(found.map(({ subject, code }) => [subject, code]), [["server1", 51]]);
-  assert.match(found[0]!.message, /is there, but is not understood: .*another key/);
+  assert.match(found[0]!.message, /packets arrive from this server but can't be used: .*another key/);
 });
 
 Deno.test("another file and another version are told", () => {
@@ -74,7 +74,7 @@ Deno.test("a path that is silent in one direction is told with its direction", (
   assert.deepEqual([inbound?.subject, inbound?.code], ["server1 -> server2", 41]);
   const [outbound] = bad(answer({ paths: [path("server2", 9_000)] }));
   assert.equal(outbound?.subject, "server2 -> server1");
-  assert.match(outbound!.message, /nothing has arrived for 9\.0 s/);
+  assert.match(outbound!.message, /no heartbeat has arrived for 9\.0 s/);
 });
 
 Deno.test("a server that is down is told as that, and not as silent paths", () => {
@@ -162,7 +162,7 @@ Deno.test("filters: questions pass beside heartbeats, and through network ACLs t
   const all = [entry(200, false, true), entry(200, true, true)];
   const udp = [rule(true), rule(false)];
   const denied = (...entries: AclEntry[]) => messages([...udp, ...TCP], [...entries, ...all]);
-  assert.match(messages(udp, all)[0]!, /has no outbound rule that allows TCP 7710 to 10\.0\.2\.2/);
+  assert.match(messages(udp, all)[0]!, /have no outbound rule that allows TCP 7710 to 10\.0\.2\.2/);
   assert.deepEqual(denied(), ["security groups and network ACLs allow UDP and TCP 7710"]);
   const entryOf = (protocol: string, egress: boolean, fromPort: number, toPort: number) =>
     entry(100, egress, false, { protocol, fromPort, toPort });
@@ -212,7 +212,7 @@ Deno.test("readiness: what concerns the group or all groups counts, and nothing 
   assert.equal(readinessOf("g", "server2", report(of(doubtful("x", 48, "hm", ""), "g"))).ready, true);
   assert.equal(readinessOf("g", "server2", report(of(unclear("x", 6, "?"), "g"))).ready, null);
   const failing = readinessOf("g", "server2", report(of(broken("app1", 99, "is gone", ""), "*")));
-  assert.deepEqual([failing.ready, failing.message], [false, "server2 would fail to take g: app1 (99 : is gone)"]);
+  assert.deepEqual([failing.ready, failing.message], [false, "server2 would fail to take over g: app1 (99 : is gone)"]);
 });
 
 Deno.test("the worst comes first, and nothing twice", () => {

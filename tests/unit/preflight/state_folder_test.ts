@@ -23,6 +23,6 @@ Deno.test("preflight: a running agent does not make the state folder anew that s
   inFolder(async (dir) => {
     const [found] = await look(dir, true);
     assert.deepEqual([found?.status, found?.code], ["error", 308]);
-    assert.match(found!.message, /can't be written/);
+    assert.match(found!.message, /is not writable/);
     assert.deepEqual(names(dir), []);
   }));

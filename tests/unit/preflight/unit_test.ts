@@ -30,17 +30,17 @@ const cases: [UnitProperties, RegExp][] = [
     { KillMode: "control-group" },
     /^KillMode=control-group: .*also kills the stop scripts.*KillMode=process in baton\.service/,
   ],
-  [{ KillMode: "mixed" }, /^KillMode=mixed: .*left running.*KillMode=process/],
+  [{ KillMode: "mixed" }, /^KillMode=mixed: .*background processes that start scripts have launched.*KillMode=process/],
   [{ OOMPolicy: "stop" }, /^OOMPolicy=stop: .*systemd stops the agent and all its groups.*OOMPolicy=continue/],
   [{ OOMPolicy: "kill" }, /^OOMPolicy=kill: .*the kernel kills the agent and everything.*OOMPolicy=continue/],
   [{ TimeoutStopUSec: "1min 30s" }, /^TimeoutStopSec=1min 30s: a group may take 2 min.*TimeoutStopSec=180 in/],
   [{ RuntimeMaxUSec: "1d" }, /^RuntimeMaxSec=1d: .*RuntimeMaxSec=infinity/],
   [
     { RestartPreventExitStatus: "" },
-    /^Restart=always: after the final action stop-service .*exit status 3.*again and again; RestartPreventExitStatus=3 in/,
+    /^Restart=always: after the final action stop-service .*exit status 3.*restart loop; set RestartPreventExitStatus=3 in/,
   ],
   [{ RestartPreventExitStatus: "1 33", Restart: "on-failure" }, /^Restart=on-failure: .*RestartPreventExitStatus=3/],
-  [{ User: "baton" }, /^User=baton: the dead man's switch can't leave the cgroup/],
+  [{ User: "baton" }, /^User=baton: without root, the dead man's switch can't leave the service's cgroup/],
 ];
 for (const [properties, said] of cases) {
   Deno.test(`unit: ${Object.entries(properties)[0]!.join("=")} is a warning with what is right`, () => {

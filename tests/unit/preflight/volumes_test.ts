@@ -23,7 +23,7 @@ Deno.test("volumes: a partition that is too small for the mirror is an error bef
     [string, string],
   ];
   assert.equal(status, "error");
-  assert.match(message, /100 KiB smaller than that of server2/);
+  assert.match(message, /100 KiB smaller than on server2/);
   assert.equal(compared({ sizeKiB: 900, usedKiB: 0 }, { sizeKiB: 1_000, usedKiB: 990 })[0]?.[0], "error");
 });
 

@@ -108,7 +108,7 @@ Deno.test("preflight: a record that the store does not give is named, unless the
     (await findingsWith(witness)).filter(({ status }) => status !== "ok").map(({ group, message }) => [group, message]);
   assert.deepEqual(await troubles(refusing((key) => key === "web/b")), [[
     "b",
-    "the record web/b was not read: refused",
+    "the witness record web/b can't be read: refused",
   ]]);
   assert.deepEqual(await troubles(refusing(() => true)), [[null, "refused"]]);
 });
@@ -123,7 +123,7 @@ Deno.test("preflight of a witness finds a store that ignores conditions, when so
   const { plugin, writes } = store(true);
   const [found] = await witnessPreflight(plugin, context(true));
   assert.deepEqual([found?.status, found?.code, found?.subject], ["error", 49, "votes"]);
-  assert.match(found!.message, /both sides of a partition/);
+  assert.match(found!.message, /both sides of a network partition/);
   const before = writes();
   const [quick] = await witnessPreflight(plugin, context(false));
   assert.equal(quick?.status, "ok");

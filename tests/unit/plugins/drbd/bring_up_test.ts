@@ -7,7 +7,7 @@ Deno.test("drbd: an order to let writes go on is for one loss, so it has one try
   const server = new Played();
   server.becomes({ role: "Primary", suspended: "fencing", connection: "Connecting", peerDisk: "DUnknown" });
   server.does["drbdadm disconnect --force md"] = () => server.becomes({ connection: "StandAlone" });
-  await assert.rejects(resumeWrites(server.context()), /did not do it/);
+  await assert.rejects(resumeWrites(server.context()), /did not have the expected effect/);
   assert.deepEqual(server.did, ["drbdadm disconnect --force md", "drbdadm resume-io md", "drbdadm connect md"]);
 });
 
@@ -17,7 +17,7 @@ Deno.test("drbd: held writes are never released beside a handshake", async () =>
   await resumeWrites(server.context());
   assert.deepEqual(server.did, []);
   server.becomes({ connection: "Connecting" });
-  await assert.rejects(resumeWrites(server.context()), /did not do it/);
+  await assert.rejects(resumeWrites(server.context()), /did not have the expected effect/);
   assert.deepEqual(server.did, ["drbdadm disconnect --force md"]);
 });
 
@@ -28,7 +28,7 @@ Deno.test("drbd: a changed option reaches the kernel while the mirror runs, and 
     stdout: server.state?.protocol === "C" ? "" : "drbdsetup net-options ipv4:10.0.0.1:7788 --protocol=C\n",
   });
   // It reports success, and the kernel keeps its protocol.
-  await assert.rejects(bringUp(server.context()), /did not do it/);
+  await assert.rejects(bringUp(server.context()), /did not have the expected effect/);
   assert.deepEqual((await look(server.context())).together, []);
   server.does["drbdadm adjust md"] = () => server.becomes({ protocol: "C" });
   await bringUp(server.context());
@@ -42,7 +42,7 @@ Deno.test("drbd: a partition in use is not exchanged", async () => {
   const server = new Played();
   server.becomes({ role: "Primary" });
   server.does["drbdadm --dry-run adjust md"] = () => ({ stdout: "drbdsetup detach 0\ndrbdsetup attach 0 /dev/vdc\n" });
-  await assert.rejects(bringUp(server.context()), /another partition/);
+  await assert.rejects(bringUp(server.context()), /the partition of the mirror md can't be changed/);
   assert.deepEqual(server.did, []);
 });
 

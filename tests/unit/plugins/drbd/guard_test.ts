@@ -29,11 +29,14 @@ async function refuses(server, consent, why) {
 Deno.test("guard: a used copy of either format is kept, without any mark, unless the votes and the operator agree", async () => {
   for (const version of [8, 9]) {
     const server = stopped({ superblock: superblock(version, USED) });
-    await refuses(server, {}, new RegExp(`has a copy of a mirror already, in the format of DRBD ${version}`));
-    await refuses(server, { overwrite: true }, /the votes know no other server/);
-    await refuses(server, { otherHasAll: known }, /has a copy of a mirror already/);
-    await refuses(server, { keepData: true, overwrite: true, otherHasAll: known }, /has a copy of a mirror already/);
-    assert.match(await MIRROR_TASKS.create.will(server.context(), { overwrite: true, otherHasAll: known }), /IS LOST/);
+    await refuses(server, {}, new RegExp(`already contains a mirror replica, in the format of DRBD ${version}`));
+    await refuses(server, { overwrite: true }, /can't confirm that the other server has all the data/);
+    await refuses(server, { otherHasAll: known }, /already contains a mirror replica/);
+    await refuses(server, { keepData: true, overwrite: true, otherHasAll: known }, /already contains a mirror replica/);
+    assert.match(
+      await MIRROR_TASKS.create.will(server.context(), { overwrite: true, otherHasAll: known }),
+      /WILL BE LOST/,
+    );
   }
 });
 
@@ -41,25 +44,33 @@ Deno.test("guard: a foreign disk is named, and one in use or unreadable is never
   await refuses(
     stopped({ signatures: "gpt\ngpt\nPMBR\n" }),
     {},
-    /\/dev\/vdb \(server1, 0 MiB, gpt and PMBR\) has data/,
+    /\/dev\/vdb \(server1, 0 MiB, gpt and PMBR\) contains data/,
   );
   await refuses(stopped({ tree: "vdb disk \nvdb1 part /srv\n" }), { overwrite: true }, /mounted on \/srv/);
   await refuses(stopped({ tree: "vdb disk \nvg-a lvm \n" }), { overwrite: true }, /used by vg-a \(lvm\)/);
-  await refuses(stopped({ superblock: "" }), { overwrite: true }, /nobody knows what \/dev\/vdb holds/);
+  await refuses(stopped({ superblock: "" }), { overwrite: true }, /the content of \/dev\/vdb can't be determined/);
 });
 
 Deno.test("guard: --keep-data needs a file system whose end is known, and names the clusterPartition as lost", async () => {
   const keepData = true;
-  await refuses(stopped({}), { keepData }, /has no file system ext4 to keep/);
-  await refuses(stopped({ signatures: "btrfs" }, { fileSystem: "btrfs" }), { keepData }, /can't tell where btrfs ends/);
-  await refuses(stopped({ signatures: "ext4" }, { clusterPartition: "/dev/vdc" }), { keepData }, /vdc .* has data/);
+  await refuses(stopped({}), { keepData }, /has no ext4 file system to keep/);
+  await refuses(
+    stopped({ signatures: "btrfs" }, { fileSystem: "btrfs" }),
+    { keepData },
+    /can't determine where a btrfs file system ends/,
+  );
+  await refuses(
+    stopped({ signatures: "ext4" }, { clusterPartition: "/dev/vdc" }),
+    { keepData },
+    /vdc .* contains data/,
+  );
 });
 
 Deno.test("guard: two incomplete copies get no file system if this one has had data", async () => {
   const server = new Played();
   server.becomes({ disk: "Inconsistent", peerDisk: "Inconsistent" });
   server.disk.superblock = superblock(9, USED);
-  await assert.rejects(MIRROR_TASKS.create.run(server.context()), /a part of a copy/);
+  await assert.rejects(MIRROR_TASKS.create.run(server.context()), /a partial replica/);
   assert.deepEqual(server.did, []);
 });
 

@@ -47,7 +47,7 @@ Deno.test("mirror monitor: a copy has stalled when nothing moves, unless an oper
     server.becomes(COPYING);
     stalledMs(context.memory, "md", await readState(context), performance.now() - 31_000);
     const { message, measurements } = await check(server);
-    assert.match(message, /nothing was copied for more than 30 s/);
+    assert.match(message, /has made no progress for more than 30 s/);
     assert.deepEqual(measurements, {
       remainingKiB: 65_516,
       samePercent: 50,

@@ -72,13 +72,16 @@ Deno.test("drbd: everything that a server lacks is named", async () => {
   };
   const find = async (name: string) =>
     (await mirrorPreflight({ ...server.context(), os: { name } } as never)).map(({ message }) => message).join("\n");
-  assert.match(await find("linux"), /^.*program fuser.*\n.*vdc.*\n.*folder \/srv\nserver1 .*number 2.*\nserver2 .*$/);
-  assert.match(await find("windows"), /^this server has no WinDRBD\nserver1 /);
+  assert.match(
+    await find("linux"),
+    /^.*program fuser.*\n.*vdc.*\n.*directory \/srv does not exist\nserver1 .*number 2.*\nserver2 .*$/,
+  );
+  assert.match(await find("windows"), /^WinDRBD is not installed on this server\nserver1 /);
 });
 
 Deno.test("drbd: a name that EC2 may change, and SELinux, are warned of", async () => {
   const server = new Played({ dataPartition: "/dev/nvme1n1" });
   for (const [path, text] of [["/dev/nvme1n1", ""], ["/sys/fs/selinux/enforce", "1\n"]]) server.files.set(path, text);
   const said = (await mirrorPreflight(server.context())).map(({ message }) => message).join("\n");
-  assert.match(said, /nvme1n1 may be another volume after the next boot[^]*SELinux is enforcing/);
+  assert.match(said, /nvme1n1 may refer to a different volume after the next boot[^]*SELinux is enforcing/);
 });

@@ -45,7 +45,7 @@ Deno.test("drbd: a mirror that can't look for the other server is used all the s
 
 Deno.test("drbd: force has one try, for an old copy that was judged when nobody could change it any more", async () => {
   const old = await alone({ disk: "Outdated" });
-  await assert.rejects(activate(old, ["server2"]), /did not do it/);
+  await assert.rejects(activate(old, ["server2"]), /did not have the expected effect/);
   assert.deepEqual(old.did, [CUT, FORCED]);
   const copied = await alone({ disk: "Outdated" });
   copied.does[CUT] = () => copied.becomes({ connection: "StandAlone", disk: "Inconsistent" });
@@ -56,8 +56,8 @@ Deno.test("drbd: force has one try, for an old copy that was judged when nobody 
 Deno.test("drbd: a copy that is old, incomplete or without its disk is refused before DRBD is asked", async () => {
   const copying = { connection: "Connected", replication: "SyncTarget", differingKiB: 8 };
   const cases = [
-    [{ disk: "Outdated" }, /older than the other copy/],
-    [{ disk: "Inconsistent", ...copying }, /is being made, and it lacks 8 KiB/],
+    [{ disk: "Outdated" }, /it is outdated/],
+    [{ disk: "Inconsistent", ...copying }, /is still being synchronized, and it is missing 8 KiB/],
     [{ disk: "Diskless", role: "Primary" }, /its disk is Diskless/],
   ] as const;
   for (const [state, why] of cases) {

@@ -79,5 +79,5 @@ Deno.test("drbd: a disk that hangs counts as failed, but not one that stands sti
     assert.ok(diskTimeoutTenths >= 300 && diskTimeoutTenths <= 6_000, `${detectionMs}: ${diskTimeoutTenths}`);
     assert.ok(100 * diskTimeoutTenths >= detectionMs);
   }
-  assert.match(describeTimes(TIMING_PRESETS.relaxed).join("\n"), /disk that does not answer .* after 90 s/);
+  assert.match(describeTimes(TIMING_PRESETS.relaxed).join("\n"), /unresponsive local disk .* after 90 s/);
 });

@@ -39,5 +39,5 @@ Deno.test("mirror monitor: a write that is stuck for a minute is an error", asyn
   for (const agoMs of [61_000, 41_000, 21_000]) stuckMs(context.memory, 0, STUCK, performance.now() - agoMs);
   const { status, symptom, message } = await monitor.check(context);
   assert.deepEqual([status, symptom], ["error", "write-stuck"]);
-  assert.match(message, /restart this server/);
+  assert.match(message, /reboot this server/);
 });

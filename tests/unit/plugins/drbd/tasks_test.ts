@@ -31,7 +31,7 @@ Deno.test("drbd: create waits until DRBD knows the other copy, and then joins th
   server.does["drbdadm secondary md"] = () => server.becomes({ role: "Secondary" });
   let seen: Promise<CopyLook> | undefined;
   server.does["mkfs.ext4 -q /dev/drbd0"] = () => void (seen = look(server.context()));
-  assert.match(await MIRROR_TASKS.create.run(server.context()), /the mirror is complete/);
+  assert.match(await MIRROR_TASKS.create.run(server.context()), /the mirror is created/);
   assert.equal((await seen)?.state, "diskless", "the agent must not mount it before it has a file system");
   server.becomes({ disk: "UpToDate" });
   assert.equal((await look(server.context())).state, "up-to-date");
@@ -42,7 +42,7 @@ Deno.test("drbd: recover lets the copies meet anew after a verification, if one 
   server.becomes({ differingKiB: 8 });
   server.does["drbdadm disconnect md"] = () => server.becomes({ connection: "StandAlone" });
   server.does["drbdadm adjust md"] = () => server.becomes({ connection: "Connecting" });
-  await assert.rejects(MIRROR_TASKS.recover.run(server.context()), /no server uses the data/);
+  await assert.rejects(MIRROR_TASKS.recover.run(server.context()), /neither server is using the mirror/);
   assert.deepEqual(server.did, []);
   server.becomes({ peerRole: "Primary" });
   await MIRROR_TASKS.recover.run(server.context());
@@ -60,15 +60,18 @@ Deno.test("drbd: recover gives a failed disk, and copies that were apart, anothe
 
 Deno.test("drbd: a task is done when the state shows it, whatever the command says", async () => {
   const tasks = [
-    ["resize", "resize", {}, { sizeKiB: 200_000 }, /has 200000 KiB now/],
-    ["verify", "verify", {}, { replication: "VerifyS" }, /comparison runs/],
-    ["pause", "pause-sync", {}, { replication: "PausedSyncS" }, /the recovery is suspended/],
-    ["resume", "resume-sync", { replication: "PausedSyncS" }, { replication: "SyncSource" }, /go on/],
+    ["resize", "resize", {}, { sizeKiB: 200_000 }, /is now 200000 KiB/],
+    ["verify", "verify", {}, { replication: "VerifyS" }, /verification is running/],
+    ["pause", "pause-sync", {}, { replication: "PausedSyncS" }, /the resynchronization is suspended/],
+    ["resume", "resume-sync", { replication: "PausedSyncS" }, { replication: "SyncSource" }, /no longer suspended/],
   ] as const;
   await Promise.all(tasks.map(async ([task, command, before, after, said]) => {
     const server = new Played();
     server.becomes(before);
-    await assert.rejects(MIRROR_TASKS[task].run(server.context()), /did not do it: status 0, no message \(it is Sec/);
+    await assert.rejects(
+      MIRROR_TASKS[task].run(server.context()),
+      /did not have the expected effect: exit status 0, no message \(DRBD state: Sec/,
+    );
     assert.equal(server.did.length, 3);
     server.does[`drbdadm ${command} md`] = () => server.becomes(after);
     assert.match(await MIRROR_TASKS[task].run(server.context()), said);
@@ -88,9 +91,9 @@ Deno.test("drbd: only the server that is named gives up its writes, and not whil
   }
   const server = new Played();
   server.becomes({ role: "Primary" });
-  await assert.rejects(discard(server.context(), "server1"), /server1 uses its data/);
+  await assert.rejects(discard(server.context(), "server1"), /server1 is still using the mirror/);
   server.state = undefined;
-  await assert.rejects(discard(server.context(), "server1"), /server1 does not run the mirror/);
+  await assert.rejects(discard(server.context(), "server1"), /server1 is not running the mirror/);
 });
 
 Deno.test("drbd: a discard after which DRBD turns the other copy away fails, and names the way out", async () => {

@@ -55,7 +55,7 @@ function withLast(written, program, answer) {
 }
 
 Deno.test("volumes: the guard looks at all of them, and each counts in the name of the copy", async () => {
-  await assert.rejects(guard(withLast(TWO, "wipefs", { stdout: "xfs\n" }), {}), /\/dev\/vdc .*xfs\) has data/);
+  await assert.rejects(guard(withLast(TWO, "wipefs", { stdout: "xfs\n" }), {}), /\/dev\/vdc .*xfs\) contains data/);
   const letters = [..."bcdefghi"];
   const eight = { dataPartition: letters.map((one) => `/dev/vd${one}`), mountPoint: letters.map((one) => `/${one}`) };
   const [before, after] = await Promise.all(
@@ -68,9 +68,12 @@ Deno.test("volumes: the guard looks at all of them, and each counts in the name 
 Deno.test("volumes: lists that don't fit each other are named", () => {
   const problems = (more) => optionProblems(new Played({ ...TWO, ...more }).context().options).join("; ");
   assert.equal(problems({}), "");
-  assert.match(problems({ mountPoint: "/data" }), /^mountPoint needs one value for each of dataPartition, which has 2/);
+  assert.match(
+    problems({ mountPoint: "/data" }),
+    /^mountPoint needs one value for each entry of dataPartition, which has 2/,
+  );
   assert.match(problems({ clusterPartition: "/dev/vdd" }), /^clusterPartition needs one value/);
-  assert.match(problems({ mountPoint: ["/data/log", "/data"] }), /\/data would hide \/data\/log: list it first/);
-  assert.match(problems({ device: ["/dev/drbd1", "/dev/drbd1"] }), /two volumes have \/dev\/drbd1/);
-  assert.match(problems({ dataPartition: Array(9).fill("/dev/a") }), /can have 8 volumes, not 9/);
+  assert.match(problems({ mountPoint: ["/data/log", "/data"] }), /\/data would hide \/data\/log; list \/data first/);
+  assert.match(problems({ device: ["/dev/drbd1", "/dev/drbd1"] }), /two volumes use \/dev\/drbd1/);
+  assert.match(problems({ dataPartition: Array(9).fill("/dev/a") }), /can have at most 8 volumes, not 9/);
 });

@@ -60,8 +60,8 @@ Deno.test("windrbd: its file is in the folder of the installation, and starts a 
   await writeFiles(context);
   assert.deepEqual(server.did, []);
   assert.equal((await look(context)).volume, "vol0a below");
-  assert.throws(() => handlerIn("C:\\a & b"), /set state to a path/);
-  await assert.rejects(WINDOWS.install(new Played().context()), /has no WinDRBD/);
+  assert.throws(() => handlerIn("C:\\a & b"), /set the key state to a path/);
+  await assert.rejects(WINDOWS.install(new Played().context()), /WinDRBD is not installed/);
 });
 
 Deno.test("windrbd: the volume gets its own drive letter once its disk has appeared", async () => {
@@ -90,16 +90,19 @@ Deno.test("windrbd: the volume gets its own drive letter once its disk has appea
 Deno.test("windrbd: check names what is missing, and says that it was never run", async () => {
   const found = async (context: MirrorContext) =>
     (await mirrorPreflight(context as never)).map(({ message }) => message).join("\n");
-  assert.match(await found(windows().context), /never run with its driver\n.*turn this server off/);
+  assert.match(await found(windows().context), /never been run with the real driver\n.*power off this server/);
   const lacking = { ...windows({ clusterPartition: "F:" }, "stopped").context, name: "aux" };
-  assert.match(await found(lacking), /^.*called aux\n.*windrbdumhelper.*\nthere is no F:.*$/);
+  assert.match(
+    await found(lacking),
+    /^aux is not a valid directory name.*\n.*windrbdumhelper.*\nthe partition F: does not exist.*$/,
+  );
   const problems = (more: object) => optionProblems(windows(more).context.options).join();
   assert.equal(problems({}), "");
   assert.match(
     problems({ mountPoint: "/data", fileSystem: "ext4", mountOptions: "ro" }),
     /mountPoint is not.*ntfs.*mountOptions/,
   );
-  assert.match(problems({ dataPartition: "/dev/vdb" }), /for Linux, but mountPoint is not$/);
+  assert.match(problems({ dataPartition: "/dev/vdb" }), /a Linux path, but mountPoint is not$/);
   assert.match(problems({ dataPartition: "D:", mountPoint: "D:\\data" }), /another drive/);
   assert.equal(problems({ dataPartition: "D:" }), "");
 });
@@ -111,9 +114,12 @@ Deno.test("windrbd: its file asks for no algorithm that the driver lacks", async
 Deno.test("windrbd: create refuses a partition with a file system, and can't keep it", async () => {
   const { server, context } = windows({}, "running", "NTFS");
   server.does["drbdadm dump-md md/0"] = () => ({ status: 255, stderr: "No valid meta data found" });
-  await assert.rejects(guard(context, {}), { message: /ntfs\) has data/, remedy: /partition\. --overwrite DESTROYS/ });
+  await assert.rejects(guard(context, {}), {
+    message: /ntfs\) contains data/,
+    remedy: /partition\. --overwrite DESTROYS/,
+  });
   await assert.rejects(guard(context, { keepData: true }), /as a whole disk/);
-  assert.match(await guard(context, { overwrite: true }), /ALL DATA ON .*ntfs\) IS LOST/);
+  assert.match(await guard(context, { overwrite: true }), /ALL DATA ON .*ntfs\) WILL BE LOST/);
 });
 
 Deno.test("windrbd: as in the guide, the data partition gives its letter to the mirror", async () => {
