@@ -45,7 +45,7 @@ timerTest(
 
 timerTest("self-fencing aborts a repair without waiting", () =>
   withAddress(async ({ orders, order }) => {
-    const aborted = assert.rejects(orders.repair("ip", 5_000), /a later order/);
+    const aborted = assert.rejects(orders.repair("ip", 5_000), /superseded by a newer operation/);
     await sleep(100);
     const startedMs = performance.now();
     await Promise.all([order(emergencyStop(1_500)), aborted]);

@@ -22,7 +22,7 @@ Deno.test("breakdown: what was thrown is said with its place, and the agent leav
   breakdown.report(new TypeError("x is undefined"));
   assert.match(
     said[0]!,
-    /^broken: Something in the agent failed that must not: x is undefined \(at breakdown_test\.ts:\d+:\d+\); the agent leaves in order\.$/,
+    /^broken: Internal error in the agent: x is undefined \(at breakdown_test\.ts:\d+:\d+\); the agent is shutting down gracefully\.$/,
   );
   assert.deepEqual(did, ["leave"]);
   assert.match(breakdown.reason!, /x is undefined/);
@@ -34,7 +34,7 @@ Deno.test("breakdown: of a callback its name is said, and the place where it thr
   breakdown.report(new Error("in a deadline: bad", { cause: new Error("bad") }));
   breakdown.report("a word");
   assert.match(said[0]!, /in a deadline: bad \(at breakdown_test\.ts:\d+:\d+\)/);
-  assert.match(said[1]!, /failed that must not: a word; the agent ends at once\.$/);
+  assert.match(said[1]!, /Internal error in the agent: a word; the agent is exiting immediately\.$/);
   breakdown.close();
 });
 
@@ -51,10 +51,10 @@ Deno.test("breakdown: when it happens again, or the agent can't leave, it ends a
   });
   stuck.breakdown.report(new Error("one"));
   stuck.breakdown.close();
-  assert.match(stuck.did[1]!, /^abandon: .*one.*it could not leave: no step is possible/);
+  assert.match(stuck.did[1]!, /^abandon: .*one.*a graceful exit failed: no step is possible/);
 
   const slow = broken(() => {}, 20);
   slow.breakdown.report(new Error("one"));
   await eventually("its end", () => slow.did.length === 2);
-  assert.match(slow.did[1]!, /it could not leave within 20 ms$/);
+  assert.match(slow.did[1]!, /a graceful exit did not complete within 20 ms$/);
 });

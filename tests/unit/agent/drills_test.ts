@@ -100,7 +100,7 @@ Deno.test("drills: a move is asked of the engine, and a dry run of nobody", asyn
   assert.deepEqual(done, []);
   assert.deepEqual(await begin(other, {}), begun);
   assert.deepEqual(done, [
-    `${other}: ann begins a drill of failover1: it moves away from ${carrier}.`,
+    `${other}: ann started a failover drill of failover1: the group is moved away from ${carrier}.`,
     `${other}: move`,
   ]);
 });
@@ -110,7 +110,7 @@ Deno.test("drills: whichever server is asked, all write it down before the carri
   for (const on of [other, carrier]) {
     clock.nowMs += OVER_MS;
     await begin(on, { how: "agent" });
-    const line = `ann begins a drill of failover1: the agent on ${carrier} is killed.`;
+    const line = `ann started a failover drill of failover1: the agent on ${carrier} is killed.`;
     assert.deepEqual(
       done.slice(0, -1).toSorted(),
       [carrier, other, third].map((name) => `${name}: ${line}`).toSorted(),
@@ -124,7 +124,10 @@ Deno.test("drills: an isolation lasts until a failover is over, or until clients
   const { begin, done, clock, config, carrier, other } = await cluster();
   const begun = await begin(other, { how: "isolation" });
   assert.ok(typeof begun === "object" && !begun.shortened && begun.isolationMs! > config.timing.detectionMs);
-  assert.deepEqual(done.slice(-2), [`${carrier}: isolated`, `${carrier}: ${carrier} is not isolated any more.`]);
+  assert.deepEqual(done.slice(-2), [
+    `${carrier}: isolated`,
+    `${carrier}: ${carrier} is no longer isolated from the cluster.`,
+  ]);
   clock.nowMs += OVER_MS;
   const short = await begin(other, { how: "isolation", maxMs: 1_000 });
   assert.ok(typeof short === "object" && short.shortened && short.isolationMs === config.timing.leaseMs + 1_000);
@@ -136,24 +139,24 @@ Deno.test("drills: a machine ends only with consent, and only by the fence", asy
   config.watchdog = { device: "/dev/watchdog" } as typeof config.watchdog;
   assert.match(
     String(await begin(other, { how: "agent" })),
-    /its watchdog is not fed any more; .* add --consent-power/,
+    /its watchdog would expire; .* add --consent-power/,
   );
   config.fence = { type: "aws-stop", wait: "auto", timeoutMs: 1_000 } as typeof config.fence;
   for (const how of ["agent", "isolation", "power"] as const) {
-    assert.match(String(await begin(other, { how })), /the fence stops a silent server; .* add --consent-power/, how);
+    assert.match(String(await begin(other, { how })), /an unreachable server is fenced; .* add --consent-power/, how);
   }
   assert.deepEqual(done, []);
   await begin(carrier, { how: "power", consentPower: true });
   assert.deepEqual(done.slice(-2), [
     `${other}: stops ${carrier}`,
-    `${other}: ${carrier} is off for certain: it is off.`,
+    `${other}: ${carrier} is confirmed to be off: it is off.`,
   ]);
 });
 
 Deno.test("drills: one at a time, whichever servers are asked", async () => {
   const { begin, done, clock, silent, carrier, other, third } = await cluster();
   const killed = () => done.filter((what) => what.endsWith(": killed")).length;
-  const busy = /no drill while another one lasts: ann has begun one of failover1, which ends within \d/;
+  const busy = /drill refused: ann has already started a drill of failover1, which will finish within \d/;
   await begin(other, { how: "agent" });
   for (const on of [carrier, other, third]) assert.match(String(await begin(on, { how: "agent" })), busy, on);
   assert.equal(killed(), 1);

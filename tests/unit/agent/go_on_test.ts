@@ -95,7 +95,9 @@ Deno.test("go on: other tie-breakers count from the moment at which the engine k
 Deno.test("go on: a group that came up while the file was read keeps its options, and nothing has changed", async () => {
   const next = await read(yaml({ monitors: MONITORS, groups: `groups: { ${group("g", "other")} }` }));
   assert.deepEqual((await goesOn(next)).did, ["changed", "group g changed", "file"]);
-  assert.deepEqual((await goesOn(next, { down: () => [] })).did, ["g came up here meanwhile"]);
+  assert.deepEqual((await goesOn(next, { down: () => [] })).did, [
+    "group g has started on this server in the meantime",
+  ]);
 });
 
 Deno.test("go on: tie-breakers that were tried for a file that is not taken are let go again", async () => {
@@ -113,7 +115,10 @@ Deno.test("go on: tie-breakers that were tried for a file that is not taken are 
     server: "server1",
     signal: new AbortController().signal,
   } as unknown as ReconfigureParts;
-  await assert.rejects(reconfigure(await file("a", "10.0.0.9"), next, parts), /g came up here meanwhile/);
+  await assert.rejects(
+    reconfigure(await file("a", "10.0.0.9"), next, parts),
+    /group g has started on this server in the meantime/,
+  );
   assert.deepEqual(did, ["dropped"]);
 });
 

@@ -121,7 +121,7 @@ Deno.test("history: a file of another version stays as it is, also when its vers
     Deno.writeFileSync(path, bytes);
     const isOther = (thrown: unknown) => {
       const { kind, message } = faultOf(thrown);
-      return kind === "other-version" && message.includes("of version 99, and this version knows only 1");
+      return kind === "other-version" && message.includes("schema version 99, but this release supports only 1");
     };
     assert.throws(() => Store.open(dir), isOther);
     assert.throws(() => Store.read(dir), isOther);

@@ -38,11 +38,11 @@ Deno.test("an address of the interconnect decides where the host name says nothi
 Deno.test("a machine that is none of the servers, or two of them, is told what was looked at and what to do", () => {
   assert.throws(
     () => identify(SERVERS, { hostname: "other", addresses: ["10.9.9.9"] }),
-    /host name is other and its addresses are 10\.9\.9\.9; name it with --server/,
+    /host name is other and its addresses are: 10\.9\.9\.9; specify the server with --server/,
   );
   assert.throws(
     () => identify(SERVERS, { hostname: "other", addresses: ["10.0.110.10", "10.0.120.20"] }),
-    /addresses of server1 and server2; name it with --server/,
+    /addresses of server1 and server2; specify the server with --server/,
   );
 });
 
@@ -85,7 +85,7 @@ Deno.test("a key that is too short is refused, and its text is not shown", () =>
     await assert.rejects(
       readKeys(await keyFile(dir, `${short}\n`)),
       (error: Error) =>
-        error instanceof KeyError && error.message.includes("has 31 characters; 32 or more") &&
+        error instanceof KeyError && error.message.includes("has 31 characters, but at least 32 are required") &&
         !error.message.includes("s3cret"),
     );
     await assert.rejects(readKeys(await keyFile(dir, "")), /has 0 characters/);
@@ -98,7 +98,7 @@ Deno.test("a key file that does not exist is named with the command that makes o
       readKeys(path),
       (error: Error) =>
         error instanceof KeyError &&
-        error.message.startsWith(`the key file ${path} does not exist; make one with \`baton key > ${path}\``),
+        error.message.startsWith(`the key file ${path} does not exist; create it with \`baton key > ${path}\``),
     );
     await assert.rejects(readKeys(dir), /can't be read/);
   }));
@@ -114,6 +114,6 @@ Deno.test("a key of several lines, as the preview took it, is one key; a list wi
     }
     assert.deepEqual(await read(`${line}\n${line}x\n`), [line, `${line}x`]);
     await assert.rejects(read(`${key}\nshort\n`), /has 5 characters/);
-    await assert.rejects(read(`${key}\n${newKey()}\n${newKey()}\n`), /has 3 lines/);
+    await assert.rejects(read(`${key}\n${newKey()}\n${newKey()}\n`), /has 3 keys \(one per line\)/);
     await assert.rejects(read("too\nshort\n"), /has 9 characters/);
   }));

@@ -30,12 +30,12 @@ Deno.test("a packet within a larger buffer is read from its own place", () => {
 
 Deno.test("what has another key is refused and says so", () => {
   const other = new TextEncoder().encode("K".repeat(64));
-  assert.match(unpack(other, "c", "server2", packet()) as string, /does not have the key/);
+  assert.match(unpack(other, "c", "server2", packet()) as string, /does not have this cluster's key/);
 });
 
 Deno.test("a heartbeat for another cluster or another server is refused", () => {
-  assert.match(unpack(KEY, "d", "server2", packet()) as string, /for the cluster c/);
-  assert.match(unpack(KEY, "c", "server3", packet()) as string, /for server2/);
+  assert.match(unpack(KEY, "d", "server2", packet()) as string, /addressed to the cluster c/);
+  assert.match(unpack(KEY, "c", "server3", packet()) as string, /addressed to the server server2/);
 });
 
 Deno.test("a packet that was cut anywhere is refused", () => {
@@ -76,16 +76,22 @@ Deno.test("of what this version does not know, a wish or a fact is left out, and
     unpack(KEY, "c", "server2", pack(KEY, "c", "server2", { ...HEARTBEAT, groups: groups as Heartbeat["groups"] }));
   assert.deepEqual(sent({ g: { ...group, later: 7 } }), { ...HEARTBEAT, groups: { g: group } });
   const pins = { server1: { number: 1, boot: "b", until: 7 } };
-  assert.match(sent({ g: { ...group, pins } }) as string, /no heartbeat of this version \(group 1: pins/);
+  assert.match(
+    sent({ g: { ...group, pins } }) as string,
+    /not a valid heartbeat for this version of Baton \(group 1: pins/,
+  );
   const voteRecord = { ...group.voteRecord, until: 7 };
-  assert.match(sent({ g: { ...group, voteRecord } }) as string, /no heartbeat of this version .*does not know until/);
+  assert.match(
+    sent({ g: { ...group, voteRecord } }) as string,
+    /not a valid heartbeat for this version of Baton .*does not recognize until/,
+  );
 });
 
 Deno.test("more bytes than a packet may have are refused before they are looked at", () => {
   const large = signed(
     JSON.stringify({ cluster: "c", to: "server2", heartbeat: HEARTBEAT, x: "x".repeat(MAX_PACKET_BYTES) }),
   );
-  assert.match(unpack(KEY, "c", "server2", large) as string, /no heartbeat/);
+  assert.match(unpack(KEY, "c", "server2", large) as string, /not a heartbeat/);
 });
 
 const LONG = heartbeatOf("server1", 8, { groups: manyGroups(100) });
@@ -147,7 +153,7 @@ Deno.test("a holder of the key can't make it inflate more than a heartbeat", () 
   assert.deepEqual(unpack(KEY, "c", "server2", deflated(MAX_NEWS_BYTES)), HEARTBEAT);
   const bomb = deflated(MAX_NEWS_BYTES + 1);
   assert.ok(bomb.length < 2_000);
-  assert.match(unpack(KEY, "c", "server2", bomb) as string, /^it can't be read/);
+  assert.match(unpack(KEY, "c", "server2", bomb) as string, /^the packet is malformed/);
   for (const body of [[0x78], [0x78, 0x9c], [0x78, 0x9c, 1, 2, 3]]) {
     assert.equal(typeof unpack(KEY, "c", "server2", withNews(Uint8Array.from(body))), "string");
   }

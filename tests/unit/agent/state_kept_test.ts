@@ -46,7 +46,7 @@ Deno.test("a memory that the disk does not take is none", () =>
     const file = await StateFile.open(dir, OWNER);
     try {
       await assert.rejects(file.recall(), (error: Error) =>
-        error instanceof StateError && /can't be written to the disk \(input\/output error\)/.test(error.message));
+        error instanceof StateError && /can't be synced to disk \(input\/output error\)/.test(error.message));
     } finally {
       Object.assign(Deno.FsFile.prototype, { syncData });
       await file.close();

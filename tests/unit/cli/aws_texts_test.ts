@@ -52,5 +52,5 @@ Deno.test("the stack opens the ports of the receivers, and refuses an address th
   const text = templateText(networkTemplate(config, options));
   for (const port of [587, 9093]) assert.match(text, new RegExp(`FromPort: ${port}\\b`));
   const servers = [{ name: "server1", interconnect: [{ host: "10.0.1.2", port: 7710 }] }, config.servers[1]];
-  assert.throws(() => networkTemplate({ ...config, servers }, options), /AWS keeps 10\.0\.1\.2/);
+  assert.throws(() => networkTemplate({ ...config, servers }, options), /AWS reserves the address 10\.0\.1\.2/);
 });

@@ -35,7 +35,9 @@ Deno.test("command: a result that can't be written is an error with its number, 
     () => main(["explain", "5"]),
   );
   assert.equal(value, 1);
-  assert.deepEqual(told, ["error: the result can't be written: No space left on device (os error 28) (explain 314)"]);
+  assert.deepEqual(told, [
+    "error: cannot write the command's output: No space left on device (os error 28) (explain 314)",
+  ]);
 });
 
 Deno.test("command: what can't even be told is not thrown", () => {
@@ -48,7 +50,7 @@ Deno.test("command: what can't even be told is not thrown", () => {
   } finally {
     console.error = error;
   }
-  assert.throws(() => withNoConsole(() => print("x")), /the result can't be written: gone/);
+  assert.throws(() => withNoConsole(() => print("x")), /cannot write the command's output: gone/);
 });
 
 function withNoConsole(work: () => void): void {

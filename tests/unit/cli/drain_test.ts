@@ -12,18 +12,18 @@ function drained(before: (world: World) => void, force = false) {
   before(world);
   const server = world.machine("server1");
   const fate = (patient = false) => drainProgress(toldView(server.engine!.view()), "server1", patient);
-  assert.match(fate().text, /somebody has ended the drain of server1 meanwhile/);
+  assert.match(fate().text, /server1 has been undrained in the meantime/);
   server.deliver({ type: "operator", request: { op: "drain", server: "server1", force, by: "alice" } });
   return { world, fate };
 }
 
 Deno.test("drain: it is in flight until nothing is left, and then done", () => {
   const { world, fate } = drained(() => {});
-  assert.deepEqual(fate(), { is: "in progress", text: "failover1 is on the way to another server" });
+  assert.deepEqual(fate(), { is: "in progress", text: "failover1 is moving to another server" });
   while (world.machine("server1").active("failover1")) world.run(1);
   assert.equal(fate().is, "in progress", "it is not online on the other server yet");
   world.run(3_000);
-  assert.deepEqual(fate(), { is: "done", text: "server1 is drained: it carries no group" });
+  assert.deepEqual(fate(), { is: "done", text: "server1 is drained: it runs no groups" });
 });
 
 Deno.test("drain: what no other server can take is said, with the reason, and goes later", () => {
@@ -33,8 +33,11 @@ Deno.test("drain: what no other server can take is said, with the reason, and go
   });
   const { is, text } = fate();
   assert.equal(is, "over");
-  assert.match(text, /^failover1 stays on server1: no other server can take it: server2 has been silent for 5\.\d s\n/);
-  assert.match(text, /The drain goes on as soon as another server can take it$/);
+  assert.match(
+    text,
+    /^failover1 stays on server1: no other server can take over the group: server2 has been unreachable for 5\.\d s\n/,
+  );
+  assert.match(text, /The drain continues as soon as another server can take over$/);
   assert.equal(fate(true).is, "in progress", "somebody who wants to wait does");
   world.machine("server2").start();
   world.run(8_000);
@@ -49,7 +52,7 @@ Deno.test("drain: a group that failed elsewhere names the way on", () => {
   world.run(15_000);
   assert.match(
     fate().text,
-    /server2 .*; repair what keeps failover1 from starting elsewhere, then: baton reset failover1/,
+    /server2 .*; fix what prevents failover1 from starting elsewhere, then run: baton reset failover1/,
   );
 });
 
@@ -61,6 +64,6 @@ Deno.test("drain: by force the groups that are down are named", () => {
   world.run(3_000);
   assert.deepEqual(fate(), {
     is: "done",
-    text: "failover1 is down: server1 is drained by alice\nserver1 is drained: it carries no group",
+    text: "failover1 is down: server1 was drained by alice\nserver1 is drained: it runs no groups",
   });
 });

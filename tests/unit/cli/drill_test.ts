@@ -79,24 +79,27 @@ Deno.test("drill: the report has the phases, what was measured, the promise, and
     return text.replaceAll(/\s+/g, " ");
   };
   const well = told({}, { probe: measuredOutage(checks("..xxx..")) });
-  assert.match(well, /web went from server1 to server2, in a drill by ann\. Clients were without it for 3\.00 s\./);
-  assert.match(well, /The probe was not served for 0\.30 s: 3 of 7 checks failed\./);
-  assert.match(well, /passed: baton check promises an outage of at most 30 s\. It was 0\.30 s\.$/);
+  assert.match(well, /web moved from server1 to server2, in a drill by ann\. Clients were without it for 3\.00 s\./);
+  assert.match(well, /The probe saw an outage of 0\.30 s: 3 of 7 attempts failed\./);
+  assert.match(well, /passed: baton check promises an outage of at most 30 s\. The actual outage was 0\.30 s\.$/);
   const long = told({ maxOutageMs: 2_000 }, { movedBack: true });
   assert.match(long, /The drill ended early: after 2 s, web was moved back to server1\./);
-  assert.match(long, /not passed: --max-outage allows an outage of at most 2 s\. It was 3\.00 s\.$/);
-  assert.match(told({ how: "agent", maxOutageMs: 2_000 }), /This kind of drill can't end early\. not passed/);
-  assert.match(told({ how: "isolation" }, { shortened: true }), /The isolation ended early, because of --max-outage\./);
+  assert.match(long, /failed: --max-outage allows an outage of at most 2 s\. The actual outage was 3\.00 s\.$/);
+  assert.match(told({ how: "agent", maxOutageMs: 2_000 }), /--max-outage can't cut this kind of drill short\. failed/);
+  assert.match(
+    told({ how: "isolation" }, { shortened: true }),
+    /The isolation was lifted early because of --max-outage\./,
+  );
   const unknown = told({ how: "agent" }, { told: null });
-  assert.match(unknown, /Type on another server, or later: baton why web not passed: .* is not known\.$/);
+  assert.match(unknown, /Run this later, or on another server: baton why web failed: .* is unknown\.$/);
 });
 
 Deno.test("drill: what can't be meant is refused before anybody is asked", async () => {
   const wrong: [RegExp, ...string[]][] = [
-    [/--how crash: write one of move, agent, isolation, power/, "--how", "crash"],
+    [/--how crash: specify one of move, agent, isolation, power/, "--how", "crash"],
     [/add --consent-power/, "--how", "power"],
-    [/--max-outage 10ms: give at least 1 s/, "--max-outage", "10ms"],
-    [/--probe tcp:db: write it like tcp:10\.1\.0\.20:5432/, "--probe", "tcp:db"],
+    [/--max-outage 10ms: specify at least 1 s/, "--max-outage", "10ms"],
+    [/--probe tcp:db: use a form like tcp:10\.1\.0\.20:5432/, "--probe", "tcp:db"],
   ];
   for (const [message, ...args] of wrong) {
     await assert.rejects(

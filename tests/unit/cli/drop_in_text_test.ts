@@ -25,10 +25,10 @@ const WELL: DropInState = {
 const render = (state: Partial<DropInState>) => renderDropIns([{ ...WELL, ...state }], styleFor(false));
 
 Deno.test("status: a drop-in shows where it runs, what it uses and how its calls went", () => {
-  const calls = "12 calls, 2 failed, the latest took 3 ms, the longest 40 ms";
-  assert.deepEqual(render({}), [`  runs     port443          monitor, shared process 4711 with 58 MiB, ${calls}`]);
+  const calls = "12 calls, 2 failed, the latest call took 3 ms, the longest 40 ms";
+  assert.deepEqual(render({}), [`  running  port443          monitor, shared process 4711 using 58 MiB, ${calls}`]);
   assert.deepEqual(render({ alone: true, memoryMb: null }), [
-    `  runs     port443          monitor, process 4711, ${calls}`,
+    `  running  port443          monitor, process 4711, ${calls}`,
   ]);
   assert.deepEqual(render({ pid: null, calls: 0, failures: 0, latestMs: null, longestMs: null }), [
     "  off      port443          monitor, not called yet",
@@ -39,12 +39,12 @@ Deno.test("status: what a drop-in did wrong, and a version that is not used, hav
   const misdeed = { time: "2026-01-02T03:04:05.678Z", reason: "it does not end", count: 1 };
   assert.equal(
     render({ misdeed })[1],
-    `    its process was killed once, last ${localTime(misdeed.time)}: it does not end`,
+    `    its process was killed once, most recently at ${localTime(misdeed.time)}: it does not end`,
   );
-  assert.match(render({ misdeed: { ...misdeed, count: 3 } })[1]!, /was killed 3 times, last /);
+  assert.match(render({ misdeed: { ...misdeed, count: 3 } })[1]!, /was killed 3 times, most recently at /);
   const [first, second] = render({ outdated: "line 3: Unexpected token" });
   assert.match(first!, /^ {2}outdated port443 /);
-  assert.equal(second, "    its new version is not in use: line 3: Unexpected token");
+  assert.equal(second, "    the new version of this drop-in is not in use: line 3: Unexpected token");
 });
 
 Deno.test("status: drop-ins stand under a heading, and only where there are some", () => {

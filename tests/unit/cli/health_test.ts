@@ -10,7 +10,7 @@ const TWO = ["cluster servers=server1,server2 witness", "group failover1", "grou
 
 Deno.test("health: one line with performance data, and the exit status of a monitoring plugin", () => {
   const cases: [more: string[], group: string | undefined, exit: number, says: RegExp][] = [
-    [[], undefined, 0, /^BATON OK: demo has no problem, as server1 sees it \| critical=0;;0;0 warning=0;0;;0 /],
+    [[], undefined, 0, /^BATON OK: demo has no problems, as seen from server1 \| critical=0;;0;0 warning=0;0;;0 /],
     [[], "failover1", 0, /^BATON OK: failover1 is online on server1 /],
     [["stop failover1", "run 3s"], undefined, 0, /^BATON OK: .* groups_online=1;;;0;2 votes=3;;2:;0;3/],
     [["stop failover1", "run 3s"], "failover1", 0, /^BATON OK: failover1 is stopped /],
@@ -18,19 +18,19 @@ Deno.test("health: one line with performance data, and the exit status of a moni
       ["crash server2", "run 9s"],
       undefined,
       1,
-      /^BATON WARNING: failover1 has no reserve; .*; server2 is silent\. To do: /,
+      /^BATON WARNING: failover1 has no eligible standby; .*; server2 is unreachable\. To do: /,
     ],
     [
       ["crash server2", "run 9s"],
       "failover2",
       1,
-      /^BATON WARNING: failover2 has no reserve\. To do: bring back server2 .* \| critical=0;;0;0 warning=1/,
+      /^BATON WARNING: failover2 has no eligible standby\. To do: bring back server2 .* \| critical=0;;0;0 warning=1/,
     ],
     [
       ["cut server1 server2", "witness server1 off", "run 9s"],
       undefined,
       2,
-      /^BATON CRITICAL: server1 can't know .*; and \d+ more\. To do: see whether /,
+      /^BATON CRITICAL: server1 can't determine .*; and \d+ more\. To do: check whether /,
     ],
   ];
   for (const [more, group, exit, says] of cases) {
@@ -40,7 +40,7 @@ Deno.test("health: one line with performance data, and the exit status of a moni
     assert.match(found.line, says);
   }
   assert.deepEqual(healthOf(statusOf(), "failover9"), {
-    line: "BATON UNKNOWN: demo has no group failover9; it has failover1",
+    line: "BATON UNKNOWN: demo has no group failover9; its groups: failover1",
     exit: 3,
     verdict: "unknown",
     problems: [],
@@ -57,6 +57,6 @@ Deno.test("health: without an agent, and with wrong arguments, it is unknown and
   } finally {
     console.log = log;
   }
-  assert.match(lines[0]!, /^BATON UNKNOWN: no agent answers at http:\/\/127\.0\.0\.1:9 /);
+  assert.match(lines[0]!, /^BATON UNKNOWN: no agent responds at http:\/\/127\.0\.0\.1:9 /);
   assert.match(lines[1]!, /^BATON UNKNOWN: baton health has no option --verbose/);
 });

@@ -18,16 +18,19 @@ Deno.test("init: a mirror disk gets a volume of each server, under the name that
   const mirror = await ask("vol-0aa,vol-0cc");
   assert.deepEqual(mirror, ["vol-0aa", "vol-0cc"]);
   const text = mirrorText({ mirror: mirror!, servers: SERVERS });
-  assert.match(text, /^ {8}dataPartition: \/dev\/disk\/by-id\/nvme-Amazon_Elastic_Block_Store_vol0aa # of server1$/m);
+  assert.match(text, /^ {8}dataPartition: \/dev\/disk\/by-id\/nvme-Amazon_Elastic_Block_Store_vol0aa # on server1$/m);
   assert.match(text, /^ {10}server2: \{ dataPartition: \S+_vol0cc \}$/m);
   assert.equal(mirrorRemarks({ mirror: mirror!, quorum: { type: "s3", bucket: "votes" } }).length, 1);
-  assert.match(mirrorRemarks({ mirror: mirror!, quorum: { type: "none" } }).join("\n"), /Only a witness remembers/);
+  assert.match(mirrorRemarks({ mirror: mirror!, quorum: { type: "none" } }).join("\n"), /Only a witness records/);
 });
 
 Deno.test("init: without an answer there is no mirror, and volumes of other servers are refused", async () => {
   assert.equal(await ask(undefined), undefined);
   assert.equal(mirrorText({ servers: SERVERS }), "");
   await assert.rejects(async () => await ask("vol-0bb,vol-0aa"), /vol-0bb is not attached to server1/);
-  await assert.rejects(async () => await ask("vol-0aa"), /give 2 volumes/);
-  await assert.rejects(async () => await ask("vol-0aa,vol-0bb", [...SERVERS, server("server3", [])]), /3 servers/);
+  await assert.rejects(async () => await ask("vol-0aa"), /specify 2 volumes/);
+  await assert.rejects(
+    async () => await ask("vol-0aa,vol-0bb", [...SERVERS, server("server3", [])]),
+    /exactly 2 servers, not 3/,
+  );
 });

@@ -9,8 +9,11 @@ Deno.test("install: it says whether a running service is adopted, restarted or m
   const note = (services, isAdoptable, plugin = { check() {} }) =>
     adoptionNotes([{ group: { name: "main", servers: ["a", "b"], resources: [{ plugin }] }, services, isAdoptable }])
       .join();
-  assert.match(note(["nginx"], true), /nginx is running here.*first of a and b.*without a restart/);
-  assert.match(note(["postgresql"], false), /can't be adopted.*stops main everywhere/);
+  assert.match(
+    note(["nginx"], true),
+    /nginx is running here.*first server \(in the order a and b\).*without a restart/,
+  );
+  assert.match(note(["postgresql"], false), /can't adopt the service.*stops main on every server/);
   assert.match(note([], false, {}), /If the service of main is running/);
   assert.equal(note([], false), "");
 });
@@ -25,7 +28,7 @@ Deno.test("uninstall: it says who takes each group, or that nobody can", () => {
   ];
   assert.match(
     removalNotes({ me: "a", groups }).join("\n"),
-    /^.*x.*b can take it.*\n.*y.*not be served.*\nz is frozen.*$/,
+    /^.*x.*b can take it.*\n.*y.*service will be down.*\nz is frozen.*$/,
   );
 });
 

@@ -42,14 +42,14 @@ Deno.test({
       assert.ok(next!.length >= MIN_KEY_BYTES);
       assert.deepEqual(more, []);
       await assert.rejects(key.run(["--add", "-c", config]), (error: Error) =>
-        error instanceof WorkError && /already has 2 keys: first end that change/.test(error.message));
+        error instanceof WorkError && /already has 2 keys: first finish the current key rotation/.test(error.message));
       await assert.rejects(key.run(["--retire", "-c", config]), /agent/, "no agent answers");
       assert.deepEqual(await keys(), [next, old]);
       await key.run(["--retire", "--yes", "-c", config]);
       assert.deepEqual(await keys(), [next]);
       await assert.rejects(
         key.run(["--retire", "--yes", "-c", config]),
-        /has only one key, so there is none to retire/,
+        /has only one key, so there is no old key to retire/,
       );
       await assert.rejects(key.run(["--retire", "--add", "-c", config]), UsageError);
     }),

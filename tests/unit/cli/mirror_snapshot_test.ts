@@ -22,7 +22,7 @@ Deno.test("snapshot: a server asks its own disk, whatever the file calls it", as
   assert.equal((await victimsOf(own, "server1"))[0].volume, VOLUME);
   const other = (await victimsOf(own, "server2"))[0];
   assert.equal(other.volume, undefined);
-  assert.match(snapshotAdvice(other), /behind \/dev\/vdb of server2 .*--volume-id VOLUME/);
+  assert.match(snapshotAdvice(other), /behind \/dev\/vdb on server2 .*--volume-id VOLUME/);
 });
 const SERIAL = "vol0123456789abcdef0 \n";
 
@@ -33,13 +33,13 @@ Deno.test("snapshot: without it nothing is given up", async () => {
     Promise.resolve({
       createSnapshot: (volume: string) => Promise.resolve(volume).then((id) => (asked.push(id), answer())),
     });
-  assert.equal(await takeSnapshot(victim, "md", ec2(() => "snap-1"), signal), `snap-1 is a snapshot of ${VOLUME}`);
+  assert.equal(await takeSnapshot(victim, "md", ec2(() => "snap-1"), signal), `created snapshot snap-1 of ${VOLUME}`);
   assert.deepEqual(asked, [VOLUME]);
   const refused = ec2(() => {
     throw new Error("not authorized");
   });
   await assert.rejects(
     takeSnapshot(victim, "md", refused, signal),
-    /nothing is given up.*not authorized.*with --no-snap/,
+    /nothing was discarded.*not authorized.*with --no-snap/,
   );
 });

@@ -6,8 +6,8 @@ import { Played } from "../plugins/drbd/played.ts";
 
 Deno.test("mirror --follow: it ends with the copy or the comparison, and does not wait for a suspended one", async () => {
   const cases = [
-    ["SyncSource", ["Copying: 50 % are the same, 65516 KiB are missing."], /both copies are the same/],
-    ["VerifyS", ["Comparing: 65516 KiB differ so far."], /both copies are the same/],
+    ["SyncSource", ["Synchronizing: 50 % in sync, 65516 KiB remaining."], /both replicas are in sync/],
+    ["VerifyS", ["Verifying: 65516 KiB differ so far."], /both replicas are in sync/],
     ["PausedSyncS", [], /is suspended/],
   ] as const;
   await Promise.all(cases.map(async ([replication, expected, end]) => {
@@ -39,6 +39,9 @@ Deno.test("mirror: each side has its own amount, and the first time alone since 
     { server: "one", changedKiB: 84, alone: { sinceMs: 2_000, epoch: 2 } },
     { server: "two", changedKiB: null, alone: null },
   ]);
-  assert.match(sideText(sides[0]!), /^one has changed 84 KiB\. It went on alone at .*:02 .*, under epoch 2\.$/);
+  assert.match(
+    sideText(sides[0]!),
+    /^one has changed 84 KiB since the replicas were last in sync\. It continued without the other replica at .*:02 .*, in epoch 2\.$/,
+  );
   assert.deepEqual(await sidesOf({ statuses: () => Promise.reject(new WorkError("no agent")) } as never, mirror), []);
 });

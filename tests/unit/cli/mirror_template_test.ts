@@ -43,7 +43,7 @@ Deno.test("cloudformation: each server gets an encrypted volume that outlives it
   assert.ok(Resources.InterconnectUdpIn7710 && Resources.InterconnectTcpOut7710);
   assert.match(
     templateText(networkTemplate(config, { newNetwork: true, instances: true, tables: 1 })),
-    /not deleted\n/,
+    /retained when their\n/,
   );
 });
 

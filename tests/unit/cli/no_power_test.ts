@@ -22,11 +22,11 @@ const WITHHELD: JournalLine[] = Array.from({ length: 7 }, (_, index) => ({
 Deno.test("status: an agent with --no-power names the latest actions that it has not carried out", () => {
   const status = statusOf({ noPower: { withheld: WITHHELD } });
   const text = renderReport(reportOf(status, Date.now()), styleFor(false)).join("\n");
-  assert.match(text, /^WARNING: server1 has withheld 7 actions because of --no-power$/m);
+  assert.match(text, /^WARNING: server1 has skipped 7 power actions because of --no-power$/m);
   assert.match(text, /^ {2}Only said: 2\. .*Only said: 6\.$/m);
   assert.match(text, /^NOTICE: server1 runs with --no-power$/m);
   const details = renderDetails(status, styleFor(false));
-  assert.match(details[0]!, /^Power: NOT USED \(--no-power\): .* so two servers may carry it/);
+  assert.match(details[0]!, /^Power actions: DISABLED \(--no-power\): .* so it may be active on two servers/);
   assert.deepEqual(
     details.slice(1, 6),
     [2, 3, 4, 5, 6].map((index) => `  ${bareClock(WITHHELD[index]!.time).slice(0, 8)} Only said: ${index}.`),

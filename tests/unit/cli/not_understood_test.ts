@@ -95,9 +95,9 @@ for (const [cause, [come, explained]] of Object.entries(CAUSES)) {
     const view = viewOf(said);
 
     const text = renderReport(reportOf(view as unknown as Status, 0), styleFor(false)).join("\n");
-    assert.match(text, /^WARNING: server2 is there, but is not understood$/m);
+    assert.match(text, /^WARNING: server2 is running, but its packets can't be read$/m);
     assert.ok(text.replace(/\s+/g, " ").includes(`Its vote does not count: ${said.message}`), text);
-    assert.match(text, /^ {2}- repair the cause: baton explain server2$/m);
+    assert.match(text, /^ {2}- fix the cause: baton explain server2$/m);
 
     const [server] = explainName(view, "server2", 0);
     const [failed] = server!.failures;

@@ -46,7 +46,7 @@ Deno.test("options: what can't be understood is refused with what would be right
   assert.equal(refusal("g1", "--wiat=3"), `baton move has no option --wiat; did you mean --wait? ${help}`);
   assert.equal(refusal("g1", "-x"), `baton move has no option -x ${help}`);
   assert.equal(refusal(), `baton move needs GROUP ${help}`);
-  assert.equal(refusal("a", "b", "c"), `baton move takes no argument "c" ${help}`);
+  assert.equal(refusal("a", "b", "c"), `baton move does not accept the extra argument "c" ${help}`);
   for (const argv of [["--wait"], ["--wait="], ["--wait", "--json"], ["--option"]]) {
     assert.equal(refusal("g1", ...argv), `${argv[0]!.replace("=", "")} needs a value ${help}`, argv.join(" "));
   }

@@ -8,6 +8,6 @@ Deno.test("pace: the detection time that a machine bears allows twice what was m
     const timing = timingFor(bornMs(pace));
     assert.ok(timing.pauseMs >= 2 * pace.lateMs && slowMs(timing) >= 2 * pace.writeMs, JSON.stringify(pace));
   }
-  assert.match(paceText({ lateMs: 1, writeMs: 1 }, 3_000), /of 500 ms or more; the file has 3 s\./);
-  assert.match(paceText({ lateMs: 77, writeMs: 1 }, 1_000), /of 1\.6 s or more; the file has only 1 s\./);
+  assert.match(paceText({ lateMs: 1, writeMs: 1 }, 3_000), /of 500 ms or more; the configured time is 3 s\./);
+  assert.match(paceText({ lateMs: 77, writeMs: 1 }, 1_000), /of 1\.6 s or more; the configured time is only 1 s\./);
 });

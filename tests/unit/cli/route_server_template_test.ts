@@ -42,5 +42,5 @@ Deno.test("cloudformation: a route server has each endpoint once, a peer for eac
 });
 
 Deno.test("cloudformation: an endpoint outside the subnets of the servers is refused", async () => {
-  await assert.rejects(templateWith("10.0.9.250"), /10\.0\.9\.250 is in no subnet of the servers/);
+  await assert.rejects(templateWith("10.0.9.250"), /10\.0\.9\.250 is not in any server subnet/);
 });

@@ -30,13 +30,13 @@ Deno.test("a crash that is survived ends with 0, a link cut that both survive wi
   const crash = await simulate(["--crash", "server1"]);
   assert.equal(crash.status, 0);
   assert.match(crash.text, /^ {2}outage: \d+\.\d s$/m);
-  assert.match(crash.text, /^ {2}two carriers: never$/m);
+  assert.match(crash.text, /^ {2}split brain: never$/m);
   const cut = await simulate(["--cut", "server1,server2"]);
   assert.equal(cut.status, 1);
-  assert.match(cut.text, /two carriers: for \d+ ms \(weak vote\)/);
+  assert.match(cut.text, /split brain: for \d+ ms \(weak vote\)/);
   assert.match(
     cut.text,
-    /^advice:\s+.*vip\.yaml:\d+:\s+quorum:\s[^]*with\s+a\s+witness:\s+no\s+outage,\s+never\s+two\s+carriers/m,
+    /^advice:\s+.*vip\.yaml:\d+:\s+quorum:\s[^]*with\s+a\s+witness:\s+no\s+outage,\s+no\s+split\s+brain/m,
   );
 });
 
@@ -54,7 +54,7 @@ Deno.test("a one-way cut cuts one way, and --at and --after say when", async () 
   ]);
   assert.match(
     text,
-    /^what server1 sends to server2 is lost, 5 s later agent of server2 is killed,\s+2 s later operator stops/,
+    /^packets from server1 to server2 are lost, 5 s later the agent on server2 is\s+killed,\s+2 s later operator stops/,
   );
   assert.match(text, /^ +7\.000 +operator stops failover1\.$/m);
 });
@@ -77,13 +77,13 @@ Deno.test("what can't be asked is refused with what could be", async () => {
     [["--move", "failover9=server2"], /there is no group failover9; did you mean failover1\?/],
     [["--monitor", "ipw1@server1=red"], /error, warning, unknown or normal/],
     [["--monitor", "ipw1=error"], /NAME@SERVER=error/],
-    [["--cut", "server1,server1"], /two servers/],
+    [["--cut", "server1,server1"], /two different servers/],
     [["--cut", "server1"], /A,B for both directions/],
     [["--pause", "server1=soon"], /--pause soon: /],
-    [["--witness-outage"], /the file has no witness/],
-    [["--fence-fails"], /the file has no fence/],
-    [["--heal", "5s"], /needs a fault/],
-    [["--crash", "server1", "--for", "1s", "--at", "2s", "--kill", "server2"], /before the last thing/],
+    [["--witness-outage"], /cluster\.yaml has no witness/],
+    [["--fence-fails"], /cluster\.yaml has no fence/],
+    [["--heal", "5s"], /requires a fault/],
+    [["--crash", "server1", "--for", "1s", "--at", "2s", "--kill", "server2"], /before its last event/],
     [["--seed", "1.5"], /whole number/],
   ];
   for (const [args, message] of refused) {
@@ -120,11 +120,17 @@ Deno.test("how long resources take makes the outage longer", async () => {
 Deno.test("without a fault each usual question has its result", async () => {
   const { text, status } = await simulate([]);
   assert.equal(status, 1);
-  assert.match(text, /^server1 loses power \[1\]\n {2}outage: 9\.\d s; two carriers: never; afterwards: server2\n/);
-  assert.match(text, /^zone ap-northeast-1b loses power\n {2}outage: none; two carriers: never; afterwards: server1$/m);
+  assert.match(
+    text,
+    /^server1 loses power \[1\]\n {2}outage: 9\.\d s; split brain: never; active afterwards: server2\n/,
+  );
+  assert.match(
+    text,
+    /^zone ap-northeast-1b loses power\n {2}outage: none; split brain: never; active afterwards: server1$/m,
+  );
 });
 
 Deno.test("the wait after the death of an agent is explained only if an agent is killed", async () => {
-  assert.match((await simulate(["--kill", "server1"])).text, /For a killed agent/);
-  assert.doesNotMatch((await simulate(["--crash", "server1"])).text, /For a killed agent/);
+  assert.match((await simulate(["--kill", "server1"])).text, /After an agent is killed/);
+  assert.doesNotMatch((await simulate(["--crash", "server1"])).text, /After an agent is killed/);
 });

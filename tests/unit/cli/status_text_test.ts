@@ -22,7 +22,7 @@ Deno.test("status: the first and the last line are the verdict, and a healthy cl
   const told = lines.join(" ").replaceAll(/ +/g, " ");
   assert.match(
     told,
-    /Latest change at \S+ \(60 min\): failover1 went from server2 to server1\. Clients were without it for 4\.12 s\./,
+    /Latest change at \S+ \(60 min\): failover1 moved from server2 to server1\. Clients were without it for 4\.12 s\./,
   );
   const drilled = statusOf();
   drilled.changes!["failover1"]!.latest!.drill = "ann";
@@ -51,10 +51,10 @@ Deno.test("status: a step is said once, and problems without a new one have one 
   const lines = linesOf(statusOf({ view, witness: null, fence: null, paths: [] }));
   const text = lines.join("\n");
   assert.match(lines[0]!, /^demo: CRITICAL since /);
-  assert.match(text, /^CRITICAL: server1 can't know whether failover1 is online$/m);
+  assert.match(text, /^CRITICAL: server1 can't determine whether failover1 is online$/m);
   assert.match(text, /^failover1 +unknown +not known here +/m, "not known is not nowhere");
   assert.equal(text.match(/bring back server2/g)?.length, 1, text);
-  assert.match(text, /^WARNING: server2 is silent \(10 s\)\nWARNING: server3 is silent \(10 s\)$/m);
+  assert.match(text, /^WARNING: server2 is unreachable \(10 s\)\nWARNING: server3 is unreachable \(10 s\)$/m);
 });
 
 Deno.test("status: it fits 80 columns, however long names and messages are; -o wide leaves nothing out", () => {
@@ -123,7 +123,7 @@ Deno.test("status: a stop that an emergency would cut off comes with the line to
   };
   assert.match(
     after("group failover1"),
-    /stop of failover1 here took 8\.\d+ s[^]*after\s+2\.\d+\s+s[^]*\n {2}stopTime: 13s\n/,
+    /stop of failover1 on this server took 8\.\d+ s[^]*after\s+2\.\d+\s+s[^]*\n {2}stopTime: 13s\n/,
   );
   assert.doesNotMatch(after("group failover1 stop-time=13s"), /stopTime/);
 });

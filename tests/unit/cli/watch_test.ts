@@ -28,8 +28,8 @@ Deno.test("watch: it goes on while no agent answers, and keeps what the last one
   const gone = new WorkError("no agent answers at x");
   const texts = await drawn([gone, "one", "two", gone, gone, "three"]);
   assert.deepEqual(texts.map(([, changed]) => changed), [true, true, false, true, false, true]);
-  assert.match(texts[0]![0], /^No agent has answered since \d\d:\d\d:\d\d \S+: no agent answers at x$/);
-  assert.match(texts[4]![0], /^No agent has answered since .*\n\nWhat it said last:\n\ntwo$/);
+  assert.match(texts[0]![0], /^No agent has responded since \d\d:\d\d:\d\d \S+: no agent answers at x$/);
+  assert.match(texts[4]![0], /^No agent has responded since .*\n\nLast known status:\n\ntwo$/);
   assert.equal(texts[5]![0], "three");
   await assert.rejects(drawn([new TypeError("a fault of ours")]), TypeError);
 });
@@ -61,10 +61,10 @@ Deno.test("watch: what is no status goes where programs that read the status don
   };
   await repeat(() => looks.shift()!(), screen, stop.signal, 1);
   assert.deepEqual(texts, ["{}"]);
-  assert.match(told.join("\n"), /^No agent has answered since [^\n]*: x$/);
+  assert.match(told.join("\n"), /^No agent has responded since [^\n]*: x$/);
 });
 
 Deno.test("watch: a picture replaces the one before line by line, and fits the terminal", () => {
   assert.equal(picture("a\nb", 5), "\x1b[Ha\x1b[K\r\nb\x1b[K\x1b[J");
-  assert.equal(picture("a\nb\nc\nd", 3), "\x1b[Ha\x1b[K\r\nb\x1b[K\r\n(2 more lines; q ends)\x1b[K\x1b[J");
+  assert.equal(picture("a\nb\nc\nd", 3), "\x1b[Ha\x1b[K\r\nb\x1b[K\r\n(2 more lines; press q to quit)\x1b[K\x1b[J");
 });

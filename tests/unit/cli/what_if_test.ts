@@ -33,11 +33,11 @@ Deno.test("what if: the group that is hit has the story of its failover, and the
 Deno.test("what if: a group that stays down, or has two carriers, is critical", () => {
   const lost = ask("witness", "crash:server1,third-vote");
   assert.deepEqual(lost.groups.map(({ after, verdict }) => `${after} ${verdict}`), [
-    "nobody critical",
-    "nobody critical",
+    "no server critical",
+    "no server critical",
   ]);
   assert.equal(lost.chosen!.story!.to, null);
-  assert.equal(ask("witness", "crash:server1,crash:server2").groups[0]!.after, "nobody");
+  assert.equal(ask("witness", "crash:server1,crash:server2").groups[0]!.after, "no server");
   const [twice] = ask("tie-breaker", "cut:server1:server2").groups;
   assert.match(`${twice!.verdict} ${twice!.two}`, /^critical .*weak vote/);
 });

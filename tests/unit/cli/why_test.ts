@@ -17,13 +17,13 @@ const told = toldOf();
 Deno.test("baton why: the parts add up, fit 80 columns, and say what is missing", () => {
   const text = renderTold(told, [{ server: "server1", why: "no answer" }], undefined, styleFor(false));
   for (const line of text.split("\n")) assert.ok(line.length <= 80, line);
-  assert.ok(text.startsWith(`${localTime(BEGAN_MS)}: web went from server1 to server2, in a drill by`), text);
+  assert.ok(text.startsWith(`${localTime(BEGAN_MS)}: web moved from server1 to server2, in a drill by`), text);
   const seconds = [...text.matchAll(/^ {2}([+=]) (\d+\.\d\d) s/gm)].map(([, sign, number]) => [sign, Number(number)]);
   assert.deepEqual(seconds, [["+", 2.81], ["+", 0.19], ["=", 3]]);
   const words = text.replaceAll(/\s+/g, " ");
   assert.match(words, /The clock of server1 is 60 min behind that of server2\./);
-  assert.match(words, /Nobody has compared the clock of server3 with that of server2/);
-  assert.match(words, /The history of server1 is missing: no answer\./);
+  assert.match(words, /The clock offset between server3 and server2 was not measured/);
+  assert.match(words, /The history of server1 is unavailable: no answer\./);
 });
 
 Deno.test("baton why: a drill has its result", () => {
@@ -33,7 +33,7 @@ Deno.test("baton why: a drill has its result", () => {
   const story = { ...told.story!, drill: { ...drill, result } };
   assert.match(
     renderTold({ ...told, story }, [], undefined, styleFor(false)).replaceAll(/\s+/g, " "),
-    /The drill of web by ann has not passed: clients were without it for 3\.00 s, and --max-outage allowed .* 2 s\./,
+    /The drill of web by ann failed: clients were without it for 3\.00 s; --max-outage allows .* 2 s\./,
   );
 });
 
@@ -66,10 +66,10 @@ Deno.test("baton why: of a group that is down it tells what keeps it down, and w
   assert.deepEqual(presentOf(statusOf({ view }), "removed"), { certain: false, problems: [] });
   const story = { ...told.story!, to: null, servedMs: null, outageMs: null };
   const down = renderTold({ ...told, story }, [], "web", styleFor(false), { certain, problems });
-  assert.match(down.replaceAll(/\s+/g, " "), /web is down, in a drill by ann; server1 carried it last\./);
+  assert.match(down.replaceAll(/\s+/g, " "), /web is down, in a drill by ann; it last ran on server1\./);
   assert.match(down, /\n {2}- when it should run: baton start web\n/);
   const never = renderTold({ ...told, story: null }, [], "web", styleFor(false), { certain, problems });
-  assert.match(never, /^The history has no change of web\.\n[^]*baton start web$/);
+  assert.match(never, /^The history has no start, move or outage of web\.\n[^]*baton start web$/);
 });
 
 Deno.test("baton why: the morning after, more than one outage is to be seen", () => {
@@ -78,14 +78,14 @@ Deno.test("baton why: the morning after, more than one outage is to be seen", ()
       group: "web",
       ms: BEGAN_MS,
       outageMs: 3_000,
-      title: "web went from server2 to server1. Clients were without it.",
+      title: "web moved from server2 to server1. Clients were without it.",
     },
     { group: "web", ms: null, outageMs: null, title: "web came online on server2." },
   ]);
   assert.equal(first, "");
   assert.deepEqual(lines, [
-    "Before that (baton why --at TIME tells all of it):",
-    `  ${localTime(BEGAN_MS)}: web went from server2 to server1. Clients were`,
+    "Earlier changes (for details, run baton why --at TIME):",
+    `  ${localTime(BEGAN_MS)}: web moved from server2 to server1. Clients were`,
     "    without it.",
     "  web came online on server2.",
   ]);

@@ -43,23 +43,29 @@ Deno.test("wish: done when the group is where it was wanted", () => {
   assert.equal(fate(viewOf({ intent: stopped }), { op: "stop" }).is, "done");
   assert.deepEqual(
     fate(viewOf({ intent: stopped, known: false, lastKnown: { server: "server2", agoMs: 5_000 } }), { op: "stop" }),
-    { is: "in progress", text: `not known here; last known: server2 until ${localClock(NOW - 5_000)}; it is so` },
+    {
+      is: "in progress",
+      text: `at a location unknown to this server; last seen on server2 at ${localClock(NOW - 5_000)}; it is so`,
+    },
     "a server in a minority does not know that it is down",
   );
 });
 
 Deno.test("wish: one that was replaced is over at once", () => {
   const stopped = viewOf({ intent: { version: 4, run: false, by: "the failed start of vip1 on server1" } });
-  const over = { is: "over", text: "the failed start of vip1 on server1 has stopped web meanwhile", final: true };
+  const over = { is: "over", text: "the failed start of vip1 on server1 has stopped web in the meantime", final: true };
   assert.deepEqual([fate(stopped, { op: "start" }), fate(stopped, { op: "move", to: "server2" })], [over, over]);
   const elsewhere = viewOf({ intent: { version: 4, run: true, to: "server1", by: "bob" } });
   assert.deepEqual(fate(elsewhere, { op: "move", to: "server2" }), {
     is: "over",
-    text: "bob has asked for web to move to server1 meanwhile",
+    text: "bob has requested in the meantime that web move to server1",
     final: true,
   });
-  assert.match(fate(viewOf({}), { op: "move", to: "server2" }).text, /alice has started web meanwhile/);
-  assert.match(fate(viewOf({}), { op: "stop" }).text, /alice has started web meanwhile/);
+  assert.match(
+    fate(viewOf({}), { op: "move", to: "server2" }).text,
+    /alice has requested in the meantime that web start on any server/,
+  );
+  assert.match(fate(viewOf({}), { op: "stop" }).text, /alice has started web in the meantime/);
   assert.deepEqual(fate({ groups: [] } as unknown as ToldView, { op: "stop" }).is, "over");
 });
 
@@ -81,7 +87,10 @@ Deno.test("wish: a target that dies, and a stop that fails, are told; what is on
   });
   const stopped = { version: 3, run: false, by: "alice" };
   const stuck = viewOf({ carrier: "server1", intent: stopped }, [{ status: "offline-failure" }]);
-  assert.match(fate(stuck, { op: "stop" }).text, /could not be stopped on server1: see baton explain web there/);
+  assert.match(
+    fate(stuck, { op: "stop" }).text,
+    /could not be stopped on server1: run baton explain web on that server/,
+  );
 });
 
 Deno.test("wish: a freeze is done when enough votes remember it, a thaw when the carrier has ended it", () => {
@@ -91,7 +100,7 @@ Deno.test("wish: a freeze is done when enough votes remember it, a thaw when the
   assert.equal(freeze({ frozen }).is, "done");
   assert.equal(freeze({ frozen: { ...frozen, confirmed: false } }).is, "in progress");
   assert.equal(freeze({ frozen: { ...frozen, server: null, confirmed: false } }).is, "in progress");
-  assert.deepEqual(freeze({}), { is: "over", text: "alice has thawed web meanwhile", final: true });
+  assert.deepEqual(freeze({}), { is: "over", text: "alice has thawed web in the meantime", final: true });
   const why = { kind: "unseen", resource: "app1" } as const;
   const refused = { version: 4, run: true, by: "server1", because: { kind: "freeze-refused", server: "server1", why } };
   const answer = freeze({ intent: refused as unknown as ToldGroup["intent"] });

@@ -35,21 +35,21 @@ function linesOf(
 
 Deno.test("status: the witness shows whether it answers, and that its vote is sound", () => {
   const state = { name: "store", type: "s3", message: "answered", failure: null, latencyMs: 12 };
-  const sound = "a sound vote: only one side of a partition can have it";
+  const sound = "a strong vote: only one side of a partition can win it";
   assert.deepEqual(linesOf(null), []);
   assert.deepEqual(linesOf({ ...state, reached: true }), [
-    `Witness: reached (store, s3: answered within 12 ms); ${sound}`,
+    `Witness: reachable (store, s3: responded in 12 ms); ${sound}`,
   ]);
   assert.deepEqual(linesOf({ ...state, reached: false, message: "it was denied; allow it" }), [
-    `Witness: not reached (store, s3: it was denied; allow it); ${sound}`,
+    `Witness: unreachable (store, s3: it was denied; allow it); ${sound}`,
   ]);
   assert.deepEqual(linesOf({ ...state, reached: null, message: "not asked yet", latencyMs: null }), [
-    `Witness: not asked yet (store, s3); ${sound}`,
+    `Witness: not contacted yet (store, s3); ${sound}`,
   ]);
 });
 
 Deno.test("status: how long the disk takes, and what a slow one means", () => {
-  assert.deepEqual(linesOf(null, "Disk"), ["Disk: ok, 3 ms for the latest write of the state"]);
+  assert.deepEqual(linesOf(null, "Disk"), ["Disk: ok, 3 ms for the latest write of the agent's state"]);
   assert.deepEqual(linesOf(null, "Disk", { lastMs: null, waitingMs: null, slow: null }), []);
   assert.deepEqual(
     linesOf(null, "Disk", {
@@ -58,7 +58,7 @@ Deno.test("status: how long the disk takes, and what a slow one means", () => {
       slow: { kind: "disk-waits", forMs: 2_000, text: "has waited 2.0 s for its disk" },
     }),
     [
-      "Disk: this server has waited 2.0 s for its disk: its votes come late, and groups prefer another server",
+      "Disk: this server has waited 2.0 s for its disk: its votes are delayed, and groups prefer another server",
     ],
   );
 });

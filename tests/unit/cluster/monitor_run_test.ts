@@ -198,15 +198,18 @@ Deno.test("a step waits for its own script, whose failure does not stop it", () 
     assert.equal(done.length, index + 1);
   }
   assert.deepEqual(done, ["reactivate", "fail over", "final action shutdown"]);
-  assert.match(said(), /The script before the failover of tcpw1 failed\. \(6 : too slow\)/);
+  assert.match(said(), /Monitor tcpw1: the script before the failover failed\. \(6 : too slow\)/);
 });
 
 Deno.test("a step whose script outlasts the error, the target or the server is not taken", () => {
   const cases: [(at: ReturnType<typeof bench>) => void, RegExp][] = [
-    [({ judge }) => judge("normal"), /No reactivation for tcpw1: it is normal again/],
-    [({ state }) => state.active = false, /No reactivation for tcpw1: its target is not active here any more/],
-    [({ state }) => state.moving = true, /is not active here any more/],
-    [({ state }) => state.leaving = true, /has succeeded/],
+    [({ judge }) => judge("normal"), /Skipped the reactivation for monitor tcpw1: the monitor is normal again/],
+    [
+      ({ state }) => state.active = false,
+      /Skipped the reactivation for monitor tcpw1: its target is no longer active on this server/,
+    ],
+    [({ state }) => state.moving = true, /is no longer active on this server/],
+    [({ state }) => state.leaving = true, /the script before the reactivation succeeded/],
   ];
   for (const [change, told] of cases) {
     const at = bench({ before: ["reactivation"] });
@@ -224,7 +227,7 @@ Deno.test("what another monitor does for the same target is not disturbed, and c
   state.shared = "tcpw2";
   judge("error");
   assert.deepEqual([done, run.escalation.state.reactivations], [[], 0]);
-  assert.match(said(), /No recovery of tcpw1: the recovery of tcpw2 for the same target is in progress/);
+  assert.match(said(), /Skipped recovery for monitor tcpw1: monitor tcpw2 is already recovering the same target/);
   delete state.shared;
   judge("error");
   assert.deepEqual(done, ["reactivate"]);
@@ -272,10 +275,12 @@ Deno.test("a slow check is told once, until one is quick again", () => {
   assert.doesNotMatch(said(), /slow/);
   check(850);
   check(990);
-  assert.deepEqual(said().match(/is slow: the check took .*/g), ["is slow: the check took 850 ms of 1.0 s (85 %)."]);
+  assert.deepEqual(said().match(/is slow: the check took .*/g), [
+    "is slow: the check took 850 ms of its 1.0 s timeout (85 %).",
+  ]);
   check(10);
   check(900);
-  assert.match(said(), /900 ms of 1.0 s/);
+  assert.match(said(), /900 ms of its 1.0 s timeout/);
 });
 
 Deno.test("an operator makes a monitor fail: its recovery goes its way until that is cleared", () => {
@@ -285,7 +290,10 @@ Deno.test("an operator makes a monitor fail: its recovery goes its way until tha
   judge("normal");
   judge("unknown");
   assert.deepEqual([done, run.state.status], [["reactivate", "reactivate"], "error"]);
-  assert.match(said(), /alice makes tcpw1 fail[^]*alice makes it fail; the check itself found: normal/);
+  assert.match(
+    said(),
+    /alice forced the monitor tcpw1 to fail[^]*alice forced this failure; the actual check result is: normal/,
+  );
   assert.equal(run.force(true, "bob"), undefined);
   judge("normal");
   assert.deepEqual([run.state.status, run.state.forcedBy, run.escalation.state.reactivations], ["normal", null, 0]);

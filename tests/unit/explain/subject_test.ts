@@ -120,16 +120,16 @@ Deno.test("a group is explained by its resources, its servers and what an operat
   const { kind, state, failures, why, todo, reasons } = only("web");
   assert.deepEqual([kind, state], [
     "group",
-    `not known here; last known: server2 until ${localClock(NOW - 13_000)}, epoch 4`,
+    `at a location unknown to this server; last seen on server2 at ${localClock(NOW - 13_000)}, epoch 4`,
   ]);
   assert.deepEqual(failures.map(({ of, code }) => [of, code]), [["app1", 1]]);
-  const since = `Here it is online-failure since ${localClock(NOW - 5_000)}: Failed to start`;
+  const since = `On this server, the group has been online-failure since ${localClock(NOW - 5_000)}: Failed to start`;
   assert.ok(why[0]!.startsWith(since), why[0]);
   assert.ok(
     why.includes("server1: online-failure; failed to start it and waits 9 s; 1 recorded error"),
     why.join("\n"),
   );
-  assert.ok(todo.some((step) => step.startsWith("bring back server2 (silent for 12 s)")), todo.join("\n"));
+  assert.ok(todo.some((step) => step.startsWith("bring back server2 (unreachable for 12 s)")), todo.join("\n"));
   assert.deepEqual(reasons.map(({ code }) => code), ["activation-failed"]);
 });
 
@@ -137,18 +137,18 @@ Deno.test("a resource is explained by its latest failure and the cause that its 
   const { failures, todo, is } = only("app1");
   assert.match(is, /a resource of the type script in the group web/);
   const { shown } = causesOf(meaningOf(failures[0]!.code)!.entry, failures[0]!);
-  assert.match(shown[0]!.what, /found something wrong/);
+  assert.match(shown[0]!.what, /reported a failure/);
   assert.ok(todo.some((step) => step.includes("by hand")));
 });
 
 Deno.test("a monitor is explained by its verdict; one that does not run needs nothing", () => {
   const { failures, why } = only("nat1");
   assert.equal(failures[0]?.code, 6);
-  assert.ok(why.includes("It failed 2 times in a row."));
+  assert.ok(why.includes("The check has failed 2 times in a row."));
   assert.ok(why.includes("Recovery so far: reactivations 1, failovers 0."));
   const idle = only("idle1");
   assert.deepEqual([idle.failures, idle.todo], [[], []]);
-  assert.match(idle.why[0]!, /does not run here now/);
+  assert.match(idle.why[0]!, /is not running here/);
 });
 
 Deno.test("a monitor that an operator has forced is let go by an operator", () => {
@@ -156,7 +156,7 @@ Deno.test("a monitor that an operator has forced is let go by an operator", () =
   view.view.monitors[0]!.forcedBy = "alice";
   const [forced] = explainName(view, "nat1", NOW);
   assert.deepEqual(forced!.todo, ["when the test is over: baton fail nat1 --clear"]);
-  assert.ok(forced!.why.some((sentence) => sentence.startsWith("alice forces it into error")));
+  assert.ok(forced!.why.some((sentence) => sentence.startsWith("alice has forced this monitor to fail")));
 });
 
 Deno.test("a witness, a fence and a server are explained too", () => {

@@ -12,12 +12,18 @@ function group(more: Partial<GroupView>): GroupView {
 
 Deno.test("where: nowhere is only said by who can know it", () => {
   assert.equal(whereIs(group({ carrier: "server1" }), NOW), "on server1");
-  assert.equal(whereIs(group({}), NOW), "nowhere");
+  assert.equal(whereIs(group({}), NOW), "not active on any server");
   assert.equal(
     whereIs(group({ known: false, lastKnown: { server: "server2", agoMs: 90_000 } }), NOW),
-    `not known here; last known: server2 until ${localClock(NOW - 90_000)}`,
+    `at a location unknown to this server; last seen on server2 at ${localClock(NOW - 90_000)}`,
   );
   const voteRecord = { epoch: 4, holder: "server2", won: true, released: false };
-  assert.equal(whereIs(group({ known: false, voteRecord }), NOW), "not known here; server2 had it last");
-  assert.equal(whereIs(group({ known: false, voteRecord: { ...voteRecord, released: true } }), NOW), "not known here");
+  assert.equal(
+    whereIs(group({ known: false, voteRecord }), NOW),
+    "at a location unknown to this server; last acquired by server2",
+  );
+  assert.equal(
+    whereIs(group({ known: false, voteRecord: { ...voteRecord, released: true } }), NOW),
+    "at a location unknown to this server",
+  );
 });

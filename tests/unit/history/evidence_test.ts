@@ -130,7 +130,7 @@ Deno.test("evidence: a wait is not booked to the stop or the start that follows 
   const server = new Server().says(100, "service-fails", { monitor: "up", passedAgoMs: 1_000, failedAgoMs: 0 })
     .says(104, "recovery-script-ended", { monitor: "up" }).restarts(104)
     .says(106, "monitor-not-yet", { monitor: "up", failure });
-  assert.equal(server.story.phases.at(-1)!.text, "a is waiting for the check up. (5 : refused)");
+  assert.equal(server.story.phases.at(-1)!.text, "a is waiting for the check up to pass. (5 : refused)");
   server.says(120, "deactivating", STOPS).does(120, "deactivate", "failover").says(121, "released")
     .says(131, "claim").does(131, "activate", "start").says(132, "online");
   assert.equal(server.booked, "detection 1, script 4, restart 1, restart 1, check 14, stop 1, no-server 10, start 1");

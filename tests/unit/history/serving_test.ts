@@ -30,8 +30,8 @@ Deno.test("serving: a crash that a reactivation repairs is an outage until the s
   const { story } = told([100, STOPS], [100.001, fails(3_001, 2_001)], [113, answers(false)], [113.001, ONLINE]);
   assert.equal(story.title, "g failed on a and came back there. Clients were without it for 15.00 s to 16.00 s.");
   assert.deepEqual(story.phases.slice(0, 2).map(({ text }) => text), [
-    "up on a found that g did not serve.",
-    "g began to answer up on a.",
+    "up on a detected that g was not serving clients.",
+    "g passed the check up on a.",
   ]);
   assert.deepEqual(story.because.map(({ kind }) => kind), ["service-fails", "deactivating"]);
 });
@@ -42,7 +42,7 @@ Deno.test("serving: a check that passes only after the group is online ends the 
 
 Deno.test("serving: a service that fails and comes back by itself has had an outage", () => {
   const open = told([100, fails(2_000, 1_000)]);
-  assert.deepEqual([open.story.to, open.story.title], [null, "g has failed on a, and is not known to serve since."]);
+  assert.deepEqual([open.story.to, open.story.title], [null, "g has failed on a, and is not known to have recovered."]);
   const twice = told([100, fails(2_000, 1_000)], [110, answers(true, 2_000)], [200, fails(1_000, 0)], [
     205,
     answers(true),

@@ -42,10 +42,10 @@ Deno.test("story: an operator moves a group; both servers tell their part", () =
     "start server2 vip1 10",
     "start server2 app1 10",
   ]);
-  assert.equal(storyTitle(story), "failover1 went from server1 to server2. Clients were without it for 0.04 s.");
+  assert.equal(storyTitle(story), "failover1 moved from server1 to server2. Clients were without it for 0.04 s.");
   assert.deepEqual(beginningText(story), [
     "alice moves failover1 to server2.",
-    "failover1 goes down: alice moved it to server2.",
+    "Stopping failover1: alice moved the group to server2.",
   ]);
   assert.ok(Math.abs(story.began!.ms - (BEGIN_MS + APART_MS + 15_000)) < 5, "in the time of server2");
   // Any server tells the same story, in its own time.
@@ -89,9 +89,9 @@ Deno.test("story: while an agent stands still, its switch stops the group; what 
   const story = storyOf(cluster);
   assert.deepEqual([story.from?.server, story.to?.server, story.began?.how], ["server1", "server2", "switch"]);
   assert.ok(story.outageMs! >= really && story.outageMs! < 3_000, `${story.outageMs} told, ${really} really`);
-  assert.match(storyTitle(story), /went from server1 to server2\. Clients were without it for at most \d/);
+  assert.match(storyTitle(story), /moved from server1 to server2\. Clients were without it for at most \d/);
   assert.deepEqual(beginningText(story), [
-    "The agent on server1 stood still, so its dead man's switch stopped failover1.",
+    "The agent on server1 hung, so its dead man's switch stopped failover1.",
   ]);
 
   const alone = storyOf({ ...cluster, records: cluster.without("server1"), world: cluster.world });
@@ -118,7 +118,7 @@ Deno.test("story: a drill is told as one, no matter which server wrote it down; 
   cluster.play("kill server1", "run 5s");
   const killed = storyOf({ ...cluster, records: cluster.without("server1"), world: cluster.world });
   assert.deepEqual(killed.drill, { by: "ann", how: "agent", result: null });
-  assert.match(storyTitle(killed), /^failover1 went from server1 to server2, in a drill by ann\. Clients were/);
+  assert.match(storyTitle(killed), /^failover1 moved from server1 to server2, in a drill by ann\. Clients were/);
   cluster.play("start server1", "run 20s", "move failover1 server1", "run 3s");
   assert.equal(storyOf(cluster).drill, null, "an operator moves it back");
 
@@ -127,7 +127,7 @@ Deno.test("story: a drill is told as one, no matter which server wrote it down; 
   const moved = storyOf(cluster);
   assert.equal(moved.drill?.how, "move");
   assert.deepEqual(beginningText(moved).slice(0, 2), [
-    "ann begins a drill of failover1: it moves away from server1.",
+    "ann started a failover drill of failover1: the group is moved away from server1.",
     "alice moves failover1 to server2.",
   ]);
 });
@@ -146,7 +146,7 @@ Deno.test("story: a drill has the result that was measured, and not that of a la
   assert.equal(measured.outageMs, 210);
   assert.equal(
     sentenceOf(measured),
-    "The drill of failover1 by ann has passed: the probe was not served for 0.21 s, and baton check promises an " +
+    "The drill of failover1 by ann passed: the probe failed for 0.21 s; baton check predicts an " +
       "outage of at most 60 s.",
   );
 
@@ -160,8 +160,8 @@ Deno.test("story: a drain moves a group", () => {
   cluster.play(...FILE, 'drain server1 "kernel"', "run 3s");
   assert.deepEqual(beginningText(storyOf(cluster)), [
     "alice drains server1: kernel.",
-    "failover1 goes to server2, because server1 is drained.",
-    "failover1 goes down: the drain of server1 (alice) moved it to server2.",
+    "Moving failover1 to server2, because server1 is drained.",
+    "Stopping failover1: the drain of server1 (alice) moved the group to server2.",
   ]);
 });
 
@@ -176,7 +176,10 @@ Deno.test("story: the agent of the carrier is killed, and can't be asked", () =>
   const [detection, ...others] = lengths(story);
   assert.match(detection!, /^detection server2 2[89]\d\d$/);
   assert.deepEqual(others, ["votes server2 0", "start server2 vip1 10", "start server2 app1 10"]);
-  assert.match(phaseText(story.phases[0]!, story), /^server2 had not heard server1 for 3.0 s, and took it for down\.$/);
+  assert.match(
+    phaseText(story.phases[0]!, story),
+    /^server2 received no heartbeat from server1 for 3.0 s and declared it down\.$/,
+  );
 });
 
 Deno.test("story: a machine that lost its power ended before its next heartbeat; nobody knows it until it is back", () => {
@@ -190,7 +193,7 @@ Deno.test("story: a machine that lost its power ended before its next heartbeat;
   const away = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.deepEqual([away.began!.how, away.began!.laterMs], ["silent", intervalMs]);
   assert.ok(reallyMs <= away.outageMs! && reallyMs >= away.outageMs! - intervalMs, `${away.outageMs}, ${reallyMs}`);
-  assert.match(title(away), /^\d\.\d\d s to \d\.\d\d s, or for less if server1 ran on unheard$/);
+  assert.match(title(away), /^\d\.\d\d s to \d\.\d\d s, or less if server1 kept serving while cut off$/);
 
   cluster.play("start server1", "run 20s");
   const back = storyOf(cluster);
@@ -198,7 +201,7 @@ Deno.test("story: a machine that lost its power ended before its next heartbeat;
   assert.match(title(back), /^\d\.\d\d s to \d\.\d\d s$/);
   assert.ok(reallyMs <= back.outageMs! && reallyMs >= back.outageMs! - back.began!.laterMs!);
   assert.deepEqual(beginningText(back), [
-    "This was the last sign of life of server1. Then it was killed, it crashed, or its machine went down.",
+    "server1 was last seen at this time. Then its agent was killed or crashed, or the machine went down.",
   ]);
 });
 
@@ -227,7 +230,7 @@ Deno.test("story: a carrier that is cut off stops by itself; its own history sho
   cluster.play(...FILE, "cut server1 server2", "tie-breaker server1 off", "run 5s");
   const known = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.equal(known.began!.how, "silent");
-  assert.match(storyTitle(known), /for 2\.\d\d s to 3\.\d\d s, or for less if server1 ran on unheard\.$/);
+  assert.match(storyTitle(known), /for 2\.\d\d s to 3\.\d\d s, or less if server1 kept serving while cut off\.$/);
   const whole = storyOf(cluster);
   assert.equal(whole.began!.how, "stopped");
   assert.deepEqual(lengths(whole).map((text) => text.replace(/ \d+$/, "")), [
@@ -252,7 +255,7 @@ Deno.test("story: a group that came online without its service serves nobody", (
   cluster.play("start all", "run 15s", "fail activation server2 app1 9 times", "move failover1 server2", "run 5s");
   assert.equal(
     storyTitle(storyOf(cluster)),
-    "failover1 went from server1 to server2. It is online without app1, so clients may not be served.",
+    "failover1 moved from server1 to server2. It is online without app1, so clients may not be served.",
   );
 });
 
@@ -260,8 +263,11 @@ Deno.test("story: two carriers that find each other stop for no other reason; an
   const cluster = new Recorded();
   cluster.play(...FILE, "tolerate", "cut server1 server2", "run 8s", "mend server1 server2", "run 3s");
   const story = storyOf(cluster);
-  assert.match(beginningText(story).at(-1)!, /^Two servers carry failover1/);
-  assert.equal(phaseText(story.phases[0]!, story), `${story.phases[0]!.server} took failover1 down at once.`);
+  assert.match(beginningText(story).at(-1)!, /^Split brain: failover1 is active on two servers/);
+  assert.equal(
+    phaseText(story.phases[0]!, story),
+    `${story.phases[0]!.server} stopped failover1 immediately (self-fencing).`,
+  );
 
   const failing = new Recorded();
   failing.play(FILE[0]!, FILE[1]!, "monitor app1w target=failover1 reactivations=0 failovers=1 retries=1");
@@ -277,7 +283,7 @@ Deno.test("story: what is over is no cause any more", () => {
   cluster.play("cut server1 server2", "run 5s", "mend server1 server2", "run 5s");
   cluster.play("cut server1 server2", "cut server1 server3", "run 8s", "heal", "run 5s");
   const [first, ...more] = beginningText(storyOf(cluster));
-  assert.match(first!, /^Emergency stop of failover1/);
+  assert.match(first!, /^Emergency stop \(self-fencing\) of failover1/);
   assert.deepEqual(more, []);
 });
 
@@ -325,7 +331,7 @@ Deno.test("story: a silent server may still carry; nobody takes it for down who 
   const alone = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.equal(
     storyTitle(alone),
-    "It is not known whether failover1 runs: server1 carried it last, and has been silent since.",
+    "It is not known whether failover1 is running: it last ran on server1, which has been unreachable since.",
   );
   assert.equal(storyTitle(storyOf(cluster)).split(".")[0], "failover1 came online on server1");
   // When it is heard again, that was no outage.
@@ -350,10 +356,13 @@ Deno.test("story: it goes on while no server has the group", () => {
   cluster.play(...FILE, "stop failover1", "run 60s");
   const story = storyOf(cluster);
   assert.equal(story.to, null);
-  assert.equal(storyTitle(story, true), "failover1 is down; server1 carried it last. It has not come online since.");
-  assert.equal(storyTitle(story), "failover1 went down on server1. It is not known whether another server has it.");
+  assert.equal(storyTitle(story, true), "failover1 is down; it last ran on server1. It has not come online since.");
+  assert.equal(
+    storyTitle(story),
+    "failover1 went down on server1. It is not known whether another server has taken over.",
+  );
   assert.match(lengths(story).at(-1)!, /^waiting server2 59\d\d\d$/);
-  assert.deepEqual(beginningText(story), ["alice stops failover1.", "failover1 goes down: alice stopped it."]);
+  assert.deepEqual(beginningText(story), ["alice stops failover1.", "Stopping failover1: alice stopped the group."]);
 });
 
 Deno.test("story: a time selects an earlier one", () => {

@@ -29,7 +29,7 @@ export function viewOf(more: { quorum?: boolean; leaving?: boolean; status?: Gro
         startAfter: [],
         forMs: 0,
         leaseLeftMs: null,
-        why: { kind: "never-active", text: "nothing of it has been active since the agent started" },
+        why: { kind: "never-active", text: "the group has not run here since the agent started" },
         waiting: null,
         voteRecord: { epoch: 4, holder: "server1", won: true, released: false },
         intent: { version: 0, run: true, by: "cluster.yaml" },

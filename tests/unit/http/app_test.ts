@@ -130,7 +130,7 @@ Deno.test("what there is not is 404; another method of what there is is 405, nam
   const { requests, call, operate } = endpoint();
   assert.match(
     (await call("/nothing")).body.error,
-    /^there is no \/nothing; try .*\/api for all routes \(explain 311\)$/,
+    /^unknown path \/nothing; try .*\/api for all routes \(explain 311\)$/,
   );
   assert.equal((await operate("reboot", {})).status, 404);
   assert.equal((await operate("startx", {})).status, 404);
@@ -145,7 +145,7 @@ Deno.test("what there is not is 404; another method of what there is is 405, nam
     const headers = { Authorization: `Bearer ${TOKEN}` };
     const answer = await call(path, { method, headers });
     assert.deepEqual([answer.status, answer.headers.get("Allow")], [405, allowed], `${method} ${path}`);
-    assert.match(answer.body.error, /^\/\S* takes .*, not [A-Z]+ \(explain 311\)$/);
+    assert.match(answer.body.error, /^\/\S* accepts only .*, not [A-Z]+ \(explain 311\)$/);
   }
   assert.deepEqual(requests, []);
 });

@@ -34,16 +34,16 @@ Deno.test("apply: without the token, or with a wrong body, it is refused before 
   const refused = await post("{}", never, "wrong");
   assert.deepEqual([refused.status, refused.headers.get("WWW-Authenticate")], [401, "Bearer"]);
   const wrong: [body: string | Uint8Array<ArrayBuffer>, error: RegExp][] = [
-    [Uint8Array.of(0x22, 0xff, 0x22), /^the body is not JSON in UTF-8 \(explain 311\)$/],
-    ["cluster: c", /^the body is not JSON in UTF-8/],
-    ["[]", /^the body is not a JSON object/],
-    ["", /^file is missing: the text of the new cluster\.yaml/],
-    ['{"file": 1}', /^file is wrong: the text/],
+    [Uint8Array.of(0x22, 0xff, 0x22), /^the request body is not valid UTF-8 JSON \(explain 311\)$/],
+    ["cluster: c", /^the request body is not valid UTF-8 JSON/],
+    ["[]", /^the request body is not a JSON object/],
+    ["", /^the request parameter file is missing: the text of the new cluster\.yaml/],
+    ['{"file": 1}', /^the request parameter file is invalid: the text/],
     [
       '{"file": "", "force": true}',
-      /^the body has an unknown field "force"; it may have file, without, gone, dropIns, dryRun, mayMove, ifChangedSince, reason, by/,
+      /^the request body has an unknown field "force"; the allowed fields are file, without, gone, dropIns, dryRun, mayMove, ifChangedSince, reason, by/,
     ],
-    ['{"__proto__": {"file": "x"}}', /^the body has an unknown field "__proto__"/],
+    ['{"__proto__": {"file": "x"}}', /^the request body has an unknown field "__proto__"/],
   ];
   for (const [body, error] of wrong) {
     const { status, answer } = await post(body, never);

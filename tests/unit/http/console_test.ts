@@ -72,7 +72,12 @@ Deno.test("console: the parts of a search have each line once, although one serv
     const found: string[] = [];
     for (let toMs: number | null = Infinity; toMs !== null;) {
       const records = journals.flatMap((own) => own.filter(({ wallMs }) => wallMs <= toMs!).slice(-limit));
-      const { lines, nextMs } = search({ server: "s1", nowMs: 0, records, missing: [] }, "REACH r1", toMs, limit);
+      const { lines, nextMs } = search(
+        { server: "s1", nowMs: 0, records, missing: [] },
+        "DELIVERED TO r1",
+        toMs,
+        limit,
+      );
       found.push(...lines.map(({ server, ms }) => `${server} ${ms}`));
       toMs = nextMs;
     }

@@ -13,9 +13,9 @@ Deno.test("refused operations: a stranger can't fill the journal, and the next l
   assert.equal(reasons.length, MAX_DENIALS + 1);
   assert.equal(
     sentenceOf(reasons.at(-1)!),
-    "Somebody at 192.0.2.7 has requested the operation move with the token `view`, which was refused. " +
-      `${10_000 - MAX_DENIALS} refused requests before it are not in the journal.`,
+    "A client at 192.0.2.7 requested the operation move with the token `view`, and was denied. " +
+      `${10_000 - MAX_DENIALS} earlier denied requests were not logged.`,
   );
   denials.recordDenial("move", stranger, 3_600_000);
-  assert.doesNotMatch(sentenceOf(reasons.at(-1)!), /not in the journal/);
+  assert.doesNotMatch(sentenceOf(reasons.at(-1)!), /not logged/);
 });

@@ -37,7 +37,7 @@ Deno.test("exchange: a method that no request can have is refused, and is no fai
   for (const method of ["TRACE", "CONNECT", "TRACK"]) {
     const response = await exchange(requestOf(method), "127.0.0.1", to, () => {});
     assert.deepEqual([response.status, response.headers.get("Allow")], [405, "GET, HEAD, POST"]);
-    assert.deepEqual(await response.json(), { error: `no request takes ${method} (explain 311)` });
+    assert.deepEqual(await response.json(), { error: `the method ${method} is not supported (explain 311)` });
   }
 });
 

@@ -77,14 +77,29 @@ Deno.test("operations: who asked, and why, stays readable in any language, witho
 Deno.test("operations: what can't be understood is refused before anybody is asked", async () => {
   const { asked, operate } = endpoint();
   const wrong: [string, unknown, number, RegExp][] = [
-    ["fly", {}, 404, /^there is no .*fly; /],
-    ["constructor", {}, 404, /^there is no /],
+    ["fly", {}, 404, /^unknown path .*fly; /],
+    ["constructor", {}, 404, /^unknown path /],
     ["stop", null, 400, /not a JSON object/],
-    ["stop", {}, 400, /^group is missing: the name of the group/],
-    ["move", { group: "g" }, 400, /^to is missing: the server that gets the group/],
-    ["stop", { group: "g", gruop: "h" }, 400, /unknown field "gruop"; it may have group, dryRun, on, reason, by/],
-    ["suspend", { monitor: "m", forMs: -1 }, 400, /^forMs is too small \(at least 1\): for how long, in milliseconds/],
-    ["drain", { server: "s", reason: "x".repeat(201) }, 400, /^reason is too long \(at most 200 characters\)/],
+    ["stop", {}, 400, /^the request parameter group is missing: the name of the group/],
+    ["move", { group: "g" }, 400, /^the request parameter to is missing: the server to move the group to/],
+    [
+      "stop",
+      { group: "g", gruop: "h" },
+      400,
+      /unknown field "gruop"; the allowed fields are group, dryRun, on, reason, by/,
+    ],
+    [
+      "suspend",
+      { monitor: "m", forMs: -1 },
+      400,
+      /^the request parameter forMs is too small \(at least 1\): the duration of the suspension, in milliseconds/,
+    ],
+    [
+      "drain",
+      { server: "s", reason: "x".repeat(201) },
+      400,
+      /^the request parameter reason is too long \(at most 200 characters\)/,
+    ],
   ];
   for (const [name, body, status, error] of wrong) {
     const answer = await operate(name, body);
@@ -99,10 +114,13 @@ Deno.test("operations: a refusal is 409 with its sentence, and with the same as 
   const refuses = endpoint({ carryOut: () => Promise.resolve({ on: "server1", refused: why }) });
   const { status, body } = await refuses.operate("move", { group: "failover1", to: "server2" });
   assert.equal(status, 409);
-  assert.deepEqual(body, { error: "failover1 can't move to server2, which has left in order. (explain 313)", why });
-  const silent = endpoint({ carryOut: () => Promise.reject(new Error("no answer from server2")) });
+  assert.deepEqual(body, {
+    error: "failover1 can't move to server2, which has left the cluster gracefully. (explain 313)",
+    why,
+  });
+  const silent = endpoint({ carryOut: () => Promise.reject(new Error("no response from server2")) });
   const answer = await silent.operate("undrain", { server: "s", on: "server2" });
-  assert.deepEqual([answer.status, answer.body], [409, { error: "no answer from server2 (explain 313)" }]);
+  assert.deepEqual([answer.status, answer.body], [409, { error: "no response from server2 (explain 313)" }]);
 });
 
 Deno.test("operations: a dry run asks for nothing", async () => {
@@ -144,15 +162,15 @@ Deno.test("the journal has who asked for what, from where, and what came of it",
   const headers = { Authorization: `Bearer ${TOKEN}` };
   await answer(new Request("http://localhost/api/v1/operations/move", { method: "POST", headers, body: "[" }));
   assert.deepEqual(reasons.map(sentenceOf), [
-    "ann at 127.0.0.1 has requested the operation move (group web, to server2) with the token of this server.",
-    "operator at 127.0.0.1 has requested the operation confirm-stopped (server server2) with the token of this " +
-    "server, which was refused: Nothing waits for that: " +
-    "cluster.yaml has no fence, and all servers that are heard are understood.",
-    "operator at 127.0.0.1 has requested the operation apply (file of 1000 characters, without a,b) with the token " +
-    "of this server, which was refused: server2: no.",
-    "Somebody at 127.0.0.1 has requested the operation move with no token, which was refused.",
-    "operator at 127.0.0.1 has requested the operation move with the token of this server, which was refused: the body " +
-    "is not JSON in UTF-8.",
+    "ann at 127.0.0.1 requested the operation move (group web, to server2) with this server's local token.",
+    "operator at 127.0.0.1 requested the operation confirm-stopped (server server2) with this server's local token, " +
+    "which was refused: No confirmation is needed: " +
+    "cluster.yaml has no fence, and no server is sending unreadable packets.",
+    "operator at 127.0.0.1 requested the operation apply (file of 1000 characters, without a,b) with this server's " +
+    "local token, which was refused: server2: no.",
+    "A client at 127.0.0.1 requested the operation move with no token, and was denied.",
+    "operator at 127.0.0.1 requested the operation move with this server's local token, which was refused: the " +
+    "request body is not valid UTF-8 JSON.",
   ]);
   assert.equal(reasons[0]!.group, "web");
 });

@@ -30,14 +30,14 @@ Deno.test("why: who may read gets the story as data, with its sentences", async 
   const why = WHY.parse(await answer.json());
   assert.deepEqual(asked, [{ group: "web", atMs: 1_767_276_123_400 }]);
   const { title, beginning, phases, outageMs } = why.story!;
-  assert.equal(title, "web went from server1 to server2, in a drill by ann. Clients were without it for 3.00 s.");
-  assert.match(beginning.join(), /^The agent on server1 ended without a word/);
+  assert.equal(title, "web moved from server1 to server2, in a drill by ann. Clients were without it for 3.00 s.");
+  assert.match(beginning.join(), /^The agent on server1 exited unexpectedly/);
   assert.deepEqual(phases.map(({ text }) => text), [
-    "server2 had not heard server1, and took it for down.",
+    "server2 received no heartbeat from server1 and declared it down.",
     "server2 started app1.",
   ]);
   assert.equal(phases.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0), outageMs);
-  assert.match(why.earlier[0]!.title, /^web went from server1 to server2/);
+  assert.match(why.earlier[0]!.title, /^web moved from server1 to server2/);
   assert.deepEqual([why.missing, why.present], [[{ server: "server1", why: "no answer" }], null]);
   assert.equal((await ask("?at=yesterday")).status, 400);
 });

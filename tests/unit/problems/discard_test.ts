@@ -24,10 +24,10 @@ Deno.test("discard: a server that is away may have more, and can be given up", (
   assert.deepEqual(discardsOf(servers), [{ keeps: "server1", gives: "server2" }]);
   const { todo } = outageWords({ kind: "no-server-ready", servers, discard: discardsOf(servers) }, "shop");
   assert.deepEqual(todo, [
-    "bring back server2 (silent for 60 s): start its agent, or mend the network between it and the others",
-    "if what only server2 may have is lost for good: baton mirror recover shop --discard server2 --yes, on server2 " +
-    "first if it runs, then on server1",
-    "then, to try again at once: baton start shop",
+    "bring back server2 (unreachable for 60 s): start its agent, or fix the network between it and the other servers",
+    "if the data that only server2 may have is permanently lost, run baton mirror recover shop --discard server2 " +
+    "--yes, first on server2 if it is up, then on server1",
+    "then, to retry immediately: baton start shop",
   ]);
 });
 
@@ -48,5 +48,5 @@ Deno.test("discard: of copies that lack as much, somebody has to choose", () => 
   const discard = discardsOf(servers);
   assert.equal(discard.length, 2);
   const { todo } = outageWords({ kind: "no-server-ready", servers, discard }, "shop");
-  assert.match(todo.join("\n"), /^compare the copies.*--discard SERVER --yes/s);
+  assert.match(todo.join("\n"), /^compare the replicas.*--discard SERVER --yes/s);
 });

@@ -9,31 +9,35 @@ const refused = { kind: "traffic-refused", what: "packet", why: { kind: "no-key"
 const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] = [
   [
     { kind: "state-unreadable", path: "/s/state.json", message: "/s/state.json is torn", kept: "/s/state.json.torn" },
-    "/s/state.json is torn. It is kept as /s/state.json.torn.",
+    "/s/state.json is torn. The file is saved as /s/state.json.torn.",
   ],
-  [{ kind: "state-missing", path: "/s/state.json" }, "/s/state.json is missing. It may have had a later state."],
+  [
+    { kind: "state-missing", path: "/s/state.json" },
+    "The state file /s/state.json is missing. It may have held the most recent state.",
+  ],
   [
     { kind: "state-elsewhere", me: "server1", path: "/s/state.json", message: "was written on another machine" },
-    "/s/state.json was written on another machine. It may be older than the latest vote of server1, so it counts as no " +
-    "memory.",
+    "/s/state.json was written on another machine. It may be older than the latest vote of server1, so the votes " +
+    "saved in it are not trusted.",
   ],
   [
     { kind: "watchdog-unused", without: "group", message: "watchdog: /dev/watchdog can't be opened" },
-    "watchdog: /dev/watchdog can't be opened. The group starts without it, because it is not required.",
+    "watchdog: /dev/watchdog can't be opened. The group starts without the watchdog, because the watchdog is not " +
+    "required.",
   ],
   [
     { kind: "watchdog-starves", device: "/dev/watchdog", resetMs: 4_000 },
-    "The watchdog /dev/watchdog is not fed any more, because a group without a lease is not down yet. The machine is " +
-    "reset 4 s after it was fed last.",
+    "The agent has stopped feeding the watchdog /dev/watchdog, because a group whose lease has expired is not down " +
+    "yet. The machine will reset 4 s after the watchdog was last fed.",
   ],
   [
     { kind: "check-leftovers", monitor: "look", count: 8, processes: "sleep (process 7) and 7 more" },
-    "The checks of look have left 8 processes behind: sleep (process 7) and 7 more. Let its program end what it " +
-    "starts, or every check adds more.",
+    "The checks of monitor look have left 8 processes running: sleep (process 7) and 7 more. Make the check program " +
+    "stop the processes that it starts, or every check will add more.",
   ],
   [
     { kind: "fence-ready", fence: "aws", peer: "server2", found: { message: "it may stop i-1" } },
-    "The fence aws could stop server2: it may stop i-1.",
+    "The fence aws is able to power off server2: it may stop i-1.",
   ],
   [
     {
@@ -43,11 +47,11 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
       status: "error",
       found: { code: 5, message: "not allowed" },
     },
-    "The fence aws can't stop server2. (5 : not allowed)",
+    "The fence aws can't power off server2. (5 : not allowed)",
   ],
   [
     { kind: "tie-breaker-lost", name: "nat", failure: { message: "is silent" } },
-    "The tie-breaker nat is not reached: is silent.",
+    "The tie-breaker nat is unreachable: is silent.",
   ],
   [
     {
@@ -55,28 +59,28 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
       digest: "0123456789abcdef",
       changes: { monitors: ["web"], options: [], rules: [], added: [], tieBreakers: false, witness: false },
     },
-    "The agent goes on with the file 0123456789ab: other checks or rules of web.",
+    "The agent reloaded configuration 0123456789ab without restarting: changed checks or recovery rules of web.",
   ],
   [
     { kind: "leftovers", group: "web", me: "server1", processes: "sleep (process 7)" },
-    "web is down on server1, but what was started for it still runs: sleep (process 7). If it should not, let the stop " +
-    "script end it.",
+    "web is down on server1, but processes that were started for it are still running: sleep (process 7). If that " +
+    "is not intended, make the stop script stop them.",
   ],
   [
     { ...refused, from: "10.0.0.9", times: 1 },
-    "A packet on the interconnect was refused: its sender does not have the key of this cluster, or it is meant for " +
+    "Rejected a packet on the interconnect: its sender does not have this cluster's key, or it is meant for " +
     "another server (from 10.0.0.9).",
   ],
   [
     { ...refused, why: { kind: "no-peer", peer: "server7" }, times: 6_000 },
-    "A packet on the interconnect was refused: server7 is not a server of cluster.yaml here; 6000 times since the last " +
-    "line about it.",
+    "Rejected a packet on the interconnect: server7 is not listed in this server's cluster.yaml; 6000 times since " +
+    "this was last logged.",
   ],
-  [{ kind: "more-trouble", times: 1 }, "Other things were refused on the interconnect."],
+  [{ kind: "more-trouble", times: 1 }, "Rejected further traffic on the interconnect for other reasons."],
   [
     { kind: "drop-ins-killed", count: 5, suspects: ["a", "b", "c", "d", "e"], message: "it spins" },
-    "The process of 5 drop-ins was killed: it spins. The cause is one of a, b, c and 2 more, which get separate " +
-    "processes now.",
+    "The process shared by 5 drop-ins was killed: it spins. The cause is one of a, b, c and 2 more, so these now " +
+    "run in separate processes.",
   ],
 ];
 
@@ -90,5 +94,8 @@ Deno.test("sentence: a kind or a fact of another version is named, and nothing t
   const later = { kind: "of-later", code: "claim", level: "info" } as unknown as Parameters<typeof sentenceOf>[0];
   assert.match(sentenceOf(later), /^"of-later"/);
   const why = { kind: "of-later" } as unknown as (typeof refused)["why"];
-  assert.match(sentenceOf(info({ ...refused, why, times: 1 })), /refused: "of-later", which this version has no words/);
+  assert.match(
+    sentenceOf(info({ ...refused, why, times: 1 })),
+    /Rejected .*: "of-later" \(unknown to this version of Baton\)/,
+  );
 });

@@ -33,7 +33,7 @@ Deno.test("a single server is told of a second one", () => {
 
 Deno.test("two servers without a further vote are told of one", () => {
   assert.deepEqual(adviceOn(whatIf(specOf("two"), [CRASH])), {
-    quorum: ["with a witness", "with a tie-breaker, a weak vote", "with a third server", "with a fence"],
+    quorum: ["with a witness", "with a tie-breaker (a weak vote)", "with a third server", "with fencing"],
   });
 });
 
@@ -44,8 +44,8 @@ Deno.test("a weak vote that both had: what is sound is named, and was tried", ()
   assert.deepEqual(advice?.keyPath, ["quorum"]);
   assert.deepEqual(advice.tried.map(({ label }) => label), [
     "with a witness",
-    "with a third server in place of it",
-    "with a fence",
+    "with a third server instead of the tie-breaker or witness",
+    "with fencing",
   ]);
   for (const { label, outcome } of advice.tried) {
     assert.deepEqual([outcome.groups[0]?.two, outcome.groups[0]?.down], [null, false], label);
@@ -54,7 +54,7 @@ Deno.test("a weak vote that both had: what is sound is named, and was tried", ()
 
 Deno.test("a vote that was lost with the link: a witness would have been lost as well, a third server not", () => {
   const question = whatIf(specOf("two-and-witness"), [{ kind: "witness-outage" }, CUT]);
-  assert.deepEqual(adviceOn(question), { quorum: ["with a third server in place of it"] });
+  assert.deepEqual(adviceOn(question), { quorum: ["with a third server instead of the tie-breaker or witness"] });
 });
 
 Deno.test("slow detection: the faster timings, with what they would give", () => {
@@ -74,13 +74,16 @@ Deno.test("an outage that is activation is not blamed on the timing", () => {
 Deno.test("a machine that stood still: a fence, or a timing that covers it", () => {
   const still: Fault = { kind: "pause", server: "server1", forMs: 9_000 };
   const { fence } = adviceOn(whatIf(specOf("three"), [still]));
-  assert.deepEqual(fence, ["with a fence and wait: always", "with timing: { detection: 90s }, whose pause is 9 s"]);
+  assert.deepEqual(fence, [
+    "with fencing and wait: always",
+    "with timing: { detection: 90s }, which tolerates a stall of 9 s",
+  ]);
   const suspended = adviceOn(whatIf(specOf("three"), [{ ...still, kind: "suspend" } as Fault]));
-  assert.deepEqual(suspended["fence"], ["with a fence and wait: always"], "no timing helps when the clock stands too");
+  assert.deepEqual(suspended["fence"], ["with fencing and wait: always"], "no timing helps when the clock stands too");
 });
 
 Deno.test("a fence that takes long or does not work: votes that do not wait for it", () => {
-  const sound = ["with a witness", "with a third server in place of it"];
+  const sound = ["with a witness", "with a third server instead of the tie-breaker or witness"];
   const slow = whatIf(specOf("two-and-tie-breaker-and-fence"), [CRASH]);
   assert.deepEqual(adviceOn(slow), { quorum: sound });
   const broken = whatIf(specOf("two-and-tie-breaker-and-fence"), [{ kind: "fence-fails" }, CRASH]);
@@ -102,7 +105,7 @@ Deno.test("what the file leaves to operators", () => {
 Deno.test("who may carry it: servers of the group, exclusions, healthy", () => {
   const few = whatIf(withGroup(specOf("five"), { servers: ["server1", "server2"] }), [CRASH_BOTH]);
   assert.deepEqual(adviceOn(few), {
-    "groups.failover1.servers": ["with server3, server4 and server5 among its servers"],
+    "groups.failover1.servers": ["with server3, server4 and server5 among the group's servers"],
   });
   const rule = { name: "apart", groups: ["failover1", "failover2"], kind: "absolute" as const };
   const groups = specOf("three", { groups: 2 }).groups.map((group, index) => ({

@@ -13,17 +13,17 @@ Deno.test("every server, every link, every zone, the further vote alone and with
   assert.deepEqual(names("two-and-tie-breaker", new Map([["a", ["server1"]], ["b", ["server2"]]])), [
     "server1 loses power",
     "server2 loses power",
-    "agent of server1 is killed",
-    "agent of server2 is killed",
+    "the agent on server1 is killed",
+    "the agent on server2 is killed",
     "server1 is isolated",
     "server2 is isolated",
     "link server1 - server2 is cut",
     "zone a loses power",
     "zone b loses power",
-    "no server reaches the quorum vote",
-    "no server reaches the quorum vote, link server1 - server2 is cut",
-    "the agent of server1 hangs for 6 s",
-    "server1 stands still for 6 s",
+    "no server can reach the tie-breaker or witness",
+    "no server can reach the tie-breaker or witness, link server1 - server2 is cut",
+    "the agent on server1 hangs for 6 s",
+    "server1 stalls for 6 s",
   ]);
   assert.ok(names("two-and-witness").includes("witness is down, link server1 - server2 is cut"));
   assert.equal(names("three").filter((name) => name.startsWith("link")).length, 3);

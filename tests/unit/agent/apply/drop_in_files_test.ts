@@ -21,7 +21,10 @@ Deno.test("drop-ins that travel: they are in place only after the commit, and ot
 Deno.test("drop-ins that travel: no path leaves the folder", () =>
   inFolder(async (folder) => {
     for (const name of ["../baton.key", "/etc/x", "a/../../x", "a\\..\\x", "C:x"]) {
-      await assert.rejects(stageDropIns(join(folder, "cluster.yaml"), { [name]: "x" }), /leaves its folder/);
+      await assert.rejects(
+        stageDropIns(join(folder, "cluster.yaml"), { [name]: "x" }),
+        /has a path outside the plugins directory/,
+      );
     }
   }));
 
