@@ -15,7 +15,7 @@ browserTest(
       for (const machine of cluster.machines) machine.start();
       const page = await open(buttons.url);
       await assertAccessible(page, "the buttons");
-      for (const fault of ["Lose its zone", "Freeze the agent"]) {
+      for (const fault of ["Fail its zone", "Hang the agent"]) {
         let carrier: string | null = null;
         await until(
           "all is well",
@@ -26,7 +26,7 @@ browserTest(
         await page.getByRole("form", { name: `witness ${carrier}` }).getByRole("button", { name: fault }).click();
         await watched.locator('[data-head="Server"]', { hasText: other.name }).waitFor();
         await page.getByRole("button", { name: "Repair everything" }).click();
-        await watched.locator('[data-head="Reserve"]', { hasText: carrier! }).waitFor();
+        await watched.locator('[data-head="Standby"]', { hasText: carrier! }).waitFor();
         await watched.close();
       }
     } finally {

@@ -24,20 +24,20 @@ browserTest(
       await carried(first);
       const app = (head: string) => page.getByRole("row", { name: /^app / }).locator(`[data-head="${head}"]`);
       assert.match((await app("Check").textContent())!, /answers.*normal/);
-      assert.match((await app("Last start").textContent())!, /\d m?s$/);
-      assert.equal(await app("Last stop").textContent(), "");
-      assert.equal(await page.getByRole("button", { name: /^Act/ }).count(), 0, "a reader is offered nothing");
+      assert.match((await app("Last start took").textContent())!, /\d m?s$/);
+      assert.equal(await app("Last stop took").textContent(), "");
+      assert.equal(await page.getByRole("button", { name: /^Actions/ }).count(), 0, "a reader is offered nothing");
 
-      await page.getByRole("button", { name: "Log in to act" }).click();
+      await page.getByRole("button", { name: "Log in to manage" }).click();
       await page.getByLabel("Token").fill("wrong");
       await page.keyboard.press("Enter");
-      await page.getByText("the token is wrong").waitFor();
+      await page.getByText("the API token is invalid").waitFor();
       await page.getByLabel("Token").fill(await Deno.readTextFile(tokenPath(join(pair.folder, first, "state"))));
       await page.keyboard.press("Enter");
 
-      await page.getByRole("button", { name: "Act on orders" }).click();
+      await page.getByRole("button", { name: "Actions for orders" }).click();
       await page.getByLabel(`Move to ${other}`).check();
-      await page.getByText("The agent would accept this now.").waitFor();
+      await page.getByText("The dry run succeeded.").waitFor();
       await page.getByLabel("Your name").fill("zoe");
       await page.getByLabel("Reason").fill("a <b>new</b> kernel");
       // The next summary must not take what she has typed.
@@ -48,26 +48,26 @@ browserTest(
       await page.keyboard.press("Escape");
       await carried(other);
       await app("State").getByText(`on ${other}`).waitFor();
-      assert.match((await app("Last stop").textContent())!, /\d m?s$/);
+      assert.match((await app("Last stop took").textContent())!, /\d m?s$/);
       assert.equal(await page.evaluate("document.cookie"), "", "no script can read the session");
 
       await page.getByRole("link", { name: "What if" }).click();
-      await page.getByRole("group", { name: "Loses power" }).getByLabel(other).check();
+      await page.getByRole("group", { name: "Power loss" }).getByLabel(other).check();
       await page.waitForResponse("**/console/summary");
-      await page.getByRole("button", { name: "What if this fails now?" }).click();
-      await page.getByText(`Before: ${other}. Afterwards: ${first}. Two carriers: never.`).waitFor();
-      await page.getByRole("img", { name: /took it for down/ }).first().waitFor();
+      await page.getByRole("button", { name: "Simulate" }).click();
+      await page.getByText(`Before: ${other}. After: ${first}. Split brain: never.`).waitFor();
+      await page.getByRole("img", { name: /declared it down/ }).first().waitFor();
       await assertAccessible(page, "what if");
       await page.getByRole("link", { name: "Overview" }).click();
       await carried(other);
 
       await pair.end(other, "SIGKILL");
-      await page.getByRole("heading", { name: new RegExp(`${other} is silent`) }).waitFor();
+      await page.getByRole("heading", { name: new RegExp(`${other} is unreachable`) }).waitFor();
       await carried(first);
       await row.getByRole("link").click();
-      await page.getByRole("img", { name: /took it for down/ }).first().focus();
+      await page.getByRole("img", { name: /declared it down/ }).first().focus();
       await page.locator(".steps .chosen").waitFor();
-      await page.getByText("Clients were served again").waitFor();
+      await page.getByText("The service became available again").waitFor();
       const title = await page.locator(".story h2").textContent();
       await page.locator(".story a").first().click();
       const link = page.url();
@@ -86,9 +86,9 @@ browserTest(
       await assertAccessible(page, "the journal");
 
       await pair.end(first, "SIGTERM");
-      await page.getByRole("alert").getByText(/does not answer\. This is the cluster as of/).waitFor();
+      await page.getByRole("alert").getByText(/is not responding\. This page shows the cluster as of/).waitFor();
       pair.start(first);
-      await page.getByRole("button", { name: "Log in to act" }).waitFor();
+      await page.getByRole("button", { name: "Log in to manage" }).waitFor();
       await page.goto(link);
       assert.equal(await page.locator(".story h2").textContent(), title, "the link outlives the agent");
     } finally {

@@ -41,9 +41,9 @@ const withMirror = (here: number, there: number, message: string) => ({
     mdw: { ...checked(message, { here, there, samePercent: 100 }), recentMs: recentMs.map((ms) => ms % 2 + 1) },
   },
 });
-const WELL = withMirror(3, 3, "both copies are the same");
-const APART = "each copy has writes that the other one lacks";
-const ONE_COPY = "the other server does not answer, so writes are on one copy only";
+const WELL = withMirror(3, 3, "both replicas are in sync");
+const APART = "split brain: each replica has writes that the other lacks";
+const ONE_COPY = "the other server is not responding, so writes are not replicated";
 const ALONE = withMirror(3, 0, ONE_COPY);
 const LOSS = ["crash server2", `verdict server1 mdw warning 25 "${ONE_COPY}"`];
 
@@ -62,29 +62,29 @@ const SCREENS: Readonly<Record<string, Screen>> = {
   "degraded": {
     commands: [...LOSS, "run 20s"],
     status: ALONE,
-    shows: "Last heard",
+    shows: "Last heartbeat",
     options: { colorScheme: "dark" },
   },
-  "no-majority": { commands: ["witness all off", ...LOSS, "run 20s"], status: ALONE, shows: "1 of 3 in sight" },
+  "no-majority": { commands: ["witness all off", ...LOSS, "run 20s"], status: ALONE, shows: "1 of 3 votes reachable" },
   "two-histories": {
     commands: [`verdict server1 mdw warning 25 "${APART}"`],
     status: withMirror(3, 1, APART),
-    shows: "old or broken",
+    shows: "outdated or broken",
   },
   "frozen": { commands: ["freeze orders", "run 2s"], shows: "frozen" },
   "disconnected": { commands: [], shows: "2 of 2 groups online" },
   "phone": {
     commands: [...LOSS, "run 20s"],
     status: ALONE,
-    shows: "Last heard",
+    shows: "Last heartbeat",
     options: { viewport: { width: 375, height: 700 } },
   },
   "timeline": {
     commands: ["crash server2", "run 20s"],
     hash: "#why?group=reports",
-    shows: "Clients were served again",
+    shows: "The service became available again",
   },
-  "what-if": { commands: [], hash: "#what-if?faults=isolate:server1", shows: "took it for down" },
+  "what-if": { commands: [], hash: "#what-if?faults=isolate:server1", shows: "declared it down" },
 };
 
 /** Returns the part of the pixels in which two pictures differ; 1 if their sizes do. The browser decodes them. */
@@ -146,7 +146,7 @@ browserTest("console: it goes to the console of another server that it reaches",
   await using other = await serveSimulated(UP, WELL);
   await using server = await serveSimulated(UP, WELL, undefined, { others: `${other.url}/console` });
   const page = await open(`${server.url}/#journal`);
-  await page.getByText("as server1 sees it").waitFor();
+  await page.getByText("view from server1").waitFor();
   await server.close();
   await page.getByRole("button", { name: "Stay here" }).waitFor();
   await assertAccessible(page, "the offer");
@@ -161,14 +161,14 @@ browserTest("console: a mirror gives writes up only after its dry run and a conf
   };
   await using server = await serveSimulated(UP, withMirror(3, 1, APART), undefined, { recoverMirror });
   const page = await open(server.url);
-  await page.getByRole("button", { name: "Log in to act" }).click();
+  await page.getByRole("button", { name: "Log in to manage" }).click();
   await page.getByLabel("Token").fill(TOKEN);
   await page.keyboard.press("Enter");
   await page.getByRole("button", { name: "Recover" }).click();
-  await page.getByLabel("Give up the writes of server1").check();
+  await page.getByLabel("Discard the writes on server1").check();
   await page.getByText("server1 has changed 32 KiB.").waitFor();
   await page.getByLabel("Your name").fill("zoe");
-  await page.getByRole("button", { name: "Give up the writes of server1" }).click();
+  await page.getByRole("button", { name: "Discard the writes on server1" }).click();
   await page.getByText("It gets the other copy.").waitFor();
   const recovery = { group: "orders", discard: "server1", snapshot: true };
   assert.deepEqual(asked, [{ ...recovery, dryRun: true, by: "console" }, { ...recovery, dryRun: false, by: "zoe" }]);

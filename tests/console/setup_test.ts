@@ -36,7 +36,7 @@ function formsOf(page: Page) {
   return {
     field,
     step: (name: string) => page.getByRole("navigation").getByRole("button", { name }).click(),
-    more: (path: string) => page.getByRole("button", { name: `More keys of ${path}`, exact: true }).click(),
+    more: (path: string) => page.getByRole("button", { name: `More settings for ${path}`, exact: true }).click(),
     noteAt: (path: string, text: RegExp) => field(`${path}/notes`).getByText(text).first().waitFor(),
     async add(path: string, name: string) {
       await page.getByLabel(`Add to ${path}`, { exact: true }).fill(name);
@@ -69,7 +69,7 @@ async function createCluster(page: Page, tieBreakerPort: number): Promise<void> 
   await field(`${app}.type`).selectOption("script");
   await field(`${app}.start`).fill("/nowhere/start");
   await field(`${app}.stop`).fill("true");
-  await page.getByRole("button", { name: "Preflight" }).click();
+  await page.getByRole("button", { name: "Run preflight" }).click();
   await noteAt(app, /\/nowhere\/start/);
   await assertAccessible(page, "the forms");
   if (Deno.env.get("UPDATE") === "1") {
@@ -79,8 +79,8 @@ async function createCluster(page: Page, tieBreakerPort: number): Promise<void> 
   await field(`${app}.start`).fill("true");
   await step("Review");
   await assertAccessible(page, "the review");
-  await page.getByRole("button", { name: "Write the file and its key" }).click();
-  await page.getByText("cluster.yaml is written").waitFor();
+  await page.getByRole("button", { name: "Save configuration and key" }).click();
+  await page.getByText(/Wrote \S*cluster\.yaml\./).waitFor();
 }
 
 browserTest("setup: from nothing to a running cluster, and then a change of it", async (open) => {
@@ -113,9 +113,9 @@ browserTest("setup: from nothing to a running cluster, and then a change of it",
       await field("groups.orders.failback").selectOption("auto");
       await step("Review");
       await page.getByText("+ groups.orders.failback: auto").waitFor();
-      await page.getByLabel("Groups may move").check();
+      await page.getByLabel("Allow groups to move").check();
       await page.getByRole("button", { name: "Apply to all servers" }).click();
-      await page.getByText("The servers have the new file").waitFor();
+      await page.getByText("The servers have received the new configuration").waitFor();
     });
     assert.equal(status, 0);
     await until(

@@ -24,12 +24,12 @@ export async function serveSimulated(
   const view = changed(toldView(world.machine("server1").engine!.view()));
   const servers = view.servers.map(({ name }) => name);
   const reached = {
-    name: "votes",
+    name: "bucket1",
     type: "s3",
     latencyMs: 20,
     failure: null,
     ...view.witness,
-    message: view.witness?.reached ? "answered" : "no answer",
+    message: view.witness?.reached ? "responded" : "no response",
   };
   const status = statusOf({
     ...{ cluster: "shop", view, fence: null, tieBreakers: [], paths: [], witness: view.witness && reached },
