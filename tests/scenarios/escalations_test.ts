@@ -18,12 +18,12 @@ for (const { file, title, commands } of escalationFiles()) {
       if (!command.startsWith("escalation ")) continue;
       const [, script, reactivations, failovers] = /script=(\d) reactivations=(\d) failovers=(\d)/.exec(command) ?? [];
       // On the first server every count is used up, in the order of the steps, and no step is taken twice.
-      const steps = expected.filter((line) => /^ *\d+ server1 Recovery of tcpw1/.test(line)).map(stepOf);
+      const steps = expected.filter((line) => /^ *\d+ server1 Recovery for monitor tcpw1/.test(line)).map(stepOf);
       const names = ["script", "reactivation", "failover"];
       const wanted = [script, reactivations, failovers].flatMap((count, i) => Array(Number(count)).fill(names[i]));
       assert.deepEqual(steps, wanted, command);
       // Then the final action, at one check and never again.
-      const finals = expected.filter((line) => /^ *\d+ server1 Final action/.test(line)).map((line) =>
+      const finals = expected.filter((line) => /^ *\d+ server1 Taking the final action/.test(line)).map((line) =>
         line.trim().split(" ")[0]
       );
       assert.equal(new Set(finals).size, file.endsWith("_to_none.txt") ? 0 : 1, command);
