@@ -45,7 +45,7 @@ const KEYS = {
 export const FENCE_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
   description:
-    "fencing (STONITH): how to power off an unreachable server; the options of the fence type go next to type",
+    "fencing (STONITH): how to power off an unreachable server; the options of the fence type go next to the type key",
   plugin: "fence",
   keys: KEYS,
 };

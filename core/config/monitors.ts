@@ -84,7 +84,7 @@ const KEYS = {
 
 const MONITOR: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a monitor (periodic health check); the options of its type go next to type",
+  description: "a monitor (periodic health check); the options of its type go next to the type key",
   plugin: "monitor",
   later: ["successes"],
   keys: KEYS,

@@ -43,7 +43,7 @@ const KEYS = {
 
 const VOTE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a tie-breaker or a witness; the options of its type go next to type",
+  description: "a tie-breaker or a witness; the options of its type go next to the type key",
   plugin: "quorum",
   keys: KEYS,
 };

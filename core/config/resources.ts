@@ -143,7 +143,7 @@ const KEYS = {
 
 const RESOURCE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a resource, such as a service or an IP address; the options of its type go next to type",
+  description: "a resource, such as a service or an IP address; the options of its type go next to the type key",
   plugin: "resource",
   later: ["leftovers", "check"],
   keys: KEYS,

@@ -20,7 +20,7 @@ const SHAPES: Readonly<Record<Tone, string>> = {
 const TONES: Readonly<Record<string, Tone>> = {
   ...{ ok: "good", online: "good", normal: "good", reachable: "good" },
   ...{ warning: "warn", critical: "bad", error: "bad", down: "bad", failed: "bad", failing: "bad", unreachable: "bad" },
-  ...{ starting: "busy", stopping: "busy", paused: "warn" },
+  ...{ starting: "busy", stopping: "busy", paused: "warn", "failed to start": "bad", "failed to stop": "bad" },
   ...{ notice: "wanted", stopped: "wanted", suspended: "wanted", frozen: "wanted", drained: "wanted", left: "wanted" },
 };
 

@@ -221,7 +221,7 @@ start, stop or move the group.`,
     },
     journal: {
       "operator-resets": ({ group, by }) =>
-        `${by} resets ${group}: its recorded errors, cool-downs and recovery progress are cleared.`,
+        `${by} reset ${group}: its recorded errors, cool-downs and recovery progress are cleared.`,
     },
   }),
 
@@ -280,7 +280,8 @@ Without --wait, the command exits as soon as no more groups can move.`,
         }],
     },
     journal: {
-      "operator-drains": ({ drained, by, reason }) => `${by} drains ${drained}${reason === null ? "" : `: ${reason}`}.`,
+      "operator-drains": ({ drained, by, reason }) =>
+        `${by} drained ${drained}${reason === null ? "" : `: ${reason}`}.`,
     },
   }),
 
@@ -302,7 +303,7 @@ Without --wait, the command exits as soon as no more groups can move.`,
         drained ? [{ label: "Undrain", effect: `${name} may run groups again.`, isDone: (now) => !now.drained }] : [],
     },
     journal: {
-      "operator-undrains": ({ drained, by }) => `${by} undrains ${drained}, which may run groups again.`,
+      "operator-undrains": ({ drained, by }) => `${by} undrained ${drained}, which may run groups again.`,
     },
   }),
 

@@ -312,7 +312,7 @@ const SENTENCES: Wording<Happenings> = {
     `${group} is frozen and is left untouched, but the agent can't determine whether ${resource} is running. ` +
     quoted(failure),
   "not-adopted": ({ group, failure, thawed }) =>
-    `${group} was frozen here, but is no longer running as it was, ` +
+    `${group} was frozen here, but is no longer fully running, ` +
     `so its remaining resources are being stopped. ${quoted(failure)} ` +
     (thawed ? "It has been thawed, so it will start again." : `It stays down until you run: baton thaw ${group}`),
   "not-guarded": ({ group, failure }) =>

@@ -57,7 +57,7 @@ const CLAUSES: Wording<Whys> = {
   // The reasons that have to do with a freeze.
   "frozen": ({ group, server }) => `${group} is frozen on ${server}, so no other server may run it`,
   "adopted": () => "the group is frozen, and the agent has found it running",
-  "not-adopted": ({ failure }) => `the group was frozen, and is no longer running as it was ${quoted(failure)}`,
+  "not-adopted": ({ failure }) => `the group was frozen, and is no longer fully running ${quoted(failure)}`,
   "adoption-waits": ({ group, thawed }) =>
     `the agent is checking whether all of ${group} is still running` +
     (thawed ? "; if that can't be determined, it will restart the group" : ""),
@@ -286,7 +286,7 @@ const COPIES: Readonly<Record<CopyState, string>> = {
 
 const CONDITIONS: Wording<Conditions> = {
   "left": () => "has left the cluster gracefully",
-  "died": () => "has no running agent, because its agent died",
+  "died": () => "has an agent that died",
   "off": () => "is confirmed to be off",
   "unheard": () => "has not been reachable yet",
   "silent": ({ forMs }) => `has been unreachable for ${measured(forMs)}`,
@@ -422,7 +422,7 @@ export function voters(votes: readonly string[]): string[] {
 }
 
 function passedText(passed: Extract<Why, { kind: "next" }>["before"]): string {
-  return passed.map(({ server, is }) => `${server} ${predicate(is)}`).join(", ");
+  return passed.map(({ server, is }) => `${server} ${predicate(is)}`).join(", and ");
 }
 
 function fenceWait(wait: FenceWait): string {

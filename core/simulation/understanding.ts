@@ -12,7 +12,7 @@ import { FIRST_VERSION } from "../cluster/votes/durable.ts";
 import type { Server } from "./scene.ts";
 
 const MESSAGES: Readonly<Record<Obscurity, string>> = {
-  key: "its key is another one",
+  key: "it uses a different cluster key",
   name: "a second server of that name",
   size: "only small packets pass",
   content: "its heartbeats can't be read",

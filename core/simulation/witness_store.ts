@@ -180,7 +180,7 @@ export class TieBreaker extends Reach {
       const reached = this.reachedBy(machine.name);
       world.after(tookMs, () => {
         if (machine.life !== life) return;
-        machine.deliver({ type: "tie-breaker", startedMs, reached, message: reached ? "it answered" : "no answer" });
+        machine.deliver({ type: "tie-breaker", startedMs, reached, message: reached ? "responded" : "no response" });
       });
     };
     world.after(random.between(0, everyMs), ask);

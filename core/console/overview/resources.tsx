@@ -3,6 +3,14 @@ import type { Summary } from "../../status/summary.ts";
 import { Section, State } from "../words.tsx";
 import { Table } from "./table.tsx";
 
+/** The plain names of a resource's states. */
+const STATE_WORDS: Readonly<Record<string, string>> = {
+  "online-pending": "starting",
+  "offline-pending": "stopping",
+  "online-failure": "failed to start",
+  "offline-failure": "failed to stop",
+};
+
 /** The resources of each group, in the order of their start, as the server that is asked has them. */
 export function Resources({ summary: { resources, monitors, server } }: { summary: Summary }) {
   const states = new Map(monitors.map(({ name, status }) => [name, status]));
@@ -21,7 +29,7 @@ export function Resources({ summary: { resources, monitors, server } }: { summar
           type,
           status === "offline" && elsewhere !== null
             ? <span key="off" class="quiet">on {elsewhere}</span>
-            : <State key="state" word={status} />,
+            : <State key="state" word={STATE_WORDS[status] ?? status} />,
           checks.length === 0 ? <span key="none" class="quiet">none</span> : <div key="all">{checks.map(check)}</div>,
           time(startMs),
           time(stopMs),

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Child, useEffect, useRef, useState } from "hono/jsx/dom";
+import { type Child, useLayoutEffect, useRef, useState } from "hono/jsx/dom";
 import type { Note } from "../../features/setup/routes.ts";
 import { State } from "../words.tsx";
 import { isValues, type Schema, type Shape, shapeOf, textOf, valueOf, type Values } from "./shapes.ts";
@@ -139,7 +139,8 @@ function Named({ form, path, schema, value }: FieldProps) {
 function Input({ form, path, schema, value, shape }: FieldProps & { shape: Shape }) {
   const id = path.join(".");
   const field = useRef<HTMLInputElement & HTMLSelectElement & HTMLTextAreaElement>(null);
-  useEffect(() => void (shape.is !== "fixed" && (field.current!.value = textOf(value))), []);
+  // A later effect could overwrite what the user has entered by then.
+  useLayoutEffect(() => void (shape.is !== "fixed" && (field.current!.value = textOf(value))), []);
   const onInput = () => form.set(path, valueOf(field.current!.value, shape));
   const common = { id, ref: field, onInput, "aria-describedby": `${id}/about ${id}/notes` };
   const usual = schema.default === undefined ? "" : `default: ${schema.default}`;

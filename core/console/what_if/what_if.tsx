@@ -94,7 +94,8 @@ function Answer({ faults, group }: { faults: string; group: string }) {
       )}
       {chosen?.story && <Timeline story={chosen.story} simulated />}
       <p class="quiet">
-        The simulation starts and stops services instantly. Add your services' real start and stop times.
+        The simulation starts and stops services instantly. A real outage is longer by your services' start and stop
+        times.
       </p>
     </section>
   );

@@ -43,7 +43,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "vote-unreachable": ({ vote, message, servers }, { name }) => ({
     what: `the ${vote} ${name === vote ? "" : `${name} `}is unreachable${servers ? ` from ${list(servers)}` : ""}`,
-    why: sentence(`Its vote will be missing when a server fails: ${message}`),
+    why: sentence(`Its vote will be missing if a server fails. Last error: ${message}`),
     todo: [
       `fix the ${vote}, or the network path to it: baton explain ${name === vote ? `${vote}-lost` : name}` +
       (servers ? ` on ${servers[0]}` : ""),
