@@ -29,7 +29,7 @@ Deno.test("bgp: the router follows the group, and no API is called", options, as
     await lab.hasBfd(servers) && /online/.test(await lab.baton(servers[0]!, "status"));
 
   await test.step("check says what is missing: BIRD, the line in its file, a session", async () => {
-    await finds("server1", /BIRD does not answer/);
+    await finds("server1", /BIRD is not responding/);
     for (const server of SERVERS) await lab.startBird(server);
     lab.startAgent("server1");
     await finds("server1", /add this line to bird.conf/);
@@ -43,7 +43,7 @@ Deno.test("bgp: the router follows the group, and no API is called", options, as
     for (const server of SERVERS.slice(1)) lab.startAgent(server);
     await routed(0, "server1");
     await lab.until("all sessions are up", () => isReady(SERVERS));
-    await finds("server3", /BIRD has a session with 10\.0\.0\.254/);
+    await finds("server3", /BIRD has a BGP session with 10\.0\.0\.254/);
     assert.deepEqual(await lab.routedTo(), ["server1"]);
   });
 
@@ -73,6 +73,6 @@ Deno.test("bgp: the router follows the group, and no API is called", options, as
     );
     await lab.hangBird("server1");
     await routed(0, "server3");
-    assert.match(await lab.baton("server1", "journal"), /Monitor vipw1 .*BIRD does not answer within/);
+    assert.match(await lab.baton("server1", "journal"), /Monitor vipw1 .*BIRD did not respond within/);
   });
 });

@@ -118,7 +118,8 @@ Deno.test("IPaddr2: what it can't do is told with its own words, before and when
   assert.ok(findings.some(({ status }) => status === "error"), JSON.stringify(findings));
   await assert.rejects(
     resource.activate(activateContext(context, "start", 1)),
-    (error: Error) => /^start: the OCF agent IPaddr2 ended with not configured: \[findif\] failed$/.test(error.message),
+    (error: Error) =>
+      /^start: the OCF agent IPaddr2 failed with not configured: \[findif\] failed$/.test(error.message),
   );
 });
 

@@ -31,15 +31,15 @@ const cases: [what: string, breakIt: (sandbox: Sandbox) => void, said: RegExp, r
   [
     "the metadata service takes connections and does not answer",
     (sandbox) => void (sandbox.imds("server1").mode = "silent"),
-    /the metadata service, which has those of the instance's IAM role, does not say/,
-    /in a container .*hop limit .*2 .*--http-put-response-hop-limit 2/,
+    /the metadata service did not return credentials for the instance's IAM role/,
+    /(?:a container needs|in a container,) .*hop limit .*2 .*--http-put-response-hop-limit 2/,
     false,
   ],
   [
     "the metadata service is not there",
     (sandbox) => void (sandbox.imds("server1").mode = "unreachable"),
-    /the metadata service, which has those of the instance's IAM role, does not say/,
-    /check that the metadata service of the instance is enabled and that nothing on this server filters its address/,
+    /the metadata service did not return credentials for the instance's IAM role/,
+    /check that the instance metadata service is enabled and that no firewall on this server blocks its address/,
     false,
   ],
 ];

@@ -60,13 +60,13 @@ Deno.test("a silent metadata service ends at the deadline, an absent one at once
     const { passedMs, ownMs } = watch;
     assert(passedMs >= 149 && ownMs < 400, `${passedMs} ms, ${ownMs} ms its own`);
     assert.deepEqual([silent.code, silent.uncertain], [6, true]);
-    assert.match(silent.message, /did not answer for meta-data\/instance-id/);
-    assert.match(silent.remedy, /accepts connections, but its answers do not arrive: .*hop limit of 2/);
+    assert.match(silent.message, /did not respond for meta-data\/instance-id/);
+    assert.match(silent.remedy, /accepts connections, but its responses do not arrive: .*hop limit of 2/);
     sandbox.imds("server1").mode = "unreachable";
     const absent = await faultOf(createImds().instanceId({ signal }));
     assert.deepEqual([absent.code, absent.uncertain], [6, true]);
     assert.match(absent.message, /failed for meta-data\/instance-id/);
-    assert.match(absent.remedy, /is enabled and that nothing on this server filters its address/);
+    assert.match(absent.remedy, /is enabled and that no firewall on this server blocks its address/);
     sandbox.imds("server1").mode = "normal";
     assert.equal(await imds.instanceId({ signal }), topology.servers[0]!.instanceId, "failures are not cached");
   }));

@@ -20,7 +20,7 @@ Deno.test("without a region the fault says what to set, and the next call tries 
     sandbox.imds("server1").mode = "unreachable";
     const fault = await faultOf(ec2.vpcCidrs("vpc-1234abcd", { signal }));
     assert.deepEqual([fault.code, fault.uncertain], [5, true]);
-    assert.match(fault.message, /region is not known/);
+    assert.match(fault.message, /region is unknown/);
     assert.match(fault.remedy, /aws\.region/);
     sandbox.imds("server1").mode = "normal";
     assert.equal((await ec2.vpcCidrs("vpc-1234abcd", { signal })).length, 1);

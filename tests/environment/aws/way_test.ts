@@ -141,7 +141,7 @@ Deno.test("whether the proxy connects can be tried without a client", () =>
     assert.ok(await tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443) >= 0);
     assert.deepEqual(asked(network), ["ec2.aws.test:443"]);
     network.mood = "HTTP/1.1 403 Forbidden";
-    await assert.rejects(tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443), /does not connect to .*403/);
+    await assert.rejects(tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443), /did not open a tunnel to .*403/);
   }));
 
 Deno.test("what goes wrong at the proxy is told as that, without its password", () =>
@@ -151,16 +151,16 @@ Deno.test("what goes wrong at the proxy is told as that, without its password", 
         const fault = await faultOf(askAll(bench));
         assert.equal(classify(fault.cause).kind, "proxy", fault.message);
         assert.match(fault.message, message);
-        assert.match(fault.message, /DescribeVpcs of vpc-1234abcd did not get through the proxy/);
+        assert.match(fault.message, /DescribeVpcs of vpc-1234abcd failed at the proxy/);
         assert.match(fault.remedy, /HTTPS_PROXY/);
         assert.doesNotMatch(fault.message + fault.remedy, /geheim/);
       });
     };
     await told("http://127.0.0.1:1", /http:\/\/127\.0\.0\.1:1 \(HTTPS_PROXY\) can't be reached: .*ECONNREFUSED/);
     network.mood = "HTTP/1.1 407 Proxy Authentication Required";
-    await told(network.proxy, /does not connect to ec2\.aws\.test:443: HTTP\/1\.1 407/);
+    await told(network.proxy, /did not open a tunnel to ec2\.aws\.test:443: HTTP\/1\.1 407/);
     network.mood = "is silent";
-    await told(network.proxy, /has not answered within 3 s/);
+    await told(network.proxy, /did not respond within 3 s/);
   }));
 
 Deno.test("a file without certificates, and one that is not there, is named with who named it", () =>
@@ -170,11 +170,11 @@ Deno.test("a file without certificates, and one that is not there, is named with
       assert.match((await faultOf(askAll(bench))).message, /of AWS_CA_BUNDLE can't be read from .*nosuchfile/);
     });
     const fault = await faultOf(askAll(bench, { caBundle: join(folder, "empty.pem") }));
-    assert.match(fault.message, /empty\.pem, which aws\.caBundle names, holds no certificate/);
+    assert.match(fault.message, /empty\.pem \(set in aws\.caBundle\) contains no PEM certificate/);
     await withEnv({ HTTPS_PROXY: "ftp://proxy" }, async () => {
       assert.match(
         (await faultOf(askAll(bench))).message,
-        /the proxy that HTTPS_PROXY names is not the URL of a proxy/,
+        /the proxy in HTTPS_PROXY must be a proxy URL/,
       );
     });
   }));
@@ -225,7 +225,7 @@ Deno.test("what is asked without a proxy: exceptions with and without port, and 
   }
   assert.equal(proxyProblem("none"), undefined);
   assert.equal(proxyProblem("https://proxy:3128"), undefined);
-  assert.match(proxyProblem("http://proxy:3128/path") ?? "", /has a path/);
+  assert.match(proxyProblem("http://proxy:3128/path") ?? "", /must not contain a path/);
   assert.match(proxyProblem("http://user:50%@proxy:3128") ?? "", /write it as %25/);
   assert.throws(() => proxySettings({ proxy: "nonsense://x" }, () => undefined), (error) => error instanceof Fault);
 });

@@ -49,7 +49,7 @@ Deno.test("explain says what a word of the journal means, and refuses a number t
   }
   const { status, err } = await baton("explain", "137");
   assert.equal(status, 2);
-  assert.match(err, /137 is not a number of Baton's own types .*a script's exit status/);
+  assert.match(err, /137 is not a built-in code: .*a script's exit status/);
 });
 
 Deno.test("explain --json has the same, with the rows of the guide", async () => {
@@ -65,9 +65,9 @@ Deno.test("explain 5 has its causes under headings, and a number of one area has
   const { out } = await baton("explain", "5");
   const at = [
     "Requests to AWS:",
-    "Checks of a port,",
+    "Port, HTTP and ping checks:",
     "No program listens on this port",
-    "The store of a witness:",
+    "The witness store:",
   ]
     .map((text) => out.indexOf(text));
   assert.ok(at.every((place, index) => place > (at[index - 1] ?? 0)), out);
@@ -89,14 +89,19 @@ groups: { web: { resources: { app: { type: script, start: ["true"], stop: ["true
     );
     const app = await baton("explain", "app", "-c", file);
     assert.equal(app.status, 0, app.err);
-    assert.match(app.out, /^app is a resource of the type script in the group web: /);
-    assert.match(app.out, /No agent runs here/);
-    for (const [name, what] of [["web", /failover group of app, on server1/], ["server1", /a server/]] as const) {
+    assert.match(app.out, /^app is a resource of type script in group web: /);
+    assert.match(app.out, /No agent is running on this server/);
+    for (
+      const [name, what] of [["web", /failover group with the resources app, which can run on server1/], [
+        "server1",
+        /a server/,
+      ]] as const
+    ) {
       assert.match((await baton("explain", name, "-c", file)).out, what);
     }
     const none = await baton("explain", "nonsense", "-c", file);
     assert.equal(none.status, 1);
-    assert.match(none.err, /nonsense is neither a number, a word of the journal nor a name in .*cluster\.yaml/);
+    assert.match(none.err, /nonsense is not a numeric code, a journal code or a name in .*cluster\.yaml/);
     const near = await baton("explain", "lease-lots", "-c", file);
     assert.match(near.err, /did you mean lease-lost\?/);
     const word = await baton("explain", "lease-lost", "-c", file);
@@ -106,7 +111,7 @@ groups: { web: { resources: { app: { type: script, start: ["true"], stop: ["true
     for (const argv of [["move", "web", "server1"], ["start", "web"]]) {
       const refused = await baton(...argv, "-c", file);
       assert.equal(refused.status, 1);
-      assert.match(refused.err, /^error: no agent answers at http:\/\/127\.0\.0\.1:9 /);
+      assert.match(refused.err, /^error: no agent responds at http:\/\/127\.0\.0\.1:9 /);
       assert.ok(!refused.err.includes("operator.token"), refused.err);
     }
   } finally {
@@ -126,13 +131,13 @@ Deno.test("explain NAME asks the agent's status endpoint", () =>
       const { status, out } = await baton("explain", "awsvip1", "--url", url);
       assert.equal(status, 0);
       assert.match(out, /awsvip1 is a resource of the type aws-vip in the group failover1/);
-      assert.match(out, /The VPC id is wrong, or the VPC is in another region/);
+      assert.match(out, /The VPC ID is wrong, or the VPC is in another region/);
       assert.match(out, /From the journal:[\s\S]*Failed to start the resource awsvip1\. \(5 : /);
       const [json] = JSON.parse((await baton("explain", "awsvip1", "--url", url, "--json")).out);
       assert.deepEqual([json.kind, json.failures[0].code, json.codes[0].code], ["resource", 5, 5]);
       const wrong = await baton("explain", "awsvop1", "--url", url);
       assert.equal(wrong.status, 1);
-      assert.match(wrong.err, /nothing in the cluster c is called awsvop1; did you mean awsvip1\?/);
+      assert.match(wrong.err, /cluster c has nothing named awsvop1; did you mean awsvip1\?/);
     } finally {
       await server.shutdown();
     }
@@ -146,7 +151,7 @@ Deno.test("help TYPE has the description, the kind and every option of each buil
     for (const [kind, table] of Object.entries(builtIns)) {
       if (!Object.hasOwn(table, type)) continue;
       const { description, options } = (await table[type]!()).default;
-      assert.match(out, new RegExp(`^${type}, a type of kind ${kind} `, "m"));
+      assert.match(out, new RegExp(`^${type}, a ${kind} type `, "m"));
       assert.ok(flat.includes(description));
       for (const [name, spec] of Object.entries(options)) {
         assert.match(out, new RegExp(`^ {2}${name} +${spec.type}${spec.required ? ", required" : ""}`, "m"), name);
@@ -165,7 +170,7 @@ Deno.test("help TYPE knows the drop-ins beside the file, and the nearest of what
     await Deno.copyFile(example, join(dir, "plugins", "port443.ts"));
     const { status, out } = await baton("help", "port443", "-c", join(dir, "cluster.yaml"));
     assert.equal(status, 0);
-    assert.match(out, /^port443, a type of kind monitor/);
+    assert.match(out, /^port443, a monitor type/);
     assert.match(out, /port +integer, default 443, at least 1, at most 65535/);
     await Deno.writeTextFile(join(dir, "plugins", "bad.ts"), "export default { kind: 'monitor' };");
     const bad = await baton("help", "bad", "-c", join(dir, "cluster.yaml"));

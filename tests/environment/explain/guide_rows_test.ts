@@ -37,8 +37,8 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     },
     name: "awsvip1",
     message: /\(99 : .*the program ip does not exist on this server/,
-    cause: /A program is missing, or its folder is not in PATH/,
-    remedy: /install the package that has it/,
+    cause: /A program is missing, or its directory is not in PATH/,
+    remedy: /install the package that provides the program/,
   }],
   "vip-5": [
     {
@@ -59,7 +59,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       setting: { ...vip(), prepare: denied("UnauthorizedOperation") },
       name: "awsvip1",
       message: /\(5 : .*UnauthorizedOperation/,
-      cause: /The role or user has no permission/,
+      cause: /The IAM role or user has no permission/,
       remedy: /allow this action/,
     },
     {
@@ -69,9 +69,9 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
         prepare: ({ sandbox }) => sandbox.imds("server1").mode = "unreachable",
       },
       name: "awsvip1",
-      message: /\(5 : the AWS region is not known/,
+      message: /\(5 : the AWS region is unknown/,
       cause: /does not know the AWS region/,
-      remedy: /set aws.region/,
+      remedy: /set `aws.region`/,
     },
     {
       setting: {
@@ -92,29 +92,29 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     setting: vip({ vpc: "vpc-0000dead" }),
     name: "awsvip1",
     message: /\(5 : The vpc ID 'vpc-0000dead' does not exist/,
-    cause: /The VPC id is wrong/,
-    remedy: /correct vpc of the aws-vip/,
+    cause: /The VPC ID is wrong/,
+    remedy: /correct the `vpc` option of the aws-vip/,
   }],
   "vip-5-eni": [{
     setting: vip({ eni: "eni-0000dead" }),
     name: "awsvip1",
     message: /\(5 : The networkInterface ID 'eni-0000dead' does not exist/,
-    cause: /The ENI id is wrong/,
-    remedy: /correct eni/,
+    cause: /The ENI ID is wrong/,
+    remedy: /correct this server's `eni` option/,
   }],
   "vip-6": [{
     setting: { ...vip(), prepare: silent },
     name: "awsvip1",
     message: /\(6 : /,
-    cause: /The regional endpoint can't be reached/,
+    cause: /The regional AWS endpoint is unreachable/,
     remedy: /start the NAT/,
   }],
   "vip-7": [{
     setting: vip({ ip: "10.0.110.50" }),
     name: "awsvip1",
-    message: /\(7 : the VIP 10\.0\.110\.50 lies inside 10\.0\.0\.0\/16/,
+    message: /\(7 : the VIP 10\.0\.110\.50 is inside 10\.0\.0\.0\/16/,
     cause: /The VIP lies inside a CIDR block of the VPC/,
-    remedy: /choose an address outside all blocks/,
+    remedy: /choose an address outside all CIDR blocks/,
   }],
   "vip-12": [{
     setting: {
@@ -124,9 +124,9 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
           nics.map((nic) => ({ ...nic, addresses: [...nic.addresses, { ip: "10.1.0.20", prefix: 24 }] })),
     },
     name: "awsvip1",
-    message: /\(12 : the VIP 10\.1\.0\.20 is configured on eth0 by the operating system, as \/24/,
+    message: /\(12 : the VIP 10\.1\.0\.20 is configured on eth0 by the operating system, with the prefix length \/24/,
     cause: /The network configuration of this server contains the VIP/,
-    remedy: /remove it from the configuration/,
+    remedy: /remove the VIP from the network configuration/,
   }],
   "vip-ping": [{
     setting: {
@@ -136,7 +136,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     name: "awsvipw1",
     message: /\(120 : the source\/destination check of eni-4bc00502 is on/,
     cause: /The source\/destination check of the ENI is on/,
-    remedy: /turn it off for the ENI of each server/,
+    remedy: /turn the check off for the ENI of each server/,
   }],
   "vipw-8": [{
     setting: vip(),
@@ -162,7 +162,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       setting: { ...eip(), prepare: denied("UnauthorizedOperation") },
       name: "awseip1",
       message: /\(5 : .*UnauthorizedOperation/,
-      cause: /The role or user has no permission/,
+      cause: /The IAM role or user has no permission/,
       remedy: /ec2:AssociateAddress/,
     },
   ],
@@ -170,21 +170,21 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     setting: eip({ allocation: "eipalloc-0000dead" }),
     name: "awseip1",
     message: /\(5 : The allocation ID 'eipalloc-0000dead' does not exist/,
-    cause: /The allocation id of the Elastic IP is wrong/,
-    remedy: /correct allocation of the aws-eip/,
+    cause: /The allocation ID of the Elastic IP is wrong/,
+    remedy: /correct the `allocation` option of the aws-eip/,
   }],
   "eip-5-eni": [{
     setting: eip({ eni: "eni-0000dead" }),
     name: "awseip1",
     message: /\(5 : The networkInterface ID 'eni-0000dead' does not exist/,
-    cause: /The ENI id is wrong/,
-    remedy: /correct eni/,
+    cause: /The ENI ID is wrong/,
+    remedy: /correct this server's `eni` option/,
   }],
   "eip-6": [{
     setting: { ...eip(), prepare: silent },
     name: "awseip1",
     message: /\(6 : /,
-    cause: /The regional endpoint can't be reached/,
+    cause: /The regional AWS endpoint is unreachable/,
     remedy: /assign a public address/,
   }],
   "eipw-7": [{
@@ -194,7 +194,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       bench.sandbox.region.addresses.forEach((address) => delete address.association);
     },
     name: "awseipw1",
-    message: /\(7 : the EIP 203\.0\.113\.10 is not on eni-249f6c6d/,
+    message: /\(7 : the EIP 203\.0\.113\.10 should be associated with eni-249f6c6d/,
     cause: /has moved the Elastic IP to another interface/,
     remedy: /give each cluster its own Elastic IP/,
   }],
@@ -214,7 +214,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       },
       name: "awsazw1",
       message: /\(5 : .*UnauthorizedOperation/,
-      cause: /The role or user has no permission/,
+      cause: /The IAM role or user has no permission/,
       remedy: /ec2:Describe\*/,
     },
   ],
@@ -223,13 +223,13 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     name: "awsazw1",
     message: /\(105 : Invalid availability zone: \[ap-northeast-1x\]/,
     cause: /The availability zone does not exist/,
-    remedy: /correct zone of the aws-az/,
+    remedy: /correct the `zone` option of the aws-az/,
   }],
   "az-6": [{
     setting: { ...az("ap-northeast-1a"), prepare: silent },
     name: "awsazw1",
     message: /\(106 : /,
-    cause: /The regional endpoint can't be reached/,
+    cause: /The regional AWS endpoint is unreachable/,
     remedy: /start the NAT/,
   }],
 };
@@ -241,11 +241,11 @@ for (const [id, cases] of Object.entries(CASES)) {
       onGuide(setting, async (bench) => {
         await provoke?.(bench);
         const text = await bench.shows(name, message);
-        const [first] = text.slice(text.indexOf("Cause, by its symptom:")).split(" - ").slice(1);
+        const [first] = text.slice(text.indexOf("Causes that match the symptom:")).split(" - ").slice(1);
         assert.match(first ?? "", cause, text);
         assert.match(first ?? "", remedy, text);
         assert.match(text.slice(text.indexOf("What to do now:")), remedy, text);
-        assert.match(text, /\bIn chapter 7 of the guide/);
+        assert.match(text, /\bRelated symptoms in chapter 7 of the EXPRESSCLUSTER guide/);
         const code = Number(/\((\d+) : /.exec(message.exec(text)![0])![1]);
         assert.equal(bench.explanation(name).failures[0]?.code, code);
         assert.ok(meaningOf(code)!.entry.guide.includes(id));

@@ -32,7 +32,7 @@ Deno.test("a program that is allowed stays that program, whatever environment it
     for (const name of ["PATH", "LD_PRELOAD", "LD_LIBRARY_PATH", "BASH_ENV"]) {
       const { status, message } = await agent.check(plugin, 30_000, { name });
       assert.equal(status, "unknown");
-      assert.ok(message.startsWith(`it may not set the variable ${name} for true`), message);
+      assert.ok(message.startsWith(`the drop-in is not allowed to set the variable ${name} for true`), message);
     }
     const { message } = await agent.check(plugin, 30_000, { name: "QUEUE" });
     assert.equal(message, "it said: ");
@@ -123,7 +123,7 @@ Deno.test("a regular expression that never ends costs its drop-in, and no heartb
       const plugin = await agent.load("a", "monitor");
       const validate = (options: Record<string, unknown>) => plugin.remote!.validate!(options);
       assert.deepEqual(await validate({ name: "aaa", token: ["b", "bb"] }), []);
-      assert.deepEqual(await validate({ name: "abc" }), ['option name must be some a (it is "abc")']);
+      assert.deepEqual(await validate({ name: "abc" }), ['option name must be some a (got "abc")']);
       assert.deepEqual(await validate({ token: ["b", "c"] }), ["option token must be some b"]);
       latenessMs = await latenessDuring(async () => {
         await assert.rejects(validate({ name: `${"a".repeat(60)}!` }), /a was killed/);
@@ -148,7 +148,7 @@ Deno.test("drop-ins that are only looked at leave no process, and have the same 
       assert.deepEqual(await hosts(), []);
     }
     const looked = agent.dropIns.describe("bomb", join(agent.folder, "plugins", "bomb.js"));
-    await assert.rejects(looked, /it uses \d+ MiB of memory; the limit is 256 MiB/);
+    await assert.rejects(looked, /it used \d+ MiB of memory; the limit is 256 MiB/);
     await eventually("its process is gone", async () => (await hosts()).length === 0);
   });
 });

@@ -31,7 +31,12 @@ finds("a standby that has no way to EC2 without the Elastic IP", {
   world: ({ sandbox }) => {
     delete sandbox.region.networkInterfaces.find(({ id }) => id === "eni-3c8a1e5f")!.publicIp;
   },
-}, ["error", 47, "awseip1", /no public address of its own.*without eipalloc-1234abcd this server can.t reach EC2/]);
+}, [
+  "error",
+  47,
+  "awseip1",
+  /no public address of its own.*this server can.t reach the EC2 API without eipalloc-1234abcd/,
+]);
 
 finds("another cluster that has the same Elastic IP", {
   world: ({ sandbox }) => {
@@ -40,7 +45,7 @@ finds("another cluster that has the same Elastic IP", {
     region.networkInterfaces.push({ ...foreign, id: "eni-0f0f0f0f", privateIps: ["10.0.10.99"] });
     region.addresses[0]!.association!.eniId = "eni-0f0f0f0f";
   },
-}, ["error", 44, "awseip1", /is on eni-0f0f0f0f, which belongs to no server of this cluster/]);
+}, ["error", 44, "awseip1", /is associated with eni-0f0f0f0f, which does not belong to any server of this cluster/]);
 
 finds("that the Elastic IP may not be moved", {
   allow: ["ec2:Describe*", "ec2:StopInstances", "ec2:DisassociateAddress"],
@@ -68,14 +73,14 @@ finds("an availability zone that is impaired", {
 
 finds("an access key in place of a role", {
   env: { AWS_ACCESS_KEY_ID: "AKIAIOSFODNN7EXAMPLE", AWS_SECRET_ACCESS_KEY: "secret" },
-}, ["warning", 46, "credentials", /an access key is used \(…MPLE\).*attach a role/]);
+}, ["warning", 46, "credentials", /a long-term access key is in use \(…MPLE\).*attach an IAM role/]);
 
 Deno.test("preflight of an Elastic IP finds that there are no credentials", () =>
   onBench("eip", { env: { AWS_EC2_METADATA_DISABLED: "true" } }, async ({ run }) => {
     const found = notWell(await run({ thorough: false }));
     assert.ok(
       found.some(({ status, subject, remedy }) =>
-        status === "error" && subject === "credentials" && /attach an IAM role/.test(remedy)
+        status === "error" && subject === "credentials" && /has no IAM role, attach one/.test(remedy)
       ),
       JSON.stringify(found),
     );
@@ -83,7 +88,7 @@ Deno.test("preflight of an Elastic IP finds that there are no credentials", () =
 
 finds("a key that others can read", {
   world: ({ folder }) => Deno.chmod(join(folder, "baton.key"), 0o644),
-}, ["error", 306, "key FOLDER/baton.key", /other accounts can read it; chmod 600/]);
+}, ["error", 306, "key FOLDER/baton.key", /other users can read the cluster key; chmod 600/]);
 
 finds("a key that is missing", {
   world: ({ folder }) => Deno.remove(join(folder, "baton.key")),
@@ -91,7 +96,7 @@ finds("a key that is missing", {
 
 finds("a state folder that can't be one", {
   world: ({ folder }) => Deno.writeTextFile(join(folder, "state"), ""),
-}, ["error", 308, "state FOLDER/state", /can't be written.*set state in cluster\.yaml/]);
+}, ["error", 308, "state FOLDER/state", /is not writable.*set `state` in cluster\.yaml/]);
 
 Deno.test("preflight says no secret", () =>
   onBench(
@@ -121,7 +126,7 @@ Deno.test("preflight shows the way to AWS that is used, and finds a proxy and ce
   const shown = await way(proxied);
   assert.match(
     shown,
-    /through the proxy http:\/\/127\.0\.0\.1:1 \(HTTPS_PROXY\), but internal\.test directly \(NO_PROXY\)/,
+    /through the proxy http:\/\/127\.0\.0\.1:1 \(HTTPS_PROXY\), except for internal\.test \(NO_PROXY\)/,
   );
   assert.doesNotMatch(shown, /geheim/);
   const named: [string, string][] = [[

@@ -43,7 +43,7 @@ Deno.test("an answer of EC2 that is too long is refused, and read no further", a
   await withEndpoint(flood, (url) =>
     withBench(async ({ ec2, signal }) => {
       const fault = await faultOf(ec2.vpcCidrs("vpc-1234abcd", { signal }));
-      assert.match(fault.message, /the answer is longer than 32 MiB/);
+      assert.match(fault.message, /the response exceeds 32 MiB/);
       assert.ok(fault.uncertain && fault.remedy.includes("endpoint"));
     }, { instead: { endpoints: { ec2: url, sts: url, route53: url, s3: url } }, sdk: { callTimeoutMs: 20_000 } }));
   assert.ok(sent < MIB, `${sent} MiB were sent`);
@@ -57,7 +57,7 @@ Deno.test("an answer of EC2 that says that it is too long is not read at all", a
   await withEndpoint(announce, (url) =>
     withBench(async ({ ec2, signal }) => {
       const fault = await faultOf(ec2.vpcCidrs("vpc-1234abcd", { signal }));
-      assert.match(fault.message, /the answer is longer than 32 MiB/);
+      assert.match(fault.message, /the response exceeds 32 MiB/);
     }, { instead: { endpoints: { ec2: url, sts: url, route53: url, s3: url } } }));
 });
 

@@ -26,7 +26,7 @@ Deno.test("a read without an answer ends at the deadline, with code 6", () =>
     const { ms, ownMs, fault } = await timed(() => ec2.vpcCidrs("vpc-1234abcd", { signal }));
     assert(ms >= 299 && ownMs < 600, `${ms} ms, ${ownMs} ms its own`);
     assert.deepEqual([fault.code, fault.uncertain], [6, true]);
-    assert.match(fault.message, /^DescribeVpcs of vpc-1234abcd timed out: no answer within (300|2\d\d) ms/);
+    assert.match(fault.message, /^DescribeVpcs of vpc-1234abcd timed out: no response within (300|2\d\d) ms/);
     assert.match(fault.remedy, /EC2 endpoint of ap-northeast-1.*NAT/);
   }, { sdk: { callTimeoutMs: 300 } }));
 
@@ -44,7 +44,7 @@ Deno.test("a read that AWS failed, and that got no answer when it was repeated, 
     sandbox.faults.add({ kind: "error", code: "InternalError", message: "said AWS", status: 500, count: 1 });
     sandbox.faults.add({ kind: "hang" });
     const fault = await faultOf(ec2.vpcCidrs("vpc-1234abcd", { signal }));
-    assert.match(fault.message, /^DescribeVpcs of vpc-1234abcd failed inside AWS: said AWS/);
+    assert.match(fault.message, /^DescribeVpcs of vpc-1234abcd failed with an AWS server error: said AWS/);
   }, { sdk: { callTimeoutMs: 700 } }));
 
 Deno.test("a slow answer within the deadline is an answer", () =>
@@ -66,7 +66,7 @@ Deno.test("an abort by the caller ends a call at once, also while credentials or
     clearTimeout(timer);
     assert(ownMs < 250, `${ownMs} ms`);
     assert.deepEqual([fault.code, fault.uncertain], [6, true]);
-    assert.match(fault.message, /DescribeVpcs of vpc-1234abcd was abandoned .*: the agent stops/);
+    assert.match(fault.message, /DescribeVpcs of vpc-1234abcd was aborted .*: the agent stops/);
   };
   await withBench(async (bench) => {
     await bench.sdk.prepare(bench.signal);
@@ -136,7 +136,7 @@ Deno.test("a lease that ends while credentials are fetched stops the change befo
     });
     const fault = await faultOf(ec2.replaceRoute(ROUTE, { signal: bench.signal }));
     assert(asked >= 2, "the lease is looked at again when the credentials are there");
-    assert.match(fault.message, /was not sent: this server's lease ends in 20 ms/);
+    assert.match(fault.message, /was not sent: this server's lease expires in 20 ms/);
     assert.equal(bench.sandbox.calls.list().length, 0);
     assert.equal(target(bench), "eni-4bc00502");
   }));
@@ -147,7 +147,7 @@ Deno.test("a lease that ends while the request is made ready stops it right befo
     let asked = 0;
     const ec2 = bench.leased(() => ++asked < 3 ? 1_000 : 20);
     const fault = await faultOf(ec2.replaceRoute(ROUTE, { signal: bench.signal }));
-    assert.match(fault.message, /was not sent: this server's lease ends in 20 ms/);
+    assert.match(fault.message, /was not sent: this server's lease expires in 20 ms/);
     assert.equal(bench.sandbox.calls.list().length, 0);
     assert.equal(target(bench), "eni-4bc00502");
   }));

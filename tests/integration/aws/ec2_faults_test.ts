@@ -41,7 +41,7 @@ Deno.test("a route that isn't in the table is certain, and the remedy is to add 
       fault.message,
       /no route defined for '10\.1\.0\.99\/32'.*ReplaceRoute of 10\.1\.0\.99\/32 in rtb-0000a002/,
     );
-    assert.match(fault.remedy, /create this route once/);
+    assert.match(fault.remedy, /create this route manually once/);
   }));
 
 Deno.test("a denied call is uncertain and names the IAM action", () =>
@@ -80,7 +80,7 @@ Deno.test("an error inside AWS is tried again for reads, is uncertain, and is no
     const route = { tableId: "rtb-0000a002", destination: "10.1.0.20/32", eniId: "eni-5a3a7902" };
     const fault = await faultOf(ec2.replaceRoute(route, { signal }));
     assert.deepEqual([fault.code, fault.uncertain], [5, true]);
-    assert.match(fault.message, /inside AWS.*InternalError/);
+    assert.match(fault.message, /AWS server error.*InternalError/);
     assert.equal(sandbox.calls.list({ action: "ReplaceRoute" }).length, 1);
   }));
 

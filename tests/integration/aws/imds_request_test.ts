@@ -16,9 +16,9 @@ Deno.test("a value of the metadata service is taken up to 1,024 characters; a lo
     assert.equal((await ask(1_024)).length, 1_024);
     await assert.rejects(
       ask(1_025),
-      /^Error: \/latest\/value has more than 1024 characters, which no metadata value has/,
+      /^Error: \/latest\/value returned more than 1024 characters, too many for a metadata value/,
     );
-    await assert.rejects(ask(1_000_000), /has more than 1024 characters/);
+    await assert.rejects(ask(1_000_000), /returned more than 1024 characters/);
   } finally {
     await server.shutdown();
   }

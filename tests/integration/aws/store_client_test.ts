@@ -92,9 +92,9 @@ Deno.test("S3: who came too late is in conflict; what can't have been written fo
     ['"1"', 301, "PermanentRedirect", false, /region/],
     ['"1"', 403, "AccessDenied", true, /s3:PutObject and s3:GetObject on votes\/\*/],
     ['"1"', 403, "InvalidAccessKeyId", true, /valid credentials/],
-    ['"1"', 400, "ExpiredToken", true, /credentials are renewed/],
-    ['"1"', 503, "SlowDown", true, /quota of S3 calls/],
-    ['"1"', 500, "InternalError", true, /AWS health dashboard/],
+    ['"1"', 400, "ExpiredToken", true, /credentials are being renewed/],
+    ['"1"', 503, "SlowDown", true, /exceeded its S3 request rate/],
+    ['"1"', 500, "InternalError", true, /AWS Health Dashboard/],
     ['"1"', 501, "NotImplemented", true, /./],
   ];
   for (const [expected, status, code, uncertain, remedy] of faults) {
@@ -169,17 +169,17 @@ Deno.test("DynamoDB: conflict, absence and faults", async () => {
   await answering(foreign, async ({ dynamo, signal }) => {
     const fault = await faultOf(dynamo.get("k", signal));
     assert.equal(fault.uncertain, false);
-    assert.match(fault.message, /k in the table votes has no text in version and record/);
+    assert.match(fault.message, /k in the table votes lacks the string attribute version or record/);
   });
   const faults: [string, number, boolean, RegExp][] = [
     ["ResourceNotFoundException", 400, false, /correct the table votes/],
     ["ValidationException", 400, false, /correct .* in the configuration/],
-    ["ProvisionedThroughputExceededException", 400, true, /quota of DynamoDB calls/],
+    ["ProvisionedThroughputExceededException", 400, true, /exceeded its DynamoDB request rate/],
     ["AccessDeniedException", 400, true, /allow the action dynamodb:PutItem/],
     ["UnrecognizedClientException", 400, true, /valid credentials/],
-    ["ExpiredTokenException", 400, true, /credentials are renewed/],
+    ["ExpiredTokenException", 400, true, /credentials are being renewed/],
     ["TransactionConflictException", 400, true, /./],
-    ["InternalServerError", 500, true, /AWS health dashboard/],
+    ["InternalServerError", 500, true, /AWS Health Dashboard/],
   ];
   for (const [type, status, uncertain, remedy] of faults) {
     await answering(() => json(status, type), async ({ dynamo, requests, signal }) => {
@@ -213,8 +213,8 @@ Deno.test("a server whose clock is an hour off is answered in its own time; one 
   });
   await answering(refused, async ({ s3, requests, signal }) => {
     const fault = await faultOf(s3.put("k", null, "text", signal));
-    assert.match(fault.message, /was not accepted with these credentials.*RequestTimeTooSkewed/);
-    assert.match(fault.remedy, /clock of this server/);
+    assert.match(fault.message, /failed authentication.*RequestTimeTooSkewed/);
+    assert.match(fault.remedy, /this server's clock/);
     assert.ok(fault.uncertain && requests.length <= 2);
   });
 });
@@ -224,7 +224,9 @@ Deno.test("DynamoDB: an item is a record only with its version and its text", as
   const items = [{ version, record }, { version }, { record }];
   await answering(() => Response.json({ Item: items.shift() }), async ({ dynamo, signal }) => {
     assert.deepEqual(await dynamo.get("key", signal), { version: "1", text: "text" });
-    while (items.length > 0) assert.match((await faultOf(dynamo.get("key", signal))).message, /has no text/);
+    while (items.length > 0) {
+      assert.match((await faultOf(dynamo.get("key", signal))).message, /lacks the string attribute/);
+    }
   });
 });
 

@@ -50,12 +50,12 @@ Deno.test("a proxy is asked to connect, and connects", async () => {
 Deno.test("an answer of a proxy may be long, but not without an end, and what is given up is closed", async () => {
   assert.equal((await asks(`${headOf(16_000)}\r\n\r\n`)).told, "connected");
   const endless = await asks(headOf(16_385));
-  assert.deepEqual([endless.told, endless.closed], [`${REFUSED} sends an answer without an end`, true]);
+  assert.deepEqual([endless.told, endless.closed], [`${REFUSED} sent response headers that are too long`, true]);
 });
 
 Deno.test("a proxy that says more than that it connects is not trusted with what comes", async () => {
   const { told, closed } = await asks(`${OK}\r\nSSH-2.0`);
-  assert.deepEqual([told, closed], [`${REFUSED} sends more than its answer before TLS has begun`, true]);
+  assert.deepEqual([told, closed], [`${REFUSED} sent unexpected data before the TLS handshake`, true]);
 });
 
 Deno.test("a proxy that is asked by TLS is trusted with the company's certificates", () =>

@@ -84,7 +84,7 @@ await reachAll();
 isSilent = true;
 // Checks have no fallback. These are more lookups than the runtime has threads.
 const names = ["tcp.test", ...Array.from({ length: 100 }, (_, n) => `host${n}.test`)];
-await Promise.all(names.map((name) => assert.rejects(tcpConnect(name, 80, AbortSignal.timeout(200)), /not answer/)));
+await Promise.all(names.map((name) => assert.rejects(tcpConnect(name, 80, AbortSignal.timeout(200)), /not respond/)));
 await reachAll();
 await tcpConnect("localhost", 80, signal);
 assert.equal((await connectToAny(["127.0.0.9", "127.0.0.1"], 80, signal)).remoteAddr.hostname, "127.0.0.1");

@@ -61,7 +61,7 @@ for (const mount of ["cgroup2", "cgroup"]) {
       // Nobody moves it: so it is written, looked at, and not believed.
       const why = await leaveCgroup(PID, machine.parts);
       assert.equal(await machine.procs("/"), String(PID));
-      assert.match(why ?? "", /it did not help/);
+      assert.match(why ?? "", /the process stayed in the agent's cgroup/);
       assert.equal(await Deno.readTextFile(join(machine.parts.proc!, String(PID), "oom_score_adj")), "-1000");
     }));
 }
@@ -123,10 +123,13 @@ Deno.test("nothing helps: all that was tried is said", () =>
   withMachine({}, async (machine) => {
     const run = () => Promise.resolve({ status: 1, stderr: "Call failed: Interactive authentication required.\n" });
     const why = await leaveCgroup(PID, { ...machine.parts, systemd: machine.root, run });
-    assert.match(why ?? "", /cgroup: it did not help; .*deadmans-switch: .*; systemd: Call failed: Interactive/);
+    assert.match(
+      why ?? "",
+      /cgroup: the process stayed in the agent's cgroup; .*deadmans-switch: .*; systemd: Call failed: Interactive/,
+    );
     // Nobody is asked for a password.
     const other = await leaveCgroup(PID, { ...machine.parts, systemd: machine.root, run: () => assert.fail(), uid: 7 });
-    assert.match(other ?? "", /only root may ask systemd for it$/);
+    assert.match(other ?? "", /only root may ask systemd to move the process$/);
   }));
 
 Deno.test("the service of a process is read from its cgroup, on every kind of hierarchy", async () => {

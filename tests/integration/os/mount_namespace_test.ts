@@ -44,7 +44,10 @@ Deno.test({
     assert.equal(result.status, 0, result.stderr);
     const { said, ...saw } = JSON.parse(result.stdout);
     assert.deepEqual(saw, {
-      preflight: ["tmpfs is no disk of this server", "the agent has a mount namespace of its own"],
+      preflight: [
+        "tmpfs is not a local block device",
+        "the agent runs in a private mount namespace, so no other service on this server would see the file system",
+      ],
       before: "not-mounted",
       mounted: "normal",
       users: ["sleep (process guest)", "sleep (process reader)"],
@@ -64,9 +67,9 @@ Deno.test({
       hangs: true,
       silentGone: true,
       mute: ["disk-failed", 1, "disk-failed", 1],
-      late: ["given up", ["a mount that has not ended yet"]],
+      late: ["given up", ["a mount command that has not finished"]],
       muteGone: [false, 0],
-      linked: ["/link leads to /bound", false],
+      linked: ["/link resolves to /bound", false],
     });
     assert.match(
       said[0],

@@ -155,8 +155,8 @@ test("a unit that is still starting is fenced by a kill", async ({ fence, main, 
 
 for (
   const [what, properties, program, reason] of [
-    ["restarts and has no bar", "Restart=always", "cat", /starting again/],
-    ["has a socket and no bar", "TriggeredBy=a.socket", "cat", /starting again/],
+    ["restarts and has no bar", "Restart=always", "cat", /prevented from restarting/],
+    ["has a socket and no bar", "TriggeredBy=a.socket", "cat", /prevented from restarting/],
     ["runs a container", DROP_INS, "docker", /through docker/],
     ["stops a container", "ExecStop={ path=/bin/podman ; argv[]=a\n\nb ; ignore_errors=no }", "cat", /through podman/],
     ["has lost the child of su", DROP_INS, "su", /through su/],

@@ -128,7 +128,7 @@ Deno.test("files: what is there, what is not, and what is not a regular file", a
   await assert.rejects(files.read(bench.folder), (error) => error instanceof Fault && error.uncertain);
   await assert.rejects(files.read("/dev/zero"), /it is not a regular file/);
   await Deno.writeTextFile(path, "x".repeat(1024 * 1024 + 1));
-  await assert.rejects(files.read(path), /at most 1048576 are read/);
+  await assert.rejects(files.read(path), /exceeds the limit of 1048576 bytes/);
   const left = [...Deno.readDirSync(bench.folder)].map(({ name }) => name).filter((name) => name.includes(".new"));
   assert.deepEqual(left, []);
 });
@@ -150,7 +150,7 @@ Deno.test("state: what JSON can hold comes back as it was, from memory and from 
     assert.equal(await fileState(folder, "m.2").get(), null);
     await Deno.writeTextFile(join(folder, "state-m.2.json"), "{ half");
     assert.equal(await fileState(folder, "m.2").get(), null);
-    await assert.rejects(fileState(folder, "m.1").set("x".repeat(17_000)), /at most 16384 are kept/);
+    await assert.rejects(fileState(folder, "m.1").set("x".repeat(17_000)), /characters of JSON; the limit is 16384/);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

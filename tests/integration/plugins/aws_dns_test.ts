@@ -84,7 +84,10 @@ Deno.test("aws-dns goes on when not all name servers have the record in time, an
   await using one = await createSandboxBench(vipTopology(), { zones: [zone()], zoneSyncMs: 60_000 });
   await activate(one, { ...OPTIONS, sync: "400ms" });
   assert.equal(recordOf(one)?.values[0], OURS);
-  assert.match(one.warnings.join(), /after 400 ms not all name servers of Z0+1 were known to have the record/);
+  assert.match(
+    one.warnings.join(),
+    /Route 53 did not confirm within 400 ms that all name servers of Z0+1 have the record/,
+  );
 });
 
 Deno.test("aws-dns: errors inside Route 53 cost a moment and no activation, and a change whose answer is lost is made once", async () => {
@@ -148,7 +151,7 @@ Deno.test("aws-dns: a preflight accepts no record, or one of a server of the clu
     assert.deepEqual(await look(), [["ok", null, `A ${NAME} is ${value}`]]);
   }
   say(one, "192.0.2.1");
-  const foreign = `A ${NAME} is 192.0.2.1, which belongs to no server of this cluster`;
+  const foreign = `A ${NAME} is 192.0.2.1, which is not the value of any server of this cluster`;
   assert.deepEqual(await look(), [["warning", FAULT_CODES.foreign, foreign]]);
 });
 
@@ -169,7 +172,7 @@ Deno.test("aws-dns: options that make no record are refused", () => {
   assert.match(problems({ value: "fd00::20" })[0]!, /needs an IPv4 address/);
   assert.match(problems({ record: "AAAA" })[0]!, /needs an IPv6 address/);
   assert.match(problems({ record: "CNAME" })[0]!, /needs a host name/);
-  assert.match(problems({ ttl: "1500ms" })[0]!, /whole seconds/);
+  assert.match(problems({ ttl: "1500ms" })[0]!, /whole number of seconds/);
 });
 
 Deno.test("aws-dns: another TTL is a warning; a missing record an error", async () => {
@@ -181,7 +184,7 @@ Deno.test("aws-dns: another TTL is a warning; a missing record an error", async 
   sandboxZone(one).records.length = 0;
   const missing = await check({});
   assert.deepEqual([missing.status, missing.code], ["error", FAULT_CODES.recordChanged]);
-  assert.match(missing.message, /is missing instead of 10\.0\.120\.100/);
+  assert.match(missing.message, /is missing, but should be 10\.0\.120\.100/);
 });
 
 /** A name server on a port of its own that answers every question with one address, or that there is no such name. */
@@ -212,14 +215,14 @@ async function nameServer(address: string | null): Promise<{ port: number; close
 
 for (
   const [title, answer, status, words] of [
-    ["the record", OURS, "normal", /in the zone and at 127\.0\.0\.1:/],
+    ["the record", OURS, "normal", /both in the hosted zone and according to 127\.0\.0\.1:/],
     [
       "the former record",
       THEIRS,
       "warning",
-      /answers 10\.0\.110\.100 for A db\.example\.com\. instead of 10\.0\.120\.100/,
+      /returns 10\.0\.110\.100 for A db\.example\.com\. instead of 10\.0\.120\.100/,
     ],
-    ["that there is none", null, "warning", /knows no A db\.example\.com\./],
+    ["that there is none", null, "warning", /finds no A record for db\.example\.com\./],
   ] as const
 ) {
   Deno.test(`aws-dns: a name server that answers ${title} is ${status}`, async () => {

@@ -102,8 +102,8 @@ Deno.test("aws-ebs never forces a volume off a server that still uses it, and sa
   const context = onSandbox(bench, {}, time.signal);
   await assert.rejects(resource.activate(activateContext(context, "failover", 2, "server1")), (error) => {
     assert.ok(error instanceof Fault && error.uncertain && error.symptom === "volume-elsewhere", String(error));
-    assert.match(error.message, /is still on i-\w+ \(busy\)/);
-    assert.match(error.remedy, /unmount it there, or stop i-\w+, as a fence does/);
+    assert.match(error.message, /is still attached to i-\w+ \(busy\)/);
+    assert.match(error.remedy, /unmount the volume on i-\w+, or stop that instance as fencing would/);
     return true;
   });
   const sent = bench.sandbox.calls.list({ action: "DetachVolume" });
@@ -119,7 +119,7 @@ Deno.test("aws-ebs refuses a volume of another zone, before anything is detached
   volumeOf(bench).zone = "ap-northeast-1b";
   const refused = (error: unknown) => {
     assert.ok(error instanceof Fault && error.symptom === "other-zone" && !error.uncertain, String(error));
-    assert.match(error.message, /is in ap-northeast-1b and server2 in ap-northeast-1a/);
+    assert.match(error.message, /is in ap-northeast-1b but server2 is in ap-northeast-1a/);
     return true;
   };
   await assert.rejects(resource.prepare!(onSandbox(bench)), refused);
@@ -281,7 +281,10 @@ Deno.test("aws-ebs ends a pause when somebody asks for the volume, or EC2 can't 
   volumeOf(bench).mounted = true;
   assert.equal(await resource.obstruction!(context), undefined);
   await (await context.ec2()).releaseVolume({ volumeId, instanceId }, { signal: never });
-  assert.match(await resource.obstruction!(context) ?? "", /somebody has asked for vol-\w+: it is (busy|detaching)/);
+  assert.match(
+    await resource.obstruction!(context) ?? "",
+    /a detachment of vol-\w+ was requested: the volume is (busy|detaching)/,
+  );
   bench.hang("DescribeVolumes");
   await assert.rejects(resource.obstruction!(context));
 });

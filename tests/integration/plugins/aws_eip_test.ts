@@ -75,7 +75,10 @@ Deno.test("aws-eip stands for the private address that is named, and its monitor
   await bench.ec2.associateAddress({ allocationId: EIP, eniId: ENI }, { signal });
   const before = await monitor.check(bench.context(options));
   assert.deepEqual([before.status, before.code], ["error", FAULT_CODES.address]);
-  assert.match(before.message, /is not on 10\.0\.0\.50 of eni-a but on 10\.0\.0\.10 of eni-a/);
+  assert.match(
+    before.message,
+    /should be associated with 10\.0\.0\.50 of eni-a, but is associated with 10\.0\.0\.10 of eni-a/,
+  );
   await awsEip.activate(activateContext(bench.context(options), "start", 1));
   assert.equal(bench.ec2.eips.get(EIP)?.privateIp, "10.0.0.50");
   assert.equal((await monitor.check(bench.context(options))).status, "normal");
@@ -89,7 +92,7 @@ Deno.test("aws-eip says in the log that the address is off, or that it was not t
   const stop = () => awsEip.deactivate(deactivateContext({ ...bench.context(OPTIONS), log }, "stop"));
   await stop();
   await stop();
-  assert.deepEqual(said, [`${EIP} is off ${ENI}`, `${EIP} is not on ${ENI}`]);
+  assert.deepEqual(said, [`${EIP} was disassociated from ${ENI}`, `${EIP} is not associated with ${ENI}`]);
 });
 
 Deno.test("aws-eip: an operator's stop does not fail if EC2 falls silent, or denies the call", async () => {

@@ -35,16 +35,16 @@ monitorSuite("aws-instance-event on the sandbox", monitor, async () => {
 Deno.test("aws-instance-event: an end that is near is an error, and a far one a warning", async () => {
   await using bench = await createSandboxBench(vipTopology());
   const cases: [notices: Record<string, string>, status: string, message: RegExp, rebalance?: string][] = [
-    [{ ...scheduled(), ...scaling("InService") }, "normal", /nothing/],
+    [{ ...scheduled(), ...scaling("InService") }, "normal", /no interruption or maintenance/],
     [SPOT, "error", /will terminate this Spot Instance at 2017-09-18T08:22:00Z/],
     [REBALANCE, "error", /interrupt/],
     [REBALANCE, "warning", /interrupt/, "warning"],
     [scaling("Terminated"), "error", /Auto Scaling .* Terminated/],
     [scaling("Warmed:Stopped"), "error", /Warmed:Stopped/],
-    [scaling("Standby"), "normal", /nothing/],
+    [scaling("Standby"), "normal", /no interruption or maintenance/],
     [scheduled([48 * HOUR_MS, "active"]), "warning", /system-reboot .* becomes an error 60 min before/],
     [scheduled([48 * HOUR_MS, "active"], [HOUR_MS / 2, "active"]), "error", /system-reboot/],
-    [scheduled([-HOUR_MS, "completed"], [0, "canceled"]), "normal", /nothing/],
+    [scheduled([-HOUR_MS, "completed"], [0, "canceled"]), "normal", /no interruption or maintenance/],
     [{ "events/maintenance/scheduled": "<html>" }, "unknown", /can't be read/],
     [{ "events/maintenance/scheduled": "<html>", ...SPOT }, "error", /terminate/],
   ];

@@ -124,7 +124,7 @@ Deno.test("aws-secondary-ip takes the address off this machine first, whatever E
   await deactivate(bench, "emergency-stop");
   assert.ok(watch.ownMs < 1_450);
   assert.deepEqual(await bench.addresses(), []);
-  assert.match(bench.warnings.join(), /the next carrier will take it/);
+  assert.match(bench.warnings.join(), /the next active server will take it over/);
 });
 
 Deno.test("aws-secondary-ip confirms by a read, and lets a throttled one pass", async () => {

@@ -77,7 +77,10 @@ for (const state of ["stopping", "shutting-down", "pending"] as const) {
     bench.target.instanceType = "m4.large";
     const fault = await faultOf(stop(bench, { deadlineMs: 1_500 }));
     assert.ok(fault.uncertain);
-    assert.match(fault.message, state === "pending" ? /last seen stopping/ : new RegExp(`last seen ${state}`));
+    assert.match(
+      fault.message,
+      state === "pending" ? /last known state is stopping/ : new RegExp(`last known state is ${state}`),
+    );
   }, { forceDelayMs: 60_000 });
 }
 
@@ -108,7 +111,7 @@ test("an old read that shows it stopped does not count", async (bench) => {
   const ms = Math.round(performance.now() - stoppedMs) + 180;
   sandbox.faults.add({ kind: "stale", ms, action: "DescribeInstances" });
   const fault = await faultOf(stop(bench, { deadlineMs: 2_000 }));
-  assert.match(fault.message, /is not known to be off .*: EC2 has accepted the stop/);
+  assert.match(fault.message, /is not confirmed to be off .*: EC2 accepted the stop request/);
   assert.ok(bench.logged.some((line) => /was running; EC2 has been asked to stop it/.test(line)));
   assert.equal(sandbox.region.instances.find(({ id }) => id === target.id)!.state, "stopping");
 }, { instanceDelayMs: 80, forceDelayMs: 60_000 });
@@ -125,12 +128,12 @@ test("credentials that can't be had at the moment are no refusal", async (bench)
   const { faults } = bench.sandbox;
   faults.add({ kind: "error", code: "RequestExpired", status: 400, action: "StopInstances", count: 1 });
   assert.match(await stop(bench), /is stopped/);
-  assert.ok(bench.logged.some((line) => /retrying: StopInstances of .* was not accepted with/.test(line)));
+  assert.ok(bench.logged.some((line) => /retrying: StopInstances of .* failed authentication/.test(line)));
 });
 
 test("an instance type on Xen is stopped with its shutdown, unless that must be skipped", async (bench) => {
   bench.target.instanceType = "t2.micro";
-  assert.match((await ready(bench)).message, /t2\.micro can.t skip the shutdown of its operating system/);
+  assert.match((await ready(bench)).message, /t2\.micro can.t skip the operating system's shutdown/);
   assert.equal((await ready(bench, { skipOsShutdown: "always" })).status, "error");
   const fault = await faultOf(stop(bench, { skipOsShutdown: "always" }));
   assert.match(fault.remedy, /skipOsShutdown to auto/);
@@ -151,7 +154,7 @@ test("never does not try to skip", async (bench) => {
 test("stop protection is not taken for a type that can't skip, and the fault says how to get rid of it", async (bench) => {
   bench.target.stopProtection = true;
   const fault = await faultOf(stop(bench));
-  assert.match(fault.remedy, /switch off the stop protection of i-\w+ \(its attribute disableApiStop\)/);
+  assert.match(fault.remedy, /disable stop protection on i-\w+ \(the attribute disableApiStop\)/);
   assert.deepEqual(bench.stops(), [`${bench.target.id} OperationNotPermitted`]);
   await assert.rejects(ready(bench), (error) => error instanceof Fault && !error.uncertain);
 });
@@ -159,7 +162,7 @@ test("stop protection is not taken for a type that can't skip, and the fault say
 test("an instance that EC2 does not know is not off", async (bench) => {
   const unknown = "i-0bad0bad0bad0bad1";
   const fault = await faultOf(stop(bench, { other: unknown }));
-  assert.match(fault.message, /knows no instance i-0bad0bad0bad0bad1 of server1 .*does not prove/);
+  assert.match(fault.message, /can't find the instance i-0bad0bad0bad0bad1 \(server server1\) .*does not prove/);
   assert.match(fault.remedy, /baton confirm-stopped server1/);
   await assert.rejects(ready(bench, { other: unknown }), /does not prove/);
   assert.deepEqual(bench.stops(), []);
@@ -205,15 +208,15 @@ test("one that is stuck on its way is told once more, one that shuts down for go
 test("wrong credentials end the attempt at once, so that it is told", async (bench) => {
   bench.sandbox.faults.add({ kind: "error", code: "AuthFailure", status: 401, action: "StopInstances" });
   const watch = new Stopwatch();
-  assert.match((await faultOf(stop(bench))).message, /StopInstances of i-\w+ was not accepted with these credentials/);
+  assert.match((await faultOf(stop(bench))).message, /StopInstances of i-\w+ failed authentication/);
   assert.ok(watch.ownMs < 2_000);
 });
 
 test("the own instance is checked against the metadata service, and two servers can't share one", async (bench) => {
   const swapped = await faultOf(stop(bench, { instance: bench.target.id, other: bench.own.id }));
   assert.match(swapped.message, new RegExp(`runs on ${bench.own.id}, not on ${bench.target.id}`));
-  assert.match((await faultOf(stop(bench, { other: bench.own.id }))).message, /have the same instance/);
-  await assert.rejects(ready(bench, { other: bench.own.id }), /have the same instance/);
+  assert.match((await faultOf(stop(bench, { other: bench.own.id }))).message, /are configured with the same instance/);
+  await assert.rejects(ready(bench, { other: bench.own.id }), /are configured with the same instance/);
   assert.deepEqual(bench.stops(), []);
 });
 
@@ -228,7 +231,7 @@ test("a target that is gone for good is said before it is needed", async (bench)
   bench.target.state = "terminated";
   const verdict = await ready(bench);
   assert.deepEqual([verdict.status, verdict.code], ["error", 5]);
-  assert.match(verdict.message, /never runs again/);
+  assert.match(verdict.message, /will never run again/);
 });
 
 test("only a fence may stop instances", async (bench) => {
@@ -238,7 +241,7 @@ test("only a fence may stop instances", async (bench) => {
       const how = { force: true, skipOsShutdown: true };
       const { signal } = new AbortController();
       const fault = await faultOf(createEc2(sdk, binding).stopInstance(bench.target.id, how, { signal }));
-      assert.match(fault.message, /was not sent: only a fence stops instances/);
+      assert.match(fault.message, /was not sent: only a fence may stop instances/);
     }
   } finally {
     sdk.close();

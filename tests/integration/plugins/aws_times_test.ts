@@ -42,12 +42,12 @@ Deno.test("aws-eip without network: a stop ends with a warning, that of an emerg
   const watch = new Stopwatch();
   await dropEip(bench, "emergency-stop");
   assert.ok(watch.ownMs < 1_450, "the shortest time to stop a group is 1,490 ms");
-  assert.match(bench.warnings.join(), /the next carrier will take it/);
+  assert.match(bench.warnings.join(), /the next active server will take it over/);
   bench.ec2.hanging.clear();
   bench.ec2.cutOff();
   await dropEip(bench, "stop");
   assert.match(
     bench.warnings.at(-1)!,
-    /the EC2 endpoint did not answer \(eipalloc-1 off eni-a: retried until the deadline\)/,
+    /the EC2 endpoint did not answer \(the release of eipalloc-1 from eni-a: retried until the deadline\)/,
   );
 });

@@ -34,7 +34,7 @@ unix("one that can't be run says nothing about the service", async (folder) => {
   const config = await load(folder, { "mine.sh": "exit 1\r\n", "win.bat": "exit 1" }, "{ type: mine }");
   const path = join(folder, "plugins", "mine.sh");
   const unknown = async (config, said) => assert.match((await check(config)).join(" "), said);
-  await unknown(config, /^unknown .*line ends of Windows/);
+  await unknown(config, /^unknown .*Windows \(CRLF\) line endings/);
   await Deno.writeTextFile(path, `touch ${folder}/ran\n`);
   await Deno.chmod(path, 0o666);
   await unknown(config, /^unknown .*chmod/);
@@ -57,7 +57,10 @@ unix("modules and built-in types keep their names, and a script is no resource",
   const module = 'export default { kind: "monitor", description: "A module.", options: {}, check: async () => ({}) };';
   const typeOf = async (files, monitor) => (await load(folder, files, monitor)).monitors[0].plugin.description;
   assert.equal(await typeOf({ "both.js": module, "both.sh": "true" }, "{ type: both }"), "A module.");
-  assert.doesNotMatch(await typeOf({ "postgresql.sh": "true" }, "{ type: postgresql, host: 127.0.0.1 }"), /the script/);
+  assert.doesNotMatch(
+    await typeOf({ "postgresql.sh": "true" }, "{ type: postgresql, host: 127.0.0.1 }"),
+    /drop-in script/,
+  );
   await assert.rejects(
     load(folder, { "mine.sh": "true" }, "{ type: mine }", "{ type: mine }"),
     /can only be a monitor; .*type: exec/,

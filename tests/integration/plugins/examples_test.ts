@@ -223,7 +223,7 @@ Deno.test("example mount: who could not look does not know that it is unmounted,
   await using bench = await createBench();
   const options = { device: "/dev/x", path: "/data", fsType: "xfs", mountOptions: ["defaults"] };
   const killed = withPrograms(bench, ([program]) => result(program === "findmnt" ? 137 : 0))(options);
-  await assert.rejects(mount.deactivate(killed as never), /findmnt ended with status 137/);
+  await assert.rejects(mount.deactivate(killed as never), /findmnt exited with status 137/);
 
   const bin = join(bench.folder, "bin");
   await Deno.mkdir(bin);
@@ -295,7 +295,7 @@ Deno.test("example power-off: off for certain, promptly, and no password among t
   await assert.rejects(fence.stop(contextOf(AbortSignal.timeout(400))), { name: "TimeoutError" });
   await Deno.remove(`${power}.stuck`);
   for (let round = 0; round < 2; round++) {
-    assert.match(await fence.stop(contextOf()), /10\.0\.9\.2 says that server2 is off/);
+    assert.match(await fence.stop(contextOf()), /10\.0\.9\.2 reports that server2 is off/);
   }
   assert.equal((await Deno.readTextFile(power)).trim(), "off");
   await Deno.writeTextFile(`${power}.forbidden`, "");

@@ -95,14 +95,14 @@ Deno.test("exec: a start that fails is a fault with the program, its status and 
   const command = ["sh", "-c", "echo no licence >&2; exit 4"];
   await assert.rejects(
     resource.activate(activateContext(bench.context({ command }), "start", 1)),
-    { code: FAULT_CODES.program, message: "start: sh ended with status 4: no licence" },
+    { code: FAULT_CODES.program, message: "start: sh exited with status 4: no licence" },
   );
 });
 
 Deno.test("exec: two names that become one variable, and relative paths, are refused", () => {
   const problems = resource.validate?.({ command: ["./x"], with: { "a-b": "1", a_b: "2" } }) ?? [];
   assert.equal(problems.length, 2);
-  assert.match(problems[1]!, /a-b and a_b are the same variable BATON_OPTION_A_B/);
+  assert.match(problems[1]!, /a-b and a_b map to the same environment variable BATON_OPTION_A_B/);
 });
 
 Deno.test("exec: the monitor that comes with the resource asks the same program", async () => {

@@ -72,7 +72,7 @@ Deno.test("fence script: the program is told whom to stop, by the options of the
     command: ["true"],
     machine: "outlet 2",
   });
-  assert.equal(await script.stop(context), "sh ended with status 0: done");
+  assert.equal(await script.stop(context), "sh exited with status 0: done");
   assert.deepEqual(
     addedVariables(await Deno.readTextFile(out)),
     ["BATON_ACTION=stop", "BATON_SERVER=server1", "BATON_TARGET=server2", "BATON_TARGET_MACHINE=outlet 2"],
@@ -87,10 +87,10 @@ Deno.test("fence script: a failure is no confirmation, and names the status and 
     script.stop(context),
     (error) =>
       error instanceof Fault && error.uncertain &&
-      /sh ended with status 7: no answer from the switch/.test(error.message),
+      /sh exited with status 7: no answer from the switch/.test(error.message),
   );
   const verdict = await script.ready(fenceContext(bench.context({ command }), "server2", { command }));
-  assert.match(verdict.message, /no ready command/);
+  assert.match(verdict.message, /not tested, because the option ready is not set/);
   assert.deepEqual(script.validate?.({ command: ["./off"], ready: ["bin/look"] }).length, 2);
 });
 

@@ -100,7 +100,7 @@ Deno.test("filesystem: one that became read-only is broken, and one that was mou
   await bench.os.volumes.mount({ ...PLAN, options: ["ro"] }, signal);
   const verdict = await monitor.look!(bench.context({ ...OPTIONS, answer: 100 }));
   assert.deepEqual([verdict.status, verdict.symptom], ["error", "disk-failed"]);
-  await assert.rejects(activate(bench), /can only be read/);
+  await assert.rejects(activate(bench), /is mounted read-only/);
   const wanted = { ...OPTIONS, mountOptions: ["ro"], answer: 100 };
   assert.equal((await monitor.check(bench.context(wanted))).status, "normal");
   await activate(bench, { mountOptions: ["ro"] });
@@ -158,7 +158,7 @@ Deno.test("filesystem: it is not down while a container still has the disk mount
   await say(bench, "copies", "/dev/nvme1n1", "postgres (process 4712)\n");
   await assert.rejects(
     givenUp(bench, "stop", { patience: 60_000 }),
-    /not mounted at \/srv\/data any more, but/,
+    /no longer mounted at \/srv\/data, but/,
   );
   await assert.rejects(givenUp(bench, "emergency-stop"), /postgres \(process 4712\)/);
   await deactivate(bench);
@@ -214,7 +214,7 @@ Deno.test("filesystem: a mount inside it is named", async () => {
 Deno.test("filesystem: what somebody else has mounted there is neither used nor unmounted", async () => {
   await using bench = await createBench();
   await bench.os.volumes.mount({ ...PLAN, device: "/dev/sdz" }, signal);
-  await assert.rejects(activate(bench), /has something else mounted: \/dev\/sdz/);
+  await assert.rejects(activate(bench), /another file system is already mounted at \/srv\/data: \/dev\/sdz/);
   await deactivate(bench);
   assert.deepEqual(await mounted(bench), ["/srv/data"]);
 });

@@ -88,7 +88,7 @@ Deno.test("floating-ip refuses an address that another machine answers for, and 
       assert.ok(error instanceof Fault && error.code === FAULT_CODES.addressTaken && !error.uncertain);
       assert.match(
         error.message,
-        /another machine on the network of eth0 has .*: its hardware address is 02:00:00:00:00:0c/,
+        /another machine on the network of eth0 already uses .* \(MAC address 02:00:00:00:00:0c\)/,
       );
       return true;
     });
@@ -96,7 +96,7 @@ Deno.test("floating-ip refuses an address that another machine answers for, and 
     assert.equal(await announced(bench), "");
     await activate(bench, { ip, force: true });
     assert.deepEqual(await bench.addresses(), [ip]);
-    assert.match(bench.warnings.join(), /the address is taken anyway/);
+    assert.match(bench.warnings.join(), /Baton adds the address anyway/);
   }
 });
 
@@ -129,7 +129,10 @@ Deno.test("floating-ip goes on the NIC of its subnet, or says that there is none
     (error) => error instanceof Fault && error.code === FAULT_CODES.nicAddress && /eth1, eth0/.test(error.message),
   );
   await assert.rejects(resource.prepare!(bench.context({ ...anywhere, nic: "eth9" })), /no network interface eth9/);
-  await assert.rejects(activate(bench, { ip: "192.0.2.1" }), /configured on eth0 by the operating system, as \/24/);
+  await assert.rejects(
+    activate(bench, { ip: "192.0.2.1" }),
+    /configured on eth0 by the operating system, with the prefix length \/24/,
+  );
 });
 
 Deno.test("floating-ip: without link is well where nobody asks for it", async () => {

@@ -120,7 +120,7 @@ Deno.test("http: what is an answer to a device, and what is well to a monitor", 
   assert.equal(await statusOf("device", 200, { status: [204] }), "error");
   assert.equal(await statusOf("device", 503, { status: [503, 204] }), "normal");
   const { message, code } = await ask("device", { url: `http://127.0.0.1:${server.port}/503?x=secret` });
-  assert.equal(message, `http://127.0.0.1:${server.port}/503 answers 503; expected is any status below 500`);
+  assert.equal(message, `http://127.0.0.1:${server.port}/503 responded with status 503; expected any status below 500`);
   assert.equal(code, FAULT_CODES.requestFailed);
 });
 
@@ -156,7 +156,7 @@ Deno.test("http: a text is found wherever it lies in the first 64 KiB, and not a
   body = `${"x".repeat(MAX_BODY_BYTES - 10)}grüß dich`;
   const late = await find();
   assert.equal(late.status, "error");
-  assert.match(late.message, /answers 200, but "grüß dich" is not in the first 65536 bytes$/);
+  assert.match(late.message, /responded with status 200, but "grüß dich" is not in the first 65536 bytes$/);
   body = "hello";
   assert.equal((await find()).status, "error");
 });
@@ -184,7 +184,7 @@ Deno.test("http: silence ends with the timeout of its own, as an error", async (
   const watch = new Stopwatch();
   const verdict = await ask("device", { url: `http://127.0.0.1:${server.port}/`, requestTimeout: "60ms" });
   assert.deepEqual([verdict.status, verdict.code], ["error", FAULT_CODES.timeout]);
-  assert.match(verdict.message, /did not answer within 60 ms$/);
+  assert.match(verdict.message, /did not respond within 60 ms$/);
   assert.ok(watch.ownMs < 2_000);
 });
 
@@ -215,10 +215,13 @@ Deno.test("http: TLS counts only with a certificate that can be verified for thi
 
     const unknown = await ask("device", { url: at("localhost") });
     assert.equal(unknown.status, "error");
-    assert.match(unknown.message, /can't prove who it is: .*; check its certificate, and set caFile/);
+    assert.match(
+      unknown.message,
+      /the TLS certificate of \S+ can't be verified: .*; check the certificate, and set caFile/,
+    );
     const otherName = await ask("device", { url: at("127.0.0.1"), caFile });
     assert.equal(otherName.status, "error", otherName.message);
-    assert.match(otherName.message, /can't prove who it is/);
+    assert.match(otherName.message, /the TLS certificate of \S+ can't be verified/);
     assert.equal(server.asked.length, count, "nothing was asked of a server that can't prove who it is");
 
     // A file that this server can't read says nothing about the device.
@@ -226,7 +229,7 @@ Deno.test("http: TLS counts only with a certificate that can be verified for thi
     for (const name of ["missing.pem", "empty.pem"]) {
       const verdict = await ask("monitor", { url: at("localhost"), caFile: join(folder, name) });
       assert.deepEqual([verdict.status, verdict.code], ["unknown", FAULT_CODES.internal], name);
-      assert.match(verdict.message, /caFile .*\.pem .*; set it to a PEM file that this server can read/);
+      assert.match(verdict.message, /caFile .*\.pem .*; set caFile to a PEM file that this server can read/);
     }
     assert.match(ca, /BEGIN CERTIFICATE/);
   } finally {
@@ -239,10 +242,10 @@ Deno.test("http: what the file can't mean is said", () => {
   const problems = (more: Partial<Parameters<NonNullable<typeof quorumHttp.validate>>[0]>) =>
     quorumHttp.validate!({ ...base, ...more });
   assert.deepEqual(problems({}), []);
-  assert.match(problems({ url: "https://[::1/" })[0]!, /is not a URL; write one like/);
-  assert.match(problems({ url: "https://me:secret@device/" })[0]!, /contains a name or a password/);
+  assert.match(problems({ url: "https://[::1/" })[0]!, /is not a valid URL; use a URL such as/);
+  assert.match(problems({ url: "https://me:secret@device/" })[0]!, /contains a user name or password/);
   assert.ok(!problems({ url: "https://me:secret@device/" })[0]!.includes("secret@"));
-  assert.match(problems({ url: "http://device/", caFile: "/ca.pem" })[0]!, /http has no certificates/);
+  assert.match(problems({ url: "http://device/", caFile: "/ca.pem" })[0]!, /has no effect with an http URL/);
   assert.match(monitorHttp.validate!({ ...base, contains: "x" })[0]!, /set method to GET/);
   for (const url of ["device", "ftp://device/", "https://", "//device/"]) {
     assert.equal(parseOptions(quorumHttp.options, { url }, { baseDir: "/" }).problems.length, 1, url);

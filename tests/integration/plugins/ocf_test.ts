@@ -112,7 +112,7 @@ Deno.test("ocf: meta-data becomes options, defaults and deadlines", () => {
   });
   assert.deepEqual(flagResource.options, {
     file: { type: "string", description: "Where it is", required: true },
-    count: { type: "integer", description: "How many; the agent's default: 3" },
+    count: { type: "integer", description: "How many; the OCF agent's default: 3" },
     ocf_timeout: { type: "string", description: "the parameter timeout" },
     password: { type: "string", description: "the parameter password", secret: true },
   });
@@ -235,13 +235,13 @@ Deno.test("ocf: stop of what does not run is no failure, another one is", async 
 Deno.test("ocf: names that leave the folder, missing agents and other kinds are refused with what would be right", async () => {
   await assert.rejects(
     load("resource", shownRoot, "ocf:own:../own/Flag"),
-    /is not an OCF agent: write ocf:PROVIDER:NAME/,
+    /is not a valid OCF agent name; use ocf:PROVIDER:NAME/,
   );
-  await assert.rejects(load("resource", shownRoot, "ocf:..:Flag"), /is not an OCF agent/);
+  await assert.rejects(load("resource", shownRoot, "ocf:..:Flag"), /is not a valid OCF agent name/);
   await assert.rejects(load("resource", shownRoot, "ocf:own:Flga"), /did you mean Flag\?/);
   await assert.rejects(load("resource", shownRoot, "ocf:none:Dummy"), /install the package/);
-  await assert.rejects(load("fence" as "monitor", shownRoot), /a resource or a monitor, not a fence/);
-  await assert.rejects(loadPlugin("ocf:own:Flag", "monitor", { builtIns, dropInDirs: [] }), /can't be a type name/);
+  await assert.rejects(load("fence" as "monitor", shownRoot), /a resource or a monitor, but not as a fence/);
+  await assert.rejects(loadPlugin("ocf:own:Flag", "monitor", { builtIns, dropInDirs: [] }), /is not a valid type name/);
   assert.deepEqual(await ocfTypes(shownRoot), ["ocf:own:Flag"]);
 });
 

@@ -57,7 +57,7 @@ Deno.test("script: a failure names the program, the status and the last thing it
   const start = ["sh", "-c", "echo first >&2; echo no licence >&2; exit 4"];
   await assert.rejects(
     script.activate(activateContext(bench.context({ start, stop: ["true"] }), "start", 1)),
-    (error) => error instanceof Fault && /start: sh ended with status 4: no licence/.test(error.message),
+    (error) => error instanceof Fault && /start: sh exited with status 4: no licence/.test(error.message),
   );
   const missing = bench.context({ start: ["/nowhere/start"], stop: ["true"] });
   await assert.rejects(script.activate(activateContext(missing, "start", 1)), /\/nowhere\/start does not exist/);
@@ -73,12 +73,12 @@ const cases: [
   { status: string; code?: number; symptom?: string; message: string; measurements?: Record<string, number> },
 ][] = [
   ["echo ready", { status: "normal", message: "ready" }],
-  ["exit 0", { status: "normal", message: "sh ended with status 0" }],
+  ["exit 0", { status: "normal", message: "sh exited with status 0" }],
   // `pgrep` and `kill -0` say 1 of what does not run, `systemctl is-active` 3.
   ["echo none; exit 1", { status: "error", code: 1, symptom: "program-failed", message: "none" }],
-  ["exit 3", { status: "error", code: 3, symptom: "program-failed", message: "sh ended with status 3" }],
+  ["exit 3", { status: "error", code: 3, symptom: "program-failed", message: "sh exited with status 3" }],
   ["echo down >&2; exit 2", { status: "error", code: 2, symptom: "program-failed", message: "down" }],
-  ["exit 77", { status: "error", code: 77, symptom: "program-failed", message: "sh ended with status 77" }],
+  ["exit 77", { status: "error", code: 77, symptom: "program-failed", message: "sh exited with status 77" }],
   ["kill -9 $$", {
     status: "unknown",
     code: 99,
@@ -92,16 +92,16 @@ const cases: [
     status: "unknown",
     code: 99,
     symptom: "program-missing",
-    message: "sh ended with status 127",
+    message: "sh exited with status 127",
   }],
   ["exec 2>/dev/null; /dev/null", {
     status: "unknown",
     code: 99,
     symptom: "program-not-executable",
-    message: "sh ended with status 126",
+    message: "sh exited with status 126",
   }],
-  ["exit 128", { status: "error", code: 128, symptom: "program-failed", message: "sh ended with status 128" }],
-  ["exit 255", { status: "error", code: 255, symptom: "program-failed", message: "sh ended with status 255" }],
+  ["exit 128", { status: "error", code: 128, symptom: "program-failed", message: "sh exited with status 128" }],
+  ["exit 255", { status: "error", code: 255, symptom: "program-failed", message: "sh exited with status 255" }],
   [
     `echo log; echo '{"message":"ok","measurements":{"queueLength":3}}'`,
     { status: "normal", message: "ok", measurements: { queueLength: 3 } },
@@ -145,7 +145,7 @@ Deno.test("script monitor: lists say what exit statuses mean, each of them in on
   assert.deepEqual(scriptMonitor.validate?.({ command: ["true"], ...lists }), []);
   assert.match(
     scriptMonitor.validate!({ command: ["true"], normal: [0, 1], warning: [1] })[0]!,
-    /1 is in normal and/,
+    /1 is listed in normal and/,
   );
 });
 

@@ -105,7 +105,7 @@ Deno.test("windrbd: writes that wait go on only when they can reach neither disk
   }
   held();
   delete one.server.does[DETACH];
-  await assert.rejects(one.leave(true), /can't be taken from the mirror/);
+  await assert.rejects(one.leave(true), /can't be detached from the mirror/);
   assert.deepEqual([one.server.did, one.marks()], [[DETACH], []]);
 });
 
@@ -128,7 +128,7 @@ Deno.test("windrbd: only an unused mirror of this agent is removed, and its mark
   one.server.becomes({ role: "Primary" });
   await assert.rejects(help(one.parts, "remove", file), /uses its data/);
   one.server.becomes({ role: "Secondary" });
-  await assert.rejects(help(one.parts, "remove", file), /still runs/);
+  await assert.rejects(help(one.parts, "remove", file), /is still running the mirror/);
   one.server.does["drbdsetup down md"] = () => void (one.server.state = undefined);
   await help(one.parts, "remove", file);
   await assert.rejects(Deno.stat(file), Deno.errors.NotFound);

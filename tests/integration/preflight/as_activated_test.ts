@@ -42,7 +42,7 @@ Deno.test("createRoute: what preflight says that activation adds is what it adds
     const report = await bench.run();
     assert.deepEqual(notWell(report), []);
     said = report.findings.flatMap(({ message }) =>
-      /^(rtb-\w+) has no route .*the activation adds it$/.exec(message)?.[1] ?? []
+      /^(rtb-\w+) has no route .*Baton will add it at activation$/.exec(message)?.[1] ?? []
     );
     const tried = bench.sandbox.calls.list({ action: "CreateRoute" }).map(({ params }) => params.RouteTableId);
     assert.deepEqual(tried.sort(), said.toSorted());
@@ -108,7 +108,7 @@ Deno.test("preflight of an Elastic IP finds that the standby's own one would be 
       "error",
       47,
       "awseip1",
-      /203\.0\.113\.9 \(eipalloc-0000000e\).* will be displaced by eipalloc-1234abcd and not come back; put one of the two/,
+      /203\.0\.113\.9 \(eipalloc-0000000e\); eipalloc-1234abcd will replace it, and it will not be restored; associate one of the two/,
     ])));
 
 Deno.test("preflight of an Elastic IP tries the very association that is wanted, with its private address", async () => {
@@ -119,7 +119,7 @@ Deno.test("preflight of an Elastic IP tries the very association that is wanted,
       "error",
       5,
       "awseip1",
-      /privateIp 10\.0\.99\.99 is not an address of eni-3c8a1e5f, which has 10\.\S+: EC2 will refuse it; correct privateIp of server2/,
+      /privateIp 10\.0\.99\.99 is not an address of eni-3c8a1e5f, which has 10\.\S+; EC2 will reject the association; correct privateIp for server2/,
     ]));
   // A second address that the interface has.
   await onBench("eip", {
@@ -148,7 +148,7 @@ Deno.test("preflight of an Elastic IP knows of the private address that comes wi
     assert.ok(
       findings.some(({ subject, status, message }) =>
         subject === "awseip1" && status === "ok" &&
-        /an aws-secondary-ip of the group brings 10\.0\.20\.77 to eni-3c8a1e5f/.test(message)
+        /an aws-secondary-ip resource in the group assigns 10\.0\.20\.77 to eni-3c8a1e5f/.test(message)
       ),
       JSON.stringify(findings.filter(({ subject }) => subject === "awseip1")),
     );
@@ -161,13 +161,13 @@ for (
       "error",
       5,
       "fence of server1",
-      /but EC2 can't do it: it is a Spot instance of a one-time request, .*; use an on-demand instance/,
+      /but EC2 can't stop that instance: a Spot instance with a one-time request .*; use an On-Demand Instance/,
     ]],
     ["a Spot instance of which nothing may be asked", "one-time", ["ec2:DescribeSpot*"], [
       "warning",
       5,
       "fence of server1",
-      /may be stopped, but it is a Spot instance, and it could not be found out whether its request is a one-time one: .*allow the action ec2:DescribeSpotInstanceRequests/,
+      /is allowed to stop it, but the target is a Spot instance, and its request type \(one-time or persistent\) is unknown: .*allow the action ec2:DescribeSpotInstanceRequests/,
     ]],
     ["a persistent one", "persistent", undefined, undefined],
   ] as const
@@ -192,7 +192,7 @@ Deno.test("a script that Windows wrote is told by preflight and by its start: it
     assertFound(
       await run(),
       ["error", 99, "app1", /start: .*start\.sh exists, but its first line ends with a carriage return.*sed -i/],
-      ["error", 99, "app1", /stop: .*start\.sh has the line ends of Windows.*sed -i/],
+      ["error", 99, "app1", /stop: .*start\.sh has Windows line endings \(CRLF\).*sed -i/],
     );
     await assert.rejects(
       () => exec([path(folder)], { signal: new AbortController().signal }),
@@ -213,7 +213,7 @@ Deno.test("a script that Windows wrote is told by preflight and by its start: it
     );
     await Deno.writeTextFile(path(folder), "#!/bin/sh -e\r\nexit 0\r\n");
     const passed = notWell(await run()).map(({ message }) => message).join();
-    assert.match(passed, /ends with a carriage return, .*, which \/bin\/sh takes for a part of -e/);
+    assert.match(passed, /ends with a carriage return \(.*\), which \/bin\/sh reads as part of -e/);
     await Deno.writeTextFile(path(folder), "#!/opt/nosuch/interpreter -x\n");
     const missing = notWell(await run()).map(({ message }) => message).join();
     assert.match(missing, /start\.sh exists, but its interpreter \/opt\/nosuch\/interpreter does not exist/);

@@ -20,7 +20,7 @@ Deno.test("preflight of a secondary address: all well, and nothing is assigned",
 
 Deno.test("preflight of a secondary address finds one of another subnet", () =>
   onBench("vip", secondary("10.0.110.50"), async (bench) => {
-    assertFound(await bench.run(), ["error", 7, "awsvip1", /10\.0\.110\.50 lies outside subnet-0000002b/]);
+    assertFound(await bench.run(), ["error", 7, "awsvip1", /10\.0\.110\.50 is outside subnet-0000002b/]);
   }));
 
 Deno.test("preflight of a secondary address finds somebody else who has it", () =>
@@ -35,7 +35,12 @@ Deno.test("preflight of a secondary address finds somebody else who has it", () 
       });
     },
   }, async (bench) => {
-    assertFound(await bench.run(), ["error", 44, "awsvip1", /is on eni-0f0f0f0f, which belongs to no server/]);
+    assertFound(await bench.run(), [
+      "error",
+      44,
+      "awsvip1",
+      /is assigned to eni-0f0f0f0f, which does not belong to any server/,
+    ]);
   }));
 
 Deno.test("preflight of a floating address finds a server without its subnet", () =>

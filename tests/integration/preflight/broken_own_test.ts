@@ -32,7 +32,7 @@ finds("an interconnect address that this machine does not have", {
   "error",
   309,
   "interconnect of server2",
-  /it has 10\.0\.120\.9\), so no agent can start here.*correct the interconnect/,
+  /it has 10\.0\.120\.9\), so the agent can't start.*correct the interconnect/,
 ]);
 
 finds("a recovery script that is not there", {
@@ -41,14 +41,14 @@ finds("a recovery script that is not there", {
 
 finds("a script before a failover that may not be executed", {
   file: [recovering("failovers: 1, before: { failover: { command: [FOLDER/baton.key] } }")],
-}, ["error", 99, "awsazw1", /recovery\.before\.failover: \S+baton\.key may not be executed; chmod \+x/]);
+}, ["error", 99, "awsazw1", /recovery\.before\.failover: \S+baton\.key is not executable; chmod \+x/]);
 
 finds("a state folder that everybody may write into", {
   world: async ({ folder }) => {
     await Deno.mkdir(join(folder, "state"), { recursive: true });
     await Deno.chmod(join(folder, "state"), 0o777);
   },
-}, ["error", 308, "state FOLDER/state", /mode 0777: everybody may write there.*chmod go-w/]);
+}, ["error", 308, "state FOLDER/state", /mode 0777: it is world-writable.*chmod go-w/]);
 
 finds("a drop-in that everybody may change", {
   world: async ({ folder }) => {
@@ -56,7 +56,7 @@ finds("a drop-in that everybody may change", {
     await Deno.writeTextFile(join(folder, "plugins", "mine.js"), "");
     await Deno.chmod(join(folder, "plugins", "mine.js"), 0o666);
   },
-}, ["error", 304, "FOLDER/plugins/mine.js", /mode 0666: everybody may write there.*chmod go-w \S+mine\.js/]);
+}, ["error", 304, "FOLDER/plugins/mine.js", /mode 0666: it is world-writable.*chmod go-w \S+mine\.js/]);
 
 finds("a watchdog that is required and not there", {
   file: [watched(", required: true")],
@@ -64,7 +64,7 @@ finds("a watchdog that is required and not there", {
 
 finds("a watchdog that is not required and not there", {
   file: [watched(", required: false")],
-}, ["warning", 310, "watchdog /dev/watchdog", /until then the agent runs without it/]);
+}, ["warning", 310, "watchdog /dev/watchdog", /until then the agent runs without a watchdog/]);
 
 Deno.test("preflight of the machine says what is there, and leaves the watchdog closed", () =>
   onBench("vip", {

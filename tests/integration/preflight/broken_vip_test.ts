@@ -30,7 +30,7 @@ Deno.test("preflight of the guide's cluster with a VIP has nothing to say, and c
 
 finds("a VIP inside the VPC", {
   world: (bench) => void region(bench).vpcs[0]!.cidrBlocks.push("10.1.0.0/16"),
-}, ["error", 7, "awsvip1", /10\.1\.0\.20 lies inside 10\.1\.0\.0\/16.*choose an address outside/]);
+}, ["error", 7, "awsvip1", /10\.1\.0\.20 is inside 10\.1\.0\.0\/16.*choose an address outside/]);
 
 Deno.test("preflight of a VIP finds a VPC that does not exist", () =>
   onBench("vip", { file: [["vpc-1234abcd", "vpc-99999999"]] }, async (bench) => {
@@ -50,7 +50,7 @@ Deno.test("preflight of a VIP finds ENIs that are interchanged", () =>
       "error",
       5,
       "awsvip1",
-      /eni-4bc00502 is on i-\w+, but server2 runs on i-\w+; set eni/,
+      /eni-4bc00502 is attached to i-\w+, but server2 runs on i-\w+; under individually, set eni/,
     ]);
   }));
 
@@ -88,7 +88,7 @@ finds("another cluster that has the same VIP", {
   "error",
   44,
   "awsvip1",
-  /rtb-0000ab01 leads 10\.1\.0\.20\/32 to eni-\w+, which belongs to no server of this cluster/,
+  /rtb-0000ab01 routes 10\.1\.0\.20\/32 to eni-\w+, which does not belong to any server of this cluster/,
 ]);
 
 finds(
@@ -99,7 +99,12 @@ finds(
     },
   },
   ...["rtb-0000ab01", "rtb-0000a002", "rtb-0000b002"].map((id) =>
-    ["warning", 48, "awsvip1", new RegExp(`${id} leads .* into a black hole`)] as ["warning", number, string, RegExp]
+    ["warning", 48, "awsvip1", new RegExp(`the route for .* in ${id} is a blackhole`)] as [
+      "warning",
+      number,
+      string,
+      RegExp,
+    ]
   ),
 );
 
@@ -149,8 +154,8 @@ finds("a security group that does not let heartbeats in", {
   "error",
   42,
   "server1 -> server2",
-  /sg-0000ba70 \(servers\) of server2 has no inbound rule that allows UDP 7710 from 10\.0\.110\.100 \(server1\); add to sg-0000ba70 the inbound rule: UDP, port 7710, from sg-0000ba70/,
-], ["error", 42, "server2 -> server1", /of server1 has no inbound rule/]);
+  /the security groups of server2 \(sg-0000ba70 \(servers\)\) have no inbound rule that allows UDP 7710 from 10\.0\.110\.100 \(server1\); add an inbound rule to sg-0000ba70: UDP, port 7710, from sg-0000ba70/,
+], ["error", 42, "server2 -> server1", /of server1 \(.*\) have no inbound rule/]);
 
 finds("a network ACL that denies heartbeats", {
   world: (bench) => {
@@ -188,15 +193,15 @@ finds("a start script that is not there", {
 
 finds("a stop script that its interpreter would not find", {
   file: [["sh, FOLDER/start.sh", "sh, FOLDER/stop.sh"]],
-}, ["error", 99, "app1", /stop: sh has to run .*stop\.sh, which does not exist/]);
+}, ["error", 99, "app1", /stop: the script .*stop\.sh, which sh is configured to run, does not exist/]);
 
 finds("a start script that may not be executed", {
   world: ({ folder }) => Deno.chmod(join(folder, "start.sh"), 0o644),
-}, ["error", 99, "app1", /start\.sh may not be executed; chmod \+x/]);
+}, ["error", 99, "app1", /start\.sh is not executable; chmod \+x/]);
 
 finds("a service that is not installed", {
   world: ({ folder }) => Deno.remove(join(folder, "machine/services/db")),
-}, ["error", 5, "db1", /there is no service db on this server; install it here too/]);
+}, ["error", 5, "db1", /the service db is not installed on this server; install the service on this server/]);
 
 finds(
   "a tie-breaker that does not answer",

@@ -38,16 +38,16 @@ const BREAKS: [expected: RegExp, breakIt: (server: RouteServer, region: Region) 
     const own = networkInterfaces.find(({ id }) => id === "eni-5a3a7902")!;
     networkInterfaces.unshift({ ...own, id: "eni-0000cafe", vpcId: "vpc-0000cafe", sourceDestCheck: true });
   }],
-  [/^error: EC2 knows no route server/, (server) => server.id = "rs-1"],
+  [/^error: the route server \S+ does not exist/, (server) => server.id = "rs-1"],
   [/^error: .* has the ASN 64512.*set peerAsn to 64512$/, (server) => server.asn = 64_512],
   [/^warning: .* persists routes/, (server) => server.persistsRoutes = true],
-  [/^error: .* propagates to no route table/, (server) => server.tableIds = []],
+  [/^error: .* does not propagate routes to any route table/, (server) => server.tableIds = []],
   [/^warning: .* does not propagate to rtb-0000b002, so clients in subnet-0000002b/, (server) => server.tableIds.pop()],
-  [/^error: .* no available endpoint .*some of 10.0.120.9 /, (server) => server.endpoints[0]!.ip = "10.0.120.9"],
+  [/^error: .* no available endpoint .*one or more of 10.0.120.9 /, (server) => server.endpoints[0]!.ip = "10.0.120.9"],
   [/^error: .* no available peer .*create-route-server-peer/, (server) => server.peers[0]!.ip = "10.0.110.100"],
-  [/^error: rsp-1 expects the ASN 65002/, (server) => server.peers[0]!.asn = 65_002],
-  [/^warning: rsp-1 does not use BFD/, (server) => server.peers[0]!.bfd = false],
-  [/^error: .* in another subnet .*set source to 10.0.120.100/, ({ endpoints }) => {
+  [/^error: the route server peer rsp-1 expects the ASN 65002/, (server) => server.peers[0]!.asn = 65_002],
+  [/^warning: the route server peer rsp-1 does not use BFD/, (server) => server.peers[0]!.bfd = false],
+  [/^error: .* is not in the subnet of this server.*set source to 10.0.120.100/, ({ endpoints }) => {
     endpoints[0]!.subnetId = "subnet-0000002a";
   }],
   [/^error: .* no inbound rule that allows UDP 3784 from/, (_, region) => region.securityGroups[0]!.rules.pop()],
@@ -93,14 +93,14 @@ Deno.test("route server: the monitor says what is installed, and never reports a
   server.routes = ["10.0.110.100", OWN].map((nextHop) => ({ destination: `${IP}/32`, nextHop }));
   assert.match(await look(memory), /^warning: .* to 10.0.110.100, not to this server/);
   server.routes.shift();
-  assert.match(await look(memory), /^normal: .* installed it in rtb-0000ab01, rtb-0000a002, rtb-0000b002$/);
+  assert.match(await look(memory), /^normal: .* installed the route in rtb-0000ab01, rtb-0000a002, rtb-0000b002$/);
   const asked = calls.list().length;
   await look(memory);
   assert.equal(calls.list().length, asked, "a good verdict stands for a while");
   tableOf(region).routes.push(staticRoute);
   assert.match(await look(), /^warning: rtb-0000ab01 has rejected the route .* a static route/);
   server.tableIds = [];
-  assert.match(await look(), /^warning: .* in no route table/);
+  assert.match(await look(), /^warning: .* has not installed the route .* in any route table/);
   faults.add({ kind: "hang" });
   assert.match(await look(), /^normal: .* could not be read: GetRouteServerRoutingDatabase/);
 });
