@@ -3,6 +3,7 @@
  */
 import assert from "node:assert/strict";
 import http from "node:http";
+import { Socket } from "node:net";
 import { createEc2 } from "../../../core/aws/ec2_client.ts";
 import { Ec2Sdk } from "../../../core/aws/ec2_sdk.ts";
 import { isHopeless, lacksRights } from "../../../core/aws/failure.ts";
@@ -101,13 +102,14 @@ Deno.test(
 
 Deno.test("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE=IPv6 is obeyed by both clients of the metadata service", async () => {
   const asked: string[] = [];
-  const { request } = http;
-  // No machine of a test has the address; what counts is whom each of the two asks.
-  const refused = (options: { hostname?: string; host?: string } | string | URL) => {
-    asked.push(
-      typeof options === "object" && "protocol" in options ? String(options.hostname) : JSON.stringify(options),
-    );
-    return request({ host: "127.0.0.1", port: 1 });
+  // On EC2 the address is real, so no connection may be opened. Both clients get theirs from an HTTP agent.
+  const { createConnection } = http.Agent.prototype;
+  using _restore = { [Symbol.dispose]: () => http.Agent.prototype.createConnection = createConnection };
+  http.Agent.prototype.createConnection = ({ host }) => {
+    asked.push(host);
+    const socket = new Socket();
+    queueMicrotask(() => socket.destroy(Object.assign(new Error("refused"), { code: "ECONNREFUSED" })));
+    return socket;
   };
   const env = {
     AWS_EC2_METADATA_SERVICE_ENDPOINT: null,
@@ -122,12 +124,11 @@ Deno.test("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE=IPv6 is obeyed by both clients
   await withEnv(env, async () => {
     const ours = await faultOf(createImds().instanceId({ signal }));
     assert.match(ours.message, /http:\/\/\[fd00:ec2::254\]/);
-    http.request = refused as typeof request;
+    assert.deepEqual(new Set(asked.splice(0)), new Set(["fd00:ec2::254"]));
     const sdk = new Ec2Sdk({ region: "ap-northeast-1", callTimeoutMs: 3_000 });
     try {
       await faultOf(createEc2(sdk).vpcCidrs("vpc-1234abcd", { signal }));
     } finally {
-      http.request = request;
       sdk.close();
     }
     assert.ok(asked.some((host) => host.includes("fd00:ec2::254")), `asked: ${asked.join()}`);
