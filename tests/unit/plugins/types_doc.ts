@@ -21,6 +21,25 @@ const KINDS: readonly (readonly [kind: PluginKind, title: string])[] = [
   ["fence", "Fences"],
 ];
 
+const EITHER = new Intl.ListFormat("en-GB", { type: "disjunction" });
+
+/** What each general setting means, by `kind name`; for the timing of a monitor, by `kind name value`. */
+const MEANINGS: Readonly<Record<string, string>> = {
+  "resource activation timeout": "how long a start of the resource may take",
+  "resource activation retries": "how many times a failed start is retried on the same server",
+  "resource deactivation timeout": "how long a stop of the resource may take",
+  "monitor interval": "time between two checks",
+  "monitor timeout": "how long one check may take",
+  "monitor retries": "how many consecutive failed checks are tolerated before the monitor is in error",
+  "monitor start delay": "delay before the first check each time the monitor starts",
+  "monitor timing always": "the monitor runs at all times, including on standbys",
+  "monitor timing active": "the monitor runs only on the server where the monitored resource or group is active",
+  "quorum interval": "time between two probes of the tie-breaker",
+  "quorum timeout": "how long one request may take",
+  "fence interval": "time between two tests of whether fencing would work",
+  "fence timeout": "how long Baton waits for confirmation that the fenced server is off before it tries again",
+};
+
 /** Where a default comes from, by `kind type entry`. */
 type Origins = ReadonlyMap<string, string>;
 
@@ -54,7 +73,8 @@ export async function typeLists(origins: Origins): Promise<string> {
         parts.push(`- \`${name}\`${defaultOf(spec)}: ${describe(spec)}${from(`\`${name}\``)}`);
       }
       for (const [name, value, what] of timesOf(plugin)) {
-        parts.push(`- ${name}: ${value}${what === "" ? "" : `, or ${what}`}${from(name)}`);
+        const full = `${name === "timing" ? `\`${value}\`` : value}${what === "" ? "" : ` (or ${what})`}`;
+        parts.push(`- ${name}, default ${full}: ${meaningOf(kind, name, value)}${from(name)}`);
       }
     }
   }
@@ -69,7 +89,12 @@ function symptomList(): string[] {
       causes.filter(({ symptoms }) => symptoms?.includes(symptom)).map(({ what }) => ({ code, what }))
     );
     const codes = [...new Set(shown.map(({ code }) => code))];
-    return `- \`${symptom}\` (${codes.join(", ")}): ${[...new Set(shown.map(({ what }) => what))].join(" ")}`;
+    const causes = [...new Set(shown.map(({ what }) => what))];
+    const code = codes.length === 0 ? "" : `, reported with error code ${EITHER.format(codes.map(String))}`;
+    const cause = causes.length > 1
+      ? ` Possible causes: ${causes.map((what, index) => `(${index + 1}) ${what}`).join(" ")}`
+      : causes.map((what) => ` Likely cause: ${what}`).join("");
+    return `- Symptom \`${symptom}\`${code}.${cause}`;
   });
   return [
     "",
@@ -78,7 +103,7 @@ function symptomList(): string[] {
     "Baton reports each failure with an error code, a human-readable message and a symptom. The symptom is a stable " +
     "name that scripts can match: it is the `symptom` field in `GET /api/v1/status`, in the journal and in the " +
     "output of `baton check --json`. `baton explain` uses it to find the likely cause. Each entry below shows a " +
-    "symptom, the error codes that it occurs with (in parentheses), and its possible causes.",
+    "symptom, the [error codes](reference/codes.md) that it occurs with, and its possible causes.",
     "",
     ...lines,
   ];
@@ -96,18 +121,28 @@ function defaultOf(spec: OptionSpec): string {
 }
 
 function describe(spec: OptionSpec): string {
-  const words = spec.oneOf === undefined ? "" : ` (one of ${spec.oneOf.map((word) => `\`${word}\``).join(", ")})`;
-  const own = spec.distinct ? "; must be different for each server" : "";
+  const words = spec.oneOf === undefined ? "" : ` (allowed: ${spec.oneOf.map((word) => `\`${word}\``).join(", ")})`;
+  const own = spec.distinct ? "; each server needs its own value for this option" : "";
   return `${spec.description}${words}${own}`;
 }
 
 /** The things that no two resources may share. */
 function claimsOf(plugin: Plugin): string[] {
-  const said = (plugin.kind === "resource" ? plugin.claims ?? [] : []).map(({ what, options, within }) =>
-    `${what} (${options.map((name) => `\`${name}\``).join(", ")}), unique ` +
-    (within === "cluster" ? "across the cluster" : "on each server")
-  );
-  return said.length === 0 ? [] : ["", `Claims: ${said.join("; ")}.`];
+  const claims = plugin.kind === "resource" ? plugin.claims ?? [] : [];
+  const said = [...Map.groupBy(claims, ({ within }) => within)].map(([within, its]) => {
+    const things = its.map(({ what, options }) =>
+      `${what} (${options.length === 1 ? "option" : "options"} ${options.map((name) => `\`${name}\``).join(", ")})`
+    );
+    const where = within === "cluster" ? "in the cluster" : "on one server";
+    return `No two resources ${where} may use the same ${EITHER.format(things)}.`;
+  });
+  return said.length === 0 ? [] : ["", `Exclusive use: ${said.join(" ")}`];
+}
+
+function meaningOf(kind: PluginKind, name: string, value: string): string {
+  const meaning = MEANINGS[`${kind} ${name}`] ?? MEANINGS[`${kind} ${name} ${value}`];
+  if (meaning === undefined) throw new Error(`MEANINGS does not explain the ${kind} setting "${name}"`);
+  return meaning;
 }
 
 /** The times of a type, in words. */
