@@ -42,8 +42,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
       "of them holds that vote.",
   },
   "peer-died": {
-    meaning: "The agent on another server has died. That server's dead man's switch has reported that it stopped a " +
-      "group, so the group fails over without waiting for the detection time.",
+    meaning: "The agent on another server has died. That server's dead man's switch (a helper process) has reported " +
+      "that it stopped a group, so the group fails over without waiting for the detection time.",
     todo: "To find out why the agent died, run `baton journal` on that server and read its system log.",
   },
   "interconnect": {
@@ -211,24 +211,24 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
   "resumed": { meaning: "The paused group is running again, with the same processes and connections." },
   "pause-ended": {
-    meaning: "The paused group can't resume. Baton kills its processes while they are still frozen, and then cleans " +
-      "up its resources.",
+    meaning: "The group was paused when its lease expired, and can't resume. Baton kills its processes while they " +
+      "are still frozen, and then stops its resources.",
     todo: "`baton status` shows which server starts the group next. If quorum returned too late, consider increasing " +
       "`maxPause`.",
   },
   "cleanup-failed": {
-    meaning: "The group is fenced and can no longer act, but parts of it remain, so this server can't release it. " +
-      "Baton retries the cleanup. If a standby keeps waiting for the group, Baton takes the `finalAction` set under " +
-      "`deactivation`.",
-    todo: "Remove the obstacle that the message reports, such as a process that hangs in the kernel or a busy mount.",
+    meaning: "This server has killed the group's processes and removed its addresses (self-fencing), but the " +
+      "cleanup (running the stop commands) failed, so no other server can take over yet. Baton retries the cleanup. " +
+      "If a standby keeps waiting for the group, Baton takes the `finalAction` set under the key `deactivation`.",
+    todo: "Fix the cause that the message reports, such as a busy mount or a process that hangs in the kernel.",
   },
   "emergency-stopped": { meaning: "Self-fencing succeeded: the group has stopped completely on this server." },
   "emergency-stop-failed": {
     meaning: "Self-fencing failed: the group did not stop in time after its lease expired. Baton then takes the " +
       "action set by `emergencyStop`. However, if a majority confirms that no other server has acquired the group, " +
       "this server retries the stop instead.",
-    todo: "Find out what hung or overloaded the machine. The group must stop within the stop time that `baton check` " +
-      "prints.",
+    todo: "Find out what hung or overloaded the machine. The group must stop within the stop time that `baton check " +
+      "--verbose` prints.",
   },
   "dual-active": {
     meaning: "Split brain: two servers were running the group at the same time. They have detected this and stopped " +
@@ -241,9 +241,9 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "Look for a live migration, a snapshot, a system suspend, or an overloaded host.",
   },
   "plugin": {
-    meaning: "The agent has killed the process of a misbehaving drop-in (custom plugin), or has detected a new " +
-      "version of a drop-in file.",
-    todo: "Fix the drop-in file. The agent reloads it without a restart, and `baton status` shows the result.",
+    meaning: "The agent has killed the process of a misbehaving drop-in plugin, or has detected a new " +
+      "version of a plugin's file.",
+    todo: "Fix the drop-in plugin. The agent reloads it without a restart, and `baton status` shows the result.",
   },
   "safeguard": {
     meaning: "The watchdog or a group's dead man's switch has a problem. These safeguards stop a group if its agent " +

@@ -92,7 +92,7 @@ function explainServer(view: AgentView, server: ServerView): Explanation {
       ...problemTodo(view, ({ subject }) => subject.kind === "server" && subject.name === name),
       ...todoOf(failures, []),
       ...(unclear
-        ? [`if you are sure that ${name} is off despite these packets: baton confirm-stopped ${name} --yes`]
+        ? [`if you are sure that ${name} is off despite the packets from it: baton confirm-stopped ${name} --yes`]
         : []),
     ],
   };

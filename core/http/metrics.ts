@@ -79,7 +79,7 @@ export function metrics(agent: AgentView, version: string): string {
       {},
       Date.parse(agent.startedAt) / 1_000,
     ]]),
-    family("baton_file_generation", "Generation of this server's configuration; increases with each apply.", [[
+    family("baton_file_generation", "Version number of this server's configuration; increases with each change.", [[
       {},
       agent.file?.generation,
     ]]),
@@ -241,14 +241,14 @@ export function metrics(agent: AgentView, version: string): string {
     ),
     family(
       "baton_drop_in_memory_bytes",
-      "Memory used by the process that runs the drop-in.",
+      "Memory used by the process that runs the drop-in plugin.",
       (agent.dropIns ?? []).map(
         ({ type, memoryMb }) => [{ type }, memoryMb === null ? null : memoryMb * 1024 * 1024],
       ),
     ),
     family(
       "baton_drop_in_failures_total",
-      "Number of failed calls to the drop-in.",
+      "Number of failed calls to the drop-in plugin.",
       (agent.dropIns ?? []).map(
         ({ type, failures }) => [{ type }, failures],
       ),

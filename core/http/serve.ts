@@ -151,7 +151,7 @@ async function listen(
     if (!(error instanceof BindError)) throw error;
     const what = certificate ? "can't be opened with its TLS certificate" : "can't be bound";
     throw new StatusError(
-      `the API address ${at.host}:${at.port} ${what} (${error.message}); change \`${key}\` in cluster.yaml`,
+      `the API address ${at.host}:${at.port} ${what} (${error.message}); change the key \`${key}\` in cluster.yaml`,
     );
   }
 }
@@ -177,7 +177,7 @@ async function refuseOpenKey(path: string): Promise<void> {
     throw new StatusError(`the TLS private key ${problem}; ${remedy}`);
   };
   const open = await exposed(path);
-  if (open !== undefined) refuse(open.message, open.remedy);
+  if (open !== undefined) refuse(`is not protected: ${open.message}`, open.remedy);
   const { mode } = await Deno.stat(path);
   if (((mode ?? 0) & READ_BY_OTHERS) !== 0) refuse(`${path} is world-readable`, `run \`chmod o-r ${path}\``);
 }

@@ -84,7 +84,8 @@ export const BOOT: CodeEntry = {
   causes: [
     {
       what: "The machine boots in less than the detection time.",
-      check: "compare the boot time from `systemd-analyze` with the detection time that `baton check` prints",
+      check: "compare the boot time from `systemd-analyze` with the detection time that `baton check " +
+        "--verbose` prints",
       remedy: "shorten `timing.detection`, or delay the agent's start at boot (the EXPRESSCLUSTER guide adjusts the " +
         "OS startup time for the same reason)",
     },

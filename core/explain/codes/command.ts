@@ -79,14 +79,14 @@ export const REFUSED: CodeEntry = {
     },
     {
       what: "A server did not accept the new configuration: the server is down, its cluster.yaml was edited by hand, " +
-        "or it lacks a drop-in.",
+        "or it lacks a drop-in plugin.",
       check: "the error message identifies the server; `baton status` shows which configuration each server has",
       remedy: "fix the server or, if it is down, skip it with `baton apply NEW --without SERVER`",
     },
     {
       what: "The new configuration requires a restart of agents that are running groups.",
       check: "run `baton diff OLD NEW` or `baton apply NEW --dry-run`",
-      remedy: "add --allow-restart if it is acceptable for the groups to move",
+      remedy: "add --allow-restart if it is acceptable for the groups to move to other servers",
     },
     {
       what: "The command stopped waiting before the operation was complete.",

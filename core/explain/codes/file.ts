@@ -55,7 +55,7 @@ export const FILE_VALUE: CodeEntry = {
     {
       what: "A required key is missing, for all servers or for one.",
       check: "the error message lists the servers that lack the key",
-      remedy: "set the key for all servers, or for a single server under `individually`",
+      remedy: "set the key for all servers, or for a single server under the key `individually`",
     },
   ],
   commands: ["baton check", "baton help", "baton schema"],
@@ -84,7 +84,7 @@ export const FILE_NAME: CodeEntry = {
     {
       what: "An address or ID was copied from another server's entry and not changed.",
       check: "compare the entries of the two servers in the error message",
-      remedy: "give each server its own value; per-server options of a type go under `individually`",
+      remedy: "give each server its own value; per-server options go under the key `individually`",
     },
   ],
   commands: ["baton check"],
@@ -101,9 +101,9 @@ export const FILE_TIMES: CodeEntry = {
   causes: [
     {
       what: "cluster.yaml overrides a timing value that is normally derived from the detection time.",
-      check: "once the configuration is valid, `baton check` prints all timing values and their formulas",
-      remedy:
-        "set `timing` to just fast, standard, relaxed or `{ detection: 8s }`, and let Baton derive the other values",
+      check: "once the configuration is valid, `baton check --verbose` prints all timing values and their formulas",
+      remedy: "set `timing` to just `fast`, `standard`, `relaxed` or `{ detection: 8s }`, and let Baton derive the " +
+        "other values",
     },
     {
       what: "The interval or timeout of a tie-breaker, a witness or the watchdog is too long for the lease duration.",
@@ -129,20 +129,20 @@ export const FILE_TYPE: CodeEntry = {
       remedy: "correct the type, or move the entry to the right section: `groups`, `monitors`, `quorum` or `fence`",
     },
     {
-      what: "The drop-in file for a custom type is missing.",
+      what: "The drop-in plugin for a custom type is missing.",
       check: "the error message lists the directories searched; Baton expects plugins/TYPE.ts or plugins/TYPE.js " +
         "next to cluster.yaml or the executable",
-      remedy: "copy the drop-in file to the plugins directory on every server",
+      remedy: "copy the plugin file to the plugins directory on every server",
     },
     {
-      what: "A drop-in file can't be loaded.",
-      check: "`baton plugin test FILE` runs the drop-in on its own and reports the failing line",
-      remedy: "fix the drop-in; if it needs permissions, grant them with `plugins: { TYPE: { allow } }`",
+      what: "A drop-in plugin can't be loaded.",
+      check: "`baton plugin test FILE` runs the drop-in plugin on its own and reports the failing line",
+      remedy: "fix the plugin; if it needs permissions, grant them with `plugins: { TYPE: { allow } }`",
     },
     {
-      what: "A user other than root or the agent's user can modify a drop-in file.",
-      check: "run `ls -ld` on the path in the error message, which is the drop-in, a file that it imports, or a " +
-        "parent directory",
+      what: "A user other than root or the agent's user can modify a drop-in plugin's file.",
+      check: "run `ls -ld` on the path in the error message, which is the drop-in plugin, a file that it imports, " +
+        "or a parent directory",
       remedy: "run the chown or chmod command that the error message gives",
     },
     {

@@ -105,16 +105,17 @@ export const INTERNAL: CodeEntry = {
       remedy: "follow the advice at the end of the error message, for example to increase the detection time",
     },
     {
-      what: "A drop-in failed, or returned no valid result.",
+      what: "A drop-in plugin failed, or returned no valid result.",
       symptoms: ["plugin-failed"],
-      check: "`baton run --verbose` logs the messages of drop-ins",
-      remedy: "fix the drop-in file in plugins/",
+      check: "`baton run --verbose` logs the messages of drop-in plugins",
+      remedy: "fix the plugin's file in the plugins directory",
     },
     {
-      what: "A drop-in attempted an operation that cluster.yaml does not allow, or that only the agent may perform.",
+      what:
+        "A drop-in plugin attempted an operation that cluster.yaml does not allow, or that only the agent may perform.",
       symptoms: ["not-allowed"],
-      check: "`baton status` shows the denied operation; docs/plugins.md lists what each drop-in function may use",
-      remedy: "if you trust the drop-in, grant the permission with `plugins: { TYPE: { allow } }`",
+      check: "`baton status` shows the denied operation; docs/plugins.md lists what each plugin function may use",
+      remedy: "if you trust the drop-in plugin, grant the permission with `plugins: { TYPE: { allow } }`",
     },
     { ...FAILED, what: "An OCF agent can't run on this server." },
     {

@@ -52,7 +52,7 @@ export const IDENTITY: CodeEntry = {
       what: "The host name matches no server in cluster.yaml, and this machine has none of the configured " +
         "interconnect addresses.",
       check: "compare the output of `hostname` and `ip -br addr` with `servers` in cluster.yaml; the error message " +
-        "shows both sides",
+        "shows the actual and the configured values",
       remedy: "correct the server's `interconnect` or set its `hostname` in cluster.yaml, or start the agent with " +
         "--server NAME",
     },
@@ -174,7 +174,7 @@ export const WATCHDOG: CodeEntry = {
     },
     {
       what: "The watchdog device does not support the requested timeout.",
-      check: "the error message shows both timeouts",
+      check: "the error message shows the requested timeout and the device's timeout",
       remedy: "choose a timeout that the device supports, or increase the detection time",
     },
   ],

@@ -41,11 +41,11 @@ export const TIMEOUT: CodeEntry = {
       remedy: "start the target machine; for a NAT gateway, use the `tcp` type instead",
     },
     {
-      what: "A script, a service or a drop-in takes longer than its timeout.",
+      what: "A script, a service or a drop-in plugin takes longer than its timeout.",
       symptoms: ["too-slow"],
       check: "run the script or operation by hand and time it; `baton status --json` shows how long each check took",
-      remedy: "speed it up, or increase its `timeout`; a resource has separate timeouts under `activation` and " +
-        "`deactivation`",
+      remedy: "speed it up, or increase its `timeout`; a resource has separate timeouts under the keys " +
+        "`activation` and `deactivation`",
     },
     {
       what: "The instance metadata service does not respond.",
