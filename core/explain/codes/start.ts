@@ -52,7 +52,7 @@ export const IDENTITY: CodeEntry = {
       what: "The host name matches no server in cluster.yaml, and this machine has none of the configured " +
         "interconnect addresses.",
       check: "compare the output of `hostname` and `ip -br addr` with `servers` in cluster.yaml; the error message " +
-        "shows the actual and the configured values",
+        "shows this machine's host name and addresses, and the server names",
       remedy: "correct the server's `interconnect` or set its `hostname` in cluster.yaml, or start the agent with " +
         "--server NAME",
     },
