@@ -474,7 +474,7 @@ export class Agent {
         // The engine hears of the file later in this step.
         this.core.newResources.change(config);
         soon("the new resources", () => this.#tellNewResources());
-        soon("a new file", () => this.#extensions.forEach((one) => one.reconfigured?.()));
+        soon("a new configuration", () => this.#extensions.forEach((one) => one.reconfigured?.()));
       },
       leave: (by, then) => {
         this.#retired ||= then === "retired";

@@ -83,10 +83,14 @@ export class Discovery {
       const stored = STORED.safeParse(await Deno.readTextFile(path).then(JSON.parse).catch(() => undefined)).data;
       if (stored?.addresses.join() === addresses.join()) return stored;
       if (!(thrown instanceof Fault)) throw thrown;
-      throw new Fault(thrown.code, `eni is not set in cluster.yaml and can't be detected: ${thrown.message}`, {
-        symptom: "metadata-silent",
-        remedy: `${thrown.remedy}; or set eni and vpc in cluster.yaml`,
-      });
+      throw new Fault(
+        thrown.code,
+        `the option \`eni\` is not set in cluster.yaml and can't be detected: ${thrown.message}`,
+        {
+          symptom: "metadata-silent",
+          remedy: `${thrown.remedy}; or set eni and vpc in cluster.yaml`,
+        },
+      );
     }
     if (keeps) await replaceSynced(path, JSON.stringify({ format: 1, addresses, interfaces }));
     return { addresses, interfaces };

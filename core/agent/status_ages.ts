@@ -60,7 +60,7 @@ export class StatusAges<View extends Seen> {
 
   /** Begins to look. */
   start(afterMs = LOOK_MS): void {
-    this.#timer = later("the look at problems", afterMs, () => {
+    this.#timer = later("the check for problems", afterMs, () => {
       const startedMs = performance.now();
       this.view();
       this.#costMs = Math.min(1.5 * this.#costMs, performance.now() - startedMs);

@@ -234,7 +234,7 @@ async function runAgent(
 
 function unkeptText(why: string): string {
   return `cannot keep a private copy of the Baton executable (${why}): if the executable is replaced while the agent ` +
-    "is running, drop-in processes cannot restart; stop the agent before you replace the executable";
+    "is running, drop-in plugins cannot restart; stop the agent before you replace the executable";
 }
 
 /** Parses the address of `--status`. Returns undefined when the file decides. */

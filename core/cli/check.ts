@@ -142,7 +142,7 @@ function promised(config: ClusterConfig, group: GroupConfig): { moveMs: number |
 function suggestWitness({ path, servers, quorum, witness, fence }: ClusterConfig): string[] {
   if (witness !== undefined || fence !== undefined || servers.length % 2 === 1) return [];
   const what = quorum.length > 0
-    ? "To rule out split brain, replace it with a witness:"
+    ? "To rule out split brain, replace the tie-breaker with a witness:"
     : "To keep quorum when half of the servers fail, add a witness:";
   return [what, `  baton witness -c ${path}`];
 }
@@ -151,9 +151,9 @@ function suggestWitness({ path, servers, quorum, witness, fence }: ClusterConfig
 function describeVote({ quorum, tieBreaker, witness, fence }: ClusterConfig): string[] {
   if (witness !== undefined) return ["The witness prevents split brain: only one side of a partition gets its vote."];
   if (quorum.length === 0) return [];
-  const together = quorum.length === 1
-    ? []
-    : [`The tie-breaker's vote requires ${tieBreaker} of ${quorum.map(({ name }) => name).join(", ")}.`];
+  const together = quorum.length === 1 ? [] : [
+    `The tie-breaker's vote requires a response from ${tieBreaker} of ${quorum.map(({ name }) => name).join(", ")}.`,
+  ];
   return [
     ...together,
     fence !== undefined

@@ -23,7 +23,9 @@ export function renderDropIns(dropIns: readonly DropInState[], style: Style): st
       `  ${show(state.padEnd(8))} ${type.padEnd(16)} ${
         [dropIn.kind, ...whereabouts(dropIn), ...calls(dropIn)].join(", ")
       }`,
-      ...(outdated === null ? [] : [style.warn(`    the new version of this drop-in is not in use: ${outdated}`)]),
+      ...(outdated === null
+        ? []
+        : [style.warn(`    the new version of this drop-in plugin is not in use: ${outdated}`)]),
       ...(misdeed === null ? [] : [
         style.warn(
           `    its process was killed ${times(misdeed.count)}, most recently at ${

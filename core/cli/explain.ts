@@ -148,7 +148,7 @@ async function ofFile(options: Options, name: string, maybe: boolean): Promise<E
 }
 
 function unknownNumber(code: number): string {
-  return `${code} is not a built-in code: it is a script's exit status, or a code of one of your drop-in types. ` +
+  return `${code} is not a built-in code: it is a script's exit status, or a code of one of your drop-in plugins. ` +
     `The built-in codes are ${CODES.map(({ code }) => code).join(", ")} (plus 100 for warnings)`;
 }
 
@@ -237,7 +237,7 @@ export function renderCode(
   failed: Partial<Failed> = {},
 ): string {
   const { shown, others } = causesOf(entry, failed);
-  const from = entry.from.includes("every") ? "every type, and the agent" : entry.from.join(", ");
+  const from = entry.from.includes("every") ? "every plugin type, and the agent" : entry.from.join(", ");
   return [
     `${style.bold(String(code))}: ${entry.title}${warning ? ` (the warning form of code ${entry.code})` : ""}`,
     "",
@@ -276,7 +276,7 @@ export function renderExplanation(explanation: Explanation, style: Style): strin
       "",
       meaning
         ? renderCode(meaning, code, style, failed)
-        : `${code} is not a built-in code: it is a script's exit status, or a code of one of your drop-in types.`,
+        : `${code} is not a built-in code: it is a script's exit status, or a code of one of your drop-in plugins.`,
     );
   }
   if (reasons.length > 0) {

@@ -43,7 +43,7 @@ export function helpCommand(tasks: readonly Task[]): Command {
     help: `baton help [COMMAND | TYPE] [-c FILE] [--json]
 
 Shows help for a command, or the options and defaults of a resource, monitor,
-quorum or fence type. This includes drop-in types: the files plugins/NAME.ts
+quorum or fence type. This includes drop-in plugins: the files plugins/NAME.ts
 next to cluster.yaml.
 
 ${CONFIG_HELP}
@@ -68,7 +68,7 @@ ${JSON_HELP}`,
         const meant = nearest(name, [...commands.map((each) => each.name), ...typeNames()]);
         throw new UsageError(
           `there is no command or type ${name}${meant ? `; did you mean ${meant}?` : ""} (see baton help; the ` +
-            `types are ${typeNames().join(", ")}, and the drop-ins in plugins/)`,
+            `types are ${typeNames().join(", ")}, and the drop-in plugins in plugins/)`,
         );
       }
       printResult(given, { name, help: text }, () => text);

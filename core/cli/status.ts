@@ -23,7 +23,7 @@ is running, every problem with its next steps, and servers, votes and monitors.
 
 ${CONFIG_HELP}
   --url URL          an agent's API address, such as http://127.0.0.1:7711
-  -o, --output wide  add more columns, resources, drop-ins and recent events
+  -o, --output wide  add columns, resources, drop-in plugins and recent events
   --json             print the status as JSON (see docs/status.md)
   --watch            refresh every second until you press q or Ctrl-C
 

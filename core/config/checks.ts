@@ -24,7 +24,7 @@ const KEYS = {
   type: {
     type: "string",
     required: true,
-    description: "monitor type of the check: a built-in type, or the name of a drop-in",
+    description: "monitor type of the check: a built-in type, or the name of a drop-in plugin",
   },
   ...COMMON_MONITOR_KEYS,
   interval: {

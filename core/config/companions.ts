@@ -82,7 +82,8 @@ function hasCompanion({ config, monitorAt }: ReadResource, context: FileContext)
     if (monitorAt !== undefined) {
       context.problems.add(
         monitorAt.keyPlace,
-        `the type ${config.type} has no automatic monitor; remove this key, or define a monitor under monitors`,
+        `the type ${config.type} has no automatic monitor; remove this key, or define a monitor ` +
+          `under the key \`monitors\``,
         FAULT_CODES.fileSense,
       );
     }
@@ -169,7 +170,7 @@ async function askEach(
       const said = error instanceof Error ? error.message : String(error);
       context.problems.add(
         resource.typeAt.place,
-        `the companion function of the type ${config.type} failed: ${said}`,
+        `the type ${config.type} failed to define its automatic monitor (plugin function \`companion\`): ${said}`,
         FAULT_CODES.fileType,
       );
       return undefined;

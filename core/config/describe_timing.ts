@@ -131,7 +131,9 @@ function attempts({ timeoutMs, retries }: Attempts): string {
 function describeMonitor({ name, plugin, intervalMs, timeoutMs, retries, startDelayMs }: MonitorConfig): string {
   const longest = duration((intervalMs + timeoutMs) * (retries + 1));
   const often = plugin.look !== undefined && intervalMs > LOOK_MS;
-  const look = often ? `; a local failure within ${duration(2 * LOOK_MS * (retries + 1))}` : "";
+  const look = often
+    ? `; a quick local check detects some failures within ${duration(2 * LOOK_MS * (retries + 1))}`
+    : "";
   const start = startDelayMs === 0 ? "" : `, with a start delay of ${duration(startDelayMs)}`;
   return `monitor ${name}: detects a failure within (interval ${duration(intervalMs)} + timeout ${
     duration(timeoutMs)

@@ -22,7 +22,7 @@ const KEYS = {
   type: {
     type: "string",
     required: true,
-    description: "fencing method: a built-in fence type, or the name of a drop-in",
+    description: "fencing method: a built-in fence type, or the name of a drop-in plugin",
   },
   timeout: {
     type: "duration",

@@ -152,7 +152,7 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   if (group.mirrored) return `${head} waits ${wait}, because the group's data is mirrored`;
   if (!isReleasedBySwitch(clusterPart(config), group)) {
     return `${head} waits ${wait}; this wait can be skipped only with a witness or a third server, ` +
-      "and without wait: always under fence";
+      "and only if the fence does not have `wait: always`";
   }
   const cloud = having(group.resources, ({ needsAgent }) => needsAgent)[0] ??
     group.resources.find(({ plugin }) => isDropIn(plugin));
@@ -167,8 +167,8 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   const checked = namesOf(having(group.resources, ({ probed }) => probed));
   const seen = programs && `the processes of ${programs} stay in their cgroup (no container, no su), and `;
   const said = checked && `the monitor action of ${checked} reports "not running", and `;
-  return `${head} takes over as soon as the group is down, provided that ${seen}${said}the group has no drop-in; ` +
-    `otherwise after ${wait}`;
+  return `${head} takes over as soon as the group is down, provided that ${seen}${said}the group uses no drop-in ` +
+    `plugin; otherwise after ${wait}`;
 }
 
 function gain(config: ClusterConfig, now: Timing): string {

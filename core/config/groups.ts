@@ -137,7 +137,7 @@ function isMirrored(resources: readonly ReadResource[], servers: readonly string
     context.problems.add(
       first.typeAt.place,
       `${type} requires exactly ${copies} servers, one for each replica of the data, but the group has ` +
-        `${servers.length}; list them under the group's servers key`,
+        `${servers.length}; list exactly ${copies} in the group's \`servers\` key`,
       FAULT_CODES.fileSense,
     );
   }
@@ -182,7 +182,7 @@ export function checkHealthy(at: Cursor | undefined, monitors: readonly MonitorC
         context.problems.add(
           item.place,
           `the monitor ${name} runs only where its recovery target is active, so it can't check a standby; set its ` +
-            "timing to always",
+            "`timing` to `always`",
           FAULT_CODES.fileSense,
         );
       }

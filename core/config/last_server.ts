@@ -14,19 +14,22 @@ const KEYS = {
   monitor: {
     ...CHOICE,
     default: "act",
-    description: "whether the last server takes (act) or only reports (keep) the final action of a failed monitor",
+    description: "whether the last available server takes (act) or only reports (keep) the final action of a " +
+      "failed monitor",
   },
   activation: {
     ...CHOICE,
     default: "act",
     description:
-      "whether the last server takes (act) or only reports (keep) the final action after a resource fails to start",
+      "whether the last available server takes (act) or only reports (keep) the final action after a resource " +
+      "fails to start",
   },
   deactivation: {
     ...CHOICE,
     default: "act",
     description:
-      "whether the last server takes (act) or only reports (keep) the final action after a resource fails to stop",
+      "whether the last available server takes (act) or only reports (keep) the final action after a resource " +
+      "fails to stop",
   },
 } as const satisfies ShapeKeys;
 
@@ -40,7 +43,10 @@ export const LAST_SERVER_SHAPE = {
   form: "word-or-section",
   description: "whether final actions are taken on the last server that could run the groups. act (default): take " +
     "them, but reboot instead of shutting down; keep: only report them",
-  word: { ...CHOICE, description: "whether the last server takes (act) or only reports (keep) final actions" },
+  word: {
+    ...CHOICE,
+    description: "whether the last available server takes (act) or only reports (keep) final actions",
+  },
   section: SECTION,
 } as const satisfies WordOrSectionShape;
 

@@ -70,7 +70,11 @@ export const COMMON_MONITOR_KEYS = {
 } as const satisfies ShapeKeys;
 
 const KEYS = {
-  type: { type: "string", required: true, description: "monitor type: a built-in type, or the name of a drop-in" },
+  type: {
+    type: "string",
+    required: true,
+    description: "monitor type: a built-in type, or the name of a drop-in plugin",
+  },
   ...COMMON_MONITOR_KEYS,
   individually: INDIVIDUALLY_SHAPE,
   timing: {
@@ -126,7 +130,7 @@ async function readMonitor(
   if (times.timing === "active" && carriers === undefined && plugin !== undefined) {
     context.problems.add(
       (written.get("timing") ?? at).place,
-      "timing: active requires a recovery target; set recovery.target to a group or resource",
+      "`timing: active` requires a recovery target; set recovery.target to a group or resource",
       FAULT_CODES.fileSense,
     );
   }
@@ -226,13 +230,13 @@ export function monitorTraps(at: Cursor | undefined, { monitors, groups }: Clust
     if (timing === "always" && written.get("timing") === undefined && !ofStandby) {
       found.push(
         `${path}: this monitor also runs on standbys, where ${what} is stopped, so it may be permanently in error ` +
-          "there; set timing: active, or timing: always if this is intended",
+          "there; set `timing: active` to run it only on the active server, or `timing: always` if this is intended",
       );
     }
     if (onTimeout === undefined && onUnknown !== "recover" && recovers(monitor.recovery) && waitsForHang(monitor)) {
       found.push(
-        `${path}: if ${what} hangs, the check times out but triggers no recovery; set recovery.onTimeout: recover, ` +
-          "or warn if this is intended",
+        `${path}: if ${what} hangs, the check times out but triggers no recovery; set recovery.onTimeout to ` +
+          "`recover`, or to `warn` if this is intended",
       );
     }
     return found;

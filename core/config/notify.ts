@@ -205,7 +205,10 @@ function readWebhook(at: Cursor | undefined, context: FileContext): Destination 
   const isSecret = SECRET_PLACE.test(text) || format === "slack" || (parsed !== null && parsed.password !== "");
   const url = isSecret ? readSecret(written.get("url"), context) : text;
   if (!isSecret && !/^https?:$/.test(parsed?.protocol ?? "")) {
-    context.problems.add(written.get("url")!.place, `must be an https or http URL, ${SECRET}`);
+    context.problems.add(
+      written.get("url")!.place,
+      `must be an https or http URL, or the location of a secret URL: ${SECRET}`,
+    );
   }
   return url === undefined ? undefined : { kind: "webhook", url, format, ...defined({ signingKey, token, caFile }) };
 }

@@ -81,8 +81,8 @@ export async function readPerServer(request: PerServerRequest, context: FileCont
     const everywhere = missing.length === servers.length;
     const message = everywhere
       ? `is missing: ${description}`
-      : `is missing for ${missing.join(", ")}; set it here for all servers, or under individually.${missing[0]}: ` +
-        `${description}`;
+      : `is missing for ${missing.join(", ")}; set it here for all servers, or for one server under the key ` +
+        `\`individually.${missing[0]}\` (${description})`;
     context.problems.add(at.missing(name), message);
   }
   reportSharedValues(request, result, context);
@@ -134,7 +134,8 @@ function readIndividually(request: PerServerRequest, context: FileContext): Map<
       else if (request.commonKeys.includes(entry.key)) {
         context.problems.add(
           entry.place,
-          "must be the same on all servers; only the options of the type can be set under individually",
+          "must be the same on all servers; only the options of the type can be set per server, " +
+            "under the key `individually`",
         );
       } else unknownKey(entry, Object.keys(request.specs), context);
     }

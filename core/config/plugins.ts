@@ -16,30 +16,31 @@ const ALLOW_KEYS = {
   net: {
     type: "strings",
     single: true,
-    description: "hosts that the drop-in may connect to: a list such as [db1, db2:5432], all, or none; default: all",
+    description:
+      "hosts that the drop-in plugin may connect to: a list such as [db1, db2:5432], all, or none; default: all",
   },
   run: {
     type: "strings",
     single: true,
-    description:
-      "programs that the drop-in may run, spelled exactly as in its exec calls: a list, all, or none; default: none",
+    description: "programs that the drop-in plugin may run, spelled exactly as in its exec calls: a list, " +
+      "all, or none; default: none",
   },
   read: {
     type: "strings",
     single: true,
-    description:
-      "absolute paths that the drop-in may read in addition to its own directory: a list, all, or none; default: none",
+    description: "absolute paths that the drop-in plugin may read in addition to its own directory: a list, " +
+      "all, or none; default: none",
   },
   env: {
     type: "strings",
     single: true,
-    description: "environment variables that the drop-in may read: a list, all, or none; default: none",
+    description: "environment variables that the drop-in plugin may read: a list, all, or none; default: none",
   },
 } as const satisfies ShapeKeys;
 
 const ALLOW: SectionShape<typeof ALLOW_KEYS> = {
   form: "section",
-  description: "permissions granted to the drop-in",
+  description: "permissions granted to the drop-in plugin",
   keys: ALLOW_KEYS,
 };
 
@@ -50,16 +51,16 @@ const KEYS = {
     min: 96,
     max: 16_384,
     default: DEFAULT_MEMORY_MB,
-    description:
-      `memory limit of the drop-in's process in MiB, of which the runtime uses about 60; default: ${DEFAULT_MEMORY_MB}`,
+    description: `memory limit of the drop-in plugin's process in MiB, of which the runtime uses about 60; ` +
+      `default: ${DEFAULT_MEMORY_MB}`,
   },
 } as const satisfies ShapeKeys;
 
 export const PLUGINS_SHAPE = {
   form: "table",
   description:
-    "permissions and memory limits of drop-ins (your own plugins), by type name; built-in types need no entry",
-  of: { form: "section", description: "a drop-in's permissions and memory", keys: KEYS } as SectionShape<
+    "permissions and memory limits of drop-in plugins (your own types), by type name; built-in types need no entry",
+  of: { form: "section", description: "a drop-in plugin's permissions and memory", keys: KEYS } as SectionShape<
     typeof KEYS
   >,
 } as const satisfies TableShape;

@@ -22,7 +22,7 @@ const KEYS = {
   type: {
     type: "string",
     required: true,
-    description: "type of the tie-breaker or witness: a built-in type, or the name of a drop-in",
+    description: "type of the tie-breaker or witness: a built-in type, or the name of a drop-in plugin",
   },
   interval: {
     type: "duration",
@@ -115,7 +115,7 @@ export async function readQuorum(
   if (tieBreaker !== undefined && (written.length === 0 || witnesses.length > 0)) {
     context.problems.add(
       tieBreaker.keyPlace,
-      "applies only to tie-breakers, but quorum defines none; remove this key, or add tie-breakers",
+      "applies only to tie-breakers, but the quorum section defines none; remove this key, or add tie-breakers",
       FAULT_CODES.fileSense,
     );
   }
@@ -210,7 +210,8 @@ export function voteWarnings(servers: number, { quorum: tieBreakers, witness }: 
     const votes = servers + 1;
     return [
       `quorum: a witness adds no fault tolerance to an odd number of servers: quorum requires ${votes / 2 + 1} of ` +
-      `${votes} votes, so the cluster can lose ${(servers - 1) / 2} with or without the witness; remove it`,
+      `${votes} votes, so the cluster can lose ${(servers - 1) / 2} of its servers with or without the witness; ` +
+      "remove the witness",
     ];
   }
   return [];

@@ -183,7 +183,7 @@ export function readRecovery(
         context.problems.add(
           countAt.place,
           `is ${count}, but the target LocalServer can't be reactivated or failed over; set this key to 0, or set ` +
-            "target to a group or resource",
+            "`target` to a group or resource",
           FAULT_CODES.fileSense,
         );
       }
@@ -191,8 +191,8 @@ export function readRecovery(
     if (values.finalAction === "stop-group") {
       context.problems.add(
         (written.get("finalAction") ?? at).place,
-        "stop-group requires a group; set target to a group or resource, or use stop-service (which stops the Baton " +
-          "agent)",
+        "stop-group requires a group; set `target` to a group or resource, or use stop-service (which stops the " +
+          "Baton agent)",
         FAULT_CODES.fileSense,
       );
     }
@@ -200,7 +200,7 @@ export function readRecovery(
   if (values.finalAction === "stop-resource" && target.kind !== "resource") {
     context.problems.add(
       (written.get("finalAction") ?? at).place,
-      "stop-resource requires a resource; set target to a resource, or use stop-group",
+      "stop-resource requires a resource; set `target` to a resource, or use stop-group",
       FAULT_CODES.fileSense,
     );
   }
@@ -258,7 +258,7 @@ function readTarget(
   const candidates = ["LocalServer", "all groups", ...groups.flatMap((group) => [group.name, ...group.resources])];
   const meant = nearest(text, candidates);
   const right = meant === undefined
-    ? "use LocalServer, all groups, or the name of a group or resource"
+    ? "use `LocalServer`, `all groups`, or the name of a group or resource"
     : `did you mean ${meant}?`;
   const wrong = taken === undefined
     ? `there is no group or resource ${text}`

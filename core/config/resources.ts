@@ -79,7 +79,7 @@ const DEACTIVATION_KEYS = {
     oneOf: ["none", "stop-service", "shutdown", "reboot"],
     default: "shutdown",
     description: "what to do if the resource fails to stop (stop-service stops the Baton agent); if this key is not " +
-      "set and the resource has never been online, Baton only blocks its group",
+      "set and the resource has never been online, Baton only blocks its group from starting anywhere",
   },
   onTimeout: {
     type: "string",
@@ -120,7 +120,11 @@ export const COMPANION_SHAPE = {
 } as const satisfies WordOrSectionShape;
 
 const KEYS = {
-  type: { type: "string", required: true, description: "resource type: a built-in type, or the name of a drop-in" },
+  type: {
+    type: "string",
+    required: true,
+    description: "resource type: a built-in type, or the name of a drop-in plugin",
+  },
   individually: INDIVIDUALLY_SHAPE,
   dependsOn: {
     type: "strings",

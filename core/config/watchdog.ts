@@ -98,7 +98,7 @@ export function watchdogProblems(timing: Timing, timeoutMs: number): string[] {
   }
   if (everyMs + timing.pauseMs >= timeoutMs) {
     problems.push(
-      `the watchdog could reset a healthy server: keepalive interval ${duration(everyMs)} + pause ` +
+      `the watchdog could reset a healthy server: keepalive interval ${duration(everyMs)} + timing.pause ` +
         `${duration(timing.pauseMs)} = ${duration(everyMs + timing.pauseMs)} must be less than the timeout of ` +
         `${duration(timeoutMs)}; ${remedy(timing)}`,
     );

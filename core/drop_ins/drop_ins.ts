@@ -244,7 +244,7 @@ export class DropIns {
     this.#stop.signal.throwIfAborted();
     const [type = ""] = cell.types;
     const first = this.#types.get(type);
-    if (!first) throw new Error("can't start a drop-in process without any drop-in");
+    if (!first) throw new Error("can't start a process for drop-in plugins without any plugin");
     return await this.#startFor(first, cell);
   }
 

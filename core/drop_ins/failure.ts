@@ -45,7 +45,7 @@ export function failureOf(error: unknown): Failure {
     if (error instanceof DOMException && error.name === "AbortError") return { kind: "abort", message };
     return { kind: "error", message };
   } catch {
-    return { kind: "error", message: "the drop-in threw a value that can't be displayed" };
+    return { kind: "error", message: "the drop-in plugin threw a value that can't be displayed" };
   }
 }
 

@@ -201,7 +201,7 @@ export class HostMain {
         });
       }
       if (!mayRun(this.#permissions.run, command[0])) {
-        throw new Fault(FAULT_CODES.internal, `the drop-in is not allowed to run ${command[0]}`, {
+        throw new Fault(FAULT_CODES.internal, `the drop-in plugin is not allowed to run ${command[0]}`, {
           symptom: "not-allowed",
           remedy: `allow it in cluster.yaml: plugins: { TYPE: { allow: { run: [${command[0]}] } } }`,
           uncertain: true,
@@ -211,7 +211,7 @@ export class HostMain {
       if (decisive !== undefined) {
         throw new Fault(
           FAULT_CODES.internal,
-          `the drop-in is not allowed to set the variable ${decisive} for ${command[0]}`,
+          `the drop-in plugin is not allowed to set the environment variable ${decisive} for ${command[0]}`,
           {
             symptom: "not-allowed",
             remedy: "remove the variable from the exec call; it could be used to bypass allow.run",

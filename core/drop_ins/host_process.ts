@@ -166,7 +166,7 @@ export class HostProcess {
       const abort = () => {
         this.#send({ t: "abort", id, failure: failureOf(signal.reason) });
         grace = later("the abort grace period of a drop-in", ABORT_GRACE_MS, () => {
-          const reason = `${method} did not return after it was aborted`;
+          const reason = `the function ${method} did not return after it was aborted`;
           reject(lateError(type, reason, signal.reason));
           if (this.listener.shared()) {
             grace = later("the abort grace period of a shared drop-in process", SHARED_GRACE_MS, () => giveUp(reason));
@@ -183,7 +183,7 @@ export class HostProcess {
         if (answer.t === "loaded") {
           const { declaration, files = [], failure } = answer;
           if (failure || !declaration) {
-            reject(errorOf(failure ?? { kind: "error", message: "the drop-in returned no declaration" }, type));
+            reject(errorOf(failure ?? { kind: "error", message: "the drop-in plugin returned no declaration" }, type));
           } else resolve({ declaration, files });
         } else if (answer.t === "done") {
           if (answer.failure) return reject(signal.aborted ? signal.reason : errorOf(answer.failure, type));
@@ -199,7 +199,7 @@ export class HostProcess {
       const off = onAbort("the abort of a drop-in call", signal, abort);
       this.#send(message(id), () => {
         settle();
-        const message = `the options of ${type} are too large to pass to the drop-in's process`;
+        const message = `the options of ${type} are too large to pass to the drop-in plugin's process`;
         reject(new Fault(FAULT_CODES.internal, message, { symptom: "plugin-failed" }));
       });
     });
@@ -238,7 +238,7 @@ export class HostProcess {
     }
     const log = this.#pending.get(call)?.context?.log ?? this.listener.log;
     if (this.#lostLines > 0) {
-      log.warn(`dropped ${this.#lostLines} log lines from drop-ins: the limit is ${MAX_LINES} lines per second`);
+      log.warn(`dropped ${this.#lostLines} log lines from drop-in plugins: the limit is ${MAX_LINES} lines per second`);
     }
     this.#lostLines = 0;
     log[level === "info" || level === "warn" ? level : "debug"](plainText(String(text), MAX_LINE));
@@ -250,7 +250,7 @@ export class HostProcess {
     try {
       if (!context) throw new Error("the plugin call that made this request has already finished");
       if (this.#asked.size >= MAX_ASKED) {
-        throw new Error(`too many concurrent requests from drop-ins: ${MAX_ASKED} are still pending`);
+        throw new Error(`too many concurrent requests from drop-in plugins: ${MAX_ASKED} are still pending`);
       }
       this.#asked.set(ask.id, abort);
       const signal = AbortSignal.any([context.signal, abort.signal]);
@@ -271,7 +271,7 @@ export class HostProcess {
         this.#send({
           t: "reply",
           id: message.id,
-          failure: failureOf("the response is too large to pass to the drop-in"),
+          failure: failureOf("the response is too large to pass to the drop-in plugin"),
         });
       } else tooLong();
     } else if (problem === "unread") this.fall("it stopped reading messages from the agent");
@@ -281,14 +281,14 @@ export class HostProcess {
 /** Returns the error for a caller whose host has ended. */
 function lostError(type: string, reason: string, aborted: unknown): unknown {
   if (aborted !== undefined) return lateError(type, reason, aborted);
-  const message = `the process of the drop-in ${type} was killed: ${reason}`;
+  const message = `the process of the drop-in plugin ${type} was killed: ${reason}`;
   return new Fault(FAULT_CODES.internal, message, { symptom: "plugin-failed", uncertain: true });
 }
 
 /** Returns the error for a caller that stops waiting. */
 function lateError(type: string, reason: string, aborted: unknown): unknown {
   if (!isTimeout(aborted)) return aborted;
-  return new Fault(FAULT_CODES.timeout, `Timeout occurred: ${aborted.message}; the drop-in ${type}: ${reason}`, {
+  return new Fault(FAULT_CODES.timeout, `Timeout occurred: ${aborted.message}; drop-in plugin ${type}: ${reason}`, {
     symptom: "too-slow",
     uncertain: true,
   });
@@ -341,13 +341,13 @@ async function serve({ what, args }: Ask, context: PluginContext, signal: AbortS
   if (room === "inspect" && Object.hasOwn(INSPECTIONS, name) && "inspect" in context) {
     return await method(await (context as PreflightContext).inspect(), name)(...args, { signal });
   }
-  throw new TypeError(`a drop-in can't use ${what.slice(0, 80)}`);
+  throw new TypeError(`a drop-in plugin can't use ${what.slice(0, 80)}`);
 }
 
 /** Refuses changes by monitors and tie-breakers: without a lease or the order for a fence, nothing would limit them. */
 function refuseWhoOnlyLooks(what: string, context: PluginContext): void {
   if ("reason" in context || "target" in context) return;
-  throw new Fault(FAULT_CODES.internal, `a drop-in may not use ${what} here`, {
+  throw new Fault(FAULT_CODES.internal, `a drop-in plugin may not use ${what} here`, {
     symptom: "not-allowed",
     remedy: "only fences and a resource's activate and deactivate functions may make changes",
     uncertain: true,

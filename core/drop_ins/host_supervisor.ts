@@ -50,7 +50,7 @@ export class HostSupervisor {
     if (this.#host) return this.#host;
     const pauseMs = this.pauseMs;
     if (pauseMs > 0) {
-      const message = `the drop-in's process was killed (${this.#reason}) and restarts in ${measured(pauseMs)}`;
+      const message = `the drop-in plugin's process was killed (${this.#reason}) and restarts in ${measured(pauseMs)}`;
       throw new Fault(FAULT_CODES.internal, message, { symptom: "plugin-failed", uncertain: true });
     }
     this.#starting ??= this.#begin();

@@ -41,7 +41,7 @@ export async function invoke(
 ): Promise<unknown> {
   if (method === "validate") return await brokenRules(plugin, args[0] as Record<string, unknown>);
   const own = (plugin as unknown as Record<string, PluginFunction>)[method];
-  if (typeof own !== "function") throw new Error(`the drop-in has no function ${method}`);
+  if (typeof own !== "function") throw new Error(`the drop-in plugin has no function ${method}`);
   if (facts === undefined) return await own.call(plugin, ...args);
   const call = () => own.call(plugin, withPreviewNames(contextOf(facts, method, machine, signal, ask, log)), ...args);
   return await (plugin.kind === "quorum" || plugin.kind === "fence" ? withLastGoodAddresses(call) : call());
@@ -120,7 +120,7 @@ function askedEc2(ask: AskFor, role: string | null = null): Ec2 {
 /** Returns the machine. Command lines are built here; everything else is requested from the agent. */
 function askedOs({ local, hostname }: Machine, callSignal: AbortSignal, ask: AskFor): Os {
   const refused = (what: string) => {
-    throw new Fault(FAULT_CODES.internal, `a drop-in can't use ${what}`, {
+    throw new Fault(FAULT_CODES.internal, `a drop-in plugin can't use ${what}`, {
       symptom: "not-allowed",
       remedy: "this function is available only to the agent",
     });

@@ -63,12 +63,32 @@ function list(value: boolean | readonly string[]): boolean | string[] {
 const REFUSAL =
   /Requires (\w+) access(?: to "([^"]*)"| to [^,]*)?, (?:run again with the --allow-\w+ flag|specify the required permissions during compilation using `[^`]*`)/g;
 
+/** The runtime's names of permissions -> the action, and its object if the runtime names none. */
+const ACTIONS: Readonly<Record<string, readonly [string, string]>> = {
+  net: ["access", "the network"],
+  run: ["run", "programs"],
+  read: ["read", "files"],
+  write: ["write to", "files"],
+};
+
+/** Says in plain words what the runtime refused. */
+function actionOf(right: string, subject: string | undefined): string {
+  if (right === "env") {
+    return `access ${subject === undefined ? "environment variables" : `the environment variable ${subject}`}`;
+  }
+  const detail = subject === undefined ? "" : ` (${subject})`;
+  if (right === "sys") return `query system information${detail}`;
+  if (right === "ffi") return `load native libraries${detail}`;
+  const [verb, anything] = ACTIONS[right] ?? [];
+  return verb === undefined ? `use the runtime's ${right} permission${detail}` : `${verb} ${subject ?? anything}`;
+}
+
 /** Returns a text of the drop-in `type` in which each refusal of the runtime names the `allow` line that it needs. */
 export function withAllowLines(text: string, type: string): string {
   return text.replace(REFUSAL, (_, right: string, subject: string | undefined) => {
-    const refused = `the drop-in has no ${right} access${subject === undefined ? "" : ` to ${subject}`}`;
-    if (right === "write") return `${refused}; a drop-in can write only to context.folder`;
-    if (!["net", "run", "read", "env"].includes(right)) return `${refused}, which can't be granted to drop-ins`;
+    const refused = `the drop-in plugin is not allowed to ${actionOf(right, subject)}`;
+    if (right === "write") return `${refused}; it can write only to its own data directory (context.folder)`;
+    if (!["net", "run", "read", "env"].includes(right)) return `${refused}; this permission can't be granted`;
     const value = subject === undefined ? "all" : `[${JSON.stringify(subject)}]`;
     return `${refused}; allow it in cluster.yaml: plugins: { ${type}: { allow: { ${right}: ${value} } } }`;
   }).replaceAll("plugins: { TYPE:", `plugins: { ${type}:`);

@@ -117,7 +117,7 @@ export class PluginThread {
     // A plugin that exits the process would end this thread silently, so that is reported instead.
     const exit = (code?: number | string | null): never => {
       const error = new Error(`it called exit(${code ?? 0})`);
-      this.fell("the drop-in tried to exit the process", error);
+      this.fell("the plugin tried to exit the process", error);
       throw error;
     };
     Object.assign(Deno, { exit });
@@ -166,7 +166,7 @@ export class PluginThread {
         // Its neighbours must not be blamed for later errors.
         this.#post({ t: "fell", reason: `it modified ${changed} while loading`, type });
         throw new Error(
-          `${file} modifies ${changed}, which all drop-ins share; define your own helper functions instead`,
+          `${file} modifies ${changed}, which all drop-in plugins share; define your own helper functions instead`,
         );
       }
       const declaration = declarationOf(plugin, baseDir);
@@ -203,7 +203,7 @@ export class PluginThread {
       }
       const json = value === undefined ? undefined : this.#stringify(value);
       if (json !== undefined && json.length > MAX_ANSWER) {
-        throw new Error(`the drop-in returned ${json.length} characters of JSON; the limit is ${MAX_ANSWER}`);
+        throw new Error(`the drop-in plugin returned ${json.length} characters of JSON; the limit is ${MAX_ANSWER}`);
       }
       this.#post({ t: "done", id, ...(json === undefined ? {} : { json }) });
     } catch (error) {

@@ -19,7 +19,7 @@ export class Asking {
     return (what, args, signal) => {
       signal.throwIfAborted();
       if (this.#waiting.size >= MAX_WAITING) {
-        throw new Error(`too many concurrent requests from drop-ins: ${MAX_WAITING} are still pending`);
+        throw new Error(`too many concurrent requests from drop-in plugins: ${MAX_WAITING} are still pending`);
       }
       const id = this.#next++;
       return new Promise((resolve, reject) => {

@@ -64,12 +64,11 @@ async function attempt<T>(signal: AbortSignal, path: string, work: () => Promise
 function fileFault(path: string, error: unknown): Fault {
   const details = { uncertain: true, cause: error };
   if (error instanceof Deno.errors.NotCapable) {
-    return new Fault(FAULT_CODES.internal, `the drop-in is not allowed to access ${path}`, {
+    return new Fault(FAULT_CODES.internal, `the drop-in plugin is not allowed to access ${path}`, {
       ...details,
       symptom: "not-allowed",
-      remedy:
-        `allow reading in cluster.yaml: plugins: { TYPE: { allow: { read: [${JSON.stringify(path)}] } } }; a drop-in ` +
-        "can write only to its own directory",
+      remedy: `allow reading in cluster.yaml: plugins: { TYPE: { allow: { read: [${JSON.stringify(path)}] } } }; the ` +
+        "plugin can write only to its own directory",
     });
   }
   const said = error instanceof Error ? error.message : String(error);

@@ -94,8 +94,8 @@ async function packageError(type: string, file: string, error: unknown): Promise
         continue;
       }
       const line = source.slice(0, index).split("\n").length;
-      const message = `${path}:${line} imports ${specifier}, but a drop-in can import only files and node: modules; ` +
-        'bundle the package into it, as "Packages" in docs/plugins.md shows';
+      const message = `${path}:${line} imports ${specifier}, but a drop-in plugin can import only files and ` +
+        '`node:` modules; bundle the package into it, as "Packages" in docs/plugins.md shows';
       return new PluginError(type, message, { file: path, line }, { cause: error });
     }
   }

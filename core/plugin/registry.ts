@@ -112,7 +112,7 @@ export async function loadPlugin<Kind extends PluginKind>(
       return await sources.scripts(type, script) as Plugin as PluginOf<Kind>;
     }
     if (script !== undefined) {
-      const instead = kind === "quorum" ? "a TypeScript drop-in" : kind === "fence" ? "type: script" : "type: exec";
+      const instead = kind === "quorum" ? "a TypeScript plugin" : kind === "fence" ? "type: script" : "type: exec";
       throw new PluginError(type, `${script} is a script, which can only be a monitor; for a ${kind} use ${instead}`, {
         file: script,
       });
@@ -156,7 +156,7 @@ function unknownType(type: string, kind: PluginKind, sources: PluginSources): Pl
   const hint = meant ? `did you mean ${meant}?` : `the built-in types are ${known.join(", ")}`;
   const looked = sources.dropInDirs.length === 0
     ? ""
-    : `; found no drop-in ${type}.ts, .js${
+    : `; found no drop-in plugin ${type}.ts, .js${
       kind === "monitor" && sources.scripts ? ", .mjs, .sh, .py, .ps1 or .bat" : " or .mjs"
     } in ${sources.dropInDirs.join(", ")}`;
   return new PluginError(type, `there is no ${kind} type ${type}: ${hint}${looked}`);

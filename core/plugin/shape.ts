@@ -129,7 +129,7 @@ function optionsProblem(options: unknown): string | undefined {
     if (spec.pattern !== undefined) {
       const sound = isRecord(spec.pattern) && spec.pattern.test instanceof RegExp &&
         typeof spec.pattern.expected === "string";
-      if (!sound) return `${at}.pattern must have test (a regular expression) and expected (its description)`;
+      if (!sound) return `${at}.pattern must have \`test\` (a regular expression) and \`expected\` (its description)`;
     }
     if (spec.distinct !== undefined && typeof spec.distinct !== "boolean" && typeof spec.distinct !== "string") {
       return `${at}.distinct is ${show(spec.distinct)}: it must be true, or the kind of thing that is unique to each ` +
@@ -149,7 +149,9 @@ function claimsProblem(claims: unknown, options: unknown): string | undefined {
   if (!Array.isArray(claims)) return `claims is ${show(claims)}: it must be a list`;
   for (const [index, claim] of claims.entries()) {
     const at = `claims[${index}]`;
-    if (!isRecord(claim)) return `${at} is ${show(claim)}: it must be an object with what, options and within`;
+    if (!isRecord(claim)) {
+      return `${at} is ${show(claim)}: it must be an object with the keys \`what\`, \`options\` and \`within\``;
+    }
     if (typeof claim.what !== "string" || claim.what === "") {
       return `${at}.what is ${show(claim.what)}: it must be the kind of thing claimed, such as "IP address"`;
     }

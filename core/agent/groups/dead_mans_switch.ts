@@ -330,7 +330,11 @@ export class GroupSwitch {
     this.#isHurried = this.extras.emergencyStop !== "stop-service";
     if (this.#isHurried) this.#armed?.hurry();
     sendLease();
-    const timer = every("the word to a switch", Math.max(1, Math.floor(pauseMs / HOLDS)), sendLease);
+    const timer = every(
+      "the lease update for a dead man's switch",
+      Math.max(1, Math.floor(pauseMs / HOLDS)),
+      sendLease,
+    );
     this.#holds.add(timer);
     return () => {
       this.#holds.delete(timer);

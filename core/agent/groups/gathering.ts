@@ -33,7 +33,7 @@ export class Gathering {
   arrive(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     if (this.#waiting.push(resolve) >= this.#running) this.#release();
-    else this.#timer ??= later("the sweeps that waited", (this.#running - 1) * PER_SWEEP_MS, () => this.#release());
+    else this.#timer ??= later("queued startup cleanups", (this.#running - 1) * PER_SWEEP_MS, () => this.#release());
     return promise;
   }
 

@@ -69,7 +69,9 @@ export class GroupFences {
       if (this.#blindness.get(resource.name)) return "Baton can't track all of the resource's processes";
       const fence = this.of(resource);
       if (how === "kill") {
-        return fence?.kill() ? undefined : "killing the service's processes is not enough to fence it";
+        return fence?.kill()
+          ? undefined
+          : "killing the service's processes is not enough to guarantee that it has stopped";
       }
       const unpausable = this.unpausable(resource);
       if (!fence || unpausable !== undefined) return unpausable;

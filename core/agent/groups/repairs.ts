@@ -70,7 +70,7 @@ class RepairingCheck {
       ...defined({ code: latest.code, symptom: latest.symptom }),
       status: "warning",
       message: `${this.target.resource} was repaired ${this.#repairs.length} times within an hour: use CloudTrail to ` +
-        `find what keeps changing it (Terraform needs ignore_changes). Latest error: ${latest.message}`,
+        `find what keeps changing it (if it is Terraform, set ignore_changes). Latest error: ${latest.message}`,
     };
   }
 

@@ -106,8 +106,8 @@ export class Beacons {
     const { me } = this.settings;
     if (sign.kind === "knock") return this.settings.invite?.(origin.host);
     if (sign.kind === "name") {
-      const message = `the other server's cluster.yaml does not list ${me} at ${sign.at}, this server's source ` +
-        `address: either two machines use the name ${me}, or the two configurations differ`;
+      const message = `the other server's cluster.yaml does not list ${me} at ${sign.at}, the address that ${me} ` +
+        `sends from: either two machines use the name ${me}, or the two configurations differ`;
       this.#reportUnclear(sign.from, "name", message, { echo: momentOf(sign.echo) });
       return;
     }

@@ -54,7 +54,7 @@ export class ActivityWatch {
   ): { checkEnded(): void; activity(): Promise<EngineVerdict["activity"]> } {
     let looking: Promise<EngineVerdict["activity"]> | undefined;
     const activity = (): Promise<EngineVerdict["activity"]> => looking ??= this.look(signal);
-    const timer = later("the look at a service", Math.max(timeoutMs / 2, timeoutMs - SAMPLE_MS), activity);
+    const timer = later("the activity check of a service", Math.max(timeoutMs / 2, timeoutMs - SAMPLE_MS), activity);
     return { checkEnded: () => clearTimeout(timer), activity };
   }
 

@@ -142,7 +142,7 @@ function preflight({ preflight }: Status, style: Style): string[] {
 /** Lists the drop-ins. */
 function dropIns({ dropIns }: Status, style: Style): string[] {
   const lines = renderDropIns(dropIns ?? [], style);
-  return lines.length === 0 ? [] : ["", "Drop-ins:", ...lines];
+  return lines.length === 0 ? [] : ["", "Drop-in plugins:", ...lines];
 }
 
 /** Shows whether the other servers could be fenced, and the result for those that had to be. */

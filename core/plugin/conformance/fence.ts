@@ -103,7 +103,7 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
       );
       await stays(subject);
     }),
-    one("ready returns normal twice; neither ready nor prepare stops the target server", [], async (subject) => {
+    one("ready() returns normal twice; neither ready() nor prepare() stops the target server", [], async (subject) => {
       await plugin.prepare?.(contextOf(subject));
       for (let round = 0; round < 2; round++) {
         const verdict = await plugin.ready(contextOf(subject));
@@ -113,7 +113,7 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
       await stays(subject);
     }),
     one(
-      "ready returns error when permission to stop is missing, if the plugin can detect that in advance",
+      "ready() returns error when permission to stop is missing, if the plugin can detect that in advance",
       ["forbid"],
       async (subject) => {
         await subject.forbid!();
