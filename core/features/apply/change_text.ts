@@ -32,8 +32,8 @@ export function describeChange(before: ClusterConfig, after: ClusterConfig): str
     ...named("Replaced servers (the new machine votes once the old one is confirmed to be gone)", change.replaced),
     ...(change.givers.length > 0
       ? [
-        `A resource may move from ${change.givers.join(", ")} to ${change.heirs.join(", ")}, ` +
-        "so all stops finish before any start.",
+        `A resource may be reassigned between groups, from ${change.givers.join(", ")} ` +
+        `to ${change.heirs.join(", ")}, so the former must stop before the latter can start.`,
       ]
       : []),
     ...(change.timing ? ["The timing changes while the groups keep running."] : []),

@@ -50,10 +50,11 @@ export const apply: Command = {
 
 Validates the configuration file NEW, shows how it differs from the committed
 configuration and what must restart, and sends it to every server together with
-its drop-ins. Either all servers accept the new configuration, or none uses it.
+its drop-in plugins. Either all servers accept the new configuration, or none
+uses it.
 
 What happens next depends on what has changed:
-- servers, timing, monitors, rules, tie-breakers, new groups, drop-ins: the
+- servers, timing, monitors, rules, tie-breakers, new groups, plugins: the
   running agents apply the change, and no group moves;
 - the resources of a group, or their options: that group moves once;
 - anything else: the agents restart one at a time, standbys first. An active
@@ -77,7 +78,8 @@ ${OPTIONS_HELP}`,
     const { client, status } = await agentOf(options, plan.before?.config);
     if (plan.before && status.file && status.file.running !== plan.before.config.digest) {
       printToStderr(
-        "warning: the local agent runs a different configuration, so the actual changes differ from those shown",
+        "warning: the local agent runs a different configuration than the one used for this comparison, so the " +
+          "actual changes differ from those shown",
       );
     }
     const applied = await send(options, plan, client, status);
@@ -92,10 +94,10 @@ export const reload: Command = {
   help: `baton reload [-c FILE [--url URL]] [--without SERVER,...] [--allow-restart]
              [--gone SERVER,...] [--dry-run] [--wait SECONDS] [--json]
 
-Applies this server's edited cluster.yaml and its drop-ins to all servers, like
-baton apply. If the cluster already uses them, nothing changes, and --json
-reports "changed": false. It is safe to run this on all servers at once.
-systemctl reload baton does the same, but never moves a group.
+Applies this server's edited cluster.yaml and its drop-in plugins to all
+servers, like baton apply. If the cluster already uses them, nothing changes,
+and --json reports "changed": false. It is safe to run this on all servers at
+once. systemctl reload baton does the same, but never moves a group.
 
 ${OPTIONS_HELP}`,
   options: OPTIONS,
@@ -173,7 +175,7 @@ function printPlan(options: Options, { told, warnings, dropIns }: Plan): void {
     throw new WorkError(told.change.refusals.join("; "), FAULT_CODES.refused, told.data);
   }
   const sent = Object.keys(dropIns.files);
-  if (sent.length > 0) printStep(options, `Drop-ins to copy to all servers: ${sent.join(", ")}`);
+  if (sent.length > 0) printStep(options, `Drop-in plugins to copy to all servers: ${sent.join(", ")}`);
   for (const path of dropIns.left) {
     printMessage(`warning: ${path} is too large or is not text; copy it to each server yourself`);
   }

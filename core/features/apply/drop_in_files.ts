@@ -100,7 +100,7 @@ export async function stageDropIns(configPath: string, files: DropInFiles): Prom
   const staged = stagedDropIns(configPath);
   await Deno.remove(staged, { recursive: true }).catch(() => {});
   if (!dropInFilesSchema.safeParse(files).success) {
-    throw new Error("a drop-in has a path outside the plugins directory");
+    throw new Error("a drop-in plugin has a path outside the plugins directory");
   }
   if ((await changedDropIns(configPath, files)).length === 0) return;
   await writeDropIns(staged, files);

@@ -126,7 +126,9 @@ export class FileChanges {
     if (servers.some(({ name, status }) => name === server && status === "online")) {
       return { refused: `${server} is still online on another machine`, waits: false };
     }
-    if ((version?.uses ?? 0) < EDITIONS_VERSION) return { refused: "run baton raise-version first", waits: false };
+    if ((version?.uses ?? 0) < EDITIONS_VERSION) {
+      return { refused: "the cluster version is too old for this; run baton raise-version first", waits: false };
+    }
     host.handle({ type: "joins", server });
     if (!this.engine.isGone(server)) {
       const todo = `once it is permanently off, run baton confirm-stopped ${server} --yes on ${host.server}`;

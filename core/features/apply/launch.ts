@@ -138,7 +138,7 @@ class Starts<Result> {
       return await this.#attempt(startup, { ...more, source: { text } });
     } catch (thrown) {
       if (this.isOver || !(thrown instanceof ConfigError) || Object.keys(dropIns).length === 0) throw thrown;
-      printToStderr(`error: ${thrown.message}\nStarting with the committed drop-ins instead.`);
+      printToStderr(`error: ${thrown.message}\nStarting with the committed drop-in plugins instead.`);
     }
     const { path, dropInsDir: dir } = this.store;
     await this.store.unpack(dropIns);

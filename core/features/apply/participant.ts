@@ -269,7 +269,7 @@ export class Applying {
       own?.digest === applied.digest || (applied.presented !== undefined && own?.presented === applied.presented);
     if (applied.generation <= versions.applied.generation) {
       if (isSame(versions.version.applied)) return;
-      throw new Error(`this server already has configuration generation ${versions.applied.generation}`);
+      throw new Error(`${this.host.server} already has configuration generation ${versions.applied.generation}`);
     }
     const own = isSame(versions.prepared) ? { ...applied, digest: versions.prepared!.digest } : applied;
     try {
@@ -436,7 +436,8 @@ export class Applying {
       const config = await versions.check(version);
       if (!config.servers.some(({ name }) => name === this.host.server)) {
         throw new Error(
-          `this server is no longer in the configuration that ${server} has; stop this agent permanently`,
+          `${this.host.server} is no longer in the configuration that ${server} has; stop the agent on ` +
+            `${this.host.server} permanently`,
         );
       }
       // The other servers may present the same edit on top of the fetched version.

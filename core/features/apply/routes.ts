@@ -45,7 +45,7 @@ const apply = route({
     gone: z.optional(z.array(text("a server")).check(z.describe("servers that are down and will never return"))),
     dropIns: z.optional(
       z.record(z.string(), z.string()).check(
-        z.describe("the drop-ins that the configuration uses: path under plugins/ -> file content"),
+        z.describe("the drop-in plugins that the configuration uses: path under plugins/ -> file content"),
       ),
     ),
     dryRun: z.optional(z.boolean().check(z.describe("true: only check whether the change is allowed; default false"))),
@@ -54,8 +54,8 @@ const apply = route({
     ),
     ifChangedSince: z.optional(
       z.int().check(z.describe(
-        "this server's generation when cluster.yaml was read; if set, a configuration that all servers already have " +
-          "is not applied again, and the request is refused if a later generation exists",
+        "this server's configuration generation when cluster.yaml was read; if set, a configuration that all " +
+          "servers already have is not applied again, and the request is refused if a later generation exists",
       )),
     ),
   },

@@ -35,7 +35,8 @@ export const drill: Command = {
 
 Rehearses a failover, which causes real downtime. The drill measures the outage,
 shows how long each phase took, and compares the result with the worst case that
-\`baton check\` calculates. Without --yes, it only describes what would happen.
+\`baton check --verbose\` prints. Without --yes, the command only describes what
+would happen.
 
   --how move         switch the group over to the next standby; the default
   --how agent        kill the active server's agent, as with kill -9
@@ -147,7 +148,7 @@ async function dryDrill(client: AgentClient, wish: DrillWish, options: Options):
   const { group, how, consentPower, promisedMs } = wish;
   const { carrier, to } = await drillClient(client).drill({ group, how, consentPower, dryRun: true });
   const text = `${group} would ${DEEDS[how](carrier)}, and ${to} would take over. The outage would last at most ` +
-    `${noLess(promisedMs)} (from baton check). Nothing was done; add --yes to start the drill.`;
+    `${noLess(promisedMs)} (from baton check --verbose). Nothing was done; add --yes to start the drill.`;
   printResult(options, { group, how, promisedMs, carrier, to, begun: false, text }, () => folded(text));
   return 0;
 }

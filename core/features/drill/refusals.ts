@@ -128,7 +128,7 @@ export function hindranceText(hindrance: DrillHindrance): string {
       }; to allow that, add --consent-power`;
     }
     case "no-fence":
-      return "cluster.yaml has no fence, so Baton can't power off another server";
+      return "cluster.yaml has no `fence` key, so Baton can't power off another server";
     case "no-power":
       return "this agent runs with --no-power, so it can't power off a server";
     case "request":

@@ -89,7 +89,9 @@ export async function rehearse(
     const { carrier, to, isolationMs, shortened } = begun;
     printMessage(`The drill of ${group} has started: ${to} is expected to take over from ${carrier}.`);
     const begunMs = performance.now();
-    const what = `${group} to serve clients again (at most ${noLess(wish.promisedMs)}, according to baton check)`;
+    const what = `${group} to serve clients again (at most ${
+      noLess(wish.promisedMs)
+    }, according to baton check --verbose)`;
     await client.waiting.for(what, () => untilBack(client, wish, { epoch, carrier, probe, progress, signal }));
     await probe?.stop();
     // An isolated server tells its part afterwards.

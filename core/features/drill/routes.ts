@@ -90,7 +90,7 @@ const drillEnded = route({
     outageMs: z.nullable(z.number().check(z.minimum(0), z.maximum(MAX_RESULT_MS))).check(
       z.describe("the length of the outage, in milliseconds; null if unknown"),
     ),
-    promisedMs: time("the worst-case outage that `baton check` calculates, in milliseconds"),
+    promisedMs: time("the worst-case outage that `baton check --verbose` prints, in milliseconds"),
     limitMs: time("the longest outage with which the drill passes, in milliseconds"),
   },
   answers: { 200: json("The result was recorded.", z.object({}).check(z.meta({ description: "An empty object." }))) },

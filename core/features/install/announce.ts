@@ -18,8 +18,8 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
     }
     const restart = `When all servers have joined, Baton stops ${name} on every server, and then starts it on one.`;
     if (services.length > 0) {
-      return `${running} Baton can't adopt the service, because the group's other resources need a fresh start. ` +
-        restart;
+      return `${running} Baton can't take control of the service without a restart, because the group's other ` +
+        `resources need a fresh start. ${restart}`;
     }
     const isUnseen = resources.some(({ address, plugin }) => !address && plugin.check === undefined);
     return isUnseen ? `If the service of ${name} is running, it keeps running for now. ${restart}` : [];
@@ -29,7 +29,7 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
 /** Returns a sentence for each running service that the agent of an earlier installation will stop. */
 export function reinstallationNotes(found: readonly RunningServices[]): string[] {
   return found.filter(({ services }) => services.length > 0).map(({ group, services }) =>
-    `Baton has run on this server before, so it stops ${list(services)} now instead of adopting the service. ` +
+    `Baton has run on this server before, so it stops ${list(services)} now instead of leaving the service running. ` +
     `The cluster then decides where ${group.name} runs.`
   );
 }
@@ -37,7 +37,7 @@ export function reinstallationNotes(found: readonly RunningServices[]): string[]
 /** Returns a sentence for each group that is up on this server when its agent is removed. */
 export function removalNotes({ me, groups }: View): string[] {
   return groups.filter(({ carrier }) => carrier === me).map(({ name, servers, frozen }) => {
-    if (frozen !== undefined) return `${name} is frozen, and keeps running here without Baton.`;
+    if (frozen !== undefined) return `${name} is frozen (maintenance mode), and keeps running here without Baton.`;
     const standbys = servers.filter((server) => server.name !== me && server.ready).map((server) => server.name);
     return standbys.length > 0
       ? `Stopping ${name} here; ${list(standbys)} can take it over.`

@@ -40,10 +40,10 @@ export const restart: Command = {
   help: `baton restart [-c FILE] [--wait SECONDS] [--json]
 
 Restarts this server's agent while its groups keep running, for example after an
-upgrade of the executable. The command freezes the groups that are active here,
-restarts the Baton service, waits until the new agent has adopted the groups,
-and thaws them. Groups that were already frozen stay frozen. Run this command as
-root or as an administrator.
+upgrade of the executable. The command freezes the groups that are active here
+(maintenance mode), restarts the Baton service, waits until the new agent has
+adopted the groups, and thaws them. Groups that were already frozen stay frozen.
+Run this command as root or as an administrator.
 
 Nothing is restarted if this executable can't use the configuration, the cluster
 key or the stored state, or if a group can't be frozen. If the new agent fails

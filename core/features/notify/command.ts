@@ -22,10 +22,10 @@ import { folded } from "../../base/style.ts";
 export const notify: Command = {
   help: `baton notify test [RECEIVER] [-c FILE] [--json]
 
-Sends a test notification to RECEIVER, or to every receiver under notify in
-cluster.yaml, ignoring their severity and kinds filters. No agent is required.
-Run it on each server as the agent's user, because secrets and network access
-can differ between servers.
+Sends a test notification to RECEIVER, or to every receiver under \`notify\` in
+cluster.yaml, ignoring their \`severity\` and \`kinds\` filters. No agent is
+required. Run it on each server as the agent's user, because secrets and network
+access can differ between servers.
 
 ${CONFIG_HELP}
 ${JSON_HELP}
@@ -42,7 +42,10 @@ Exit status: 0 all receivers accepted the test, 1 any failed, 2 usage error.`,
     await trustFile(path);
     const config = await openConfig(path);
     if (config.notify.length === 0) {
-      throw new WorkError(`${path} has no notification receiver; add one under notify`, FAULT_CODES.notification);
+      throw new WorkError(
+        `${path} has no notification receiver; add one under the key notify`,
+        FAULT_CODES.notification,
+      );
     }
     const receivers = config.notify.filter((one) => name === undefined || one.name === name);
     if (receivers.length === 0) {

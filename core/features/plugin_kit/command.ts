@@ -38,8 +38,8 @@ test --conformance
        a program from you that inspects or breaks the environment (exit status
        0 means success), and are skipped without that program.
 list   lists the types that cluster.yaml can use: the built-in types, and the
-       drop-ins in the plugins/ directory next to it. --ocf adds the OCF agents
-       installed on this machine.
+       drop-in plugins in the plugins/ directory next to it. --ocf adds the OCF
+       agents installed on this machine.
 types  writes only the type declarations of the plugin API.
 
   --kind KIND        kind of the new plugin; default: monitor

@@ -76,7 +76,7 @@ async function watchdogFindings({ config: { watchdog }, os, bounded }: Preflight
   const missing = (message: string, remedy: string) =>
     (required ? broken : doubtful)(subject, FAULT_CODES.watchdog, message, remedy);
   const finding = device === null
-    ? missing(`${os.name} has no watchdog devices`, "remove watchdog from cluster.yaml")
+    ? missing(`${os.name} has no watchdog devices`, "remove the key `watchdog` from cluster.yaml")
     : await bounded(LOOK_MS, () => device.facts()).then(
       ({ identity, timeoutMs }) => fine(subject, `the device exists (${identity}, ${duration(timeoutMs)})`),
       (thrown) =>

@@ -93,7 +93,7 @@ function unclearFindings(news: PeerNews, server: string): Finding[] {
   if (why === undefined) return [];
   const remedy =
     "until this is fixed, its vote does not count, and in a cluster with a tie-breaker no server takes over its groups";
-  return [broken(server, FAULT_CODES.unclear, `packets arrive from this server but can't be used: ${why}`, remedy)];
+  return [broken(server, FAULT_CODES.unclear, `packets arrive from ${server} but can't be used: ${why}`, remedy)];
 }
 
 function pathFindings(news: PeerNews, server: string, answer: PeerAnswer | string): Finding[] {

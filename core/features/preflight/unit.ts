@@ -93,7 +93,7 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
     says(
       `KillMode=${kill}`,
       kill === "mixed"
-        ? "whenever the agent exits, systemd kills the background processes that start scripts have launched"
+        ? "whenever the agent exits, systemd kills the background processes launched by the groups' start scripts"
         : "stopping the agent also kills the stop scripts that it runs for its groups",
       "KillMode=process",
     );
@@ -126,8 +126,8 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   if (RESTARTS.includes(restart) && !prevents.split(/\s+/).includes(FINAL_ACTION)) {
     says(
       `Restart=${restart}`,
-      `after the final action stop-service (exit status ${FINAL_ACTION}) systemd restarts the agent immediately, ` +
-        "which causes a restart loop",
+      `when a recovery stops the agent on purpose (final action stop-service, exit status ${FINAL_ACTION}), ` +
+        "systemd restarts it immediately, which causes a restart loop",
       `RestartPreventExitStatus=${FINAL_ACTION}`,
     );
   }
@@ -142,7 +142,8 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   return wrong.length > 0 ? wrong : [
     fine(
       unit,
-      "systemd signals only the agent, gives it enough time to stop, and does not restart it after a final action",
+      "systemd signals only the agent, gives it enough time to stop, and does not restart it when a recovery " +
+        "has stopped it on purpose",
     ),
   ];
 }

@@ -127,6 +127,6 @@ async function pace({ folder }: Context): Promise<string> {
   const found = await measurePace([folder]);
   const seen = `a synced disk write took up to ${measured(found.writeMs)}, and timers fired up to ` +
     `${measured(found.lateMs)} late; this machine can sustain a detection time of ${duration(bornMs(found))} or more`;
-  expect(bornMs(found) <= STANDARD_MS, `${seen}, so it is too slow for timing: standard`);
+  expect(bornMs(found) <= STANDARD_MS, `${seen}, so it is too slow for the setting \`timing: standard\``);
   return seen;
 }

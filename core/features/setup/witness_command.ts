@@ -77,7 +77,7 @@ function refuseNeedless({ witness, servers }: ClusterConfig, path: string): void
   if (servers.length % 2 === 1) {
     throw new WorkError(
       `${path} has ${servers.length} servers: an odd number of votes can't tie, so a witness adds nothing; ` +
-        "remove the entries under quorum instead",
+        "remove the entries under the key quorum instead",
       FAULT_CODES.output,
     );
   }

@@ -136,9 +136,11 @@ export async function simulated(
 function releaseLines(config: ClusterConfig, questions: readonly Question[]): string[] {
   if (!questions.some(({ faults }) => faults.some(({ fault }) => fault.kind === "kill"))) return [];
   const lines = config.groups.flatMap((group) => describeRelease(config, group) ?? []);
-  return lines.length === 0
-    ? []
-    : ["", "After an agent is killed, the simulation always assumes the longer wait before a failover.", ...lines];
+  return lines.length === 0 ? [] : [
+    "",
+    "When an agent is killed, the simulation always assumes the longest wait before a standby takes over.",
+    ...lines,
+  ];
 }
 
 async function reportsOf(questions: readonly Question[], made: Set<string> | undefined): Promise<Report[]> {

@@ -118,7 +118,7 @@ function faultsOf(option: string, value: string, config: ClusterConfig): Fault[]
       }
       return [{ kind: "witness-outage" }];
     case "fence-fails":
-      if (!config.fence) throw new UsageError("--fence-fails: cluster.yaml has no fence");
+      if (!config.fence) throw new UsageError("--fence-fails: cluster.yaml has no `fence` key");
       return [{ kind: "fence-fails" }];
     case "monitor":
       return [monitorOf(value, config, server)];

@@ -133,7 +133,7 @@ function actionText({ kind, cause, server, resource, failure, reason }: Phase, {
         ? `${server} failed to stop ${resource}.${failed}`
         : `${server} stopped ${resource}${cause === "restart" ? " to restart it" : ""}.`;
     case "emergency-stop":
-      if (reason?.kind === "paused") return `${server} paused ${group}.`;
+      if (reason?.kind === "paused") return `${server} paused the processes of ${group} (self-fencing).`;
       if (reason?.kind === "pause-ended") return sentenceOf(reason);
       return failed
         ? `${server} could not stop all of ${group} during self-fencing.${failed}`

@@ -14,7 +14,7 @@ export function fileText(plan: InitPlan): string {
     quorum(plan),
     `groups:
   ${plan.group}: # may run on any server; ${plan.servers[0]!.name} is preferred
-    # stopTime: 30s # only for resources that can't be paused: scripts, containers, kernel and Windows services
+    # stopTime: 30s # time to stop after quorum loss; only for scripts, containers, kernel and Windows services
     resources: # started in this order, stopped in reverse order
       # Add your service here, before the address, so that clients can't connect until the service is up:
       # app1:

@@ -53,7 +53,7 @@ export function secondServer(question: Question): Remedy {
 
 /** Adds a fence. */
 export function fence(question: Question, wait: "auto" | "always"): Remedy {
-  const label = wait === "auto" ? "with fencing" : "with fencing and wait: always";
+  const label = wait === "auto" ? "with fencing" : "with fencing and fence.wait: always";
   return { label, question: withSpec(question, { fence: { wait } }) };
 }
 

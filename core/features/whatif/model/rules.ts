@@ -187,7 +187,8 @@ const excluded: Rule = (question, _outcome, group) => {
   return {
     keyPath: ["exclusions", rule, "kind"],
     near: ["exclusions", rule],
-    text: "an absolute exclusion keeps the group down when no other server is available for it",
+    text: "an exclusion rule with `kind: absolute` forbids the group to share a server with certain other groups, " +
+      "and no other server is available",
     remedies: [remedies.normalExclusion(question, rule)],
   };
 };
@@ -200,7 +201,7 @@ const unwell: Rule = (question, _outcome, group) => {
     ...keyOf(group, "healthy"),
     text: `the monitor ${monitor} is failing on every remaining server`,
     remedies: [
-      remedies.group(question, group.group, "with otherwise: any", { healthy: { ...healthy, otherwise: "any" } }),
+      remedies.group(question, group.group, "with `otherwise: any`", { healthy: { ...healthy, otherwise: "any" } }),
     ],
   };
 };
@@ -303,7 +304,7 @@ function soundVotes(question: Question): Remedy[] {
     question: remedies.withSpec(remedy.question, { fence: { wait: "auto" } }),
   });
   const sound = spec.witness || spec.servers.length % 2 === 1;
-  if (sound) return spec.fence?.wait === "always" ? [auto({ label: "with wait: auto", question })] : [];
+  if (sound) return spec.fence?.wait === "always" ? [auto({ label: "with fence.wait: auto", question })] : [];
   return [auto(remedies.witness(question)), auto(remedies.anotherServer(question))];
 }
 

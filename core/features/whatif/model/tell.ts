@@ -62,7 +62,11 @@ export function afterText({ after }: GroupOutcome): string {
 export function twoText(two: TwoCarriers | null): string {
   if (two === null) return "never";
   const how = two.untilMs === null ? `from ${measured(two.fromMs)} to the end` : `for ${measured(two.totalMs)}`;
-  const why = two.why === "standstill" ? `one server stalled for ${measured(two.stillMs)} of that time` : two.why;
+  const why = two.why === "standstill"
+    ? `one server stalled for ${measured(two.stillMs)} of that time`
+    : two.why === "weak vote"
+    ? "both sides got the tie-breaker's vote"
+    : "cause unknown";
   return `${how} (${why})`;
 }
 
