@@ -32,7 +32,7 @@ const dynamodb: WitnessPlugin<DynamodbOptions> = {
       type: "string",
       default: "id",
       description: "name of the partition key of the table",
-      pattern: { test: /^(?!(?:version|record)$).{1,255}$/, expected: "a name other than version and record" },
+      pattern: { test: /^(?!(?:version|record)$).{1,255}$/, expected: "a name other than `version` and `record`" },
     },
     region: REGION,
     endpoint: endpointOption("a DynamoDB-compatible store outside AWS"),

@@ -66,7 +66,7 @@ async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promi
         symptom: "no-credentials",
         uncertain: true,
         cause: error,
-        remedy: "fix the credential source in the message (a profile, token file or SSO login), or remove it and " +
+        remedy: "fix the profile, token file or SSO login that provides the credentials, or remove it and " +
           "attach an IAM role",
       },
     );

@@ -19,7 +19,7 @@ export function requireFence(call: AwsCall, fence: boolean): void {
   if (fence) return;
   throw new Fault(
     FAULT_CODES.internal,
-    `${call.action} of ${call.subject} was not sent: only a fence may stop instances`,
+    `${call.action} of ${call.subject} was not sent: only a fence plugin may stop instances`,
     {
       symptom: "baton-failed",
       remedy: "stop the server with a fence plugin, or manually",

@@ -58,7 +58,8 @@ export function withIds(options: Options, all: readonly OwnInterface[], addresse
     const listed = choices.map((one) => `${one[key]} (${one.privateIps[0]})`).join(" or ");
     throw new Fault(
       FAULT_CODES.requestFailed,
-      `${option} is not set in cluster.yaml, and ${listed ? `could be ${listed}` : "no EC2 interface was found"}`,
+      `the option ${option} is not set in cluster.yaml, and ` +
+        (listed ? `Baton can't tell whether to use ${listed}` : "no EC2 interface was found"),
       { symptom: "interface-elsewhere", remedy: `set ${option} for this server under \`individually\`` },
     );
   };

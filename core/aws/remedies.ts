@@ -23,7 +23,7 @@ export function remedyOf(failure: AwsFailure, call: AwsCall): string {
       if (failure.code === "RouteAlreadyExists") return "replace the existing route instead of creating one";
       return /no route defined/i.test(failure.message)
         ? "create this route manually once, or set createRoute: true"
-        : `correct ${call.subject} in the configuration`;
+        : `correct the values of this request (${call.subject}) in the configuration`;
     case "refused":
       return refusedRemedy(failure, call);
     case "limit":
@@ -31,14 +31,15 @@ export function remedyOf(failure: AwsFailure, call: AwsCall): string {
     case "taken":
       return takenRemedy(failure, call);
     case "foreign":
-      return `find out what owns ${call.subject} (such as a NAT gateway, a load balancer or another account) and ` +
-        "release it there first, or specify a different one in cluster.yaml";
+      return `a resource in this request (${call.subject}) has another owner, such as a NAT gateway, a load ` +
+        "balancer or another account: release it there first, or specify a different one in cluster.yaml";
     case "detached":
       return failure.code === "Gateway.NotAttached"
         ? "attach an internet gateway to the VPC of the network interface: an Elastic IP requires one"
-        : `create the attachment that AWS reports as missing for ${call.subject}`;
+        : `create the attachment that AWS reports as missing for this request (${call.subject})`;
     case "passing":
-      return `Baton retries until the timeout; if the failure persists, check the state of ${call.subject}`;
+      return "Baton retries until the timeout; if the failure persists, check the state of the resources in this " +
+        `request (${call.subject})`;
     case "denied":
       return `allow the action ${allowed(call)} in the IAM policy of this server's role or user`;
     case "credentials":
@@ -80,10 +81,10 @@ function refusedRemedy({ code, message }: AwsFailure, call: AwsCall): string {
     return `disable stop protection on ${call.subject} (the attribute disableApiStop)`;
   }
   if (code === "UnsupportedOperation" || code === "Unsupported") {
-    return `${call.subject} does not support ${call.action}: use another resource type or instance type (see the ` +
-      "AWS error message)";
+    return `a resource in this request (${call.subject}) does not support ${call.action}: use another resource ` +
+      "type or instance type (see the AWS error message)";
   }
-  return `find out why ${call.subject} does not allow ${call.action} in its current state`;
+  return `check the resources in this request (${call.subject}): their current state does not allow ${call.action}`;
 }
 
 function limitRemedy({ code }: AwsFailure, call: AwsCall): string {
@@ -101,10 +102,11 @@ function limitRemedy({ code }: AwsFailure, call: AwsCall): string {
 function takenRemedy({ code }: AwsFailure, call: AwsCall): string {
   if (code === "InvalidAddress.Locked") return "ask AWS to unlock the Elastic IP, or use another one";
   if (/AlreadyAssociated$/.test(code)) {
-    return `find out what uses ${call.subject}: the private address has another Elastic IP, or the Elastic IP is ` +
-      "in use; set a different privateIp for each aws-eip resource";
+    return `check the requested association (${call.subject}): either the private address has another Elastic IP, ` +
+      "or the Elastic IP is in use elsewhere; set a different privateIp for each aws-eip resource";
   }
-  return `find out what uses ${call.subject} and release it there, or specify a different one in cluster.yaml`;
+  return `a resource in this request (${call.subject}) is already in use: find out where and release it there, or ` +
+    "specify a different one in cluster.yaml";
 }
 
 function credentialsRemedy({ code }: AwsFailure, call: AwsCall): string {

@@ -41,7 +41,7 @@ const awsDns: MonitorPlugin<AwsDnsMonitorOptions> = {
     },
     nameServer: {
       type: "endpoint",
-      description: "name server to query if resolve is set, such as 10.0.0.2:53; default: this server's resolver",
+      description: "name server to query if `resolve` is set, such as 10.0.0.2:53; default: this server's resolver",
     },
   },
   // An account may send Route 53 five requests a second in total, so this checks no more often.

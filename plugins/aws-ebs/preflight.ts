@@ -60,8 +60,8 @@ async function keyFinding(context: PreflightContext<AwsEbsOptions>, volume: stri
       context.name,
       FAULT_CODES.requestFailed,
       `this server may be unable to attach ${volume}, which is encrypted: ${(thrown as Error).message}`,
-      `if ${arn} is a customer managed key, add it to aws.kmsKeys, then give the IAM role the policy that baton ` +
-        "iam-policy prints",
+      `if ${arn} is a customer managed key, add it to aws.kmsKeys, then give the IAM role the policy that ` +
+        "`baton iam-policy` prints",
     );
   }
 }

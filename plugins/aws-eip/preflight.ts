@@ -122,7 +122,7 @@ async function publicFinding(context: PreflightContext<AwsEipOptions>, eni: Insp
   if (eni.allocationId === options.allocation) {
     return fine(
       name,
-      `${eni.id} reaches the EC2 API through the Elastic IP; access without it can be checked only ` +
+      `${eni.id} reaches the EC2 API through the Elastic IP; access without that address can be checked only ` +
         "while this server is a standby",
     );
   }

@@ -111,7 +111,7 @@ function replaced({ id, name }: InstanceState, target: string): Verdict {
     symptom: "not-stoppable",
     message:
       `${id} (server ${target}) is ${name} and will never run again; if a new instance has replaced it, update the ` +
-      `option instance for ${target} in cluster.yaml`,
+      `option \`instance\` for ${target} in cluster.yaml`,
   };
 }
 

@@ -31,7 +31,7 @@ export async function checkIdentity(context: FenceContext<AwsStopOptions>): Prom
       `${server} and ${target} are configured with the same instance ${options.instance}`,
       {
         symptom: "not-stoppable",
-        remedy: "set a different instance for each server under individually",
+        remedy: "set a different `instance` for each server under the key `individually`",
       },
     );
   }
@@ -47,7 +47,7 @@ export async function checkIdentity(context: FenceContext<AwsStopOptions>): Prom
   throw new Fault(
     FAULT_CODES.requestFailed,
     `this server runs on ${actual}, not on ${options.instance}, which is configured for ${server}`,
-    { symptom: "not-stoppable", remedy: `set the option instance to ${actual} for ${server}` },
+    { symptom: "not-stoppable", remedy: `set the option \`instance\` to ${actual} for ${server}` },
   );
 }
 
@@ -59,9 +59,8 @@ export function unknownInstance(instance: string, server: string): Fault {
       "is off",
     {
       symptom: "not-stoppable",
-      remedy:
-        `correct aws.region or the option instance for ${server}; if the instance was terminated more than an hour ` +
-        `ago, verify that and run: baton confirm-stopped ${server}`,
+      remedy: `correct aws.region or the option \`instance\` for ${server}; if the instance was terminated more than ` +
+        `an hour ago, verify that and run: baton confirm-stopped ${server}`,
     },
   );
 }

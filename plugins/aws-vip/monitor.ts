@@ -111,7 +111,7 @@ async function checkLost(context: PluginContext<AwsVipOptions>, tables: readonly
   if (lost.length === 0) return normal(`${tables.length} route table(s) point to ${eni}`);
   const message = `the route for the VIP ${ip} is missing from ${lost.join(", ")}, so clients in those subnets can't ` +
     `reach the VIP; add the route with the target ${eni}, or, if it was removed on purpose, list the remaining ` +
-    "route tables in the option tables";
+    "route tables in the option `tables`";
   return { status: "warning", code: FAULT_CODES.routeChanged, symptom: "route-gone", message };
 }
 

@@ -172,7 +172,8 @@ function gatewayFinding(name: string, { id, gatewayIds }: InspectedTable, block:
     name,
     FAULT_CODES.requestFailed,
     `${id} routes traffic that enters through ${gatewayIds.join(", ")}, and EC2 accepts no route for ${block} there`,
-    `remove ${id} from the option tables; traffic from a gateway reaches the VIP through the subnets' route tables`,
+    `remove ${id} from the option \`tables\`; traffic from a gateway reaches the VIP through the subnets' ` +
+      "route tables",
   );
 }
 

@@ -43,8 +43,8 @@ export function tableProblems(route: Pick<VipRoute, "tables" | "assumeRole">): s
   const named = tableSets(route).flatMap(({ tables = [] }) => tables);
   const twice = new Set(named.filter((id, index) => named.indexOf(id) !== index));
   return [...twice].map((id) =>
-    `${id} is listed more than once under tables or assumeRole; list each route table once, for the account that ` +
-    "owns it"
+    `${id} is listed more than once under \`tables\` or \`assumeRole\`; list each route table once, for the account ` +
+    "that owns it"
   );
 }
 

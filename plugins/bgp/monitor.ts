@@ -41,8 +41,8 @@ const bgp: MonitorPlugin<AnnouncementOptions> = {
           return { ...installed, message: `${announced}; ${installed.message}` };
         }
         const message =
-          `BFD with ${unwatched.join(", ")} is not up, so its route would not be withdrawn promptly if this server ` +
-          "failed; enable BFD on the peer, and allow UDP ports 3784 and 4784";
+          `BFD with ${unwatched.join(", ")} is not up, so the route to this server would not be withdrawn promptly ` +
+          "if this server failed; enable BFD on the peer, and allow UDP ports 3784 and 4784";
         return { status: "warning", code: FAULT_CODES.bgp, symptom: "session-down", message };
       }
       const status = peers.length === 0 ? "error" : "warning";

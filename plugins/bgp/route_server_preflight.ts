@@ -90,7 +90,7 @@ function noEndpoint(context: Context, { id, endpoints }: RouteServer, ip: string
     `${id} has no available endpoint with the address ${ip}`,
     others === ""
       ? "create a route server endpoint in the subnet of this server"
-      : `set peers to one or more of ${others}`,
+      : `set \`peers\` to one or more of ${others}`,
   );
 }
 
@@ -98,7 +98,7 @@ function noPeer(context: Context, { id, ip }: Endpoint): Finding {
   const { source, asn, bfd } = context.options;
   return error(
     context,
-    `the endpoint ${id} (${ip}) has no available peer with ${source ?? "an address of this server"}`,
+    `the endpoint ${id} (${ip}) has no available BGP peer for ${source ?? "an address of this server"}`,
     `aws ec2 create-route-server-peer --route-server-endpoint-id ${id} --peer-address ${source ?? "ADDRESS"} ` +
       `--bgp-options PeerAsn=${asn},PeerLivenessDetection=${bfd ? "bfd" : "bgp-keepalive"}`,
   );
@@ -154,7 +154,7 @@ function wayFindings(
       `aws ec2 modify-network-interface-attribute --network-interface-id ${eni.id} --no-source-dest-check`,
     ),
     source === undefined && eni.subnetId !== endpoint.subnetId &&
-    error(context, `${endpoint.ip} is not in the subnet of this server`, `set source to ${ip} for ${server}`),
+    error(context, `${endpoint.ip} is not in the subnet of this server`, `set \`source\` to ${ip} for ${server}`),
   ].filter((finding) => finding !== false);
 }
 

@@ -67,7 +67,7 @@ export function refusal(where: string, what: string, { status, text }: EtcdAnswe
     });
   }
   if (code === GRPC.failedPrecondition && /authentication is not enabled/.test(message ?? "")) {
-    return fault("remove user and passwordFile, or enable authentication in etcd", false);
+    return fault("remove the options user and passwordFile, or enable authentication in etcd", false);
   }
   if (code === GRPC.exhausted) {
     return fault("check whether etcd's storage is full (etcdctl alarm list), and whether etcd is overloaded", true);

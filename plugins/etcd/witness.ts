@@ -39,7 +39,7 @@ const etcd: WitnessPlugin<EtcdOptions> = {
     caFile: { type: "path", description: "PEM file with the CA certificate that signed etcd's server certificates" },
     certFile: {
       type: "path",
-      description: "PEM file with a client certificate; etcd permissions still require the option user",
+      description: "PEM file with a client certificate; etcd permissions still require the option `user`",
     },
     keyFile: { type: "path", description: "PEM file with the private key of certFile" },
   },

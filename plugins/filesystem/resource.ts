@@ -285,7 +285,7 @@ function occupied(path: string, { device, fsType }: Mount): Fault {
 function elsewhere(path: string): Fault {
   return new Fault(FAULT_CODES.fileSystem, `the mount succeeded, but nothing is mounted at ${path}`, {
     symptom: "mount-failed",
-    remedy: `set path to the real path without symbolic links, as shown by: readlink -f ${path}`,
+    remedy: `set \`path\` to the real path without symbolic links, as shown by: readlink -f ${path}`,
   });
 }
 

@@ -192,7 +192,7 @@ async function probe(context: ActivateContext<FloatingIpOptions>, nic: string): 
   const owner = await os.whoHas(nic, options.ip, options.probe, signal);
   if (owner === null) return;
   const taken = `another machine on the network of ${nic} already uses ${options.ip} (MAC address ${owner})`;
-  if (options.force) return log.warn(`${taken}; force is set, so Baton adds the address anyway`);
+  if (options.force) return log.warn(`${taken}; the option \`force\` is set, so Baton adds the address anyway`);
   throw new Fault(FAULT_CODES.addressTaken, taken, {
     symptom: "address-taken",
     remedy: `remove ${options.ip} from that machine, or choose another address`,

@@ -21,7 +21,7 @@ const http: MonitorPlugin<HttpOptions> = {
       min: 201,
       max: 600,
       description:
-        "accept every HTTP status from 200 up to but not including this value; an alternative to the option status",
+        "accept every HTTP status from 200 up to but not including this value; an alternative to the option `status`",
     },
     contains: { type: "string", description: "text that must be in the first 64 KiB of the response body" },
   },

@@ -89,8 +89,8 @@ export function databaseMonitor(database: Database): MonitorPlugin<DatabaseOptio
   return {
     kind: "monitor",
     description:
-      `Checks that ${database.name} accepts connections. If user is set, the check also logs in, runs a query and ` +
-      "can verify the replication role.",
+      `Checks that ${database.name} accepts connections. If \`user\` is set, the check also logs in, runs a query ` +
+      "and can verify the replication role.",
     options: {
       host: {
         type: "string",
@@ -143,7 +143,7 @@ function validate(options: DatabaseOptions): string[] {
   const { user, caFile, tls = "verify" } = options;
   const problems = (["password", "database", "query", "role"] as const)
     .filter((name) => user === undefined && options[name] !== undefined)
-    .map((name) => `${name}: requires a login; set user, or remove ${name}`);
+    .map((name) => `${name}: requires a login; set \`user\`, or remove \`${name}\``);
   if (caFile !== undefined && tls !== "verify") {
     problems.push("caFile: has no effect in this tls mode; set tls to verify, or remove caFile");
   }

@@ -133,7 +133,7 @@ function compare(eni: Located, instance: { id: string } | { thrown: unknown }, s
   return {
     here: false,
     said: `${eni.id} is ${attached}, but ${server} runs on ${instance.id}`,
-    remedy: `under individually, set eni for ${server} to the network interface of ${instance.id}`,
+    remedy: `under the key \`individually\`, set \`eni\` for ${server} to the network interface of ${instance.id}`,
   };
 }
 

@@ -74,7 +74,8 @@ function saidOf(state: MirrorState): [MirrorStatus, string] {
   if (state.suspended.length > 0) {
     return [
       "abnormal",
-      "the other server is unreachable; writes are blocked until a majority has recorded its replica as outdated",
+      "the other server is unreachable; writes are blocked until a majority of the cluster has recorded that " +
+      "server's replica as outdated",
     ];
   }
   if (peer.connection !== "Connected") {

@@ -61,12 +61,12 @@ const mirror: MonitorPlugin<MirrorOptions> = {
       const text = await procText({ ...context, name });
       const waitedMs = Math.max(...minorsOf(state).map((minor) => stuckMs(memory, minor, text, performance.now())));
       if (waitedMs >= STUCK_MS) {
-        const message = `abnormal (local ${own}, peer ${other}): a write has been stuck in DRBD for more than ` +
-          `${duration(STUCK_MS)}, so the process that issued it hangs; reboot this server`;
+        const message = `abnormal (local replica ${own}, peer replica ${other}): a write has been stuck in DRBD ` +
+          `for more than ${duration(STUCK_MS)}, so the process that issued it hangs; reboot this server`;
         return { status: "error", code: FAULT_CODES.mirror, symptom: "write-stuck", message, measurements };
       }
     }
-    const said = `${status} (local ${own}, peer ${other}): ${message}` +
+    const said = `${status} (local replica ${own}, peer replica ${other}): ${message}` +
       (stalled
         ? `; the resynchronization has made no progress for more than ${duration(STALLED_MS)}; check both ` +
           "disks and the network"

@@ -114,7 +114,7 @@ export const MIRROR_DISK_OPTIONS: OptionSpecs = {
     default: "sync",
     description:
       "sync acknowledges a write when both servers have it; async acknowledges it when the active server has it, so " +
-      "after a crash an operator must discard the last writes",
+      "after a crash an operator must accept the loss of unreplicated writes before the group fails over",
   },
   initialCopy: {
     type: "boolean",

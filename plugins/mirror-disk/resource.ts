@@ -44,7 +44,9 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
       const { device, mountPoint } = volume.options;
       const at = await systemOf(context).mountedAt(volume);
       if (state?.role !== "Primary" || (at !== mountPoint && !isRaw(volume.options))) {
-        const is = `DRBD is ${state?.role ?? "not running"}, and the mount point is ${at ?? "none"}`;
+        const is = `DRBD is ${state?.role ?? "not running"}, and the device is ${
+          at ? `mounted on ${at}` : "not mounted"
+        }`;
         const message = `the mirror ${context.name} is not in use on this server: ${is}`;
         return { status: "error", code: FAULT_CODES.mirror, symptom: "not-on-server", message };
       }
@@ -99,7 +101,7 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
       wrong(
         `${each.name} has no interconnect address number ${options.interconnect}, which the mirror is configured to ` +
           "use",
-        "correct the option interconnect, or add another address for that server under servers",
+        "correct the option `interconnect`, or add another address for that server under the key `servers`",
       );
     }
     if (findings.length > 0) return findings;

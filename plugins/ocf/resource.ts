@@ -38,7 +38,8 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
     claims: ocfClaims(agent),
     ...actions.has("promote") && {
       caveat: `Baton starts and stops ${agent.name}, but never promotes it, so a read-only replica would count as ` +
-        "serving. Use it only with shared or mirrored data; for replication, see the recipes redis and patroni",
+        "a working service. Use this OCF agent only with shared or mirrored data; for replication, see the recipes " +
+        "redis and patroni",
     },
     defaults: {
       activateTimeoutMs: actions.get("start")?.timeoutMs ?? 20_000,

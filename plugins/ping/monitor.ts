@@ -8,7 +8,7 @@ import { pingAny, type PingOptions } from "./probe.ts";
 
 const ip: MonitorPlugin<PingOptions> = {
   kind: "monitor",
-  description: "Pings IP addresses. Reports an error if none of them responds or, with need: all, if any of them " +
+  description: "Pings IP addresses. Reports an error if none of them responds or, with `need: all`, if any of them " +
     "does not respond.",
   options: {
     addresses: { type: "addresses", required: true, description: "IP addresses to ping" },

@@ -39,7 +39,7 @@ function typeWith(file: string, source: string, own: readonly string[]): ScriptT
   return {
     kind: "monitor",
     description:
-      "Runs a drop-in script, and passes each option NAME to it as the environment variable BATON_OPTION_NAME.",
+      "Runs a drop-in plugin script, and passes each option NAME to it as the environment variable BATON_OPTION_NAME.",
     options: { ...STATUS_OPTIONS, ...Object.fromEntries(own.map((name) => [name, specOf(name)])) },
     defaults: script.defaults!,
     origin: { file },
@@ -76,7 +76,7 @@ async function commandFor(file: string): Promise<string[]> {
   const source = await Deno.readTextFile(file).catch((error: Error) => {
     throw unusable(
       `${file} can't be read: ${error.message}`,
-      "restore the file, or run baton reload on another server",
+      "restore the file, or run `baton reload` on a server that still has it",
     );
   });
   const open = await exposed(file);

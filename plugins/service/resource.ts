@@ -25,8 +25,8 @@ const service: ResourcePlugin<ServiceOptions> = {
       min: 0,
       max: 86_400_000,
       default: "60s",
-      description: "how long Baton waits for a service restart or package upgrade that it did not initiate before it " +
-        "starts recovery; 0s disables the wait",
+      description: "how long Baton delays recovery while the service is being restarted or upgraded from outside " +
+        "Baton; 0s disables the wait",
     },
   },
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },

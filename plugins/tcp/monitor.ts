@@ -10,7 +10,7 @@ import { tcpOptions, tcpProbe } from "./probe.ts";
 const tcp: MonitorPlugin<ExchangeOptions> = {
   kind: "monitor",
   description: "Connects to a TCP port. Reports an error if the connection is refused or times out. To detect a hung " +
-    "service, also set the option expect.",
+    "service, also set the option `expect`.",
   options: {
     ...tcpOptions("the server to connect to", "5s"),
     send: { type: "string", secret: true, description: "text to send after connecting, including any line ending" },
@@ -27,10 +27,10 @@ const tcp: MonitorPlugin<ExchangeOptions> = {
   defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "always" },
   validate({ send, sendHex, expect }): string[] {
     if (send !== undefined && sendHex !== undefined) {
-      return ["sendHex: can't be combined with send; set only one of them"];
+      return ["sendHex: can't be combined with `send`; set only one of them"];
     }
     if ((send ?? sendHex) === undefined || expect !== undefined) return [];
-    return ["expect: is required with send or sendHex, because sending succeeds even if the service hangs"];
+    return ["expect: is required with `send` or `sendHex`, because sending succeeds even if the service hangs"];
   },
   check(context) {
     const { expect } = context.options;

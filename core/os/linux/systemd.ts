@@ -188,7 +188,9 @@ export class Systemd implements ServiceControl {
     this.#recent.delete(service);
     await this.#updateFences(service, before, signal, "starting");
     signal.throwIfAborted();
-    if (this.#isFenced(service)) throw new Error(`the service ${service} was fenced during its start`);
+    if (this.#isFenced(service)) {
+      throw new Error(`the service ${service} was paused or killed by self-fencing during its start`);
+    }
     if (killFenced(before).length > 0) {
       await this.stopService(service, signal);
       return await this.startService(service, signal);

@@ -76,7 +76,7 @@ async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | u
     const onlyGroups = unit.ConsistsOf.length > 0 && unit.ExecStop + unit.ExecStopPost === "";
     if (unit.RemainAfterExit === "yes" && !onlyGroups) return "stays active without a process of its own";
     if (unit.PAMName !== "" || programs.some((name) => LOGIN_PROGRAMS.includes(name))) {
-      return "may open a login session";
+      return "might start processes in a login session, outside its cgroup";
     }
   }
   if (Number(unit.MainPID) > 0 && !pids.includes(Number(unit.MainPID))) {

@@ -158,7 +158,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
     if (partition === undefined || await files.stat(partition) !== null) continue;
     found.push([
       `the partition ${partition} does not exist on this server`,
-      "correct dataPartition, or this server's value for it under individually",
+      "correct dataPartition, or this server's value for it under the key `individually`",
     ]);
   }
   const volumes = isRaw(options) ? [] : volumesIn(options);
@@ -192,7 +192,7 @@ if IFS= read -r first 2>/dev/null <"$file" && [ "$first" = '${WRITTEN_BY_BATON}'
   grep -qF "'$folder/${HANDLER_FILE}'" "$file"; then
   case $(drbdsetup events2 --now "$name") in
     *"resource name:$name role:Primary"*)
-      echo "this server uses its data" >&2
+      echo "this server is still using the mirror's data" >&2
       exit 1
       ;;
     *"resource name:$name "*) drbdsetup down "$name" || exit ;;

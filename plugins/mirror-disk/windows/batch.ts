@@ -17,7 +17,7 @@ export const GO_ON = 204;
 export function handlerIn(folder: string): string {
   if (/^[a-z]:[\w\\.~-]+$/i.test(folder)) return `${folder}\\${HANDLER_BATCH}`.replaceAll("\\", "\\\\");
   throw new RangeError(
-    `WinDRBD can't start a program in ${folder}: set the key state to a path that contains only ` +
+    `WinDRBD can't start a program in ${folder}: set the key \`state\` to a path that contains only ` +
       "letters, digits and ._-",
   );
 }

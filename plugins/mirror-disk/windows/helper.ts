@@ -69,7 +69,7 @@ async function remove(parts: HelperParts, path: string): Promise<void> {
   // Another agent on this server may have a mirror of the same name.
   if (!isOurs(text) || !text.includes(`"${join(folder, HANDLER_BATCH)} `)) return;
   const state = await readState(parts);
-  if (state?.role === "Primary") throw new Error("this server uses its data");
+  if (state?.role === "Primary") throw new Error("this server is still using the mirror's data");
   if (state !== undefined) {
     const { stderr } = await exec(["drbdsetup", "down", name]);
     if (await readState(parts) !== undefined) throw new Error(`DRBD is still running the mirror: ${stderr.trim()}`);
