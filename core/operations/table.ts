@@ -229,7 +229,7 @@ start, stop or move the group.`,
     id: "discardData",
     summary: "discard the writes that exist only on one server's replica",
     description: "For mirrored data, when no server may run the group because another server may have newer data. " +
-      "The server that handles this request may then start the group once with its own replica.",
+      "The server that handles this request is then allowed one start of the group with its own replica.",
     fields: { group, server: server("the server whose writes are discarded") },
     dryRun: false,
     request: ({ group, server }, by) => ({ op: "discard", group, server, by }),
@@ -370,7 +370,8 @@ Time during which no agent is running does not count towards --for.`,
   "fail": operation({
     id: "failMonitor",
     summary: "force a monitor to fail, to test its recovery",
-    description: "Every check of the monitor counts as failed until `clear`. The recovery that follows is real.",
+    description: "Every check of the monitor counts as failed until the operation `clear`. " +
+      "The recovery that follows is real.",
     fields: { monitor },
     dryRun: false,
     request: ({ monitor }, by) => ({ op: "fail-monitor", monitor, clear: false, by }),

@@ -6,13 +6,15 @@ import { list, type Wording } from "./words.ts";
 
 /** The clauses. */
 export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
-  "blocked": ({ group, server }) => `${group} is blocked on ${server}, where a new resource failed to stop`,
-  "unblocked": () => "the group is no longer blocked",
-  "is-blocked": ({ group, server }) => `${group} is blocked on ${server}. Run baton status for the next steps.`,
+  "blocked": ({ group, server }) =>
+    `${group} is blocked on ${server}, where a resource that has never been online failed to stop`,
+  "unblocked": () => "the group is no longer blocked by a failed stop",
+  "is-blocked": ({ group, server }) =>
+    `${group} is blocked on ${server}, because a resource failed to stop there. Run baton status for the next steps.`,
   "not-blocked": ({ group }) => `${group} is not blocked.`,
   "block-unconfirmed": ({ group }) =>
-    `Too few servers have recorded that ${group} is blocked. Start the other servers, or fix the stop command and ` +
-    `run: baton stop ${group}`,
+    `Too few servers have recorded that ${group} is blocked by a failed stop. Start the other servers, or fix ` +
+    `the stop command and run: baton stop ${group}`,
 };
 
 /** Returns the sentences of the journal. */
@@ -21,7 +23,8 @@ export function failedStopSentences(
 ): Wording<Omit<FailedStopHappenings<Why>, "operator-unblocks">> {
   return {
     "blocked": ({ group, me, why }) =>
-      `${group} is blocked on ${me}: ${clause(why)}. The machine stays on, because the resource has never been online.`,
+      `${group} is blocked on ${me}: ${clause(why)}. ` +
+      "The machine is not shut down or rebooted, because the resource has never been online.",
     "unblocked": ({ group }) => `${group} is no longer blocked.`,
     "stop-killed": ({ resource, afterMs }) => `${resource} did not stop within ${measured(afterMs)}, and was killed.`,
     "evacuating": ({ groups, action, withinMs }) =>

@@ -23,7 +23,7 @@ const DOWN: Readonly<Record<DownWhy, string>> = {
   timing: "while a server runs Baton 0.1.0, the timing can change only when no group is active: " +
     "the leases of one configuration are not safe with the detection time of the other",
   "no-witness": "a server that still counts the removed witness could reach quorum by itself",
-  regrouped: "another group may inherit one of their resources",
+  regrouped: "the change may move a resource from one group to another",
   witness: "with two witnesses at the same time, each could vote for a different server",
 };
 
@@ -35,7 +35,7 @@ export function downText(why: DownWhy): string {
 const BEFORE = {
   unheard: "is unreachable",
   behind: "is not running the new configuration yet",
-  "without-vote": "does not have its vote back yet",
+  "without-vote": "has not regained the vote that it transferred to another server",
 } as const;
 
 const WAITS: Wording<FileWaits> = {
@@ -54,13 +54,14 @@ const WAITS: Wording<FileWaits> = {
   "stops": ({ groups }) => `the agent is stopping ${list(groups)} for a restart with the new configuration`,
   "stop-elsewhere": ({ groups }) => `the set of votes changes, so the agent is waiting for ${list(groups)} to stop`,
   "leaver-carries": ({ server }) => `a group is still running on ${server}, which the new configuration removes`,
-  "newcomers": ({ servers }) => `the groups need the vote of ${list(servers)}: start Baton there`,
+  "newcomers": ({ servers }) =>
+    `with the new configuration, the running groups need the vote of ${list(servers)}: start Baton there`,
   "restarts": () => "the agent is restarting",
   "fetches": ({ server, generation }) => `the agent is fetching configuration generation ${generation} from ${server}`,
   "changed-by-hand": ({ path, message }) =>
     message === undefined
       ? `${path} was edited, and the cluster runs the committed configuration until you run \`baton reload\``
-      : `the edited file can't be used, so the agent runs the committed configuration: ${message}`,
+      : `the edited cluster.yaml can't be used, so the agent runs the committed configuration: ${message}`,
   "presented": ({ path, servers, message }) =>
     `the agent has started with an edited ${path}, and runs the committed configuration ${
       message !== undefined
@@ -69,7 +70,8 @@ const WAITS: Wording<FileWaits> = {
         ? `until ${list(servers)} ${servers.length === 1 ? "starts" : "start"} with the same file`
         : "until all servers have committed the change"
     }`,
-  "drop-ins-unusable": ({ message }) => `a drop-in can't be used, so the agent keeps its committed version: ${message}`,
+  "drop-ins-unusable": ({ message }) =>
+    `a drop-in plugin can't be used, so the agent keeps the plugin's committed version: ${message}`,
   "failed": ({ message }) => message,
   "rejected": ({ failure, rollback }) =>
     `the agent can't start here with the new configuration (${startFailureText(failure)}); ` +
@@ -133,7 +135,7 @@ const OBSTACLES: Wording<FileObstacles> = {
   "later-file": ({ generation, servers }) =>
     `${list(servers)} may have the newer configuration generation ${generation}: ${untilHeard(servers)}`,
   "not-seen-down": ({ groups }) =>
-    `${list(groups)} may still be running under the votes of the previous configuration: ` +
+    `${list(groups)} may still be running on a server that uses the previous configuration: ` +
     `wait until \`baton status\` no longer reports this`,
   "still-retimes": ({ servers }) => `the previous timing change is still waiting for ${list(servers)}`,
   "out-of-reach": ({ server }) =>
@@ -145,14 +147,14 @@ const OBSTACLES: Wording<FileObstacles> = {
     (old.length === 0 ? "" : `upgrade ${list(old)} to a release later than 0.1.0, then `) +
     "run `baton raise-version`, after which you can't downgrade",
   "no-valid-copy": ({ group }) =>
-    `no server has a valid replica of the data of ${group}, so the groups that inherit its resources could ` +
-    `not start: first recover its mirror, as \`baton status\` describes`,
+    `no server has a valid replica of the data of ${group}, so the groups that get its resources in this ` +
+    `change could not start: first recover its mirror, as \`baton status\` describes`,
   "machine-unknown": ({ server }) =>
-    `the old machine of ${server} may still be running, and the cluster has no record that distinguishes it ` +
+    `the machine at the old address of ${server} may still be running, and the cluster can't distinguish it ` +
     `from a new one. Start Baton there and run \`baton raise-version\`, ` +
     `or add --gone ${server} if that machine will never return`,
   "witness-needed": () =>
-    "the witness is unreachable, and it must record the new configuration for the servers that are skipped",
+    "the witness is unreachable, and it must record the new configuration for the servers skipped with --without",
   "may-return": ({ server }) =>
     `without a witness, ${server} could return with the old configuration and cause a split brain: ` +
     untilHeard([server]),
@@ -162,7 +164,8 @@ const OBSTACLES: Wording<FileObstacles> = {
     const [lost, keeper] = [leave[0]!, stay[0]];
     const last = keeper === undefined
       ? "Replace the servers one at a time"
-      : `If its data is permanently lost, run \`baton mirror recover ${group} --discard ${lost} --yes\` on ` +
+      : `If the data on ${lost} is permanently lost, ` +
+        `run \`baton mirror recover ${group} --discard ${lost} --yes\` on ` +
         `${keeper}, and apply the configuration once ${group} is online there`;
     return `${list(leave)} may have the only current replica of ${group}: ` +
       `first move ${group} to a server that stays in the configuration. ${last}`;
@@ -197,7 +200,8 @@ function startFirst(servers: readonly string[]): string {
 
 const REFUSALS: Wording<FileRefusals> = {
   "applying": ({ by }) =>
-    `this server is already applying a configuration for ${by}; wait until that has finished, and apply again`,
+    `this server is already applying a configuration at the request of ${by}; ` +
+    "wait until that has finished, and apply again",
   "no-majority": () => "this server has no quorum",
   "generations-ended": ({ generation }) =>
     `the configuration generation has reached its maximum (${generation}), so the counter must be corrupt; ` +
@@ -224,8 +228,8 @@ const REFUSALS: Wording<FileRefusals> = {
     `so check \`baton status\``,
   "agent-stopping": () => "the agent is stopping",
   "outdated": ({ generation }) =>
-    `the server already has configuration generation ${generation}; apply the change again`,
-  "no-new-files": () => "this agent does not accept configuration changes",
+    `another change was committed in the meantime (configuration generation ${generation}); apply your change again`,
+  "no-new-files": () => "the agent does not accept configuration changes",
   "failed": ({ message }) => message,
 };
 

@@ -12,8 +12,11 @@ export const PAUSE_CLAUSES: Wording<PauseWhys> = {
     `the reachable voters did not confirm within ${measured(withinMs)} that no other server had taken over`,
   "pause-failed": ({ failure }) => `the group could not be kept paused ${quoted(failure)}`,
   "resume-failed": ({ failure }) => `the group could not be resumed ${quoted(failure)}`,
-  "claimed-elsewhere": ({ epoch }) => `another server has claimed the group (epoch ${epoch})`,
-  "cleanup-failed": ({ group, failure }) => `${group} is fenced, but its cleanup failed ${quoted(failure)}`,
+  "claimed-elsewhere": ({ epoch }) => `another server has requested votes to take over the group (epoch ${epoch})`,
+  "cleanup-failed": ({ group, failure }) =>
+    `${group} was halted by force (its processes killed or paused), but its stop commands then failed ${
+      quoted(failure)
+    }`,
   "may-resume": ({ server, leftMs }) =>
     `${server} may have paused the group, and has ${measured(leftMs)} left to resume it`,
 };

@@ -38,14 +38,16 @@ type Kinds = "drop-in-killed" | "drop-ins-killed" | "drop-in-apart" | "drop-in-r
 
 /** The sentences about the processes of drop-ins. */
 const DROP_IN_SENTENCES: Wording<Pick<Happenings, Kinds>> = {
-  "drop-in-killed": ({ dropIn, message }) => sentence(`The process of the drop-in ${dropIn} was killed: ${message}`),
+  "drop-in-killed": ({ dropIn, message }) =>
+    sentence(`The process of the drop-in plugin ${dropIn} was killed: ${message}`),
   "drop-ins-killed": ({ count, suspects, message }) =>
-    `The process shared by ${count} drop-ins was killed: ${message}. The cause is one of ${few(suspects)}, ` +
+    `The process shared by ${count} drop-in plugins was killed: ${message}. The cause is one of ${few(suspects)}, ` +
     "so these now run in separate processes.",
-  "drop-in-apart": ({ dropIn, message }) => sentence(`The drop-in ${dropIn} now runs in its own process: ${message}`),
-  "drop-in-renewed": ({ dropIn }) => `The new version of the drop-in ${dropIn} is in use now.`,
+  "drop-in-apart": ({ dropIn, message }) =>
+    sentence(`The drop-in plugin ${dropIn} now runs in its own process: ${message}`),
+  "drop-in-renewed": ({ dropIn }) => `The new version of the drop-in plugin ${dropIn} is in use now.`,
   "drop-in-outdated": ({ dropIn, message }) =>
-    sentence(`The new version of the drop-in ${dropIn} can't be used, and the old one stays in use: ${message}`),
+    sentence(`The new version of the drop-in plugin ${dropIn} can't be used, and the old one stays in use: ${message}`),
 };
 
 function few(names: readonly string[]): string {
@@ -159,7 +161,7 @@ const SENTENCES: Wording<Happenings> = {
   "suspended": ({ forMs }) => `The machine was suspended for ${measured(forMs)}.`,
 
   // Votes.
-  "votes-same": ({ peer }) => `${peer} is configured with the same votes as this server again.`,
+  "votes-same": ({ peer }) => `${peer} is configured with the same set of voters as this server again.`,
   "votes-differ": ({ peer, surplus, missing, counted }) => {
     const differences = [
       ...(surplus.length > 0 ? [`it also counts votes for ${list(surplus)}`] : []),
@@ -217,14 +219,14 @@ const SENTENCES: Wording<Happenings> = {
   // Groups.
   "swept": ({ group }) => `Startup cleanup is complete: nothing of ${group} is left running here.`,
   "preexisting-found": ({ group, me }) =>
-    `The service of ${group} already runs on ${me}. It keeps running until all servers have joined.`,
+    `The service of ${group} already runs on ${me}. Baton leaves it untouched until all servers have joined.`,
   "preexisting-adopted": ({ group, me }) => `${me} adopts the running service of ${group} without a restart.`,
   "preexisting-stopped": ({ group, me }) =>
     `The service of ${group} is stopped on ${me}: it may run on only one server, and ${me} is not the chosen one.`,
   "sweep-failed": ({ group, failure, blocked }) =>
     blocked
       ? `Stopping ${group} still fails, and will be retried. ${quoted(failure)}`
-      : `Startup cleanup failed to stop what a previous agent left running of ${group}. ${quoted(failure)}`,
+      : `Startup cleanup failed to stop the parts of ${group} that a previous agent left running. ${quoted(failure)}`,
   "claim": ({ me, group, epoch, why }) => `${me} is requesting votes to run ${group} (epoch ${epoch}): ${clause(why)}.`,
   "claim-lost": ({ group, epoch, why }) =>
     `The request for votes to run ${group} (epoch ${epoch}) was withdrawn: ${clause(why)}.`,
@@ -440,13 +442,15 @@ const SENTENCES: Wording<Happenings> = {
   "file-restarts": ({ digest }) => `The agent is restarting with configuration ${short(digest)}.`,
   "file-changed-by-hand": (facts) => sentence(capital(fileWaitText({ ...facts, kind: "changed-by-hand" }))),
   "file-set-aside": ({ path, kept }) =>
-    `${path} had unapplied edits, and was replaced. The edited file is saved as ${kept}.`,
+    `${path} had unapplied edits, and was replaced by the cluster's configuration. ` +
+    `The edited file is saved as ${kept}.`,
   "file-warning": ({ path, message }) => sentence(`${path}: ${message}`),
   "file-not-taken-up": ({ why }) => sentence(`The new cluster.yaml can't be applied: ${fileWaitText(why)}`),
   "file-rejected": ({ digest, why, before }) =>
     `The agent can't start here with configuration ${short(digest)}: ${startFailureText(why)}. ` +
     `It is running the previous configuration, from ${before}.`,
-  "not-prepared": ({ name, failure }) => `Failed to preload what ${name} needs on this server. ${quoted(failure)}`,
+  "not-prepared": ({ name, failure }) =>
+    `Failed to preload the dependencies of ${name} on this server. ${quoted(failure)}`,
   "mirror-failed": ({ name, failure }) =>
     `The mirror ${name} is not working correctly on this server. ${quoted(failure)}`,
   "mirror-removed": ({ name }) =>
@@ -459,7 +463,7 @@ const SENTENCES: Wording<Happenings> = {
 
   // The memory of the agent before.
   "state-unreadable": ({ message, kept }) => `${message}. The file is saved as ${kept}.`,
-  "state-missing": ({ path }) => `The state file ${path} is missing. It may have held the most recent state.`,
+  "state-missing": ({ path }) => `The state file ${path} is missing. It may have held this server's most recent votes.`,
   "state-elsewhere": ({ me, path, message }) =>
     `${path} ${message}. It may be older than the latest vote of ${me}, so the votes saved in it are not trusted.`,
   "wishes-forgotten": ({ path, names }) =>

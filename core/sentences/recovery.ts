@@ -6,7 +6,8 @@ import { list, quoted, type Wording } from "./words.ts";
 export const RECOVERY_SENTENCES: Wording<RecoveryHappenings> = {
   "restart-given-up": ({ monitor, afterMs, usualMs }) =>
     `Monitor ${monitor} still fails ${measured(afterMs)} after the restart, and a standby is ready. The service ` +
-    `normally starts in ${measured(usualMs)}, and shows no progress. To wait longer, set activation.timeout.`,
+    `normally starts in ${measured(usualMs)}, and shows no progress, so Baton stops waiting. ` +
+    "To wait longer, set activation.timeout.",
   "service-kept": ({ monitor, because, failedOn, failure }) =>
     because === "refused"
       ? `Monitor ${monitor} fails because of its own credentials or certificate trust, ` +

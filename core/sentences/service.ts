@@ -11,10 +11,10 @@ export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
     }.`,
   "service-answers": ({ group, monitor, again, kept }) =>
     kept
-      ? `${group} is considered to be serving again, although monitor ${monitor} still fails.`
+      ? `${group} is considered to be serving again: monitor ${monitor} still fails, but its check may be broken.`
       : again
       ? `${group} is serving again: monitor ${monitor} no longer fails.`
-      : `${group} has started responding to monitor ${monitor}.`,
+      : `${group} has started responding to the checks of monitor ${monitor}.`,
   "stray": ({ group, resource, me, is }) =>
     `${resource} is running on ${me}, although ${group} is offline there. ` +
     `To fix this, ${strayRemedy(resource, me, is ?? null)}.`,

@@ -45,7 +45,7 @@ function blindnessClause(resource: string, blindness: Blindness): string {
     case "no-command":
       return `the dead man's switch has no command that stops ${resource}`;
     case "drop-in":
-      return `${resource} is a drop-in, and the dead man's switch can't verify that a drop-in has stopped`;
+      return `${resource} uses a drop-in plugin, and the dead man's switch can't verify that it has stopped`;
     case "no-cgroup":
       return `${resource} has no cgroup that tracks all its processes; the agent needs root and cgroup v2`;
     case "no-member":

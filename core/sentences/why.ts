@@ -31,7 +31,7 @@ const CLAUSES: Wording<Whys> = {
   "sweep-failed": ({ group, failure, blocked }) =>
     blocked
       ? `stopping ${group} still fails ${quoted(failure)}`
-      : `startup cleanup failed to stop what a previous agent left running of ${group} ${quoted(failure)}`,
+      : `startup cleanup failed to stop the parts of ${group} that a previous agent left running ${quoted(failure)}`,
   "chosen": ({ placement, before }) => clause(placement) + (before === null ? "" : `; ${clause(before)}`),
   "start-failed": ({ resource, failure }) => `the resource ${resource} failed to start ${quoted(failure)}`,
   "stop-failed": ({ resource, failure }) => `the resource ${resource} failed to stop ${quoted(failure)}`,
@@ -66,11 +66,12 @@ const CLAUSES: Wording<Whys> = {
     `so far: ${votes.length === 0 ? "none" : `${votes.length} (${voters(votes).join(", ")})`}`,
   "thaw-waits": ({ group, missing = [], voteAt }) =>
     voteAt !== undefined
-      ? `${group} stays frozen until ${voteAt} returns, because it holds the vote of this server`
+      ? `${group} stays frozen until ${voteAt} returns, because this server transferred its quorum vote to ${voteAt}`
       : `${group} stays frozen until a majority confirms its lease and its dead man's switch is armed${
         missing.length > 0 ? `; there is no confirmation from ${list(missing)}` : ""
       }`,
-  "pin-ended": ({ group }) => `${group} was frozen here, but this server has since been declared off`,
+  "pin-ended": ({ group }) =>
+    `${group} was frozen here, but this server has since been reported to the cluster as powered off`,
   "file-changes": () => "its server is applying a new configuration",
   "not-whole": ({ resources }) => `${list(resources)} ${resources.length === 1 ? "is" : "are"} not up`,
   "unseen": ({ resource }) =>
@@ -97,11 +98,14 @@ const CLAUSES: Wording<Whys> = {
     `the epoch has reached its maximum (${epoch}), so the saved state must be corrupt: stop all agents, ` +
     "and remove the state directory on each server",
   "to-clear": () =>
-    "the server is only verifying that the group no longer runs anywhere under a previous configuration",
+    "the server will not start the group, and only verifies that it no longer runs under a previous configuration",
   "awaits-givers": ({ groups }) =>
-    `the group may have inherited a resource from ${list(groups)}, which must first be confirmed to be stopped`,
-  "other-witness": ({ servers }) => `${list(servers)} may still count the votes of the previous configuration`,
-  "witness-later-file": ({ generation }) => `the witness requires configuration generation ${generation}`,
+    `a configuration change may have moved a resource to this group from ${list(groups)}, ` +
+    "which must first be confirmed to be stopped",
+  "other-witness": ({ servers }) =>
+    `${list(servers)} may still calculate quorum with the voters of the previous configuration`,
+  "witness-later-file": ({ generation }) =>
+    `the witness grants its vote only to servers that have configuration generation ${generation} or later`,
   "move-held": ({ group, why }) => `${group} stays where it is, because it could not start again: ${clause(why)}.`,
   "claim-pause": () => "the server is backing off after a failed attempt to acquire the group",
   "comes-before": ({ server, group, for: what, leftMs }) => {
@@ -114,8 +118,9 @@ const CLAUSES: Wording<Whys> = {
     `${server} must first adopt or stop the service that ran there before Baton was installed`,
   "comes-before-soon": ({ server }) => `${server} has priority, and may be ready shortly`,
   "starts-after": ({ group, on }) => `the group starts after ${group}, which ${comingText(on)}`,
-  "awaits-monitors": ({ monitors }) => `the group has started, but ${list(monitors)} must pass before it is online`,
-  "stops-after": ({ groups }) => `the group stops after ${list(groups)}`,
+  "awaits-monitors": ({ monitors }) =>
+    `the group has started, but the checks of ${list(monitors)} must pass before it is online`,
+  "stops-after": ({ groups }) => `the group is waiting for ${list(groups)} to stop first`,
   "starts-at-once": ({ server, limit }) =>
     `${server} starts no more than ${limit === 1 ? "one group" : `${limit} groups`} at a time`,
   "late": ({ server, byMs, leftMs }) =>
@@ -126,7 +131,7 @@ const CLAUSES: Wording<Whys> = {
   "drains-after": ({ group }) => `${group} is being moved first, and is not online elsewhere yet`,
   "no-other-able": ({ before }) =>
     before.length === 0
-      ? "the group has no other server"
+      ? "no other server is configured for the group"
       : `no other server can take over the group: ${passedText(before)}`,
 
   // The servers that placement names.
@@ -204,7 +209,7 @@ const CLAUSES: Wording<Whys> = {
   // The reasons that prevent a final action, or decide it.
   "no-other-runs": () => "no other server is running",
   "no-other-could": ({ groups }) => `no other server could run ${list(groups)}`,
-  "last-server": ({ why, cause }) => `${clause(why)} (lastServer: ${cause}: keep)`,
+  "last-server": ({ why, cause }) => `${clause(why)}, and the key \`lastServer.${cause}\` is set to \`keep\``,
   "power-limit": ({ server, times, limit }) =>
     `final actions have shut down or rebooted ${server} ${times} times within an hour, and the limit is ${limit}`,
   "still-confirmed": () =>
@@ -237,7 +242,8 @@ const CLAUSES: Wording<Whys> = {
     `This confirmation is not enough: this server transferred its vote to ${holder}, ` +
     `which may come back with a majority. Start ${holder}, or a new instance with its name.`,
   "nothing-waits": () =>
-    "No confirmation is needed: cluster.yaml has no fence, and no server is sending unreadable packets.",
+    "Nothing is waiting for this confirmation: cluster.yaml configures no fencing, " +
+    "and no server is sending unreadable packets.",
   "monitor-not-running": ({ monitor, server }) =>
     `Monitor ${monitor} is not running on ${server}; send the request to the server on which its target is active.`,
   "monitor-not-forced": ({ monitor, server }) => `Monitor ${monitor} has no forced failure on ${server}.`,
@@ -323,9 +329,9 @@ const CONDITIONS: Wording<Conditions> = {
   "copy-behind": ({ current, epoch, replaced, since }) =>
     `${replaced ? "has a replaced mirror volume" : "has an outdated replica"}: ${list(current)} continued writing ` +
     `${current.length === 1 ? "alone " : ""}${since === undefined ? "" : `since ${since} `}(epoch ${epoch})`,
-  "copy-lacks": () => "has a replica that was missing data, and no active server has seen it fully synchronized since",
+  "copy-lacks": () => "has a replica that was missing data, and has not been confirmed as fully synchronized since",
   "copy-doubted": () =>
-    "may have lost the record that its replica is missing data, " +
+    "has lost its saved state and can't tell whether its replica is complete, " +
     "and the other replica is disconnected or was replaced",
   "copies-apart": () => "is not connected to another replica, and there is no record yet of which replica is current",
   "copy-unsure": ({ peer }) =>
@@ -334,7 +340,7 @@ const CONDITIONS: Wording<Conditions> = {
     `can't determine whether ${peer} has newer mirror data, because ${peer} has lost its saved state`,
   "copy-forgotten": ({ votes, needed }) =>
     "can't determine whether another server has newer mirror data: " +
-    `that requires the records of ${needed} voters, and ` +
+    `${needed} voters must have a saved record of which replica is current, and ` +
     (votes.length === 0
       ? "no voter has one"
       : `only ${list(voters(votes))} ${votes.length === 1 ? "has" : "have"} one`),
@@ -351,9 +357,9 @@ export function predicate(is: Condition): string {
 
 const ASKERS: Wording<Askers> = {
   "failback": () => "the failback policy",
-  "recovery": ({ monitor, server }) => `the recovery of ${monitor} on ${server}`,
-  "final-action": ({ server }) => `the final action on ${server}`,
-  "drain": ({ server, by }) => `the drain of ${server} (${by})`,
+  "recovery": ({ monitor, server }) => `the recovery action of monitor ${monitor} on ${server}`,
+  "final-action": ({ server }) => `the final recovery action on ${server}`,
+  "drain": ({ server, by }) => `the drain of ${server} by ${by}`,
   "start-failed": ({ resource, server }) => `the failed start of ${resource} on ${server}`,
   "start-wait": ({ group, withinMs }) => `the wait for ${group} (not online within ${measured(withinMs)})`,
   "freeze-refused": ({ server, why }) => `${server}, which could not freeze the group: ${clause(why)}`,

@@ -124,7 +124,8 @@ function slowStopLines({ name, slowStop }: GroupReport): string[] {
   if (slowStop === undefined) return [];
   const { tookMs, getsMs } = slowStop;
   const text = `The latest stop of ${name} on this server took ${measured(tookMs)}. ` +
-    `Self-fencing would cut it off after ${measured(getsMs)}. To allow more time, add this to the group:`;
+    `If the server lost quorum, self-fencing would allow the stop only ${measured(getsMs)}. ` +
+    "To allow more time, add this to the group in cluster.yaml:";
   // The next stop may be slower.
   return ["", ...wrapped(text, "  ", ""), `  stopTime: ${Math.ceil(1.5 * tookMs / 1_000)}s`];
 }

@@ -48,7 +48,8 @@ function drill({ name: group, state, frozen, reserve, epoch }: GroupSummary): Ac
   return frozen || state !== "online" || reserve.length === 0 ? [] : [{
     label: "Drill",
     operation: "drill",
-    effect: `${group} moves to a standby, and the history records this as a drill. Clients wait during the move.`,
+    effect: `${group} moves to a standby, and the history records this as a drill. ` +
+      "The service is down during the move.",
     fields: { group },
     isDone: ({ groups }) => groups.some((now) => now.name === group && now.state === "online" && now.epoch > epoch),
   }];

@@ -121,7 +121,8 @@ export const MAINTENANCE_WORDS: Words<Kinds> = {
   }),
   "maintenance-wait": ({ server, work }, { name }) => ({
     what: `Baton is waiting for a restart or upgrade of ${name} on ${server}`,
-    why: `Its checks fail${work === null ? "" : `: ${work}`}. Recovery starts when maintenanceWait expires.`,
+    why: `Its checks fail${work === null ? "" : `: ${work}`}. ` +
+      "Recovery starts when the time set by the key maintenanceWait expires.",
     todo: [`if the maintenance takes longer: baton suspend ${name} --for 1h`],
   }),
   "monitor-suspended": ({ by, reason, leftMs, unheard }, { name }) => ({

@@ -52,7 +52,7 @@ export const MONITOR_WORDS: Words<Kinds> = {
     todo: unserved
       ? [
         `if the service hangs: baton move ${group} SERVER; or baton stop ${group}, then baton start ${group}`,
-        `to have Baton recover automatically: add onTimeout: recover to the recovery of ${name}`,
+        `to have Baton recover automatically: add \`onTimeout: recover\` under the \`recovery\` key of ${name}`,
       ]
       : [`fix the check: baton explain ${name} on ${server}`],
   }),

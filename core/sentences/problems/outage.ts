@@ -19,8 +19,7 @@ export function outageWords(cause: Outage, group: string): Told {
       const inTime = leftMs === null ? "in time" : `within ${measured(leftMs)}`;
       return {
         what: `${group} is paused on ${server}`,
-        why:
-          `Its lease has expired. It resumes if a majority confirms ${server} ${inTime}, unless another server has ` +
+        why: `Its lease has expired. It resumes if ${server} regains quorum ${inTime}, unless another server has ` +
           `taken it over.${votes ? ` ${votesText(votes)}` : ""}`,
         todo: votes ? votesTodo(votes) : [`wait a moment; if this persists: baton status on ${server}`],
       };
@@ -138,13 +137,14 @@ function discardTodo(choices: readonly Discard[], group: string): string[] {
   if (others.length === 0) {
     const { keeps, gives } = first;
     return [
-      `if the data that only ${gives} may have is permanently lost, run ${command(gives)}, ` +
+      `${gives} might have writes that ${keeps} lacks; only if you can't recover them, discard them: ` +
+      `run ${command(gives)}, ` +
       `first on ${gives} if it is up, then on ${keeps}`,
     ];
   }
   return [
     "compare the replicas: run baton mirror status on each server",
-    `then discard the changes of one server, running the command on that server first: ${command("SERVER")}`,
+    `then discard the changes of one server: run ${command("SERVER")}, first on that server, then on the other`,
   ];
 }
 
@@ -197,7 +197,7 @@ function onItsWay(
     what: `${group} is down, and will start automatically`,
     why: waiting === null ? "A server is about to start it." : `It is waiting: ${clause(waiting)}.`,
     todo: [
-      `wait a moment; ${later} on each server shows what that server is waiting for`,
+      `wait a moment; ${later} (run it on each server to see what that server is waiting for)`,
       ...away.map((one) => bringBack(one, "the other servers")),
     ],
   };

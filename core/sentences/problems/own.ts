@@ -73,9 +73,9 @@ export const OWN_WORDS: Words<Kinds> = {
     ],
   }),
   "drop-in-outdated": ({ why }, { name }) => ({
-    what: `the new version of the drop-in ${name} is not in use`,
+    what: `the new version of the drop-in plugin ${name} is not in use`,
     why: sentence(why),
-    todo: [`fix the drop-in's file; the previous version stays in use until then`],
+    todo: [`fix the plugin's file; the previous version stays in use until then`],
   }),
 };
 
@@ -95,7 +95,7 @@ function editWords(wait: FileWait, server: string): { what: string; todo: string
         todo: [`restart Baton with the same cluster.yaml on all servers, or run on ${server}: baton reload`],
       };
     case "drop-ins-unusable":
-      return { what: `a drop-in of ${server} can't be used`, todo: ["fix the drop-in's file"] };
+      return { what: `a drop-in plugin on ${server} can't be used`, todo: ["fix the plugin's file"] };
   }
 }
 

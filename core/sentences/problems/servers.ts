@@ -160,7 +160,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   "not-seen-down": ({ blocks }, { name }) => ({
     what: `${name} may still be running somewhere under a previous configuration`,
     why: blocks
-      ? "Groups that may have inherited its resources can't start yet."
+      ? "Groups that may have been given its resources by a configuration change can't start yet."
       : "The cluster's list of servers can't be changed again yet.",
     todo: [
       "get a majority of the servers running the latest configuration, " +
@@ -168,8 +168,8 @@ export const SERVER_WORDS: Words<Kinds> = {
     ],
   }),
   "timing-changes": ({ servers }) => ({
-    what: `the timing change is waiting for ${servers.join(", ")}`,
-    why: "Until then, a failover takes the longer of the old and the new detection time.",
+    what: `the change of the cluster's timing settings is waiting for ${servers.join(", ")}`,
+    why: "Until all servers use the new settings, a failover takes the longer of the old and the new detection time.",
     todo: ["wait, or start Baton there"],
   }),
   "replacement-waits": ({ asks }, { name }) => ({
