@@ -116,7 +116,7 @@ monitors: { port: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, i
     assert.equal(one.agent.request({ op: "leave", by: "test" }), undefined);
     const ended = await one.agent.ended;
     assert.equal(ended.status, 0);
-    assert.match(ended.reason, /test asked for it/);
+    assert.match(ended.reason, /test requested it/);
     assert.equal(one.os.armed, 0);
     assert.equal(one.agent.request({ op: "leave", by: "test" })?.kind, "agent-stopping");
 
@@ -170,7 +170,7 @@ Deno.test("one dead tie-breaker of two is a warning, and is shown, while the oth
       await eventually("the engine knows", () => one.agent.view().view.tieBreaker?.reached === true);
       assert.equal(view.tieBreaker?.weak, true);
       const lost = reasons.filter(({ code, level }) => code === "tie-breaker-lost" && level === "warning");
-      assert.equal(lost.filter(({ text }) => text.startsWith("The tie-breaker endpoint is not reached:")).length, 1);
+      assert.equal(lost.filter(({ text }) => text.startsWith("The tie-breaker endpoint is unreachable:")).length, 1);
     } finally {
       one.agent.request({ op: "leave", by: "test" });
       await one.agent.ended;
@@ -189,9 +189,9 @@ Deno.test("a server that comes back remembers, and a group that an operator stop
     assert.equal((await first.agent.ended).status, 0);
 
     const second = await startAgent(dir, "server1", yaml);
-    await eventually("it says why", () => second.group().waiting?.text === "zoe stopped it");
+    await eventually("it says why", () => second.group().waiting?.text === "zoe stopped the group");
     assert.equal(second.group().epoch, epoch);
-    assert.doesNotMatch(second.agent.view().reasons[0]!.text, /without memory/);
+    assert.doesNotMatch(second.agent.view().reasons[0]!.text, /with no saved record of earlier votes/);
     second.agent.request({ op: "start", group: "failover1", by: "zoe" });
     await eventually("online", () => second.group().status === "online");
     assert.ok(second.group().epoch > epoch);
@@ -206,8 +206,8 @@ Deno.test("a torn state file is in the journal by name", () =>
     await Deno.writeTextFile(join(dir, "server1", "state", "state.json"), "{");
     const { agent } = await startAgent(dir, "server1", yaml);
     const [complaint, started] = agent.view().reasons;
-    assert.match(complaint!.text, /state\.json is torn .*kept as .*state\.json\.torn\.$/);
-    assert.match(started!.text, /without memory/);
+    assert.match(complaint!.text, /state\.json is corrupt .*saved as .*state\.json\.torn\.$/);
+    assert.match(started!.text, /with no saved record of earlier votes/);
     agent.request({ op: "leave", by: "test" });
     await agent.ended;
   }));
@@ -224,8 +224,11 @@ Deno.test("an agent on a machine that was made from the image of another has no 
       return texts;
     };
     await said("i-0aaaaaaaa");
-    assert.doesNotMatch(await said("i-0aaaaaaaa"), /without memory/);
-    assert.match(await said("i-0bbbbbbbb"), /was written on i-0aaaaaaaa, and this is i-0bbbbbbbb.* without memory/);
+    assert.doesNotMatch(await said("i-0aaaaaaaa"), /with no saved record of earlier votes/);
+    assert.match(
+      await said("i-0bbbbbbbb"),
+      /was written on instance i-0aaaaaaaa, but this is i-0bbbbbbbb.* with no saved record of earlier votes/,
+    );
   }));
 
 Deno.test("an agent that can't bind its interconnect does not start and holds nothing", () =>
@@ -297,7 +300,10 @@ Deno.test("when a power action is an hour old the agent that runs may take one a
     const time = new Date(Date.now() - POWER_WINDOW_MS + 4_000).toISOString();
     await Deno.writeTextFile(join(state, "power.json"), JSON.stringify([{ time, action: "reboot" }]), { mode: 0o600 });
     const { agent } = await startAgent(dir, "server1", yamlOf(dir, freePorts(1), "maxPowerActions: 1"));
-    const told = () => agent.view().reasons.filter(({ text }) => /may shut down and reboot .* again/.test(text));
+    const told = () =>
+      agent.view().reasons.filter(({ text }) =>
+        /limit again, so final actions may shut it down or reboot it/.test(text)
+      );
     await eventually("it is told", () => told().length === 1);
     agent.request({ op: "leave", by: "test" });
     assert.equal((await agent.ended).status, 0);
@@ -322,8 +328,8 @@ Deno.test("an agent whose disk takes no state ends with status 1 and says why", 
     agent.request({ op: "stop", group: "failover1", by: "test" });
     const ended = await agent.ended;
     assert.equal(ended.status, 1);
-    assert.match(ended.reason, /^the state can't be written: /);
-    assert.ok(agent.view().reasons.some(({ text }) => /Without memory there is no vote/.test(text)));
+    assert.match(ended.reason, /^the agent can't persist its state: /);
+    assert.ok(agent.view().reasons.some(({ text }) => /It can't vote without persisting its votes/.test(text)));
     // What takes a group down does not wait for the disk; where the agent ended before it was through, the switch goes on.
     assert.ok((await linesOf(dir)).includes("stop server1 stop") || os.armed === 1);
   }));

@@ -75,7 +75,7 @@ timerTest("nothing waits for the disk: the engine is told when a write has ended
   driver.handle(tick);
   driver.handle(tick);
   assert.deepEqual(said.splice(0), [
-    "note g is released.",
+    "note Released g: this server no longer holds the group.",
     "save 1",
     "accept activate",
     "heartbeat 1",

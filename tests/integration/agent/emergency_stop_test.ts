@@ -136,7 +136,7 @@ Deno.test("emergency stop: a stop script that hangs, ignores SIGTERM and has lef
     for (const name of ["daemon", "child"]) pids.set(name, Number(await Deno.readTextFile(join(dir, name))));
     try {
       assert.ok(ms <= budgetMs, `${ms} ms of ${budgetMs}`);
-      assert.match(failure!, /^app: no answer within [\d.]+ m?s$/);
+      assert.match(failure!, /^app: no response within [\d.]+ m?s$/);
       // What it started is gone; what its second attempt started is the final action's.
       assert.deepEqual((await running(pids)).filter((name) => name === "daemon"), []);
     } finally {
@@ -226,7 +226,7 @@ Deno.test("emergency stop: an agent that will hand over to its switch takes half
   withBench(async ({ script, activate, emergencyStop, budgetMs }) => {
     await activate(script("app", "true", 'trap "" TERM; sleep 30'));
     const { failure, ms } = await emergencyStop();
-    assert.match(failure!, /^app: no answer/);
+    assert.match(failure!, /^app: no response/);
     assert.ok(ms <= emergencyStopMs(budgetMs, "stop-service") && ms > 250, `${ms} ms`);
   }, { emergencyStop: "stop-service" }));
 
@@ -235,7 +235,7 @@ Deno.test("emergency stop: a process that can't be killed is a failure with its 
     await activate(script("app", "true", "true"));
     os.killMarked = () => Promise.resolve(["nfsd (process 77)"]);
     const { failure } = await emergencyStop();
-    assert.equal(failure, "killed, but still there: nfsd (process 77)");
+    assert.equal(failure, "processes were killed but have not exited: nfsd (process 77)");
   }));
 
 Deno.test("emergency stop: marks differ with the folder, the server and the group", () => {

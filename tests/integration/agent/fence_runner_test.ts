@@ -95,7 +95,7 @@ timerTest("fences: with --no-power no request stops a server; the fence is still
     await fences.fenceServer("server2", 1);
     assert.deepEqual([answers[0]?.stopped, answers[0]?.message], [
       false,
-      "server2 is not stopped, because of --no-power",
+      "server2 was not fenced, because of --no-power",
     ]);
     await eventually("it was looked at", () => reasons.some(({ code }) => code === "fence-ready"));
   }, true);
@@ -106,7 +106,7 @@ timerTest("fences: what ends well without saying how it knows is no confirmation
     await withFences(fence({ stop: () => Promise.resolve(bad as string) }), async ({ fences, answers }) => {
       await fences.fenceServer("server2", 1);
       assert.equal(answers[0]?.stopped, false);
-      assert.match(answers[0]!.message, /did not say how it knows/);
+      assert.match(answers[0]!.message, /returned no evidence that server2 is off/);
     });
   }
   const throwing = fence({
@@ -189,13 +189,13 @@ timerTest("fences: nobody, itself, and no fence at all are answered no", async (
     await fences.fenceServer("server1", 1);
     await fences.fenceServer("nobody", 2);
     assert.deepEqual(answers.map(({ stopped }) => stopped), [false, false]);
-    assert.match(answers[0]!.message, /server1 is no other server/);
+    assert.match(answers[0]!.message, /server1 is not a peer of this server/);
   });
   await withFences(undefined, async ({ fences, answers }) => {
     fences.start();
     assert.equal(fences.state, null);
     await fences.fenceServer("server2", 1);
-    assert.deepEqual([answers[0]?.stopped, answers[0]?.message], [false, "there is no fence in cluster.yaml"]);
+    assert.deepEqual([answers[0]?.stopped, answers[0]?.message], [false, "no fence is configured in cluster.yaml"]);
   });
 });
 

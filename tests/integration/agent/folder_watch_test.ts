@@ -34,7 +34,7 @@ Deno.test("folder watch: a folder that is deleted is told once, and when it is b
     assert.deepEqual([watch.problem, noted], [null, []]);
     await Deno.rename(dir, `${dir}.away`);
     await eventually("it is noticed", () => watch.problem !== null);
-    assert.match(watch.problem!, /was deleted or moved away/);
+    assert.match(watch.problem!, /were deleted or moved/);
     await Deno.rename(`${dir}.away`, dir);
     await eventually("that it is back too", () => watch.problem === null && noted.length === 2);
     assert.deepEqual(noted.map(({ kind, level }) => [kind, level]), [
@@ -51,7 +51,7 @@ Deno.test("folder watch: another folder in its place is not the one that was", (
     await Deno.mkdir(dir);
     await Deno.writeTextFile(join(dir, "lock"), "");
     await eventually("it is noticed", () => watch.problem !== null);
-    await eventually("what it is", () => watch.problem === "another one lies in its place");
+    await eventually("what it is", () => watch.problem === "the directory was replaced by another directory");
   }));
 
 Deno.test("folder watch: a folder that takes nothing is told", () =>
@@ -65,7 +65,7 @@ Deno.test("folder watch: a folder that takes nothing is told", () =>
       () => Deno.rename(obstacle, join(dir, "probe")).then(() => true, () => false),
     );
     await eventually("it is noticed", () => watch.problem !== null);
-    assert.match(watch.problem!, /^nothing can be written there \(/);
+    assert.match(watch.problem!, /^the directory is not writable \(/);
     await Deno.rename(join(dir, "probe"), obstacle);
     await eventually("it is well again", () => watch.problem === null);
   }));

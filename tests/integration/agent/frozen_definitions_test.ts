@@ -52,7 +52,8 @@ async function inFolder(work) {
       digestPath: join(dir, "frozen.web.digest"),
       freeze: (config) => notes.save(config.groups[0]),
       starts,
-      refuses: (config) => assert.rejects(starts(config), /web is frozen and runs here.*put the former file back/),
+      refuses: (config) =>
+        assert.rejects(starts(config), /web is frozen and running on this server.*restore the previous cluster\.yaml/),
     });
   } finally {
     await Deno.remove(dir, { recursive: true });

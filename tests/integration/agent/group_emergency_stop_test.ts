@@ -65,7 +65,7 @@ timerTest("an address that hangs does not keep the rest of a group alive", async
   await withOrders(resources, async ({ order, answers }) => {
     await order(emergencyStop(400));
     assert.deepEqual(said, ["down app emergency-stop"]);
-    assert.match((answers[0] as { failure: { message: string } }).failure.message, /^ip: no answer/);
+    assert.match((answers[0] as { failure: { message: string } }).failure.message, /^ip: no response/);
   });
 });
 
@@ -144,7 +144,7 @@ timerTest("nothing counts as down while an activation of it still runs", async (
     await order(down("app"));
     await order(emergencyStop(200));
     for (const answer of answers.slice(1)) {
-      assert.match((answer as { failure: { message: string } }).failure.message, /an activation of app .*still runs/);
+      assert.match((answer as { failure: { message: string } }).failure.message, /a start of app .*still running/);
     }
     assert.equal(answers.length, 3);
   });

@@ -76,7 +76,7 @@ Deno.test("pause: nothing is thawed without a lease", () =>
   whilePaused(async ({ order, state, answers, world }) => {
     world.leaseMs = 0;
     await order(RESUME);
-    assert.deepEqual([answers, state()], [["resumed: its lease has expired again"], ["paused", 0]]);
+    assert.deepEqual([answers, state()], [["resumed: the group's lease has expired again"], ["paused", 0]]);
   }));
 
 Deno.test("pause: a thaw by somebody else ends in a kill, after which nothing resumes", () =>
@@ -84,7 +84,10 @@ Deno.test("pause: a thaw by somebody else ends in a kill, after which nothing re
     await Deno.writeTextFile(file, "running");
     await pause;
     await order(RESUME);
-    assert.match(answers.join(), /^pause-failed: somebody.*,self-fenced,emergency-stopped,resumed: .* killed$/);
+    assert.match(
+      answers.join(),
+      /^pause-failed: the service was thawed or stopped outside Baton,self-fenced,emergency-stopped,resumed: .* killed$/,
+    );
     assert.deepEqual(state(), ["stopped", 0]);
   }));
 

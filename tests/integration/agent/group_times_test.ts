@@ -56,7 +56,7 @@ timerTest("a stop that outlasts the stop time is killed and asked again within t
       await order(emergencyStop(20_510));
       assert.ok(performance.now() - startedMs <= 20_510);
       assert.deepEqual(said, ["stop db", "kill db", "stop db"]);
-      assert.match(answers[0].failure.message, /^db: no answer/);
+      assert.match(answers[0].failure.message, /^db: no response/);
     },
     new FakeOs(),
     {},

@@ -87,7 +87,7 @@ Deno.test("history file: a file of another version stays, and records wait until
       file.add(line(1));
       await eventually("it is told", () => problems.length === 1);
       assert.deepEqual([problems, aside], [["other-version"], []]);
-      await assert.rejects(file.select({ limit: 1 }, signal), /another version of Baton has written/);
+      await assert.rejects(file.select({ limit: 1 }, signal), /another version of Baton wrote/);
       assert.deepEqual(await Deno.readFile(path), theirs);
       await Deno.writeFile(path, ours);
       await eventually("it is over", () => problems.length === 2);

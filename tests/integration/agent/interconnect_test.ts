@@ -239,7 +239,7 @@ Deno.test("an isolated server sends nothing, takes nothing in, and answers nobod
   try {
     one.wire.send(heartbeatOf("server1", 1));
     two.wire.send(heartbeatOf("server2", 1));
-    await assert.rejects(ask(one, "server2"), /a drill isolates this server/);
+    await assert.rejects(ask(one, "server2"), /this server is isolated by a drill/);
     await assert.rejects(ask(two, "server1"));
     assert.deepEqual([one.heard.length, two.heard.length], [0, 0]);
     isolated = false;
@@ -262,7 +262,7 @@ Deno.test("questions go beside the heartbeats, at the same addresses; who answer
   try {
     assert.equal(await two.wire.ask("server1", question, "hello", AbortSignal.timeout(60_000)), "hello");
     const asked = one.wire.ask("server2", question, "hello", AbortSignal.timeout(60_000));
-    await assert.rejects(asked, /does not know the question "echo"/);
+    await assert.rejects(asked, /does not support the request "echo"/);
   } finally {
     await one.wire.close();
     await two.wire.close();

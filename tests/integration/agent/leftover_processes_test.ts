@@ -73,7 +73,7 @@ async function halfStarted(
     try {
       await orders.carryOut(up("app"), orders.ticket());
       pids.set("stray", Number(await Deno.readTextFile(join(dir, "pid"))));
-      assert.match(JSON.stringify(answers[0]), /ended with status 7/);
+      assert.match(JSON.stringify(answers[0]), /exited with status 7/);
       await orders.carryOut(down("app"), orders.ticket());
       assert.deepEqual(answers[1], { type: "deactivated", group: "g", resource: "app", epoch: 1 });
       await work(orders, told, pids);

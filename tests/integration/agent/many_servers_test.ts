@@ -175,9 +175,9 @@ Deno.test("32 servers: each group on its first server, and every heartbeat passe
   }, Date.now());
   const lines = renderReport(report, styleFor(false));
   const text = lines.join("\n");
-  assert.match(text, /^Votes: 33 of 33 in sight, 17 needed$/m);
-  assert.ok(lines.includes("The tie-breaker nat (a weak vote): reached"), text);
-  assert.ok(lines.includes("The tie-breaker endpoint (a weak vote): not reached: no answer"), text);
+  assert.match(text, /^Votes: 33 of 33 reachable, 17 needed$/m);
+  assert.ok(lines.includes("The tie-breaker nat (a weak vote): reachable"), text);
+  assert.ok(lines.includes("The tie-breaker endpoint (a weak vote): unreachable: no answer"), text);
   for (const server of SERVERS) assert.ok(lines.some((line) => new RegExp(`^${server} +online `).test(line)), text);
   assert.deepEqual(lines.filter((line) => line.length > 80), []);
 });

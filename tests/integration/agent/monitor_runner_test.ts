@@ -61,7 +61,7 @@ timerTest(
       const [verdict] = await verdictsOf(monitor(check, { timeoutMs: 20 }), 1);
       assert.equal(verdict!.status, "unknown");
       assert.equal(verdict!.code, 6);
-      assert.match(verdict!.message, /^Timeout occurred: no answer within 20 ms/);
+      assert.match(verdict!.message, /^Timeout occurred: no response within 20 ms/);
     }
   },
 );
@@ -90,7 +90,7 @@ timerTest("what is no verdict never reaches the engine", async () => {
   for (const value of [undefined, null, 7, {}, { status: "fine", message: "" }, { status: "normal" }]) {
     const [verdict] = await verdictsOf(monitor(() => Promise.resolve(value as unknown as Verdict)), 1);
     assert.deepEqual([verdict!.status, verdict!.code], ["unknown", 99]);
-    assert.match(verdict!.message, /fake gave no verdict/);
+    assert.match(verdict!.message, /fake did not return a result with a valid status and a message/);
   }
 });
 

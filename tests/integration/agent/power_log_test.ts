@@ -85,8 +85,8 @@ Deno.test("the end of the machine: what counts is on disk first, what does not i
     await end.carryOut({ do: "power", action: "shutdown", reason: asked("emergency-stop"), counts: false });
     await end.carryOut({ do: "power", action: "reboot", reason: asked("monitor"), counts: true });
     assert.deepEqual(done, [
-      "shutdown emergency-stop asked for it with 0 noted",
-      "reboot monitor asked for it with 1 noted",
+      "shutdown emergency-stop requested it with 0 noted",
+      "reboot monitor requested it with 1 noted",
     ]);
     const sick = { recordAction: () => new Promise<void>(() => {}) } as unknown as PowerLog;
     const watch = new Stopwatch();
@@ -97,11 +97,11 @@ Deno.test("the end of the machine: what counts is on disk first, what does not i
       counts: true,
     });
     assert.ok(watch.ownMs < 500);
-    assert.equal(done.at(-1), "reboot sick asked for it with 1 noted");
+    assert.equal(done.at(-1), "reboot sick requested it with 1 noted");
     const order = { do: "power", action: "shutdown", reason: asked("said"), counts: true } as const;
     await assert.rejects(
       new MachineEnd({ os, noPower: true }, log, () => []).carryOut(order),
-      /no shutdown, .*said/,
+      /shutdown skipped .*said/,
     );
     assert.equal(done.length, 3, "with --no-power no request ends the machine");
     assert.equal(log.count(), 1);

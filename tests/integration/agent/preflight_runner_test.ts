@@ -72,13 +72,13 @@ Deno.test("an operator asks one agent about all servers: what would fail there i
       const found = await one.agent.api.preflight(true);
       assert.equal(found.own?.server, "server1");
       assert.deepEqual(found.own.findings.filter(({ status, code }) => status !== "ok" && code !== 43), []);
-      const clock = found.own.findings.find(({ message }) => message.startsWith("its clock"));
+      const clock = found.own.findings.find(({ message }) => message.startsWith("the server's clock"));
       assert.equal(clock?.status, "ok");
       assert.ok(
-        found.own.findings.some(({ subject, message }) => subject === "server2 -> server1" && /carries/.test(message)),
+        found.own.findings.some(({ subject, message }) => subject === "server2 -> server1" && / is up$/.test(message)),
       );
       assert.ok(
-        found.own.findings.some(({ subject, message }) => subject === "server1 -> server2" && /carries/.test(message)),
+        found.own.findings.some(({ subject, message }) => subject === "server1 -> server2" && / is up$/.test(message)),
       );
       assert.ok(found.peers.server2?.findings.some(({ subject, code }) => subject === "db" && code === 5));
       assert.deepEqual(found.readiness.map(({ server, ready }) => [server, ready]), [["server1", true], [
@@ -89,7 +89,7 @@ Deno.test("an operator asks one agent about all servers: what would fail there i
       // It stands in the status, and in the journal once.
       assert.match(
         one.agent.view().preflight!.readiness[1]!.message,
-        /server2 would fail to take failover1: db \(5 : there is no/,
+        /server2 would fail to take over failover1: db \(5 : the service db is not installed/,
       );
       const lines = () => one.agent.view().reasons.filter(({ code }) => code.startsWith("preflight-"));
       assert.deepEqual(lines().map(({ code, group }) => [code, group]), [["preflight-unready", "failover1"]]);
@@ -123,7 +123,7 @@ Deno.test("servers with different files say so, and one that does not run is not
       assert.ok((await one.agent.api.preflight(true)).own !== null);
       const gone = () => one.agent.view().preflight!.readiness.find(({ server }) => server === "server2")!;
       await eventually("that it is gone is noticed", () => gone().ready === false);
-      assert.match(gone().message, /^server2 could not take failover1 now: it has (?:left|been silent)/);
+      assert.match(gone().message, /^server2 can't take over failover1 now: it has (?:left|been unreachable)/);
     } finally {
       await stop(one);
     }

@@ -59,7 +59,7 @@ Deno.test("the preview's second file may lack a vote, so it is no memory, also a
   inFolder(async (dir) => {
     await put(dir, LATEST, previewText(3).replace('"epoch":3', '"epoch":4'));
     await put(dir, BEFORE, previewText(2));
-    assert.match((await storedState(dir, OWNER)).damage.join(), /state\.json is torn/);
+    assert.match((await storedState(dir, OWNER)).damage.join(), /state\.json is corrupt/);
     for (const complaint of ["state-unreadable", "state-missing"]) {
       const { state, remembers, complaints } = await recall(dir);
       assert.deepEqual([state, remembers, complaints.map(({ kind }) => kind)], [translated(2), false, [complaint]]);
@@ -96,9 +96,9 @@ Deno.test("a state that the preview wrote on another instance is no memory", () 
 Deno.test("the preview's state is refused if it is another server's, or has an unknown part", () =>
   inFolder(async (dir) => {
     await put(dir, LATEST, previewText(3).replace('"server":"server1"', '"server":"server2"'));
-    await assert.rejects(recall(dir), /belongs to server2/);
+    await assert.rejects(recall(dir), /belongs to server server2/);
     await put(dir, LATEST, previewText(3, { oaths: { g: 1 } }));
-    await assert.rejects(recall(dir), /does not know `oaths`/);
+    await assert.rejects(recall(dir), /does not know the field `oaths`/);
   }));
 
 Deno.test("a group that the preview stopped by itself does not pass for one that an operator stopped", () =>

@@ -72,10 +72,10 @@ Deno.test("recovery scripts: a failure names the program and what it said last; 
   assert.deepEqual(said[0], {
     code: 1,
     symptom: "program-failed",
-    message: "sh ended with status 3: no licence",
+    message: "sh exited with status 3: no licence",
   });
   assert.match(said[1]?.message ?? "", /\/nowhere\/script does not exist/);
-  assert.match(said[2]?.message ?? "", /m has no script for this step/);
+  assert.match(said[2]?.message ?? "", /m has no script for this recovery step/);
 });
 
 Deno.test("recovery scripts: one that takes too long is killed with its children", async () => {
@@ -87,7 +87,7 @@ Deno.test("recovery scripts: one that takes too long is killed with its children
     const [answer] = answers;
     assert.ok(answer?.type === "script-done");
     assert.deepEqual([answer.failure?.code, answer.failure?.timedOut], [6, true]);
-    assert.match(answer.failure?.message ?? "", /sh did not end within 300 ms and was killed/);
+    assert.match(answer.failure?.message ?? "", /sh did not finish within 300 ms and was killed/);
     await eventually("both are gone", () => gone(pids));
   });
 });
@@ -104,7 +104,10 @@ Deno.test("recovery scripts: an emergency stop of their group ends them, also on
     await Promise.all([running, later()]);
     assert.equal(answers.length, 2);
     for (const answer of answers) {
-      assert.match(answer.type === "script-done" ? answer.failure?.message ?? "" : "", /has an emergency stop/);
+      assert.match(
+        answer.type === "script-done" ? answer.failure?.message ?? "" : "",
+        /aborted by the self-fencing of another/,
+      );
     }
     await eventually("both are gone", () => gone(pids));
   });

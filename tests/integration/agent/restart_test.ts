@@ -118,7 +118,7 @@ Deno.test(
       await edit();
       await restart(active);
       assert.equal(log()[0], "stop a");
-      assert.ok(active.view().reasons.some(({ text }) => text.includes("starts with another configuration")));
+      assert.ok(active.view().reasons.some(({ text }) => text.includes("will restart with a different configuration")));
       await online(standby);
       await stop(standby);
     }),

@@ -86,7 +86,7 @@ Deno.test("another key: both are told of each other that they are there, and why
       return one.unclear.length > 0 && two.unclear.length > 0;
     });
     assert.deepEqual([one.unclear[0]!.server, one.unclear[0]!.cause], ["server2", "key"]);
-    assert.match(two.unclear[0]!.message, /what comes from 127\.0\.0\.1 is signed with another key/);
+    assert.match(two.unclear[0]!.message, /packets from 127\.0\.0\.1 are signed with a different key/);
     assert.equal(one.unclear[0]!.echo, undefined, "that is no proof, whichever server it is");
     assert.deepEqual([...one.heard, ...two.heard], []);
   });
@@ -126,10 +126,10 @@ Deno.test("a second server of a name is told of, with its address, and tells its
     });
     const [told] = two.unclear;
     assert.deepEqual([told!.server, told!.cause], ["server1", "name"]);
-    assert.match(told!.message, /a second server that calls itself server1 sends from 127\.0\.0\.3:\d+/);
+    assert.match(told!.message, /a second server is using the name server1, from 127\.0\.0\.3:\d+/);
     const [tells] = second.unclear;
     assert.deepEqual([tells!.server, tells!.cause], ["server2", "name"]);
-    assert.match(tells!.message, /has server1 elsewhere than at 127\.0\.0\.3:\d+/);
+    assert.match(tells!.message, /does not list server1 at 127\.0\.0\.3:\d+/);
     assert.deepEqual(tells!.echo, { incarnation: "the second", sentMs: 7 }, "it repeats what was sent: a proof");
     assert.ok(two.heard.every(({ incarnation }) => incarnation === "server1-1"), "nothing of the second is taken in");
     assert.deepEqual(one.unclear, []);
@@ -157,7 +157,7 @@ Deno.test("a path that loses large packets: small signs of life pass, prove them
     assert.equal(proof.moment!.incarnation, "server2-1");
     assert.match(
       proof.message,
-      /its heartbeats of \d+ bytes don't: the path from 127\.0\.0\.1 loses large ones \(MTU\)/,
+      /its heartbeats of \d+ bytes don't: the network path from 127\.0\.0\.1 drops large packets \(check the MTU\)/,
     );
     most = Infinity;
     const ack = (server: string) => ({ [server]: { incarnation: `${server}-1`, sentMs: sequence, taken: true } });

@@ -66,7 +66,7 @@ Deno.test("a state goes into the file that does not have the latest, so an inter
         assert.deepEqual(state, stateOf(3));
         assert.equal(remembers, true);
         assert.equal(complaints.length, 1);
-        assert.match(JSON.stringify(complaints), /"state-unreadable".*state\.json is torn/);
+        assert.match(JSON.stringify(complaints), /"state-unreadable".*state\.json is corrupt/);
         assert.equal((await Deno.stat(`${before}.torn`)).isFile, true);
         await using(dir, (file) => file.save(stateOf(4)));
         assert.deepEqual((await recall(dir)).state, stateOf(4));
@@ -156,7 +156,7 @@ Deno.test("the memory of another server, or of another cluster, is refused with 
         using(dir, (file) => file.recall(), owner),
         (error: Error) =>
           error instanceof StateError &&
-          error.message.includes(`belongs to server1 of the cluster c, not to ${owner.server} of ${owner.cluster}`),
+          error.message.includes(`belongs to server server1 of cluster c, not to ${owner.server} of ${owner.cluster}`),
       );
     }
   }));
@@ -176,7 +176,7 @@ Deno.test("a state is saved when the disk has it, and the first one when its fol
 Deno.test("a second agent with the same folder is refused while the first lives", () =>
   inFolder(async (dir) => {
     const first = await StateFile.open(dir, OWNER);
-    await assert.rejects(StateFile.open(dir, OWNER), /another agent is running with the state folder/);
+    await assert.rejects(StateFile.open(dir, OWNER), /another agent is running with the state directory/);
     first.close();
     (await StateFile.open(dir, OWNER)).close();
   }));
@@ -246,8 +246,8 @@ Deno.test({
       assert.ok((await new Deno.Command("mkfifo", { args: [next] }).output()).success);
       const held = assert.rejects(first.save(stateOf(2)), /Invalid argument/);
       void first.close();
-      await assert.rejects(StateFile.open(dir, OWNER), /another agent is running with the state folder/);
-      await assert.rejects(first.save(stateOf(3)), /was let go/);
+      await assert.rejects(StateFile.open(dir, OWNER), /another agent is running with the state directory/);
+      await assert.rejects(first.save(stateOf(3)), /the agent has already closed it/);
       assert.match(await Deno.readTextFile(next), /"epoch":2/);
       await held;
       await first.close();
@@ -284,11 +284,11 @@ Deno.test("a state that came here with an image, a snapshot or a replaced volume
     ];
     for (const facts of same) assert.equal((await recallOn(facts)).remembers, true, JSON.stringify(facts));
     const others: [MachineFacts, RegExp][] = [
-      [{ ...old, instance: "i-0bbbbbbbb" }, /was written on i-0aaaaaaaa, and this is i-0bbbbbbbb/],
-      [{ uuid: "u2", installation: "m1", volumes: ["v1"] }, /on another machine \(by what its hypervisor calls it\)/],
-      [{ installation: "m2" }, /on another machine \(by its machine-id\)/],
-      [{ ...old, volumes: ["v3"] }, /on another volume than it lies on/],
-      [{}, /it may be another one/],
+      [{ ...old, instance: "i-0bbbbbbbb" }, /was written on instance i-0aaaaaaaa, but this is i-0bbbbbbbb/],
+      [{ uuid: "u2", installation: "m1", volumes: ["v1"] }, /on another machine \(the hypervisor UUID differs\)/],
+      [{ installation: "m2" }, /on another machine \(the machine-id differs\)/],
+      [{ ...old, volumes: ["v3"] }, /on a different volume \(the serial number differs\)/],
+      [{}, /may have been written on another machine/],
     ];
     for (const [facts, why] of others) {
       const { state, remembers, complaints } = await recallOn(facts);
@@ -321,7 +321,7 @@ Deno.test({
         assert.ok(error instanceof StateError);
         assert.match(
           error.message,
-          /state belongs to .* the mode 0777: everybody may write there.*`chmod go-w .*state`$/,
+          /state is owned by .* has mode 0777: it is world-writable.*`chmod go-w .*state`$/,
         );
         return true;
       });
@@ -343,7 +343,7 @@ Deno.test({
         await Deno.symlink(victim, join(folder, name));
         await assert.rejects(
           StateFile.open(folder, OWNER),
-          (error: Error) => error instanceof StateError && error.message.includes(`${name} is a link`),
+          (error: Error) => error instanceof StateError && error.message.includes(`${name} is a symbolic link`),
         );
         await Deno.remove(join(folder, name));
       }
@@ -362,6 +362,6 @@ Deno.test({
       const path = join(dir, "state.json");
       await Deno.writeTextFile(path, "{}", { mode: 0o600 });
       await Deno.chown(path, 4_242, 4_242);
-      await assert.rejects(StateFile.open(dir, OWNER), /state\.json belongs to .*4242.* and has the mode 0600/);
+      await assert.rejects(StateFile.open(dir, OWNER), /state\.json is owned by .*4242.* and has mode 0600/);
     }),
 });

@@ -29,7 +29,7 @@ Deno.test("the state of another version is refused with both versions, and nothi
       await assert.rejects(recall(dir), (error: Error) => {
         assert.ok(error instanceof StateError, String(error));
         assert.match(error.message, pattern);
-        assert.match(error.message, /Nothing was changed; use the version that wrote it/);
+        assert.match(error.message, /Nothing was changed; use the version that wrote the file/);
         return true;
       });
       assert.deepEqual(contentOf(dir), before);
@@ -44,16 +44,16 @@ Deno.test("the state of another version is refused with both versions, and nothi
       await Deno.writeTextFile(path, text.replace('"format":1', '"format":99,"baton":"9.1.0"'));
       // The other one is torn, which would otherwise set it aside.
       await Deno.writeTextFile(path === first ? second : first, "{");
-      await refused(/written by Baton 9\.1\.0: its format is 99, and this version reads formats up to/);
+      await refused(/written by Baton 9\.1\.0: its format is 99, and this version only reads formats up to/);
     }
     await anew();
     await rewrite(second, (state) => state.pins = { g: { server1: { number: 1, boot: "b", until: 7 } } });
     await refused(
-      /another version of Baton: this version can't read its content \(pins\.g\.server1: .* not know until/,
+      /another version of Baton: this version can't read its content \(pins\.g\.server1: .* not recognize until/,
     );
     await anew();
     await rewrite(second, (state) => state.intents = { g: { version: 3, run: true, by: "Zoë", until: { ms: 7 } } });
-    await refused(/another version of Baton: this version does not know `intents\.g\.until` in it/);
+    await refused(/another version of Baton: this version does not know the field `intents\.g\.until`/);
     await anew();
     await rewrite(first, (state) => state.voteRecords = []);
     await refused(/can't read its content \(voteRecords/);

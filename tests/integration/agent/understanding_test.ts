@@ -62,15 +62,15 @@ Deno.test("two servers with two keys and a tie-breaker: nobody carries, both say
       await sleep(100);
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
     }
-    assert.match(groupOf(one).waiting?.text ?? "", /waits until it has heard server2/);
-    assert.match(toldBy(one), /make server2 understood: baton explain server2/);
+    assert.match(groupOf(one).waiting?.text ?? "", /must first be in contact with server2/);
+    assert.match(toldBy(one), /find out why the packets from server2 can't be read: baton explain server2/);
     assert.ok(one.agent.view().reasons.some(({ code, text }) => code === "peer-unclear" && /\(151 : /.test(text)));
     assert.match(one.agent.view().view.servers[1]!.unclear!.message, /127\.0\.0\.1/);
     // An operator who asks about all servers is told the same, and not that one does not answer.
     const { own } = await one.agent.api.preflight(true);
     const found = own!.findings.filter(({ subject, status }) => subject === "server2" && status === "error");
     assert.deepEqual(found.map(({ code }) => code), [UNCLEAR_CODE]);
-    assert.match(found[0]!.message, /is there, but is not understood: .*another key/);
+    assert.match(found[0]!.message, /packets arrive from this server but can't be used: .*a different key/);
     await two.write(ours);
     await eventually("server1 carries", () => groupOf(one).status === "online");
     assert.equal(unclear(one), undefined);
@@ -87,8 +87,8 @@ Deno.test("a path that loses large packets, and a tie-breaker: nobody carries, b
       await sleep(100);
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
     }
-    assert.match(groupOf(one).waiting?.text ?? "", /waits until it has heard server2/);
-    assert.match(toldBy(one), /make server2 understood: baton explain server2/);
+    assert.match(groupOf(one).waiting?.text ?? "", /must first be in contact with server2/);
+    assert.match(toldBy(one), /find out why the packets from server2 can't be read: baton explain server2/);
     most = Infinity;
     await eventually("server1 carries", () => groupOf(one).status === "online");
     // From now on they have understood each other: the carrier goes on, the other one does not begin.

@@ -164,7 +164,11 @@ Deno.test("watchdog: one that never lets go is fed for as long as the agent runs
 
 for (
   const [name, facts, expected] of [
-    ["runs already", { state: "active" }, /\(Software Watchdog\) runs already: another program has it/],
+    [
+      "runs already",
+      { state: "active" },
+      /\(Software Watchdog\) is already active: either another program has it open/,
+    ],
     ["is too slow and has no way out", { nowayout: "1", timeout: "60" }, /is 60 s, not 4 s, .*soft_margin/],
     ["has no timeout", { timeout: "" }, /the timeout of \/dev\/watchdog can't be read from .*CONFIG_WATCHDOG_SYSFS/],
   ] as const
@@ -190,7 +194,7 @@ Deno.test("watchdog: a timeout that could not be set is judged as it is", () =>
     const slow = await FakeWatchdog.make(dir, { timeout: "60" }, false);
     await assert.rejects(
       new Watchdog(CONFIG, TIMING, slow.device(), ports).prepare(),
-      /is 60 s, not 4 s, and the reset would come too late: \(lease 5 s \+ watchdog timeout 60 s .*wdctl -s/,
+      /is 60 s, not 4 s, and the watchdog would reset the machine too late: \(lease 5 s \+ watchdog timeout 60 s .*wdctl -s/,
     );
     assert.equal(told[0]!.kind, "watchdog-not-set");
     assert.match(JSON.stringify(told[0]), /no ioctl/);
@@ -216,7 +220,7 @@ Deno.test("watchdog: without the device the agent does not start, or only warns,
     assert.deepEqual(told.map(({ kind }) => kind), ["watchdog-unused"]);
     assert.match(JSON.stringify(told[0]), /"without":"agent","message":".*no watchdog device/);
     const windows = { name: "windows", watchdog: () => null } as unknown as Os;
-    await assert.rejects(open(true, windows), /there is no watchdog device on windows; remove `watchdog`/);
+    await assert.rejects(open(true, windows), /watchdog: not supported on windows; remove `watchdog`/);
     assert.equal(await openWatchdog({ config: { timing: TIMING }, os }, ports), undefined);
   }));
 

@@ -89,7 +89,7 @@ groups:
     await eventually("both reach the witness", () => agents.every((agent) => agent.view().witness?.reached === true));
     assert.equal(store.prepared, 2);
     const { name, type, message, latencyMs } = two.agent.view().witness!;
-    assert.deepEqual([name, type, message], ["store", "memory", "answered"]);
+    assert.deepEqual([name, type, message], ["store", "memory", "responded"]);
     assert.ok(latencyMs !== null && latencyMs >= 0);
 
     const heard = () => two.agent.view().view.servers[0]!.obstacles?.map(({ kind }) => kind).join();

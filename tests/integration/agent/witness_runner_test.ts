@@ -110,7 +110,7 @@ timerTest(
         name: "votes",
         type: "fake",
         reached: null,
-        message: "not asked yet",
+        message: "not checked yet",
         failure: null,
         latencyMs: null,
       });
@@ -118,7 +118,7 @@ timerTest(
       assert.deepEqual(await next(), { kind: "record", version: "v1", record: RECORD });
       assert.deepEqual(asked, [[{ bucket: "b" }, "votes", "g1", "cluster/g1"]]);
       assert.deepEqual([answers[0]!.group, answers[0]!.request], ["g1", 1]);
-      assert.deepEqual([runner.state.reached, runner.state.message], [true, "answered"]);
+      assert.deepEqual([runner.state.reached, runner.state.message], [true, "responded"]);
       assert.ok(runner.state.latencyMs! >= 0);
     });
   },
@@ -187,7 +187,7 @@ timerTest("a record that can't be understood is unreached, and says which one it
       read();
       const outcome = await next();
       assert.ok(outcome.kind === "unreached", text);
-      assert.match(outcome.message, /the record cluster\/g can't be understood \(.+\)/);
+      assert.match(outcome.message, /the witness record cluster\/g can't be parsed \(.+\)/);
       assert.equal(runner.state.reached, false);
     });
   }
@@ -225,7 +225,7 @@ timerTest("a drop-in that gives nonsense is unreached", async () => {
       read();
       const outcome = await next();
       assert.ok(outcome.kind === "unreached");
-      assert.match(outcome.message, /fake gave no version and text for cluster\/g/);
+      assert.match(outcome.message, /the fake witness did not return a version and text for cluster\/g/);
     });
   }
   for (const nonsense of [undefined, null, "ok", {}, { version: 1 }]) {
@@ -234,7 +234,7 @@ timerTest("a drop-in that gives nonsense is unreached", async () => {
       write("v1");
       const outcome = await next();
       assert.ok(outcome.kind === "unreached");
-      assert.match(outcome.message, /fake gave no version for what it wrote/);
+      assert.match(outcome.message, /the fake witness returned no version after writing cluster\/g/);
     });
   }
 });
@@ -253,8 +253,8 @@ timerTest("a call has its deadline, also when it does not honour its signal", as
       const passedMs = performance.now() - startedMs;
       assert.deepEqual(outcome, {
         kind: "unreached",
-        message: `(6 : Timeout occurred: no answer within ${TIMEOUT_MS} ms)`,
-        failure: { code: 6, symptom: "too-slow", message: `Timeout occurred: no answer within ${TIMEOUT_MS} ms` },
+        message: `(6 : Timeout occurred: no response within ${TIMEOUT_MS} ms)`,
+        failure: { code: 6, symptom: "too-slow", message: `Timeout occurred: no response within ${TIMEOUT_MS} ms` },
       });
       assert.ok(passedMs >= TIMEOUT_MS && passedMs <= TIMEOUT_MS + GRACE_MS + 5, `${passedMs} ms`);
     });
@@ -321,7 +321,9 @@ timerTest("more questions than can wait are answered too, each once", async () =
     for (let question = 0; question < 12; question++) read();
     assert.equal(answers.length, 0, "nothing is answered within the step that asks");
     await eventually("those that can't wait are answered", () => answers.length === 7);
-    assert.ok(answers.every(({ outcome }) => outcome.kind === "unreached" && /wait already/.test(outcome.message)));
+    assert.ok(
+      answers.every(({ outcome }) => outcome.kind === "unreached" && /are already queued/.test(outcome.message)),
+    );
     door.resolve(null);
     await eventually("all are answered", () => answers.length === 12);
     assert.deepEqual(answers.map(({ request }) => request).sort((a, b) => a - b), [...Array(12)].map((_, n) => n + 1));

@@ -64,7 +64,10 @@ Deno.test("token: without a state folder the command says what to check", () =>
     await Deno.remove(stateDir);
     const { status, err } = await baton("token", "view", "-c", file);
     assert.equal(status, 1);
-    assert.match(err, /the state folder .* can't be written .* check that the agent has run here, .* \(explain 308\)$/);
+    assert.match(
+      err,
+      /cannot write to the state directory .* check that the agent has run on this server before, .* \(explain 308\)$/,
+    );
   }));
 
 Deno.test("status: where reading needs a token, the command uses that of the agent on this server", () =>
@@ -88,7 +91,7 @@ Deno.test("status: where reading needs a token, the command uses that of the age
       assert.equal(refused.status, 1);
       assert.match(
         refused.err,
-        /^error: a token is missing; on the server itself, `baton token` creates one \(explain 312\)$/,
+        /^error: an API token is required; create one by running `baton token` on the server \(explain 312\)$/,
       );
       await onFile(async (file, state) => {
         await Deno.copyFile(join(stateDir, "operator.token"), join(state, "operator.token"));
@@ -107,6 +110,6 @@ Deno.test("a token is never sent to another machine without encryption", () =>
     for (const host of ["192.0.2.1", "127.0.0.1.example.com", "localhost.example.com"]) {
       const { status, err } = await baton("stop", "g", "-c", file, "--url", `http://${host}:7711`);
       assert.equal(status, 2, err);
-      assert.ok(err.includes(`a token would go to ${host} without encryption; write --url https:`), err);
+      assert.ok(err.includes(`refusing to send a token to ${host} without encryption; use --url https:`), err);
     }
   }));

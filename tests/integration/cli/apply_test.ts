@@ -9,7 +9,8 @@ import { writeToken } from "../../../core/http/tokens.ts";
 const EXAMPLE = await Deno.readTextFile(fileURLToPath(new URL("../../../examples/vip.yaml", import.meta.url)));
 const VIP = `state: state\n${EXAMPLE}`;
 const OTHER_TIE_BREAKER = VIP.replace("addresses: [10.0.10.100,", "addresses: [10.0.10.101,");
-const BOTH_TIE_BREAKERS = "quorum: until all servers have the new file, some ask the old devices and some the new ones";
+const BOTH_TIE_BREAKERS =
+  "quorum: until all servers have the new configuration, some probe the old tie-breakers and some the new ones";
 
 /** Applies the file with another device; the agent answers with this outcome. Resolves with what was printed. */
 async function applied(more: Partial<ApplyOutcome>): Promise<{ out: string; err: string }> {
@@ -51,7 +52,8 @@ async function applied(more: Partial<ApplyOutcome>): Promise<{ out: string; err:
 }
 
 Deno.test("apply tells a warning about the change once, and one that only the agent has as well", async () => {
-  const shown = `${BOTH_TIE_BREAKERS}; in a partition during that time both sides could find a device`;
+  const shown =
+    `${BOTH_TIE_BREAKERS}; in a network partition during that time, both sides could get a tie-breaker's vote`;
   const { out, err } = await applied({ warnings: [shown, "only the agent knows"] });
   assert.equal(`${out}\n${err}`.split(BOTH_TIE_BREAKERS).length - 1, 1, `${out}\n${err}`);
   assert.match(err, /^warning: only the agent knows$/m);
@@ -63,7 +65,7 @@ Deno.test("apply says why a server has not confirmed the file, and what becomes 
   });
   assert.match(
     out,
-    /^All servers have generation 3, except server2 \(it did not answer within 10 s\),\s+server3 \(its disk is full\)/m,
+    /^All servers have configuration generation 3, except server2 \(it did not answer\s+within 10 s\), server3 \(its disk is full\)/m,
   );
-  assert.match((await applied({})).out, /^All servers have generation 3\.$/m);
+  assert.match((await applied({})).out, /^All servers have configuration generation 3\.$/m);
 });

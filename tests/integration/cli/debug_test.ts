@@ -55,14 +55,17 @@ groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
     assert.deepEqual([part.status, JSON.parse(part.out).epoch], [0, 1]);
     const late = await baton("debug", "lateness", "-c", config);
     assert.equal(late.status, 0, late.err);
-    assert.match(late.out, /^2 of 100 steps that were due began more than 5 ms late\.\n\n.*\n +2 +90 ms {2}a packet$/);
+    assert.match(
+      late.out,
+      /^2 of 100 timer events in the agent were handled more than 5 ms late\.\n\n.*\n +2 +90 ms {2}a packet$/,
+    );
     const none = await baton("debug", "state", "nothing", "-c", config);
     assert.equal(none.status, 2);
-    assert.match(none.err, /the state has no part nothing; its parts are adoption, blocks, claims, /);
+    assert.match(none.err, /the agent's state has no part nothing; its parts are adoption, blocks, claims, /);
     await Deno.writeTextFile(`${folder}/operator.token`, "wrong");
     const denied = await baton("debug", "state", "-c", config);
     assert.equal(denied.status, 1);
-    assert.match(denied.err, /the token is wrong/);
+    assert.match(denied.err, /the API token is invalid/);
   } finally {
     await server.shutdown();
     await Deno.remove(folder, { recursive: true });

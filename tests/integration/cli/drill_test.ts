@@ -69,7 +69,7 @@ Deno.test("drill: nothing begins while clients are not served; a program and a p
     const { client, seen } = agent();
     await assert.rejects(
       rehearse(client, WISH, new Probe(text), NEVER),
-      /no drill: clients are not served now, says the probe/,
+      /drill refused: the probe .* is already failing/,
     );
     assert.ok(seen.online);
   }
@@ -131,7 +131,7 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
         let pids: number[] = [];
         for await (const part of child.stderr.pipeThrough(new TextDecoderStream())) {
           said += part;
-          if (!part.includes("has begun")) continue;
+          if (!part.includes("has started")) continue;
           while (pids.length === 0) {
             await new Promise((resolve) => setTimeout(resolve, 10));
             const text = await Deno.readTextFile(join(folder, "pids")).catch(() => "");
@@ -144,7 +144,7 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
         const left = pids.filter(runs);
         for (const pid of left) Deno.kill(-pid, "SIGKILL");
         assert.deepEqual([code, left], [1, []], `the exit status, and programs that still run; ${said}`);
-        assert.match(said, /failover1 goes on to server2, and nobody moves it back any more/);
+        assert.match(said, /failover1 is still moving to server2, and will not be moved back/);
       }
       assert.ok(!asked.some((path) => path.endsWith("/move")));
     } finally {

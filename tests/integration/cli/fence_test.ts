@@ -61,7 +61,9 @@ Deno.test("status: the fence shows whom it could stop, whom it stops, and who is
     targets: [{ server: "server5", stopped: true, said: "i-5 is stopped", message: "i-5 is stopped" }],
   };
   const lines = renderDetails(statusOf({ type: "aws-stop", wait: "auto", targets }, engine), styleFor(false));
-  const from = lines.indexOf("Fence aws-stop: a failover does not wait for the fence to stop the silent server");
+  const from = lines.indexOf(
+    "Fencing with aws-stop: a failover does not wait for fencing to power off the unreachable server",
+  );
   assert.ok(from > 0, lines.join("\n"));
   assert.deepEqual(lines.slice(from + 1, from + 6), [
     "  normal   server2          i-2 is running and may be stopped",
@@ -74,13 +76,13 @@ Deno.test("status: the fence shows whom it could stop, whom it stops, and who is
 
 Deno.test("status: it says when a failover waits, and nothing of a fence that is not there", () => {
   const fence = (wait: "auto" | "always") => ({ type: "script", wait, targets: [] });
-  const waiting = /a failover waits until the fence has confirmed/;
+  const waiting = /a failover waits until fencing has confirmed/;
   const render = (wait: "auto" | "always", required: boolean) =>
     renderDetails(statusOf(fence(wait), { required, targets: [] }), styleFor(false)).join("\n");
   assert.match(render("auto", true), waiting);
   assert.match(render("always", false), waiting);
   assert.doesNotMatch(render("auto", false), waiting);
-  assert.doesNotMatch(renderDetails(statusOf(null, null), styleFor(false)).join("\n"), /Fence/);
+  assert.doesNotMatch(renderDetails(statusOf(null, null), styleFor(false)).join("\n"), /Fencing/);
 });
 
 /** An agent's endpoint with its token and a cluster.yaml that names them. */
@@ -117,7 +119,7 @@ Deno.test("confirm-stopped: without --yes it says what it would mean, and asks n
     await assert.rejects(
       commandOf("confirm-stopped", runFlag).run(["server2", "-c", config]),
       (error) =>
-        error instanceof UsageError && /if server2 still runs.*two servers at once.*--yes/s.test(error.message),
+        error instanceof UsageError && /if server2 is still running.*two servers at once.*--yes/s.test(error.message),
     );
     await assert.rejects(commandOf("confirm-stopped", runFlag).run(["--yes", "-c", config]), /needs SERVER/);
     assert.deepEqual(asked, []);
@@ -133,7 +135,7 @@ Deno.test("confirm-stopped: with --yes it reaches the agent, and a refusal is to
   await withAgent({ kind: "not-off", server: "server2", heardAgoMs: 12 }, async (config) => {
     await assert.rejects(
       commandOf("confirm-stopped", runFlag).run(["server2", "--yes", "-c", config]),
-      (error) => error instanceof WorkError && /heard 12 ms ago/.test(error.message),
+      (error) => error instanceof WorkError && /last heartbeat arrived 12 ms ago/.test(error.message),
     );
   });
 });

@@ -130,7 +130,7 @@ Deno.test("--json: what an operation did before it failed is in the document", (
     const { status, out } = await baton(["stop", "failover1", "-c", file, "--json"]);
     assert.equal(status, 1);
     const { error, results }: { error: string; results: Result[] } = JSON.parse(out);
-    const text = "cluster.yaml has started failover1 meanwhile";
+    const text = "cluster.yaml has started failover1 in the meantime";
     assert.equal(error, `${text} (explain 313)`);
     assert.deepEqual(results.map(({ afterMs: _, ...rest }) => rest), [{ about: "failover1", state: "failed", text }]);
   }));

@@ -110,7 +110,7 @@ Deno.test("operations: a wish that is replaced ends the waiting, and one that pa
   return onAgent((look) => look < 2 ? flap : look < 4 ? statusOf() : replaced, async (file) => {
     const { status, err } = await baton("move", "web", "server2", "-c", file, "--wait", "50");
     assert.equal(status, 1);
-    assert.match(err, /error: bob has stopped web meanwhile \(explain 313\)/);
+    assert.match(err, /error: bob has stopped web in the meantime \(explain 313\)/);
   });
 });
 
@@ -122,11 +122,11 @@ Deno.test("status: where no agent answers any more, the last lines of the one th
     assert.deepEqual([status, out], [1, ""]);
     assert.match(
       err,
-      /^The last lines of the agent's journal, from .+:\n {2}\S+ An old line\.\nerror: no agent answers /,
+      /^The last entries in the agent's journal, starting at .+:\n {2}\S+ An old line\.\nerror: no agent responds /,
     );
-    assert.match(err, /baton status on another server shows what became of its groups/);
+    assert.match(err, /run baton status on another server to see the state of the groups/);
     const { out: json } = await baton("status", "-c", file, "--json");
-    assert.match(JSON.parse(json).error, /^no agent answers /);
+    assert.match(JSON.parse(json).error, /^no agent responds /);
   }));
 
 Deno.test("operations: an agent that ends by what was asked of it has the last word", () =>
@@ -137,9 +137,12 @@ Deno.test("operations: an agent that ends by what was asked of it has the last w
       assert.equal(status, 1);
       assert.match(
         err,
-        /The last lines of the agent's journal, from .+:\n {2}\S+ The final action of vip1 ends this agent\.\n/,
+        /The last entries in the agent's journal, starting at .+:\n {2}\S+ The final action of vip1 ends this agent\.\n/,
       );
-      assert.match(err, /has ended since it was asked, its last lines are above; .* \(explain 312\)$/);
+      assert.match(
+        err,
+        /exited after the request was sent \(its last journal entries are shown above\); .* \(explain 312\)$/,
+      );
       assert.ok(!err.includes("An old line"));
     },
     "The final action of vip1 ends this agent.",

@@ -39,7 +39,7 @@ Deno.test("outlet: while nobody reads a bounded number of lines waits, and who r
   const lines = decode(taken).trimEnd().split("\n");
   assert.deepEqual([lines[0], lines[1], lines.at(-1)], [
     "the first",
-    "(99990 lines were dropped here, because the output was blocked)",
+    "(99990 log lines were dropped here because the output was blocked)",
     "the last",
   ]);
   assert.equal(lines.length, 13);
@@ -60,7 +60,7 @@ Deno.test("outlet: a full disk or a reader that is gone costs lines, which are c
   full = false;
   outlet.put("kept");
   await outlet.written();
-  assert.equal(decode(taken), "(3 lines were dropped here, because the output was blocked)\nkept\n");
+  assert.equal(decode(taken), "(3 log lines were dropped here because the output was blocked)\nkept\n");
 });
 
 Deno.test("outlet: a process whose output nobody reads goes on, whatever prints, and can still end", async () => {

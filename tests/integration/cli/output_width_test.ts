@@ -70,7 +70,7 @@ Deno.test("check: its lines fit, for many files", async () => {
   });
   assert.deepEqual(wide, []);
   assert.ok(count > 30);
-  for (const word of ["warning:", "watchdog", "The fence script", "weak vote", "sound vote"]) {
+  for (const word of ["warning:", "watchdog", "Fence script", "weak vote", "The witness prevents split brain"]) {
     assert.ok(said.includes(word), `${word} occurs, so its line was looked at`);
   }
 });

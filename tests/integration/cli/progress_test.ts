@@ -4,11 +4,11 @@ import { baton, withAgent } from "./willing_agent.ts";
 
 /** For each call, what it waits for. */
 const CALLS: readonly (readonly [call: string, what: string])[] = [
-  ["check --all", "the preflights of all servers"],
-  ["check --here", "the preflight of this server"],
-  ["apply FILE --wait 0", "all servers to check the file"],
-  ["why", "the histories of the servers"],
-  ["journal --all", "the histories of the servers"],
+  ["check --all", "the preflight checks of all servers"],
+  ["check --here", "the preflight checks of this server"],
+  ["apply FILE --wait 0", "all servers to validate the configuration"],
+  ["why", "the servers to send their history"],
+  ["journal --all", "the servers to send their history"],
 ];
 
 Deno.test("progress: a command that waits for other servers says so after a second", () =>

@@ -16,7 +16,7 @@ Deno.test("report: what there is to say about the way to the agent is said once"
     await Deno.writeTextFile(config, `servers: [\nstatus: 127.0.0.1:${server.addr.port}\nstate: ${dir}\n`);
     await collect(readOptions("report", ["-c", config], { string: ["config"] }));
     assert.equal(
-      told.filter((text) => text.includes("still runs with the earlier version")).length,
+      told.filter((text) => text.includes("is still running with the previous configuration")).length,
       1,
       told.join("\n"),
     );
@@ -82,19 +82,19 @@ Deno.test("report: each server tells what it sees, and one that did not answer i
     "/api/v1/history": { server: "server1", nowMs: 2, records: [RECORD], missing: [] },
   });
   const others = sections.get("Status as the other servers see it")!;
-  assert.match(others, /^server3 did not answer: nobody listens there\.\n\n-- server2\n\n.*demo/);
-  assert.match(others, /-- server4\n\nIts version of Baton \(9\) has another status/);
-  assert.deepEqual(Object.keys(JSON.parse(sections.get("Status of all servers as data")!)), [
+  assert.match(others, /^server3 did not respond: nobody listens there\.\n\n-- server2\n\n.*demo/);
+  assert.match(others, /-- server4\n\nThat server runs Baton 9, whose status has a different format/);
+  assert.deepEqual(Object.keys(JSON.parse(sections.get("Status of all servers as JSON")!)), [
     "server1",
     "server2",
     "server4",
   ]);
   assert.equal(
-    sections.get("Paths between the servers"),
-    "server1 - server2, path 1, 10.0.0.2:7700: heard 200 ms ago\n" +
-      "server1 - server3, path 1, 10.0.0.2:7700: down, nothing has come from there",
+    sections.get("Heartbeat paths between the servers"),
+    "server1 - server2, path 1, 10.0.0.2:7700: last heartbeat 200 ms ago\n" +
+      "server1 - server3, path 1, 10.0.0.2:7700: down, no heartbeat received",
   );
-  const history = sections.get("History of all servers as data: orders, outcomes, clocks")!;
+  const history = sections.get("History of all servers as JSON: resource operations, results, clock offsets")!;
   assert.deepEqual(JSON.parse(history), RECORD);
   assert.match(sections.get("Network of this server")!, /^lo .*127\.0\.0\.1\/8/);
 });
@@ -103,7 +103,7 @@ Deno.test("report: an agent that can't ask the others still tells what it sees",
   const sections = await sectionsOf({ "/api/v1/status": statusOf() });
   assert.match(
     sections.get("Status as the other servers see it")!,
-    /^server2 did not answer: there is no such request\./,
+    /^server2 did not respond: there is no such request\./,
   );
-  assert.deepEqual(Object.keys(JSON.parse(sections.get("Status of all servers as data")!)), ["server1"]);
+  assert.deepEqual(Object.keys(JSON.parse(sections.get("Status of all servers as JSON")!)), ["server1"]);
 });

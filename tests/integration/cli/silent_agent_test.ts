@@ -16,21 +16,21 @@ Deno.test("silent agent: one that listens and does not answer is told from none"
   using frozen = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const url = `http://127.0.0.1:${frozen.addr.port}`;
   const said = await asked(url, 200);
-  assert.match(said, /^something listens at http:\/\/127\.0\.0\.1:\d+ but did not answer within 200 ms/);
+  assert.match(said, /^http:\/\/127\.0\.0\.1:\d+ accepts connections but did not respond within 200 ms/);
   assert.match(said, /kill -CONT/);
-  assert.doesNotMatch(said, /is `baton run` running there|not known/);
+  assert.doesNotMatch(said, /\(`baton run`\) is running there|not known/);
   assert.match(await asked(url, 200, "POST"), /it is not known whether the request was carried out/);
 });
 
 Deno.test("silent agent: where nothing listens the question is whether it runs", async () => {
   const port = freePort();
   const said = await asked(`http://127.0.0.1:${port}`, 5_000);
-  assert.match(said, /^no agent answers at .*; check that `baton run` runs there$/);
+  assert.match(said, /^no agent responds at .*; check that the agent \(`baton run`\) is running there$/);
 });
 
 Deno.test("silent agent: a timeout where no connection is made either says nothing of somebody who listens", async () => {
   const port = freePort();
   const thrown = new DOMException("Signal timed out.", "TimeoutError");
   const said = await silence(`http://127.0.0.1:${port}`, thrown, { waitedMs: 5_000, changes: true });
-  assert.match(said, /^no agent answers at /);
+  assert.match(said, /^no agent responds at /);
 });

@@ -68,7 +68,10 @@ Deno.test({
       try {
         await Deno.chmod(file, 0o666);
         assert.equal(await main(["fail", "httpw1", "-c", file]), 2, said.join("\n"));
-        assert.match(said.join("\n"), /cluster\.yaml belongs to .* 0666: everybody may .*chmod go-w .*explain 300/);
+        assert.match(
+          said.join("\n"),
+          /cluster\.yaml is owned by .* 0666: it is world-writable, .*chmod go-w .*explain 300/,
+        );
         assert.ok(!asked.includes(`Bearer ${token}`));
         await Deno.chmod(file, 0o644);
         assert.equal(await main(["fail", "httpw1", "-c", file]), 0, said.join("\n"));

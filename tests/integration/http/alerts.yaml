@@ -22,23 +22,23 @@ tests:
         alertname: BatonFailover
         exp_alerts:
           - exp_labels: { severity: info, job: baton, group: failover1 }
-            exp_annotations: { summary: "failover1 was activated again, here or on another server" }
+            exp_annotations: { summary: "failover1 was started again, on the same or another server" }
       - { eval_time: 4m, alertname: BatonWarning }
       - eval_time: 9m
         alertname: BatonWarning
         exp_alerts:
           - exp_labels: { severity: warning, job: baton, kind: no-reserve }
             exp_annotations:
-              summary: "no-reserve: the cluster serves its clients, but the next fault may end that"
-              description: Type `baton status` on a server today.
+              summary: "no-reserve: the cluster's service is up, but another failure may cause an outage"
+              description: Run `baton status` on a server today.
       - eval_time: 9m
         alertname: BatonSilent
         exp_alerts:
           - exp_labels: { severity: warning, job: baton, instance: server1 }
             exp_annotations:
-              summary: server1 does not answer Prometheus
+              summary: server1 does not respond to Prometheus
               description:
-                Either its agent or the whole server is down, or the network between. Look at the other servers.
+                The agent, the server or the network path to it is down. Check the other servers.
       - { eval_time: 9m, alertname: BatonTwoCarriers }
       - { eval_time: 9m, alertname: BatonUnknown }
 
@@ -55,15 +55,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: baton, kind: group-down }
             exp_annotations:
-              summary: "group-down: clients of the cluster are not served, or may soon not be"
-              description: Type `baton status` on a server now.
+              summary: "group-down: the cluster's service is down or at immediate risk"
+              description: Run `baton status` on a server now.
       - eval_time: 4m
         alertname: BatonTwoCarriers
         exp_alerts:
           - exp_labels: { severity: critical, job: baton, group: failover1 }
             exp_annotations:
-              summary: failover1 is online on two servers
-              description: Type `baton status` on both servers now.
+              summary: failover1 is online on two servers (split brain)
+              description: Run `baton status` on both servers now.
 
   - name: on server1 every fifth step is late
     interval: 15s
@@ -80,8 +80,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: baton, instance: server1 }
             exp_annotations:
-              summary: server1 is too busy for its agent
-              description: The agent may lose its leases. Look for what uses the processor, or take a larger instance.
+              summary: server1 is overloaded, and its Baton agent is delayed
+              description: The agent may lose its leases. Find out what is using the CPU, or use a larger instance.
 
   - name: no server answers
     interval: 15s
@@ -92,5 +92,5 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: baton }
             exp_annotations:
-              summary: No server of the cluster answers Prometheus
-              description: Nobody knows whether its clients are served. Type `baton status` on a server now.
+              summary: No server of the cluster responds to Prometheus
+              description: The state of the cluster's service is unknown. Run `baton status` on a server now.

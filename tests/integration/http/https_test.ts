@@ -131,7 +131,7 @@ Deno.test("https: without a certificate that can be used there is no endpoint, a
       });
     };
     for (
-      const [file, said] of [["none.pem", /none\.pem, which `https`.* can't be read/], [
+      const [file, said] of [["none.pem", /cannot read .*none\.pem, which is set under `https`/], [
         "ca.pem",
         /certificate/,
       ]] as const

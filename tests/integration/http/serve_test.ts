@@ -30,7 +30,7 @@ Deno.test("it serves, says where, and refuses an address that is taken", () =>
       }),
       (error: Error) =>
         error instanceof StatusError &&
-        error.message.startsWith(`the status endpoint 127.0.0.1:${port} can't be bound`) &&
+        error.message.startsWith(`the API address 127.0.0.1:${port} can't be bound`) &&
         error.message.includes("`status` in cluster.yaml"),
     );
   }));

@@ -87,7 +87,7 @@ timerTest("receiver: another server sends what one can't, whether that one fails
   await eventually("both have tried", () => servers.troubles.length === 2);
   servers.add("c").look([alert("g")]);
   await eventually("it is told", () => servers.told().length > 0);
-  assert.deepEqual(servers.troubles.toSorted(), ["a: refused", "b: no answer within 50 ms"]);
+  assert.deepEqual(servers.troubles.toSorted(), ["a: refused", "b: no response within 50 ms"]);
   assert.equal(servers.arrived[0]!.server, "c");
 });
 

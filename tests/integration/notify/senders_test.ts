@@ -50,18 +50,22 @@ Deno.test("webhook: no error shows a secret, no redirect is followed, and an ope
     });
     const url = await secret(dir, "url", `${server.url}/hunter2?key=hunter2`);
     const failure = () => send({ kind: "webhook", url, format: "slack" }).then(() => "", (error) => error.message);
-    assert.deepEqual([await failure(), requests], [`${server.url} has answered 307 Temporary Redirect`, 1]);
+    assert.deepEqual([await failure(), requests], [`${server.url} responded with 307 Temporary Redirect`, 1]);
     await server.shutdown();
     await untilClosed(server.addr.port);
     assert.match(await failure(), /^http:\S+ can't be reached: .*refused/i);
     assert.doesNotMatch(await failure(), /hunter2/);
     await Deno.chmod(url.file, 0o644);
-    assert.match(await failure(), /can be read by others/);
+    assert.match(await failure(), /is readable by other accounts/);
   }));
 
 Deno.test("webhook and mail: a missing caFile is named, with what to do", async () => {
   const caFile = "/no/such.pem";
-  const fault = { code: 53, message: `the caFile ${caFile} does not exist`, remedy: "copy it to every server" };
+  const fault = {
+    code: 53,
+    message: `the caFile ${caFile} does not exist`,
+    remedy: "copy the CA file to every server",
+  };
   await assert.rejects(send({ kind: "webhook", url: "https://127.0.0.1:1/", format: "baton", caFile }), fault);
   const server = { host: "127.0.0.1", port: 1 };
   await assert.rejects(send({ kind: "smtp", server, from: "a@b", to: ["c@d"], tls: "starttls", caFile }), fault);
@@ -73,7 +77,7 @@ Deno.test("command: it gets JSON and text, and its last words explain a failure"
     assert.deepEqual(JSON.parse(await Deno.readTextFile(join(dir, "json"))), SENT);
     assert.equal(await Deno.readTextFile(join(dir, "line")), "[shop] CRITICAL: g is down\n");
     const fails = send({ kind: "command", command: ["sh", "-c", "echo no credit >&2; exit 3"] });
-    await assert.rejects(fails, /sh has ended with status 3: no credit/);
+    await assert.rejects(fails, /sh exited with status 3: no credit/);
   }));
 
 Deno.test("mail: a missing password file is named, instead of a failed login", () =>
@@ -82,6 +86,6 @@ Deno.test("mail: a missing password file is named, instead of a failed login", (
     const server = { host: "127.0.0.1", port: listener.addr.port };
     const login = { user: "baton", password: { file: join(dir, "password") } };
     await assert.rejects(send({ kind: "smtp", server, from: "a@b", to: ["c@d"], tls: "none", login }), {
-      message: `the secret ${login.password.file} does not exist`,
+      message: `the secret file ${login.password.file} does not exist`,
     });
   }));

@@ -36,7 +36,7 @@ for (const [name, timing] of Object.entries(TIMING_PRESETS)) {
         const group = groupOf(whatIf(specOf(kind, { timing }), [CRASH], { seed }));
         assertNear(group.outageMs, ...crashBounds(timing), `${kind}, seed ${seed}`);
         assert.deepEqual([group.before, group.after, group.two], [["server1"], ["server2"], null]);
-        assert.match(group.decides, /^server2 takes failover1 with epoch 2: .*server1 has been silent/);
+        assert.match(group.decides, /^server2 acquired failover1 \(epoch 2\): .*server1 has been unreachable/);
       }
     }
   });
@@ -49,7 +49,7 @@ Deno.test("a fence that has to be waited for makes the outage longer by its time
   const group = groupOf(whatIf(spec, [CRASH], { times }));
   // Before it may fence, the other one gets a head start.
   assertNear(group.outageMs, least + 8_000, most + 8_000 + 2_100, "outage");
-  assert.match(group.decides, /server1 is off for certain/);
+  assert.match(group.decides, /server1 is confirmed to be off/);
 });
 
 Deno.test("the link of two servers is cut: only a weak vote lets two carry", () => {
@@ -74,7 +74,7 @@ Deno.test("two carriers end when they hear each other, and nobody serves after t
   const group = outcome.groups[0]!;
   assertNear(group.two?.untilMs ?? NaN, 10_000, 13_000, "the end");
   assert.equal(group.down, true);
-  assert.match(group.decides, /the discovery of two carriers/);
+  assert.match(group.decides, /the detection of a split brain between/);
   assert.ok(failed(outcome));
 });
 
@@ -82,7 +82,10 @@ Deno.test("two servers without a further vote: no failover, and back when all is
   const spec = specOf("two");
   const down = answer(whatIf(spec, [CRASH]));
   assert.deepEqual([down.groups[0]?.down, down.off, failed(down)], [true, ["server1"], true]);
-  assert.match(down.groups[0]!.decides, /server2 waits: server2 sees only 1 of 2 votes \(server2\) and needs 2/);
+  assert.match(
+    down.groups[0]!.decides,
+    /server2 is waiting: server2 has no quorum: it can reach only 1 of 2 votes \(server2\) and needs 2/,
+  );
   const healed = answer(whatIf(spec, [CRASH], { healMs: 5_000 }));
   assert.equal(failed(healed), false);
   assertNear(healed.groups[0]!.outageMs, 5_000, 15_000, "outage");
@@ -179,7 +182,7 @@ Deno.test("a monitor in error counts at its own pace, and a server that it reboo
 Deno.test("a fence that does not work keeps the group down, and says so", () => {
   const group = groupOf(whatIf(specOf("two-and-fence"), [{ kind: "fence-fails" }, CRASH]));
   assert.equal(group.down, true);
-  assert.match(group.decides, /server1 has to be off first/);
+  assert.match(group.decides, /server1 must be fenced first/);
 });
 
 Deno.test("what happens later is counted from the beginning, and the same question has the same answer", () => {

@@ -21,7 +21,10 @@ Deno.test("applies on several servers at once: exactly one wins everywhere, and 
       const winner = applying[won[0]!]!;
       for (const text of said) {
         // A file that came a moment later finds the next generation already.
-        assert.match(text, /server\d applies another file at this moment|has generation \d+ already/);
+        assert.match(
+          text,
+          /server\d is currently applying another configuration|already has configuration generation \d+/,
+        );
       }
       for (const { name, path } of servers) {
         assert.equal(await Deno.readTextFile(path), fileWith(won[0]! + 2), `${name} after ${winner.name} has won`);
@@ -35,7 +38,7 @@ Deno.test("two applies on one server: the second says for whom the first is", ()
     const first = server1!.coordinator.apply(request(2, "alice"), AbortSignal.timeout(20_000));
     await assert.rejects(
       server1!.coordinator.apply(request(3, "bob"), AbortSignal.timeout(20_000)),
-      /this server already applies a file, for alice; wait until that has ended/,
+      /this server is already applying a configuration for alice; wait until that has finished/,
     );
     assert.equal((await first).generation, 1);
   }, 20));

@@ -51,7 +51,7 @@ Deno.test("a server with a frozen group keeps its file until the thaw, and says 
   withServers(async (servers) => {
     const three = servers[2]!;
     await missed(servers, () => three.groups = [{ name: "web", frozen: { server: "server3" } }]);
-    const message = "web is frozen on server3: type baton thaw web";
+    const message = "web is frozen on server3: run baton thaw web";
     assert.deepEqual(three.journal, [warning({ kind: "file-not-taken-up", why: { kind: "failed", message } })]);
     assert.equal(await Deno.readTextFile(three.path), fileWith(1));
   }));
@@ -83,7 +83,10 @@ Deno.test("a file that is in place already may be put there again, but no other 
     const lines = two!.journal.length;
     // It was fetched from another server before its commit came.
     await two!.applying.commit(applied);
-    await assert.rejects(two!.applying.commit({ ...applied, digest: "0".repeat(64) }), /has generation 1 already/);
+    await assert.rejects(
+      two!.applying.commit({ ...applied, digest: "0".repeat(64) }),
+      /already has configuration generation 1/,
+    );
     assert.equal(two!.journal.length, lines);
     assert.equal(await Deno.readTextFile(two!.path), fileWith(2));
   }));

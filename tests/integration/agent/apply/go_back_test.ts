@@ -96,7 +96,7 @@ Deno.test("go back: waits for a server that has the new file and is not heard, a
     await eventually("that it waits", () => applying.view.waits !== null);
     assert.match(
       applying.view.waits!.text,
-      /^no agent can start here with it \(the port is taken\); .* when server2 is heard$/,
+      /^the agent can't start here with the new configuration \(the port is taken\); .* once server2 is reachable$/,
     );
     assert.deepEqual(asked, []);
     heard();
@@ -107,7 +107,7 @@ Deno.test("go back: what is refused is told once, and not tried again at once", 
   rejecting(async ({ applying, asked, notes }) => {
     await eventually(
       "that it has failed",
-      () => /that failed: not now$/.test(applying.view.waits?.text ?? ""),
+      () => /the rollback .* failed: not now$/.test(applying.view.waits?.text ?? ""),
     );
     // Three looks at the files.
     await sleep(800);

@@ -34,7 +34,10 @@ Deno.test("a prepared file outlasts other files while its coordinator is silent,
     performance.now = () => now.call(performance) + 60_000;
     try {
       for (const { coordinator } of [three, two, three]) {
-        await assert.rejects(coordinator.apply(next, soon()), /server1 may have generation 1 .* --gone server1/);
+        await assert.rejects(
+          coordinator.apply(next, soon()),
+          /server1 may have the newer configuration generation 1: .* --gone server1/,
+        );
         assert.equal(three.applying.versions.prepared.digest, digest);
       }
       await two.coordinator.apply({ ...next, gone: ["server1"] }, soon());
@@ -96,7 +99,7 @@ Deno.test("a coordinator that can't commit a stamped file lets the others commit
   withServers(async ([one, ...others]) => {
     stopsWhileStamping(one, "done");
     const { late } = await one.coordinator.apply(request(2), soon());
-    assert.deepEqual(late, [{ server: "server1", why: "the agent of server1 is stopping" }]);
+    assert.deepEqual(late, [{ server: "server1", why: "the agent on server1 is stopping" }]);
     for (const { path } of others) assert.equal(await Deno.readTextFile(path), fileWith(2));
     assert.equal(await Deno.readTextFile(one.path), fileWith(1));
     await readsItsStamp(one);

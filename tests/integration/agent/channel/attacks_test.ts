@@ -42,7 +42,11 @@ Deno.test("channel: what was changed on its way is refused, in every message and
         part[place]! = part[place] === 65 ? 66 : 65;
         return part;
       };
-      await assert.rejects(one.ask("server2", echo, "x", soon()), /key|not known/, `${step} ${way}`);
+      await assert.rejects(
+        one.ask("server2", echo, "x", soon()),
+        /key|may or may not have been executed/,
+        `${step} ${way}`,
+      );
       assert.ok(changed, `${step} ${way}`);
     }
     assert.equal(handled, 1, "only the question whose answer was changed was handled");
@@ -61,7 +65,7 @@ Deno.test("channel: what was recorded asks nothing a second time, and a question
     assert.equal(handled, 1);
     // The question arrives, and the connection breaks before its answer: the client sends it again.
     cutFirstQuestion(relay, "back");
-    await assert.rejects(one.ask("server2", echo, "x", soon()), /whether it did what it was asked is not known/);
+    await assert.rejects(one.ask("server2", echo, "x", soon()), /the request may or may not have been executed/);
     assert.equal(handled, 2);
   });
 });
@@ -75,7 +79,7 @@ Deno.test("channel: an answer that breaks off in its middle is none, and is not 
       return parts++ === 0 ? part : undefined;
     };
     const large = "x".repeat(1024 * 1024);
-    await assert.rejects(one.ask("server2", echo, large, soon()), /whether it did what it was asked is not known/);
+    await assert.rejects(one.ask("server2", echo, large, soon()), /the request may or may not have been executed/);
     assert.equal(parts, 2);
   }));
 
@@ -94,7 +98,7 @@ Deno.test("channel: the answer to another question is none", () =>
     const [hello, question] = relay.passed.slice(-2).map(({ back }) => Buffer.concat(back));
     for (const [step, recorded] of Object.entries({ hello, question })) {
       relay.alter = (part, way, connection) => way === "back" && relay.stepOf(connection) === step ? recorded : part;
-      await assert.rejects(one.ask("server2", echo, "no?", soon()), /not sealed with the key/);
+      await assert.rejects(one.ask("server2", echo, "no?", soon()), /not encrypted with this cluster's key/);
     }
   }));
 

@@ -30,26 +30,33 @@ Deno.test("channel: who answers knows who asks; its refusal is told; what it doe
     assert.equal(await one.ask("server2", echo, "hello", soon()), "hello, server1");
     await assert.rejects(one.ask("server2", echo, "", soon()), { message: "there is nothing to say" });
     const unknown: Question<null, null> = { name: "dance", asked: done, answered: done };
-    await assert.rejects(one.ask("server2", unknown, null, soon()), /does not know the question "dance"/);
+    await assert.rejects(one.ask("server2", unknown, null, soon()), /does not support the request "dance"/);
     const asked = { ...echo, asked: z.number() } as unknown as Question<number, string>;
-    await assert.rejects(one.ask("server2", asked, 1, soon()), /asks "echo" in another way/);
+    await assert.rejects(one.ask("server2", asked, 1, soon()), /the request "echo" has the format of another version/);
     const answered = { ...echo, answered: z.number() } as unknown as Question<string, number>;
-    await assert.rejects(one.ask("server2", answered, "x", soon()), /answers "echo" as another version/);
-    await assert.rejects(one.ask("server3", echo, "x", soon()), /server3 is no other server/);
+    await assert.rejects(
+      one.ask("server2", answered, "x", soon()),
+      /the response to "echo" has the format of another version/,
+    );
+    await assert.rejects(one.ask("server3", echo, "x", soon()), /server3 is not a peer of this server/);
   }));
 
 Deno.test("channel: another key is named as such, at both ends, and nothing is asked", () =>
   pair([handler(echo, () => assert.fail("it was asked"))], async (one, _two, _at, refused) => {
-    await assert.rejects(one.ask("server2", echo, "x", soon()), /does not accept the key of this server/);
+    await assert.rejects(one.ask("server2", echo, "x", soon()), /rejects this server's cluster key/);
     assert.deepEqual(refused, [{ kind: "traffic-refused", what: "question", why: { kind: "no-key" } }]);
   }, { one: { keys: new KeyRing([OTHER_KEY]) } }));
 
 Deno.test("channel: a question of another cluster, or of a server that is not in the file, is refused", async () => {
   const refuse = [handler(echo, () => assert.fail("it was asked"))];
-  await pair(refuse, (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /does not accept the key/), {
-    one: { cluster: "d" },
-  });
-  await pair(refuse, (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /does not have this server/), {
+  await pair(
+    refuse,
+    (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /rejects this server's cluster key/),
+    {
+      one: { cluster: "d" },
+    },
+  );
+  await pair(refuse, (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /does not list this server/), {
     one: { me: "server9" },
   });
 });
@@ -125,7 +132,9 @@ Deno.test("channel: who can't be reached is not waited for longer than the signa
   try {
     await assert.rejects(
       one.ask("server2", echo, "x", AbortSignal.timeout(700)),
-      new RegExp(`it can't be reached over TCP at 127\\.0\\.0\\.1, port ${dead.port}: nobody listens there`),
+      new RegExp(
+        `the server can't be reached over TCP at 127\\.0\\.0\\.1, port ${dead.port}: no process is listening on that port`,
+      ),
     );
     const caller = new AbortController();
     const asked = one.ask("server2", echo, "x", caller.signal);
@@ -134,7 +143,7 @@ Deno.test("channel: who can't be reached is not waited for longer than the signa
     const ended = one.ask("server2", echo, "x", soon());
     ended.catch(() => {});
     await one.close();
-    await assert.rejects(ended, /the agent stops/);
+    await assert.rejects(ended, /the agent is stopping/);
   } finally {
     await one.close();
   }
@@ -148,7 +157,7 @@ Deno.test("channel: a connection that is closed without an answer is told in wor
   })();
   const one = await open("server1", [a], { server2: [at(listener.addr.port)] });
   try {
-    await assert.rejects(one.ask("server2", echo, "x", AbortSignal.timeout(700)), /: the connection was broken off$/);
+    await assert.rejects(one.ask("server2", echo, "x", AbortSignal.timeout(700)), /: the connection was interrupted$/);
   } finally {
     await one.close();
     listener.close();
