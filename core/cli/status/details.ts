@@ -59,7 +59,7 @@ function withheld({ noPower }: Status, style: Style): string[] {
 }
 
 function votes({ view: { votes, tieBreaker, disk }, tieBreakers, witness }: Status, style: Style): string[] {
-  const text = `${votes.visible.length} of ${votes.total} votes reachable; quorum requires ${votes.majority}`;
+  const text = `${votes.visible.length} of ${votes.total} reachable; quorum requires ${votes.majority}`;
   const lines = [`Votes: ${votes.quorum ? style.good(text) : style.bad(text)}`];
   if (tieBreaker) {
     const state = tieBreaker.reached ? style.good("reachable") : style.warn("unreachable");

@@ -21,8 +21,8 @@ export const AWS_ACCESS: readonly Cause[] = [
   {
     what: "This server has no AWS credentials: the instance has no IAM role, or its metadata service is off.",
     symptoms: ["no-credentials"],
-    check: "the EC2 console shows the instance's IAM role; on the server, `curl -sX PUT " +
-      "169.254.169.254/latest/api/token -H X-aws-ec2-metadata-token-ttl-seconds:60` must return a token",
+    check: "the EC2 console shows the instance's IAM role; on the server, curl -sX PUT " +
+      "169.254.169.254/latest/api/token -H X-aws-ec2-metadata-token-ttl-seconds:60 must return a token",
     remedy: "attach a role to the instance (no restart is needed), and keep its metadata service enabled",
   },
   {
@@ -88,8 +88,8 @@ export const AWS_ACCESS: readonly Cause[] = [
       "unreachable. Access from a container requires a hop limit of 2.",
     symptoms: ["metadata-silent"],
     check: "in the instance's metadata options, the endpoint must be enabled, with a hop limit of 1 (2 in a container)",
-    remedy: "enable the metadata service (IMDSv2), raise its hop limit (`aws ec2 modify-instance-metadata-options " +
-      "--instance-id ID --http-put-response-hop-limit 2`), unset AWS_EC2_METADATA_DISABLED, or set `aws.region` and " +
+    remedy: "enable the metadata service (IMDSv2), raise its hop limit (aws ec2 modify-instance-metadata-options " +
+      "--instance-id ID --http-put-response-hop-limit 2), unset AWS_EC2_METADATA_DISABLED, or set `aws.region` and " +
       "the zone in cluster.yaml",
   },
   {

@@ -125,7 +125,7 @@ export const UNIT: CodeEntry = {
   causes: [
     {
       what: "Baton's unit uses the systemd defaults, which are unsuitable for Baton.",
-      check: "run `systemctl show baton.service --property=KillMode,OOMPolicy,TimeoutStopUSec,RuntimeMaxUSec`",
+      check: "run systemctl show baton.service --property=KillMode,OOMPolicy,TimeoutStopUSec,RuntimeMaxUSec",
       remedy: "copy the settings from examples/baton.service into the unit, and run `systemctl daemon-reload`; no " +
         "restart is needed",
     },

@@ -51,7 +51,7 @@ export const TIMEOUT: CodeEntry = {
       what: "The instance metadata service does not respond.",
       symptoms: ["metadata-silent"],
       area: "aws",
-      check: "run `curl -m 2 -sX PUT 169.254.169.254/latest/api/token -H X-aws-ec2-metadata-token-ttl-seconds:60`",
+      check: "run curl -m 2 -sX PUT 169.254.169.254/latest/api/token -H X-aws-ec2-metadata-token-ttl-seconds:60",
       remedy: "enable the metadata service, and remove any firewall rules that block 169.254.169.254",
     },
     {

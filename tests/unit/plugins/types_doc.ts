@@ -23,7 +23,7 @@ const KINDS: readonly (readonly [kind: PluginKind, title: string])[] = [
 
 const EITHER = new Intl.ListFormat("en-GB", { type: "disjunction" });
 
-/** What each general setting means, by `kind name`; for the timing of a monitor, by `kind name value`. */
+/** The meaning of each general setting, by `kind name`; for the timing of a monitor, by `kind name value`. */
 const MEANINGS: Readonly<Record<string, string>> = {
   "resource activation timeout": "how long a start of the resource may take",
   "resource activation retries": "how many times a failed start is retried on the same server",
