@@ -135,7 +135,7 @@ Deno.test("drills: an isolation lasts until a failover is over, or until clients
 
 Deno.test("drills: a machine ends only with consent, and only by the fence", async () => {
   const { begin, done, config, carrier, other } = await cluster();
-  assert.match(String(await begin(other, { how: "power", consentPower: true })), /cluster\.yaml has no fence/);
+  assert.match(String(await begin(other, { how: "power", consentPower: true })), /cluster\.yaml has no `fence` key/);
   config.watchdog = { device: "/dev/watchdog" } as typeof config.watchdog;
   assert.match(
     String(await begin(other, { how: "agent" })),

@@ -141,15 +141,21 @@ Deno.test("what is full, taken, held by others, attached to nothing or not possi
   assert.match(said("PrivateIpAddressLimitExceeded"), /instance type that supports more/);
   assert.match(said("Gateway.NotAttached"), /attach an internet gateway/);
   assert.match(said("Resource.AlreadyAssociated"), /has another Elastic IP.*privateIp/);
-  assert.match(said("InvalidIPAddress.InUse"), /find out what uses eipalloc-1 with eni-1 and release it there/);
+  assert.match(
+    said("InvalidIPAddress.InUse"),
+    /a resource in this request \(eipalloc-1 with eni-1\) is already in use: find out where and release it there/,
+  );
   assert.match(said("UnsupportedOperation"), /does not support AssociateAddress/);
   // An Elastic IP of a NAT gateway: EC2 answers with the code for wrong credentials.
   const words = "You do not have permission to access the specified resource.";
-  assert.match(said("AuthFailure", words), /find out what owns eipalloc-1 .*NAT gateway/);
+  assert.match(
+    said("AuthFailure", words),
+    /a resource in this request \(eipalloc-1 .*\) has another owner.*NAT gateway/,
+  );
   assert.doesNotMatch(said("AuthFailure", words), /credentials/);
   assert.match(
     said("OperationNotPermitted", "You are not allowed to manage 'ela-attach' attachments."),
-    /find out what owns .*load balancer/,
+    /a resource in this request .* has another owner.*load balancer/,
   );
 });
 

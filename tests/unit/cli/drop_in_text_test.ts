@@ -44,7 +44,7 @@ Deno.test("status: what a drop-in did wrong, and a version that is not used, hav
   assert.match(render({ misdeed: { ...misdeed, count: 3 } })[1]!, /was killed 3 times, most recently at /);
   const [first, second] = render({ outdated: "line 3: Unexpected token" });
   assert.match(first!, /^ {2}outdated port443 /);
-  assert.equal(second, "    the new version of this drop-in is not in use: line 3: Unexpected token");
+  assert.equal(second, "    the new version of this drop-in plugin is not in use: line 3: Unexpected token");
 });
 
 Deno.test("status: drop-ins stand under a heading, and only where there are some", () => {
@@ -71,6 +71,6 @@ Deno.test("status: drop-ins stand under a heading, and only where there are some
       dropIns,
     } as unknown as Status, styleFor(false));
   const lines = status([WELL]);
-  assert.ok(lines[lines.indexOf("Drop-ins:") + 1]?.includes("port443"), lines.join("\n"));
-  for (const none of [[], undefined]) assert.ok(!status(none).includes("Drop-ins"));
+  assert.ok(lines[lines.indexOf("Drop-in plugins:") + 1]?.includes("port443"), lines.join("\n"));
+  for (const none of [[], undefined]) assert.ok(!status(none).includes("Drop-in plugins"));
 });

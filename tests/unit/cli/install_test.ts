@@ -13,7 +13,10 @@ Deno.test("install: it says whether a running service is adopted, restarted or m
     note(["nginx"], true),
     /nginx is running here.*first server \(in the order a and b\).*without a restart/,
   );
-  assert.match(note(["postgresql"], false), /can't adopt the service.*stops main on every server/);
+  assert.match(
+    note(["postgresql"], false),
+    /can't take control of the service without a restart.*stops main on every server/,
+  );
   assert.match(note([], false, {}), /If the service of main is running/);
   assert.equal(note([], false), "");
 });

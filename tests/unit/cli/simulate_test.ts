@@ -33,7 +33,7 @@ Deno.test("a crash that is survived ends with 0, a link cut that both survive wi
   assert.match(crash.text, /^ {2}split brain: never$/m);
   const cut = await simulate(["--cut", "server1,server2"]);
   assert.equal(cut.status, 1);
-  assert.match(cut.text, /split brain: for \d+ ms \(weak vote\)/);
+  assert.match(cut.text, /split brain: for \d+ ms \(both sides got the tie-breaker's vote\)/);
   assert.match(
     cut.text,
     /^advice:\s+.*vip\.yaml:\d+:\s+quorum:\s[^]*with\s+a\s+witness:\s+no\s+outage,\s+no\s+split\s+brain/m,
@@ -81,7 +81,7 @@ Deno.test("what can't be asked is refused with what could be", async () => {
     [["--cut", "server1"], /A,B for both directions/],
     [["--pause", "server1=soon"], /--pause soon: /],
     [["--witness-outage"], /cluster\.yaml has no witness/],
-    [["--fence-fails"], /cluster\.yaml has no fence/],
+    [["--fence-fails"], /cluster\.yaml has no `fence` key/],
     [["--heal", "5s"], /requires a fault/],
     [["--crash", "server1", "--for", "1s", "--at", "2s", "--kill", "server2"], /before its last event/],
     [["--seed", "1.5"], /whole number/],
@@ -131,6 +131,6 @@ Deno.test("without a fault each usual question has its result", async () => {
 });
 
 Deno.test("the wait after the death of an agent is explained only if an agent is killed", async () => {
-  assert.match((await simulate(["--kill", "server1"])).text, /After an agent is killed/);
-  assert.doesNotMatch((await simulate(["--crash", "server1"])).text, /After an agent is killed/);
+  assert.match((await simulate(["--kill", "server1"])).text, /When an agent is killed/);
+  assert.doesNotMatch((await simulate(["--crash", "server1"])).text, /When an agent is killed/);
 });

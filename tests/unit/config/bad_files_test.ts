@@ -89,7 +89,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
         "  n: { type: aws-az, zone: z, timing: active, recovery: { target: g } }",
     }),
     "7:30: groups.g.healthy.monitors.2: the monitor n runs only where its recovery target is active, so it can't " +
-    "check a standby; set its timing to always",
+    "check a standby; set its `timing` to `always`",
     "7:33: groups.g.healthy.monitors.3: there is no monitor o; did you mean m?",
   ],
   "a name that is none": [
@@ -205,13 +205,13 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "tieBreaker without tie-breakers": [
     yaml({ top: "tieBreaker: all", quorum: "" }),
-    "2:1: tieBreaker: applies only to tie-breakers, but quorum defines none; remove this key, or add " +
-    "tie-breakers",
+    "2:1: tieBreaker: applies only to tie-breakers, but the quorum section defines none; remove this key, " +
+    "or add tie-breakers",
   ],
   "tieBreaker with a witness": [
     yaml({ top: "tieBreaker: any", quorum: "quorum: { s: { type: store, bucket: b } }" }),
-    "2:1: tieBreaker: applies only to tie-breakers, but quorum defines none; remove this key, or add " +
-    "tie-breakers",
+    "2:1: tieBreaker: applies only to tie-breakers, but the quorum section defines none; remove this key, " +
+    "or add tie-breakers",
   ],
   "tieBreaker beside a device that can't be read": [
     yaml({ top: "tieBreaker: most", quorum: "quorum: { nat: { type: pong } }" }),
@@ -258,7 +258,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "no type": [
     group("a: { start: [a] }"),
-    "8:7: groups.g.resources.a.type: is missing: resource type: a built-in type, or the name of a drop-in",
+    "8:7: groups.g.resources.a.type: is missing: resource type: a built-in type, or the name of a drop-in plugin",
   ],
   "an unknown type": [
     group("a: { type: scirpt, start: [a] }"),
@@ -283,8 +283,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "an option that is missing for one server": [
     group(`v1: { ${VIP}, individually: { server2: { eni: eni-2 } } }`),
-    "8:7: groups.g.resources.v1.eni: is missing for server1; set it here for all servers, or under " +
-    "individually.server1: network interface",
+    "8:7: groups.g.resources.v1.eni: is missing for server1; set it here for all servers, or for one server " +
+    "under the key `individually.server1` (network interface)",
   ],
   "overrides": [
     group(
@@ -293,7 +293,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     "8:79: groups.g.resources.v1.individually.sever2: there is no server sever2; did you mean server2?",
     "8:114: groups.g.resources.v1.individually.server2.enni: is not a known key; did you mean eni?",
     "8:127: groups.g.resources.v1.individually.server2.type: must be the same on all servers; only the options of " +
-    "the type can be set under individually",
+    "the type can be set per server, under the key `individually`",
     "8:141: groups.g.resources.v1.individually.server2.eni: must be a string: put quotes around it (got 4)",
   ],
   "the plugin's own rules": [
@@ -319,7 +319,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   "a companion that is none": [
     group(`a: { ${SCRIPT}, monitor: { interval: 5s } }`),
     "8:49: groups.g.resources.a.monitor: the type script has no automatic monitor; remove this key, or define a " +
-    "monitor under monitors",
+    "monitor under the key `monitors`",
   ],
   "companion settings": [
     group(`v1: { ${VIP}, eni: eni-1, monitor: { deeep: true, timing: always, recovery: { target: LocalServer } } }`),
@@ -336,18 +336,19 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     ),
     "7:51: monitors.m.recovery.target: there is no group or resource ap; did you mean app?",
     "8:51: monitors.n.recovery.target: nat is not a group or resource, but the tie-breaker in line 4; use " +
-    "LocalServer, all groups, or the name of a group or resource",
+    "`LocalServer`, `all groups`, or the name of a group or resource",
   ],
   "recovery of the server itself": [
     monitor("m: { type: aws-az, zone: z, recovery: { failovers: 1, finalAction: stop-group } }"),
     "7:54: monitors.m.recovery.failovers: is 1, but the target LocalServer can't be reactivated or failed over; set " +
-    "this key to 0, or set target to a group or resource",
-    "7:70: monitors.m.recovery.finalAction: stop-group requires a group; set target to a group or resource, or use " +
+    "this key to 0, or set `target` to a group or resource",
+    "7:70: monitors.m.recovery.finalAction: stop-group requires a group; set `target` to a group or resource, or use " +
     "stop-service (which stops the Baton agent)",
   ],
   "active without a target": [
     monitor("m: { type: aws-az, zone: z, timing: active }"),
-    "7:39: monitors.m.timing: timing: active requires a recovery target; set recovery.target to a group or resource",
+    "7:39: monitors.m.timing: `timing: active` requires a recovery target; set recovery.target to a group or " +
+    "resource",
   ],
 };
 

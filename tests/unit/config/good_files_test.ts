@@ -297,7 +297,7 @@ Deno.test("config: a sound file may still be warned about", async () => {
   const store = "quorum: { s: { type: store, bucket: b } }";
   assert.deepEqual(await warnings(3, store), [
     "quorum: a witness adds no fault tolerance to an odd number of servers: quorum requires 3 of 4 votes, so the " +
-    "cluster can lose 1 with or without the witness; remove it",
+    "cluster can lose 1 of its servers with or without the witness; remove the witness",
   ]);
   assert.deepEqual([await warnings(2, store), await warnings(32, store)], [[], []]);
   assert.deepEqual([await warnings(2), await warnings(3, ""), await warnings(1, "")], [[], [], []]);
@@ -390,7 +390,7 @@ Deno.test("config: every derived time is printed with its formula", async () => 
     "quorum for 1.9 s; setting stopTime would give its stop commands dedicated time during self-fencing, and let " +
     "the group tolerate a loss of quorum for 6.1 s",
     "group g: if the agent on the active server dies, a standby waits 10 s; this wait can be skipped only with a " +
-    "witness or a third server, and without wait: always under fence",
+    "witness or a third server, and only if the fence does not have `wait: always`",
     "group g: a start takes at most 60 s * (1 + 5 retries) + 15.5 s between them = 6 min 16 s",
     "group g: a stop takes at most 60 s",
     "group g: clients wait at most 7 min 18 s in a switchover: stop 60 s + voting 2.1 s + start 6 min 16 s",

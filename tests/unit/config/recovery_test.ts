@@ -27,7 +27,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     monitor(
       "m: { type: aws-az, zone: z, recovery: { target: g, finalAction: stop-resource, failoverTarget: stabel } }",
     ),
-    "7:67: monitors.m.recovery.finalAction: stop-resource requires a resource; set target to a resource, or use " +
+    "7:67: monitors.m.recovery.finalAction: stop-resource requires a resource; set `target` to a resource, or use " +
     "stop-group",
     '7:98: monitors.m.recovery.failoverTarget: must be one of stable, priority (got "stabel"); did you mean stable?',
   ],

@@ -113,7 +113,9 @@ Deno.test("a companion can do without a grace, be turned off, and give way to th
 
 Deno.test("defaults that are traps for a monitor of a service get a warning that names the key", async () => {
   const keys = async (monitor, group = "") =>
-    (await read(APP, `m: { ${monitor} }`, group)).warnings.map((text) => /^monitors\.m: .*; set (\S+):/.exec(text)[1]);
+    (await read(APP, `m: { ${monitor} }`, group)).warnings.map((text) =>
+      /^monitors\.m: .*; set `?([\w.]+)(?::| to) /.exec(text)[1]
+    );
   const tcp = "type: tcp, host: 127.0.0.1, port: 80";
   const script = "type: script, command: [ping], timing: active";
   assert.deepEqual(await keys(`${tcp}, recovery: { target: app }`), ["timing"]);

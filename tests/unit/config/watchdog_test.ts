@@ -46,7 +46,7 @@ Deno.test("watchdog: what can't be sound is refused with the numbers", async () 
     [
       "{ timeout: 1s }",
       "standard",
-      /the watchdog could reset a healthy server: keepalive interval 250 ms \+ pause 1 s = 1\.25 s must be/,
+      /the watchdog could reset a healthy server: keepalive interval 250 ms \+ timing\.pause 1 s = 1\.25 s must be/,
     ],
     [
       "{ timeout: 1s }",

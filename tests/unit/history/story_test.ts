@@ -146,7 +146,7 @@ Deno.test("story: a drill has the result that was measured, and not that of a la
   assert.equal(measured.outageMs, 210);
   assert.equal(
     sentenceOf(measured),
-    "The drill of failover1 by ann passed: the probe failed for 0.21 s; baton check predicts an " +
+    "The drill of failover1 by ann passed: the probe failed for 0.21 s; baton check promises an " +
       "outage of at most 60 s.",
   );
 
@@ -159,9 +159,9 @@ Deno.test("story: a drain moves a group", () => {
   const cluster = new Recorded();
   cluster.play(...FILE, 'drain server1 "kernel"', "run 3s");
   assert.deepEqual(beginningText(storyOf(cluster)), [
-    "alice drains server1: kernel.",
+    "alice drained server1: kernel.",
     "Moving failover1 to server2, because server1 is drained.",
-    "Stopping failover1: the drain of server1 (alice) moved the group to server2.",
+    "Stopping failover1: the drain of server1 by alice moved the group to server2.",
   ]);
 });
 

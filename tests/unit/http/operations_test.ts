@@ -164,8 +164,8 @@ Deno.test("the journal has who asked for what, from where, and what came of it",
   assert.deepEqual(reasons.map(sentenceOf), [
     "ann at 127.0.0.1 requested the operation move (group web, to server2) with this server's local token.",
     "operator at 127.0.0.1 requested the operation confirm-stopped (server server2) with this server's local token, " +
-    "which was refused: No confirmation is needed: " +
-    "cluster.yaml has no fence, and no server is sending unreadable packets.",
+    "which was refused: Nothing is waiting for this confirmation: " +
+    "cluster.yaml configures no fencing, and no server is sending unreadable packets.",
     "operator at 127.0.0.1 requested the operation apply (file of 1000 characters, without a,b) with this server's " +
     "local token, which was refused: server2: no.",
     "A client at 127.0.0.1 requested the operation move with no token, and was denied.",

@@ -92,7 +92,7 @@ const refusals: [string, Record<string, string>, string, PluginKind, RegExp][] =
     {},
     "tpc",
     "monitor",
-    /no monitor type tpc: did you mean tcp\?; found no drop-in tpc\.ts, \.js or/,
+    /no monitor type tpc: did you mean tcp\?; found no drop-in plugin tpc\.ts, \.js or/,
   ],
   ["an unknown type that is like none", {}, "nothing-like-it", "monitor", /built-in types are service, tcp/],
   ["a built-in of another kind", {}, "aws-vip", "monitor", /aws-vip is a resource type, not a monitor type/],

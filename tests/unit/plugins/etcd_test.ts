@@ -16,7 +16,7 @@ Deno.test("a refusal says who may do what about it", () => {
     [answer(400, 3, "etcdserver: user name is empty"), {}, /set the options user/],
     [answer(400, 3, "etcdserver: authentication failed, invalid user ID or password"), {}, /password/],
     [answer(403, 7, "etcdserver: permission denied"), {}, /role/],
-    [answer(412, 9, "etcdserver: authentication is not enabled"), { uncertain: false }, /remove user/],
+    [answer(412, 9, "etcdserver: authentication is not enabled"), { uncertain: false }, /remove the options user/],
     [answer(429, 8, "etcdserver: mvcc: database space exceeded"), {}, /alarm/],
     [answer(503, 14, "etcdserver: leader changed"), { elsewhere: true }, /majority/],
     [answer(504, 4, "context deadline exceeded"), { elsewhere: true }, /majority/],

@@ -59,7 +59,7 @@ for (const [what, resource, monitor, common] of cases) {
       (error) => {
         assert.ok(error instanceof Fault && error.code === FAULT_CODES.requestFailed && !error.uncertain);
         assert.match(error.message, /eni-b is attached to i-b, but server1 runs on i-a/);
-        assert.match(error.remedy, /set eni for server1 .* i-a/);
+        assert.match(error.remedy, /set `eni` for server1 .* i-a/);
         return true;
       },
     );

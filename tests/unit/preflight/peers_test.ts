@@ -61,7 +61,7 @@ Deno.test("a server that is there but not understood is an error, with its cause
   const found = peerFindings(news("nobody answers", [path("server1", null)], [["server1", message]]))
     .filter(({ status }) => status === "error");
   assert.deepEqual(found.map(({ subject, code }) => [subject, code]), [["server1", 51]]);
-  assert.match(found[0]!.message, /packets arrive from this server but can't be used: .*another key/);
+  assert.match(found[0]!.message, /packets arrive from server1 but can't be used: .*another key/);
 });
 
 Deno.test("another file and another version are told", () => {

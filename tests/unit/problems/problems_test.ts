@@ -169,7 +169,7 @@ const CASES: Record<ProblemKind, Case> = {
   "recovery-loop": ["warning", /Recovery has started 5 times within an hour/, (seen) => {
     monitor(seen).begun = 5;
   }],
-  "drop-in-outdated": ["warning", /the new version of the drop-in port443 is not in use\nA bracket/, (seen) => {
+  "drop-in-outdated": ["warning", /the new version of the drop-in plugin port443 is not in use\nA bracket/, (seen) => {
     seen.dropIns[0]!.outdated = "A bracket is missing";
   }],
   "history-waits": ["warning", /server1 can't write its history database\n.*its disk is full/, (seen) => {
@@ -219,10 +219,14 @@ const CASES: Record<ProblemKind, Case> = {
   "file-missing": ["warning", /is missing configuration generation 4[^]*start Baton on server2[^]*--gone/, (seen) => {
     seen.view.files = { ...NO_CHANGE, later: { generation: 4, servers: ["server2"] } };
   }],
-  "not-seen-down": ["warning", /old may still be running[^]*its resources can't start yet/, (seen) => {
-    seen.view.files = { ...NO_CHANGE, uncleared: ["old"], givers: ["old"] };
-  }],
-  "timing-changes": ["notice", /the timing change is waiting for server2/, (seen) => {
+  "not-seen-down": [
+    "warning",
+    /old may still be running[^]*its resources by a configuration change can't start yet/,
+    (seen) => {
+      seen.view.files = { ...NO_CHANGE, uncleared: ["old"], givers: ["old"] };
+    },
+  ],
+  "timing-changes": ["notice", /the change of the cluster's timing settings is waiting for server2/, (seen) => {
     seen.view.files = { ...NO_CHANGE, retimes: ["server2"] };
   }],
   "replacement-waits": ["warning", /is waiting to replace server2[^]*confirm-stopped server2 --yes/, (seen) => {

@@ -13,7 +13,7 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
   ],
   [
     { kind: "state-missing", path: "/s/state.json" },
-    "The state file /s/state.json is missing. It may have held the most recent state.",
+    "The state file /s/state.json is missing. It may have held this server's most recent votes.",
   ],
   [
     { kind: "state-elsewhere", me: "server1", path: "/s/state.json", message: "was written on another machine" },
@@ -79,8 +79,8 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
   [{ kind: "more-trouble", times: 1 }, "Rejected further traffic on the interconnect for other reasons."],
   [
     { kind: "drop-ins-killed", count: 5, suspects: ["a", "b", "c", "d", "e"], message: "it spins" },
-    "The process shared by 5 drop-ins was killed: it spins. The cause is one of a, b, c and 2 more, so these now " +
-    "run in separate processes.",
+    "The process shared by 5 drop-in plugins was killed: it spins. The cause is one of a, b, c and 2 more, so " +
+    "these now run in separate processes.",
   ],
 ];
 

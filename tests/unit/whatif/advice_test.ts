@@ -75,11 +75,15 @@ Deno.test("a machine that stood still: a fence, or a timing that covers it", () 
   const still: Fault = { kind: "pause", server: "server1", forMs: 9_000 };
   const { fence } = adviceOn(whatIf(specOf("three"), [still]));
   assert.deepEqual(fence, [
-    "with fencing and wait: always",
+    "with fencing and fence.wait: always",
     "with timing: { detection: 90s }, which tolerates a stall of 9 s",
   ]);
   const suspended = adviceOn(whatIf(specOf("three"), [{ ...still, kind: "suspend" } as Fault]));
-  assert.deepEqual(suspended["fence"], ["with fencing and wait: always"], "no timing helps when the clock stands too");
+  assert.deepEqual(
+    suspended["fence"],
+    ["with fencing and fence.wait: always"],
+    "no timing helps when the clock stands too",
+  );
 });
 
 Deno.test("a fence that takes long or does not work: votes that do not wait for it", () => {
@@ -89,7 +93,7 @@ Deno.test("a fence that takes long or does not work: votes that do not wait for 
   const broken = whatIf(specOf("two-and-tie-breaker-and-fence"), [{ kind: "fence-fails" }, CRASH]);
   assert.deepEqual(adviceOn(broken), { fence: sound });
   const always = whatIf({ ...specOf("three"), fence: { wait: "always" } }, [CRASH]);
-  assert.deepEqual(adviceOn(always), { "fence.wait": ["with wait: auto"] });
+  assert.deepEqual(adviceOn(always), { "fence.wait": ["with fence.wait: auto"] });
 });
 
 Deno.test("what the file leaves to operators", () => {
@@ -141,7 +145,7 @@ Deno.test("monitors: healthy servers that are none, and a final action too much"
     ...whatIf(spec, [says("server2"), says("server3")], { monitorIntervals }),
   };
   const crashed = { ...ill, faults: [...ill.faults, { atMs: 5_000, fault: CRASH }] };
-  assert.deepEqual(adviceOn(crashed), { "groups.failover1.healthy": ["with otherwise: any"] });
+  assert.deepEqual(adviceOn(crashed), { "groups.failover1.healthy": ["with `otherwise: any`"] });
   const deadly: MonitorSpec = { ...MONITOR, recovery: { ...MONITOR.recovery, finalAction: "shutdown" } };
   const all = whatIf({ ...specOf("three"), monitors: [deadly] }, ["server1", "server2", "server3"].map(says), {
     monitorIntervals,

@@ -60,7 +60,7 @@ Deno.test("windrbd: its file is in the folder of the installation, and starts a 
   await writeFiles(context);
   assert.deepEqual(server.did, []);
   assert.equal((await look(context)).volume, "vol0a below");
-  assert.throws(() => handlerIn("C:\\a & b"), /set the key state to a path/);
+  assert.throws(() => handlerIn("C:\\a & b"), /set the key `state` to a path/);
   await assert.rejects(WINDOWS.install(new Played().context()), /WinDRBD is not installed/);
 });
 
