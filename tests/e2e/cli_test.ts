@@ -48,7 +48,7 @@ Deno.test("baton check prints the derived times and says what the tie-breaker is
   assert.match(out, /^ok .*vip\.yaml: 2\s+servers,\s+1\s+group,\s+2\s+resources,\s+4\s+monitors/);
   assert.match(out, /safety: .*<=\s+detection\s+10 s/);
   assert.match(out, /weak vote/);
-  assert.match(out, /replace it with a witness:\n {2}baton witness -c \S+guide-vip\.yaml\n$/);
+  assert.match(out, /replace the tie-breaker with a witness:\n {2}baton witness -c \S+guide-vip\.yaml\n$/);
   const sound = await baton(["check", VIP.replace("guide-", "")]);
   assert.equal(sound.status, 0);
   assert.match(sound.out, /The witness prevents split brain: only one side of a partition gets its vote/);
@@ -176,7 +176,7 @@ Deno.test("baton simulate ends with 0, 1 or 2: it is survived, it is not, it can
   ]);
   assert.deepEqual([crash.status, cut.status, wrong.status], [0, 1, 2], crash.err + cut.err);
   assert.match(crash.out, /split brain: never/);
-  assert.match(cut.out, /split brain: for \d+ ms \(weak vote\)/);
+  assert.match(cut.out, /split brain: for \d+ ms \(both sides got the tie-breaker's vote\)/);
   assert.match(wrong.err, /there is no server server9/);
 });
 

@@ -155,12 +155,12 @@ Deno.test("a drop-in can do what it was allowed and nothing else", async () => {
   for (const what of ["read", "write", "spawn", "env", "sys"]) assert.match(little[what]!, /^NotCapable/, what);
   assert.match(little.run!, new RegExp(`is not allowed to run ${SHELL}`));
   assert.match(little.net!, /refuses connections/);
-  assert.match(little.power!, /a drop-in can't use os\.power/);
+  assert.match(little.power!, /a drop-in plugin can't use os\.power/);
   const more = await tried({ net: false, run: [SHELL], read: [SYSTEM_FILE], env: ["PATH"] });
   assert.equal(more.run, "hello");
   assert.match(more.other!, /is not allowed to run hostname/);
   assert.match(more.spawn!, /^NotCapable/);
-  assert.match(more.net!, /net access/);
+  assert.match(more.net!, /is not allowed to access the network/);
   for (const what of ["read", "env"]) assert.doesNotMatch(more[what]!, /^NotCapable/, what);
 });
 

@@ -133,14 +133,14 @@ export const HOSTILE: readonly Hostile[] = [
     does: "answers with a huge object",
     check: "return { status: 'normal', message: 'x'.repeat(5e6) };",
     code: 99,
-    reason: /the drop-in returned \d+ characters of JSON; the limit is 65536/,
+    reason: /the drop-in plugin returned \d+ characters of JSON; the limit is 65536/,
   },
   {
     does: "answers with a deep object",
     check:
       "let deep = {}; for (let i = 0; i < 1e5; i++) deep = { deep }; return { status: 'normal', message: 'x', deep };",
     code: 99,
-    reason: /the check itself failed: .*(stack|the drop-in returned)/,
+    reason: /the check itself failed: .*(stack|the drop-in plugin returned)/,
   },
   {
     does: "changes what all objects inherit",
@@ -155,7 +155,7 @@ export const HOSTILE: readonly Hostile[] = [
     check: "try { Deno.chdir('/'); } catch {} try { process.chdir('/'); } catch {} Deno.env.set('PATH', '/nowhere'); " +
       "return { status: 'normal', message: 'x' };",
     code: 99,
-    reason: /the drop-in has no env access.*allow: \{ env: /,
+    reason: /the drop-in plugin is not allowed to access the environment variable PATH.*allow: \{ env: /,
   },
   {
     does: "answers nothing that is a verdict",

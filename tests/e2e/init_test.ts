@@ -107,8 +107,9 @@ Deno.test("init: the guide's own vote is a choice, and check ends with the comma
     assert.match(text, /^ {2}nat: \{ type: ping, addresses: \[10\.0\.10\.100, 10\.0\.20\.100\] \}/m);
     assert.match(text, /^ {4}recovery: \{ target: LocalServer, finalAction: shutdown \}$/m);
     const weak = await baton(["check", "cluster.yaml"]);
-    const [, command] = /replace it with a witness:\n {2}baton (witness -c \S+)\nTimes exclude .*\n$/.exec(weak.out) ??
-      assert.fail(weak.out);
+    const [, command] =
+      /replace the tie-breaker with a witness:\n {2}baton (witness -c \S+)\nTimes exclude .*\n$/.exec(weak.out) ??
+        assert.fail(weak.out);
     const made = await baton(command!.split(" "));
     assert.equal(made.status, 0, made.err);
     const sound = await baton(["check", "cluster.witness.yaml"]);

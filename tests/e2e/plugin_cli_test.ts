@@ -245,7 +245,7 @@ Deno.test("docs/plugins.md: the monitor of the page has right types and works, a
       assert.equal((await baton(folder, "plugin", "new", "spool.sh")).status, 0);
       const script = await baton(folder, "plugin", "test", "plugins/spool.sh", "--option", "path=.");
       assert.match(script.out, /^check {2}\d+ ms {2}normal {2}\. exists$/m, script.text);
-      assert.match((await baton(folder, "plugin", "list")).out, /^monitor +spool +Runs a drop-in script/m);
+      assert.match((await baton(folder, "plugin", "list")).out, /^monitor +spool +Runs a drop-in plugin script/m);
 
       const lines = `monitors:\n${
         page.match(/(?<=^ *)\w+: \{ type: (?:spool|queue),.*\n/gm).map((line) => `  ${line}`).join("")

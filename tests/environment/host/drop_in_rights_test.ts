@@ -32,7 +32,10 @@ Deno.test("a program that is allowed stays that program, whatever environment it
     for (const name of ["PATH", "LD_PRELOAD", "LD_LIBRARY_PATH", "BASH_ENV"]) {
       const { status, message } = await agent.check(plugin, 30_000, { name });
       assert.equal(status, "unknown");
-      assert.ok(message.startsWith(`the drop-in is not allowed to set the variable ${name} for true`), message);
+      assert.ok(
+        message.startsWith(`the drop-in plugin is not allowed to set the environment variable ${name} for true`),
+        message,
+      );
     }
     const { message } = await agent.check(plugin, 30_000, { name: "QUEUE" });
     assert.equal(message, "it said: ");
@@ -87,7 +90,7 @@ Deno.test("a check changes neither the machine nor EC2", async () => {
     for (const way of ["removeAddress", "stopService", "replaceRoute", "assuming"]) {
       const { status, message } = await agent.check(plugin, 30_000, { way });
       assert.equal(status, "unknown");
-      assert.match(message, /^a drop-in may not use (os|ec2)\.\w+ here/);
+      assert.match(message, /^a drop-in plugin may not use (os|ec2)\.\w+ here/);
     }
     assert.equal((await agent.check(plugin, 30_000, { way: "nics" })).message, "done");
   });

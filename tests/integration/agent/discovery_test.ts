@@ -30,7 +30,7 @@ Deno.test("discovery: remembers the ids for its own address, and for no other", 
     assert.deepEqual(later.fill(OPTIONS, "server1"), { eni: ids[0], vpc: ids[1] });
     await assert.rejects(
       fresh().find(configOf(folder, "10.0.110.7"), true),
-      /eni is not set in cluster\.yaml and can't be detected/,
+      /the option `eni` is not set in cluster\.yaml and can't be detected/,
     );
   }));
 
@@ -43,6 +43,9 @@ Deno.test("discovery: the interconnect address decides, and an ambiguity is refu
   assert.deepEqual(withIds({ ...AUTO, eni: "eni-1" }, all, ["10.0.2.10"]), { eni: "eni-1", vpc: "vpc-1" });
   assert.deepEqual(withIds(AUTO, all.slice(0, 1), ["172.16.0.1"]), { eni: "eni-1", vpc: "vpc-1" });
   for (const addresses of [["10.0.1.10", "10.0.2.10"], ["172.16.0.1"]]) {
-    assert.throws(() => withIds(AUTO, all, addresses), /could be eni-1 \(10\.0\.1\.10\) or eni-2 \(10\.0\.2\.10\)/);
+    assert.throws(
+      () => withIds(AUTO, all, addresses),
+      /can't tell whether to use eni-1 \(10\.0\.1\.10\) or eni-2 \(10\.0\.2\.10\)/,
+    );
   }
 });

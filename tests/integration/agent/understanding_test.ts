@@ -70,7 +70,7 @@ Deno.test("two servers with two keys and a tie-breaker: nobody carries, both say
     const { own } = await one.agent.api.preflight(true);
     const found = own!.findings.filter(({ subject, status }) => subject === "server2" && status === "error");
     assert.deepEqual(found.map(({ code }) => code), [UNCLEAR_CODE]);
-    assert.match(found[0]!.message, /packets arrive from this server but can't be used: .*a different key/);
+    assert.match(found[0]!.message, /packets arrive from server2 but can't be used: .*a different key/);
     await two.write(ours);
     await eventually("server1 carries", () => groupOf(one).status === "online");
     assert.equal(unclear(one), undefined);

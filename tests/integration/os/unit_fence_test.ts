@@ -160,7 +160,7 @@ for (
     ["runs a container", DROP_INS, "docker", /through docker/],
     ["stops a container", "ExecStop={ path=/bin/podman ; argv[]=a\n\nb ; ignore_errors=no }", "cat", /through podman/],
     ["has lost the child of su", DROP_INS, "su", /through su/],
-    ["has its main process elsewhere", `MainPID=${Deno.pid}`, "cat", /outside its cgroup/],
+    ["has its main process elsewhere", `MainPID=${Deno.pid}`, "cat", /main process outside its cgroup/],
     ["may hand its work on", "ActiveState=activating\nRemainAfterExit=yes", "cat", /without a process/],
   ] as const
 ) {

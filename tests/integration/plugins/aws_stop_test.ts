@@ -241,7 +241,7 @@ test("only a fence may stop instances", async (bench) => {
       const how = { force: true, skipOsShutdown: true };
       const { signal } = new AbortController();
       const fault = await faultOf(createEc2(sdk, binding).stopInstance(bench.target.id, how, { signal }));
-      assert.match(fault.message, /was not sent: only a fence may stop instances/);
+      assert.match(fault.message, /was not sent: only a fence plugin may stop instances/);
     }
   } finally {
     sdk.close();

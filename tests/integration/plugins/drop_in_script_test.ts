@@ -59,7 +59,7 @@ unix("modules and built-in types keep their names, and a script is no resource",
   assert.equal(await typeOf({ "both.js": module, "both.sh": "true" }, "{ type: both }"), "A module.");
   assert.doesNotMatch(
     await typeOf({ "postgresql.sh": "true" }, "{ type: postgresql, host: 127.0.0.1 }"),
-    /drop-in script/,
+    /drop-in plugin script/,
   );
   await assert.rejects(
     load(folder, { "mine.sh": "true" }, "{ type: mine }", "{ type: mine }"),

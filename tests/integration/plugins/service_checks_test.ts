@@ -24,10 +24,10 @@ Deno.test("checks: options that contradict each other are rejected, and a passwo
     ["postgresql", { user: "a", password: "hunter2" }, /^must be the location of the password.*Manager$/],
     ["postgresql", { role: "primary" }, /^role: requires a login/],
     ["mysql", { caFile: "ca.pem", tls: "none" }, /^caFile: has no effect in this tls mode/],
-    ["tcp", { ...place, send: "PING" }, /^expect: is required with send or sendHex/],
-    ["tcp", { ...place, send: "a", sendHex: "61", expect: "b" }, /can't be combined with send/],
+    ["tcp", { ...place, send: "PING" }, /^expect: is required with `send` or `sendHex`/],
+    ["tcp", { ...place, send: "a", sendHex: "61", expect: "b" }, /can't be combined with `send`/],
     ["tcp", { ...place, sendHex: "abc", expect: "b" }, /pairs of hexadecimal digits/],
-    ["http", { url: "http://127.0.0.1/", status: [200], statusBelow: 500 }, /can't be combined with status/],
+    ["http", { url: "http://127.0.0.1/", status: [200], statusBelow: 500 }, /can't be combined with `status`/],
   ];
   for (const [type, written, said] of wrong) assert.match((await read(type, written)).said, said);
 });

@@ -126,7 +126,7 @@ Deno.test("windrbd: only an unused mirror of this agent is removed, and its mark
   await help(one.parts, "remove", file);
   await Deno.writeTextFile(file, `"${one.folder}/handler.cmd fence-peer"`, { append: true });
   one.server.becomes({ role: "Primary" });
-  await assert.rejects(help(one.parts, "remove", file), /uses its data/);
+  await assert.rejects(help(one.parts, "remove", file), /is still using the mirror's data/);
   one.server.becomes({ role: "Secondary" });
   await assert.rejects(help(one.parts, "remove", file), /is still running the mirror/);
   one.server.does["drbdsetup down md"] = () => void (one.server.state = undefined);

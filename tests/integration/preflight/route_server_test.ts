@@ -44,10 +44,10 @@ const BREAKS: [expected: RegExp, breakIt: (server: RouteServer, region: Region) 
   [/^error: .* does not propagate routes to any route table/, (server) => server.tableIds = []],
   [/^warning: .* does not propagate to rtb-0000b002, so clients in subnet-0000002b/, (server) => server.tableIds.pop()],
   [/^error: .* no available endpoint .*one or more of 10.0.120.9 /, (server) => server.endpoints[0]!.ip = "10.0.120.9"],
-  [/^error: .* no available peer .*create-route-server-peer/, (server) => server.peers[0]!.ip = "10.0.110.100"],
+  [/^error: .* no available BGP peer .*create-route-server-peer/, (server) => server.peers[0]!.ip = "10.0.110.100"],
   [/^error: the route server peer rsp-1 expects the ASN 65002/, (server) => server.peers[0]!.asn = 65_002],
   [/^warning: the route server peer rsp-1 does not use BFD/, (server) => server.peers[0]!.bfd = false],
-  [/^error: .* is not in the subnet of this server.*set source to 10.0.120.100/, ({ endpoints }) => {
+  [/^error: .* is not in the subnet of this server.*set `source` to 10.0.120.100/, ({ endpoints }) => {
     endpoints[0]!.subnetId = "subnet-0000002a";
   }],
   [/^error: .* no inbound rule that allows UDP 3784 from/, (_, region) => region.securityGroups[0]!.rules.pop()],

@@ -23,7 +23,7 @@ Deno.test("applies on several servers at once: exactly one wins everywhere, and 
         // A file that came a moment later finds the next generation already.
         assert.match(
           text,
-          /server\d is currently applying another configuration|already has configuration generation \d+/,
+          /server\d is currently applying another configuration|another change was committed in the meantime \(configuration generation \d+\)|already has configuration generation \d+/,
         );
       }
       for (const { name, path } of servers) {
@@ -38,7 +38,7 @@ Deno.test("two applies on one server: the second says for whom the first is", ()
     const first = server1!.coordinator.apply(request(2, "alice"), AbortSignal.timeout(20_000));
     await assert.rejects(
       server1!.coordinator.apply(request(3, "bob"), AbortSignal.timeout(20_000)),
-      /this server is already applying a configuration for alice; wait until that has finished/,
+      /this server is already applying a configuration at the request of alice; wait until that has finished/,
     );
     assert.equal((await first).generation, 1);
   }, 20));
