@@ -29,15 +29,18 @@ export function describeChange(before: ClusterConfig, after: ClusterConfig): str
       : []),
     ...named("Added servers (copy cluster.yaml and the cluster key to them, then start their agents)", change.added),
     ...named("Removed servers (their groups move away and their agents exit)", change.gone),
-    ...named("Replaced servers (the new machine votes once the old one is confirmed to be gone)", change.replaced),
+    ...named(
+      "Replaced servers (the new machine gets its vote once the old one is confirmed to be off)",
+      change.replaced,
+    ),
     ...(change.givers.length > 0
       ? [
-        `A resource may be reassigned between groups, from ${change.givers.join(", ")} ` +
-        `to ${change.heirs.join(", ")}, so the former must stop before the latter can start.`,
+        `The change might move a resource from group ${change.givers.join(", ")} ` +
+        `to group ${change.heirs.join(", ")}, so the old group must stop before the new one can start.`,
       ]
       : []),
-    ...(change.timing ? ["The timing changes while the groups keep running."] : []),
-    ...change.down.map(({ groups, why }) => `Groups to stop first: ${groups.join(", ")}; ${downText(why)}.`),
+    ...(change.timing ? ["The new timing settings take effect while the groups keep running."] : []),
+    ...change.down.map(({ groups, why }) => `Stop ${groups.join(", ")} before applying this change: ${downText(why)}.`),
     ...change.warnings.map((text) => `Warning: ${text}.`),
     ...change.refusals.map((text) => `Can't be applied: ${text}.`),
   ].join("\n");

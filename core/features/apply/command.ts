@@ -78,8 +78,8 @@ ${OPTIONS_HELP}`,
     const { client, status } = await agentOf(options, plan.before?.config);
     if (plan.before && status.file && status.file.running !== plan.before.config.digest) {
       printToStderr(
-        "warning: the local agent runs a different configuration than the one used for this comparison, so the " +
-          "actual changes differ from those shown",
+        "warning: the changes shown are relative to a configuration that the local agent is not running, so the " +
+          "actual changes will differ",
       );
     }
     const applied = await send(options, plan, client, status);
@@ -286,13 +286,16 @@ function printRehearsal(options: Options, { stops, raisesVersion }: ApplyOutcome
   const named = stops.map(({ group, server }) => `${group} on ${server}`).join(", ");
   printStep(
     options,
-    `The change can be applied now. ${named === "" ? "No group stops." : `These groups stop once: ${named}.`}`,
+    `The change can be applied now. ${
+      named === "" ? "No group stops." : `It stops these groups, once each: ${named}.`
+    }`,
   );
   if (raisesVersion) printStep(options, raiseText(raisesVersion));
 }
 
 function raiseText(version: number): string {
-  return `This change raises the cluster version to ${version}, so no server can be downgraded to Baton 0.1.0.`;
+  return `This change raises the cluster version (the agents' protocol version) to ${version}. ` +
+    "After that, no server can be downgraded to Baton 0.1.0.";
 }
 
 /** Returns a change as words, and as data for `--json`. */

@@ -171,7 +171,9 @@ export class ConfigStore {
     return this.#inTurn(async () => {
       const committed = await this.#preparedAs(applied);
       if (committed === undefined) {
-        throw new Error(`${this.#preparedPath} does not contain the configuration that was prepared`);
+        throw new Error(
+          `${this.#preparedPath} no longer contains the new configuration that was staged there for the commit`,
+        );
       }
       const old = await this.#onDisk();
       const isSetAside = old !== undefined && existsSync(`${this.path}.next`) &&

@@ -124,18 +124,30 @@ export class FileChanges {
     if (await digestOf(text) === applying.news.digest) return { file: applying.versions.version };
     const { servers, version } = host.view();
     if (servers.some(({ name, status }) => name === server && status === "online")) {
-      return { refused: `${server} is still online on another machine`, waits: false };
+      return { refused: `another machine is still online under the name ${server}`, waits: false };
     }
     if ((version?.uses ?? 0) < EDITIONS_VERSION) {
-      return { refused: "the cluster version is too old for this; run baton raise-version first", waits: false };
+      return {
+        refused: "the cluster's protocol version is too old to replace a machine; run baton raise-version first",
+        waits: false,
+      };
     }
     host.handle({ type: "joins", server });
     if (!this.engine.isGone(server)) {
-      const todo = `once it is permanently off, run baton confirm-stopped ${server} --yes on ${host.server}`;
-      return { refused: `the old machine is not confirmed to be gone; ${todo}`, waits: true };
+      const todo = `once that machine is permanently off, run baton confirm-stopped ${server} --yes on ${host.server}`;
+      return {
+        refused: `the machine that previously ran as ${server} is not confirmed to be off; ${todo}`,
+        waits: true,
+      };
     }
     try {
-      await this.apply({ text, without: [], gone: [server], mayMove: false, by: `the new machine of ${server}` });
+      await this.apply({
+        text,
+        without: [],
+        gone: [server],
+        mayMove: false,
+        by: `the replacement machine for ${server}`,
+      });
       return { file: applying.versions.version };
     } catch (error) {
       if (error instanceof ApplyRefused) return { refused: error.message, waits: true };

@@ -63,7 +63,8 @@ async function runFirstThatWorks<Result>(
   } catch (thrown) {
     if (!starts.isOver && thrown instanceof ConfigError && text !== committed.text) {
       printToStderr(
-        `error: the committed configuration is also invalid; to start without it, remove ${store.committedPath}`,
+        `error: the last committed configuration is also invalid; to start from cluster.yaml ` +
+          `alone, remove ${store.committedPath}`,
       );
     }
     throw thrown;

@@ -220,7 +220,9 @@ export class Applying {
       const version = this.#ownVariant(sent);
       const config = await this.versions.check(version);
       const prepared = await this.#changeTo(config, from, applied);
-      if (!this.#hold.has(held)) throw new Error(`${from} has since sent a different configuration`);
+      if (!this.#hold.has(held)) {
+        throw new Error(`${from} sent another configuration while this one was being validated`);
+      }
       await this.versions.prepare(version, config);
       this.#change = prepared.change;
       this.#tell();
@@ -269,7 +271,10 @@ export class Applying {
       own?.digest === applied.digest || (applied.presented !== undefined && own?.presented === applied.presented);
     if (applied.generation <= versions.applied.generation) {
       if (isSame(versions.version.applied)) return;
-      throw new Error(`${this.host.server} already has configuration generation ${versions.applied.generation}`);
+      throw new Error(
+        `this change is outdated: ${this.host.server} already has configuration generation ` +
+          `${versions.applied.generation}`,
+      );
     }
     const own = isSame(versions.prepared) ? { ...applied, digest: versions.prepared!.digest } : applied;
     try {
@@ -301,7 +306,7 @@ export class Applying {
     const { server } = this.host;
     const mayLeave = from !== server && edition !== undefined;
     if (!mayLeave && !config.servers.some(({ name }) => name === server)) {
-      throw new Error(`${server} is not in the new configuration; to remove it, apply the change on another server`);
+      throw new Error(`the new configuration removes ${server}; apply it from a server that stays in the cluster`);
     }
     const running = this.host.running();
     const changeFrom = (before: ClusterConfig) => changeOf(before, config, presented !== undefined);
@@ -436,8 +441,8 @@ export class Applying {
       const config = await versions.check(version);
       if (!config.servers.some(({ name }) => name === this.host.server)) {
         throw new Error(
-          `${this.host.server} is no longer in the configuration that ${server} has; stop the agent on ` +
-            `${this.host.server} permanently`,
+          `${this.host.server} has been removed from the cluster, according to the newer configuration on ` +
+            `${server}; stop the agent on ${this.host.server} permanently`,
         );
       }
       // The other servers may present the same edit on top of the fetched version.

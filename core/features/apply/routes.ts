@@ -9,9 +9,12 @@ const OUTCOME = z.object({
   generation: z.number().check(z.describe("the generation number of this configuration")),
   digest: text("the SHA-256 digest of the configuration"),
   reach: z.enum(["nothing", "live", "groups", "agent"]).check(
-    z.describe("the impact. nothing: no effect; live: no restart; groups: groups restart; agent: agents restart"),
+    z.describe(
+      "what the change restarts. `nothing`: it has no effect; `live`: it applies without a restart; " +
+        "`groups`: the changed groups restart; `agent`: the agents restart",
+    ),
   ),
-  order: z.array(text("a server; the agents apply the configuration in this order")),
+  order: z.array(text("a server name; the servers are listed in the order in which they apply the configuration")),
   late: z.array(
     z.object({
       server: text("a server that will fetch the configuration later"),
@@ -22,8 +25,12 @@ const OUTCOME = z.object({
   stops: z.array(
     z.object({ group: text("a group that stops for this change"), server: text("the group's active server") }),
   ),
-  raisesVersion: z.nullable(z.number().check(z.describe("the new cluster version, if this change raises it"))),
-  changed: z.boolean().check(z.describe("false if all servers already had this configuration; see ifChangedSince")),
+  raisesVersion: z.nullable(
+    z.number().check(z.describe("the new cluster (protocol) version, if this change raises it")),
+  ),
+  changed: z.boolean().check(
+    z.describe("false if the request set `ifChangedSince` and all servers already had this configuration"),
+  ),
 }).check(
   z.meta({ id: "ApplyOutcome", description: "The configuration is committed, and the agents are applying it." }),
 );
@@ -54,8 +61,8 @@ const apply = route({
     ),
     ifChangedSince: z.optional(
       z.int().check(z.describe(
-        "this server's configuration generation when cluster.yaml was read; if set, a configuration that all " +
-          "servers already have is not applied again, and the request is refused if a later generation exists",
+        "the configuration generation on which your edit is based. If set, the request is refused if the cluster " +
+          "is at another generation, and does nothing if all servers already have the submitted configuration",
       )),
     ),
   },

@@ -75,7 +75,7 @@ export async function taken(
       }
       last = seen.file.waits ? ` ${seen.server} is waiting: ${seen.file.waits.text}.` : "";
       const retimes = seen.view.files?.retimes ?? [];
-      if (retimes.length > 0) last = ` Waiting for ${retimes.join(", ")} to switch to the new timing.`;
+      if (retimes.length > 0) last = ` Waiting for ${retimes.join(", ")} to switch to the new timing settings.`;
       else if (order.every((server) => done.has(server))) {
         const now = activeServersIn(seen);
         const wanted = seen.view.groups.filter(({ name, intent }) =>

@@ -21,7 +21,7 @@ import { folded, styleFor } from "../../base/style.ts";
 const DEEDS: Readonly<Record<DrillHow, (carrier: string) => string>> = {
   move: (carrier) => `stop gracefully on ${carrier}`,
   agent: (carrier) => `lose its active server ${carrier}, whose agent would be killed`,
-  isolation: (carrier) => `lose its active server ${carrier}, whose agent would be isolated`,
+  isolation: (carrier) => `lose its active server ${carrier}, whose cluster traffic would be blocked`,
   power: (carrier) => `lose its active server ${carrier}, which would be powered off by fencing`,
 };
 

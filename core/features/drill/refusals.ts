@@ -124,7 +124,7 @@ export function hindranceText(hindrance: DrillHindrance): string {
     case "power": {
       const { carrier, by } = hindrance;
       return `this drill would power off or reset ${carrier}, because ${
-        by === "fence" ? "an unreachable server is fenced" : "its watchdog would expire"
+        by === "fence" ? "the other servers would fence it once it is unreachable" : "its watchdog would expire"
       }; to allow that, add --consent-power`;
     }
     case "no-fence":

@@ -120,10 +120,10 @@ function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, moved
     : `, and will not be moved back if the outage exceeds ${duration(maxOutageMs)}`;
   const goesOn: Record<DrillHow, string> = {
     move: movedBack ? `${group} is moving back to ${carrier}` : `${group} is still moving to ${to}${unlimited}`,
-    agent: `${group} still fails over to ${to}`,
-    isolation: `${group} still fails over to ${to}, and the isolation of ${carrier} expires after ` +
+    agent: `the failover of ${group} to ${to} continues`,
+    isolation: `the failover of ${group} to ${to} continues, and the network isolation of ${carrier} expires after ` +
       measured(isolationMs ?? 0),
-    power: `${group} still fails over to ${to}, and ${carrier} stays powered off until you start it`,
+    power: `the failover of ${group} to ${to} continues, and ${carrier} stays powered off until you start it`,
   };
   return `interrupted: ${goesOn[how]}. The outage is no longer being measured; run baton why ${group} later to see it`;
 }

@@ -12,7 +12,12 @@ const BEGUN = z.object({
   carrier: text("the active server, which gives up the group"),
   to: text("the standby that is expected to take over"),
   isolationMs: z.nullable(ms("how long the active server is isolated; null if it is not")),
-  shortened: z.boolean().check(z.describe("true: `maxMs` may lift the isolation before the failover is complete")),
+  shortened: z.boolean().check(
+    z.describe(
+      "true: the request's `maxMs` is so short that the active server might be reconnected before the " +
+        "failover is complete",
+    ),
+  ),
 }).check(z.meta({ id: "Drill", description: "The drill has started or, in a dry run, could start." }));
 
 /** The longest time that a result may name, in milliseconds. */
@@ -48,7 +53,8 @@ const drill = route({
         z.minimum(1),
         z.maximum(MAX_OUTAGE_MS),
         z.describe(
-          "lift an isolation once the outage has lasted this many milliseconds; default: after the failover",
+          "in an isolation drill, reconnect the active server once the outage has lasted this many milliseconds; " +
+            "default: reconnect it after the failover",
         ),
       ),
     ),

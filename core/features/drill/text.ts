@@ -39,7 +39,8 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): 
   const found = outageMs === null ? "The actual outage is unknown" : `The actual outage was ${exactly(outageMs)}`;
   const paragraphs = [
     ...(story ? [] : [
-      `The drill's history is not available here. Run this later, or on another server: baton why ${group}`,
+      `The drill's timeline is not available on this server. ` +
+      `To see it, run baton why ${group} later or on another server.`,
     ]),
     ...(probe === null ? [] : [
       `${

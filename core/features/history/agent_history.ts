@@ -156,7 +156,7 @@ export class AgentHistory {
   async read({ servers, ...query }: JoinedQuery): Promise<JoinedHistory> {
     const known = [this.parts.server, ...this.parts.others];
     const unknown = servers?.filter((name) => !known.includes(name)) ?? [];
-    const why = `the cluster has no such server, only ${known.toSorted().join(", ")}`;
+    const why = `the cluster has no such server; its servers are ${known.toSorted().join(", ")}`;
     const missing: JoinedHistory["missing"] = unknown.map((server) => ({ server, why }));
     const parts = await Promise.all(known.map(async (server) => {
       if (servers?.includes(server) === false) return [];

@@ -30,7 +30,7 @@ export const history = route({
       "The history records.",
       z.object({
         server: text("the responding server"),
-        nowMs: ms("the responding server's wall-clock time, since 1970"),
+        nowMs: ms("the responding server's current time, as a Unix timestamp"),
         records: z.array(shape<HistoryRecord>("HistoryRecord")),
         missing: z.array(
           z.object({ server: text("a server whose records are missing"), why: text("why the records are missing") }),

@@ -63,13 +63,16 @@ export const why = route({
   path: "/api/v1/why",
   right: "view",
   summary: "what happened to a group, why, and how long it took",
-  description: "The latest start, move or outage, or the one at a given time. The phases add up to the outage.",
+  description: "Returns the group's latest start, move or outage, or the one at a given time. The durations of " +
+    "the listed phases add up to the length of the outage.",
   query: {
-    group: z.optional(text("the name of the group; default: the one that changed last")),
+    group: z.optional(text("the name of the group; default: the group with the most recent start, move or outage")),
     at: z.optional(
       z.string().check(
         z.regex(/^\d{1,15}$/),
-        z.describe("the change at this time, or else the latest one before it, in milliseconds since 1970"),
+        z.describe(
+          "a time in milliseconds since 1970; selects the start, move or outage at that time, or the latest before it",
+        ),
       ),
     ),
   },

@@ -149,7 +149,9 @@ function timesOf(story: Story, style: Style): string[] {
     const measured = beganMs !== undefined && (story.outageMs !== null || story.from === null);
     const total = measured ? `= ${exactly(sinceMs(servedMs))}` : bareClock(servedMs);
     const confirmedMs = (onlineMs ?? servedMs) - servedMs;
-    const confirmed = confirmedMs < CONFIRMED_MS ? "" : ` Baton confirmed this ${exactly(confirmedMs)} later.`;
+    const confirmed = confirmedMs < CONFIRMED_MS
+      ? ""
+      : ` Baton reported the group as online ${exactly(confirmedMs)} later.`;
     const served = story.without.length > 0 ? `${story.group} was online` : "Clients were served";
     const again = story.from === null ? "" : " again";
     lines.push(...line(total, `${served}${again} at ${bareClock(servedMs)}.${confirmed}`));

@@ -150,7 +150,7 @@ async function remove(name: string, { folder, exec }: RemovedMirrors, signal: Ab
   if (status === 0) return;
   throw new Fault(
     FAULT_CODES.mirror,
-    stderr.trim().slice(0, 300) || `the removal script exited with status ${status}`,
+    stderr.trim().slice(0, 300) || `the script that tears down the removed mirror disk exited with status ${status}`,
     {
       symptom: "command-failed",
       remedy: "stop whatever uses the mirror disk, or add the mirror disk to cluster.yaml again",

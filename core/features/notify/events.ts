@@ -114,7 +114,7 @@ function finalAction({ action, server, text, time }: JournalLine & { kind: "fina
     kind: "final-action",
     severity: "critical",
     subject: { kind: "server", name: server },
-    what: `${server} ${end.does} as the final action of a recovery`,
+    what: `${server} ${end.does} as the last recovery step after a failure`,
     why: `${text} Its groups are down unless another server takes them over.`,
     todo: [
       "check where the groups are: run baton status on another server",

@@ -68,7 +68,7 @@ export class StoredMemory {
     if (text === null) return NO_MEMORY;
     const read = JSON.parse(text);
     if (read?.format !== FORMAT) {
-      throw new Error(`the file has format ${read?.format}, but this release reads ${FORMAT}`);
+      throw new Error(`the file has format version ${read?.format}, but this release reads only version ${FORMAT}`);
     }
     const parsed = schema.safeParse(read);
     if (!parsed.success) throw new Error(`the field ${parsed.error.issues[0]?.path.join(".")} is invalid`);

@@ -53,7 +53,8 @@ types  writes only the type declarations of the plugin API.
   --active PROGRAM   program that exits with 0 if the resource is active here
   --break PROGRAM    program that breaks the monitored service
   --restore PROGRAM  program that repairs the service after each test
-  --hide PROGRAM     program that hides the service's state from the check
+  --hide PROGRAM     program that prevents the check from determining the
+                     service's state
   --hang PROGRAM     program that makes calls of the plugin hang
 ${CONFIG_HELP}
   --json             print JSON

@@ -70,7 +70,10 @@ export async function conformance(
     case "quorum": {
       if (plugin.vote === "sound") {
         return [
-          leftOut("the witness stores its records reliably", "a test store that can be written to and disconnected"),
+          leftOut(
+            "the witness stores its records reliably",
+            "a witness backend that the test may write to and disconnect",
+          ),
         ];
       }
       return [declared(() => tieBreakerDeclaration(plugin)), ...await runAll(checkCases(questionOf(plugin)), check)];
@@ -139,7 +142,7 @@ const MISSING: Readonly<Record<string, string>> = {
   breakIt: "--break PROGRAM",
   hideIt: "--hide PROGRAM",
   hang: "--hang PROGRAM",
-  crashHalfway: "a test of your own, because a partial activation is specific to your plugin",
+  crashHalfway: "a test of your own, because how to interrupt an activation halfway depends on your plugin",
   isOff: "a server that the test may power off",
   turnOff: "a server that the test may power off",
   neverStops: "a server that the test may power off",
@@ -147,7 +150,7 @@ const MISSING: Readonly<Record<string, string>> = {
 };
 
 function declared(look: () => void): CaseResult {
-  const title = "the plugin's defaults are complete and allow enough time for a call";
+  const title = "the plugin declares all required defaults, and its default timeouts are valid";
   try {
     look();
     return { title, status: "held", elapsedMs: 0 };

@@ -92,7 +92,7 @@ function nameProblem(type: string, kind: PluginKind): string | null {
   if (takes(kind)) return `${type} is a built-in type, so this file is never used: rename it`;
   const other = (Object.keys(builtIns) as PluginKind[]).find(takes);
   if (other === undefined) return null;
-  return `${type} is also a built-in ${other} type, which can't be used while this file exists: rename it`;
+  return `this file hides the built-in ${other} type ${type}, which has the same name: rename the file`;
 }
 
 /**

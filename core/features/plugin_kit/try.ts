@@ -48,7 +48,7 @@ export async function tryOut(bench: PluginBench, options: Record<string, unknown
         const record = await plugin.read(bench.context(options, signal), "baton-plugin-test");
         return {
           status: "normal",
-          message: record === null ? "the test record does not exist" : `version ${record.version}`,
+          message: record === null ? "the witness is readable; it has no test record" : `version ${record.version}`,
         };
       });
     case "fence":

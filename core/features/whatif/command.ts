@@ -128,7 +128,8 @@ export async function simulated(
   }
   const count = config.servers.length;
   const asked = askedServers(toSpec(config)).length;
-  const note = `Only ${asked} of ${count} servers were simulated; select others with --crash and similar options.`;
+  const note = `Faults were simulated on only ${asked} of ${count} servers; ` +
+    "select others with --crash and similar options.";
   return { text: renderList(reports, file, style) + releases, ...(asked < count ? { note } : {}), status };
 }
 
@@ -138,7 +139,7 @@ function releaseLines(config: ClusterConfig, questions: readonly Question[]): st
   const lines = config.groups.flatMap((group) => describeRelease(config, group) ?? []);
   return lines.length === 0 ? [] : [
     "",
-    "When an agent is killed, the simulation always assumes the longest wait before a standby takes over.",
+    "For a killed agent, the simulation assumes the worst-case takeover delay. The real delays are:",
     ...lines,
   ];
 }

@@ -60,6 +60,8 @@ export async function dryMove(options: Options): Promise<number> {
 function basis({ startMs, stopMs }: Took): string {
   const parts = [["start", startMs], ["stop", stopMs]] as const;
   const known = parts.flatMap(([what, ms]) => ms === null ? [] : [`the group's last ${what} took ${measured(ms)}`]);
-  const unknown = parts.flatMap(([what, ms]) => ms === null ? [`no ${what} has been timed yet, so 0 is assumed`] : []);
+  const unknown = parts.flatMap(([what, ms]) =>
+    ms === null ? [`the group's ${what} time is not known yet, so 0 s is assumed`] : []
+  );
   return [...known, ...unknown].join("; ");
 }

@@ -47,6 +47,9 @@ export function faultsIn(text: string, servers: readonly string[]): Fault[] {
     if (kind === "crash" && count === 1) return { kind, servers: [server] };
     if ((kind === "kill" || kind === "isolate") && count === 1) return { kind, server };
     if (kind === "cut" && count === 2 && server !== other) return { kind, from: server, to: other, both: true };
-    throw new Refused(400, `"${word.slice(0, 80)}" is not a fault of this cluster; choose one from the list`);
+    throw new Refused(
+      400,
+      `"${word.slice(0, 80)}" is not a fault that can be simulated in this cluster; choose one from the list`,
+    );
   });
 }

@@ -40,7 +40,11 @@ export function renderReport(report: Report, file: SimulatedFile, style: Style, 
   ];
   const push = (...more: string[]) => lines.push(...more.map((line) => folded(line)));
   for (const [group, why] of outcome.startedByHand) {
-    push(`before the fault: an operator started ${group}, which was waiting: ${why === null ? "" : clause(why)}`);
+    push(
+      `before the fault: the simulation started ${group} manually, because it did not start by itself: ${
+        why === null ? "" : clause(why)
+      }`,
+    );
   }
   for (const group of outcome.groups) {
     push(

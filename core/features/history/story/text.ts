@@ -70,9 +70,12 @@ export function beginningText({ group, began, from, because }: Story): string[] 
       ];
     case "switch":
       if (because.length > 0) {
-        return [`The agent on ${server} did not resume control of ${group} after a restart, so the group was stopped.`];
+        return [
+          `The agent on ${server} was being restarted and did not resume control of ${group}, ` +
+          "so the group was stopped.",
+        ];
       }
-      return [`The agent on ${server} hung, so its dead man's switch stopped ${group}.`];
+      return [`The agent on ${server} hung, so its dead man's switch (a watchdog process) stopped ${group}.`];
     case "failed":
     case "stopped":
       // Without its history, only the fact is known.
@@ -81,7 +84,7 @@ export function beginningText({ group, began, from, because }: Story): string[] 
         reason.kind === "suspended"
           ? `The machine of ${server} was suspended for ${measured(reason.forMs)}.`
           : reason.kind === "repaired"
-          ? `Clients could not reach ${group} through ${reason.resource}. ${quoted(reason.failure)}`
+          ? `Clients could not reach ${group} through its resource ${reason.resource}. ${quoted(reason.failure)}`
           : sentenceOf(reason)
       );
     default:
@@ -143,7 +146,8 @@ function actionText({ kind, cause, server, resource, failure, reason }: Phase, {
         return `${reason.monitor} on ${server} detected that ${group} was not serving clients.`;
       }
       if (reason?.kind === "peer-died") {
-        return `The dead man's switch on ${former} stopped ${group} and notified the other servers.`;
+        return `The dead man's switch (a watchdog process) on ${former} stopped ${group} ` +
+          "and notified the other servers.";
       }
       if (reason?.kind === "restart-expired") return `${server} waited for the agent on ${former} to return.`;
       const silence = reason?.kind === "peer-silent" ? ` for ${measured(reason.forMs)}` : "";
@@ -159,7 +163,7 @@ function actionText({ kind, cause, server, resource, failure, reason }: Phase, {
       const { votes, total, epoch } = reason;
       return `${server} acquired ${group} with the votes of ${
         list(voters(votes))
-      }, ${votes.length} of ${total} (epoch ${epoch}).`;
+      } (${votes.length} of ${total} votes, epoch ${epoch}).`;
     }
     case "start":
       if (resource === undefined) return `${server} finished starting ${group}.`;

@@ -57,7 +57,7 @@ export class Secrets {
       : readSecretFile(source.file, FAULT_CODES.notification, signal);
     const text = (await read).trim();
     if (text === "") {
-      throw unusable(`the secret ${Object.values(source)[0]} is empty`, "store the secret's value there");
+      throw unusable(`the secret ${Object.values(source)[0]} is empty`, "store a non-empty value in that secret");
     }
     this.#texts.set(source, text);
     return text;

@@ -71,7 +71,7 @@ export class Ledger {
 
   account(group: string): Account {
     const account = this.#accounts.get(group);
-    if (!account) throw new Error(`there is no group ${group} in this ledger`);
+    if (!account) throw new Error(`the simulation has no record of group ${group}`);
     return account;
   }
 

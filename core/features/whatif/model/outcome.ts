@@ -186,7 +186,7 @@ function decision(
   return votes
     ? `${keeper} keeps ${group}: it has the votes of ${
       list(voters(votes.visible))
-    }, ${votes.visible.length} of ${votes.total}.`
+    } (${votes.visible.length} of ${votes.total} votes).`
     : `${keeper} still serves ${group}, although its agent is not running.`;
 }
 

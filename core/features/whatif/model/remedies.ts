@@ -26,7 +26,10 @@ export function witness(question: Question): Remedy {
 
 /** Adds a weak vote. */
 export function tieBreaker(question: Question): Remedy {
-  return { label: "with a tie-breaker (a weak vote)", question: withSpec(question, { tieBreaker: true }) };
+  return {
+    label: "with a tie-breaker (both sides of a partition might get its vote)",
+    question: withSpec(question, { tieBreaker: true }),
+  };
 }
 
 /** Adds a server, so that their number is odd and no further vote is needed. */

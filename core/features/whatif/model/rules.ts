@@ -48,7 +48,7 @@ const weakVote: Rule = (question, _outcome, { two }) => {
   if (two?.why !== "weak vote") return undefined;
   return {
     ...QUORUM,
-    text: "a tie-breaker is a weak vote: both sides of the partition reached it and counted its vote",
+    text: "a tie-breaker votes for every server that can reach it, so both sides of the partition had quorum",
     remedies: [
       remedies.witness(question),
       remedies.anotherServer(question),
@@ -102,8 +102,8 @@ const standstill: Rule = (question, _outcome, { two }) => {
   return {
     keyPath: ["fence"],
     near: ["timing"],
-    text: `a machine that stalls for more than ${duration(pauseMs)} still runs its groups when it resumes; ` +
-      "only fencing can stop it from outside",
+    text: `a machine that stalls for more than ${duration(pauseMs)} resumes with its groups still running, ` +
+      "even if a standby has taken over; only fencing can prevent that",
     remedies: [remedies.fence(question, "always"), ...longer],
   };
 };
@@ -118,8 +118,8 @@ const slowDetection: Rule = (question, outcome, group) => {
   return {
     keyPath: ["timing"],
     near: ["servers"],
-    text: "most of the outage was the wait before a standby may take over; a faster timing shortens it, but leaves " +
-      "less time to stop groups and tolerates shorter stalls",
+    text: "most of the outage was the wait before a standby may take over; a shorter detection time reduces it, " +
+      "but leaves less time to stop groups, and shorter server stalls then cause a failover",
     remedies: remedies.fasterTimings(question),
   };
 };
@@ -225,7 +225,7 @@ const switchedOff: Rule = (question, { trace }, group) => {
   return {
     keyPath: ["monitors", monitor, "recovery", "finalAction"],
     near: ["monitors", monitor],
-    text: "the monitor's final action took down a server that the group needed",
+    text: "the monitor's last recovery step (`finalAction`) took down a server that the group needed",
     remedies: [remedies.harmless(question, monitor)],
   };
 };
@@ -241,9 +241,9 @@ const slowStop: Rule = (question, { trace }, group) => {
   return {
     keyPath: ["timing"],
     near: ["emergencyStop"],
-    text: `stopping takes ${measured(needMs)}, but a server that has lost its lease has only ${
+    text: `stopping the groups takes ${measured(needMs)}, but a server that has lost its lease has only ${
       measured(spec.timing.stopMs * EMERGENCY_STOP_SHARE)
-    } for self-fencing; after that, it falls back to emergencyStop: ${spec.emergencyStop}`,
+    } to stop them; after that, it takes the action set by emergencyStop (${spec.emergencyStop})`,
     remedies: [
       remedies.withTiming(question, timingFor(detectionMs), `with timing: { detection: ${detectionMs / 1_000}s }`),
     ],
@@ -258,7 +258,8 @@ const staysOff: Rule = (question, { trace }, group) => {
   return {
     keyPath: ["emergencyStop"],
     near: ["timing"],
-    text: "a server that cannot stop its groups in time goes down, and stays off until an operator starts it",
+    text: "a server that cannot stop its groups in time during self-fencing takes itself down (`emergencyStop`), " +
+      "and stays down until an operator starts it",
     remedies: [{
       label: "with emergencyStop: reboot",
       question: remedies.withSpec(question, { emergencyStop: "reboot" }),

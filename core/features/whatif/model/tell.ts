@@ -63,7 +63,7 @@ export function twoText(two: TwoCarriers | null): string {
   if (two === null) return "never";
   const how = two.untilMs === null ? `from ${measured(two.fromMs)} to the end` : `for ${measured(two.totalMs)}`;
   const why = two.why === "standstill"
-    ? `one server stalled for ${measured(two.stillMs)} of that time`
+    ? `one of the two active servers was stalled for ${measured(two.stillMs)} of that time`
     : two.why === "weak vote"
     ? "both sides got the tie-breaker's vote"
     : "cause unknown";
