@@ -20,30 +20,33 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
   "peer-heard": { meaning: "Another server has become reachable, for the first time or again." },
   "peer-silent": {
-    meaning: "This server has received no heartbeat from another server for the detection time, and considers it down.",
+    meaning: "This server has received no heartbeat from another server within the failure detection time, and " +
+      "considers that server down.",
     todo:
       "Check that the other server and its agent are running, and that UDP port 7710 is allowed in both directions.",
   },
   "peer-late": {
-    meaning: "Another server is reachable, but acknowledges heartbeats too late to renew a lease: its CPU is " +
-      "overloaded, or the network between the two servers is slow. Baton extends the detection time between them, so " +
-      "that the active server can keep its groups with the tie-breaker's vote. A failover therefore takes longer.",
-    todo: "Find out what is loading that server's CPU or network. A cluster with a witness does not need the longer " +
-      "detection time.",
+    meaning: "Another server is reachable, but acknowledges heartbeats too slowly for its vote to count towards " +
+      "quorum: its CPU is overloaded, or the network is slow. The active server keeps its groups by using the " +
+      "tie-breaker's vote instead. To make this safe, Baton extends the failure detection time between the two " +
+      "servers, so a failover takes longer.",
+    todo: "Find out what is loading the slow server's CPU or network. With a witness instead of a tie-breaker, Baton " +
+      "does not have to extend the failure detection time for a slow server.",
   },
   "peer-unclear": {
-    meaning: "Packets from another server, or sent under its name, are unreadable or implausible. Baton ignores " +
-      "their content, but does not consider the server down. In a cluster with a tie-breaker, no other server takes " +
-      "over its groups until this is resolved.",
+    meaning: "Packets that appear to come from another server are unreadable, or their content is implausible. Baton " +
+      "ignores their content, but does not consider the server down. In a cluster with a tie-breaker, no other " +
+      "server takes over its groups until this is resolved.",
     todo: "`baton status` shows the cause. If the server is off, run `baton confirm-stopped SERVER --yes`.",
   },
   "peer-left": {
-    meaning: "Another server has left the cluster gracefully. If the remaining servers need its vote for quorum, one " +
-      "of them holds that vote.",
+    meaning: "Another server has left the cluster gracefully. If the remaining servers need its vote for quorum, it " +
+      "has transferred that vote to one of them.",
   },
   "peer-died": {
-    meaning: "The agent on another server has died. That server's dead man's switch (a helper process) has reported " +
-      "that it stopped a group, so the group fails over without waiting for the detection time.",
+    meaning: "The agent on another server has died. That server's dead man's switch (a helper process that outlives " +
+      "the agent) has stopped a group and reported this, so the group fails over without waiting for the detection " +
+      "time.",
     todo: "To find out why the agent died, run `baton journal` on that server and read its system log.",
   },
   "interconnect": {
@@ -53,8 +56,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
       "same cluster key and cluster.yaml as the others, or fix its network.",
   },
   "voter-set": {
-    meaning: "Two servers have different lists of servers or votes, or incompatible timing settings, in their " +
-      "cluster.yaml. The same code is logged when they agree again.",
+    meaning: "The cluster.yaml files of two servers list different voters (servers, witness or tie-breakers), or " +
+      "have incompatible timing settings. This event is also logged when the files agree again.",
     todo: "Run `baton apply FILE` on one server. `baton status` shows which servers differ.",
   },
   "file": {
@@ -78,8 +81,9 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "Restore the connection to the witness store now, before a server fails.",
   },
   "disk-slow": {
-    meaning: "This server takes more than a quarter of the lease duration to write its votes to disk. Its groups " +
-      "stay online, but it responds slowly to vote requests, so Baton prefers other servers for a failover.",
+    meaning: "This server's disk is slow: storing a vote takes more than a quarter of the lease duration " +
+      "(`timing.lease`). The server's groups stay online, but it responds slowly to vote requests, so Baton prefers " +
+      "other servers for a failover.",
     todo: "Find out what is loading the disk (run `iostat -x 1`; on EC2, check the volume's burst balance), or set " +
       "`state` in cluster.yaml to a directory on another disk.",
   },
@@ -101,8 +105,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "Fix the fencing setup now, because a failover may have to wait for fencing to succeed.",
   },
   "state-folder": {
-    meaning: "The state directory, which holds this server's votes, is missing, full or not writable, or has become " +
-      "usable again.",
+    meaning: "The state directory, which holds this server's votes, is missing, full or not writable. This event is " +
+      "also logged when the directory is usable again.",
     todo: "Move the groups to another server. Then find the cause with `df` and `ls -ld`, free some space or restore " +
       "the directory, and restart the agent.",
   },
@@ -113,38 +117,38 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
       "check --here`.",
   },
   "history": {
-    meaning:
-      "This server can't write to its event history, or can write to it again. Groups do not depend on the history.",
+    meaning: "This server can't write to its event history. Groups are not affected. This event is also logged when " +
+      "writing works again.",
     todo: "Check the free space in the state directory with `df`, because the votes are stored on the same disk.",
   },
   "notify": {
-    meaning: "Notifications from this server can't be delivered to a receiver, or are being delivered again. The " +
-      "other servers also try to deliver them.",
+    meaning: "Notifications from this server can't be delivered to a receiver. The other servers also try to deliver " +
+      "them. This event is also logged when delivery works again.",
     todo: "Run `baton notify test` on this server.",
   },
   "swept": {
-    meaning: "Startup cleanup is complete: the agent has removed any part of the group that a previous agent may " +
-      "have left on this server.",
+    meaning: "Startup cleanup is complete: the agent has stopped any of the group's resources that were still " +
+      "running on this server from the agent's previous run.",
   },
   "adoption": {
     meaning: "A service was already running when Baton was installed. It keeps running until all servers have " +
-      "joined. Of the servers that run it, the first in the group's server list then adopts it without a restart, " +
-      "and the others stop it.",
+      "joined. Baton then takes control of the service without restarting it. If it runs on several servers, Baton " +
+      "keeps it on the one that comes first in the group's server list, and stops it on the others.",
   },
   "sweep-failed": {
-    meaning: "Startup cleanup failed: the agent could not remove the parts of the group that a previous agent left " +
-      "on this server. The group can't start on this server until the cleanup succeeds.",
+    meaning: "Startup cleanup failed: the agent could not stop the group's resources that were left on this server " +
+      "from the agent's previous run. The group can't start on this server until the cleanup succeeds.",
     todo: "Stop the leftover resources by hand. The agent retries the cleanup every few seconds.",
   },
   "claim": { meaning: "This server is requesting votes in order to acquire and run the group." },
   "claim-lost": {
-    meaning: "This server failed to acquire the group: another server holds it, or the request received too few " +
-      "votes. This server tries again later.",
+    meaning: "This server failed to become the group's active server: another server already owns the group, or this " +
+      "server received too few votes. This server tries again later.",
   },
   "won": { meaning: "This server has won a majority of the votes, and is now the group's active server." },
   "epoch-raised": {
-    meaning: "The active server keeps the group but increases its epoch (the counter of acquisitions), because " +
-      "another server has recorded an equal or higher epoch.",
+    meaning: "The active server keeps the group but increases the group's epoch (a counter that rises whenever a " +
+      "server takes ownership), because another server has recorded an equal or higher epoch.",
   },
   "granted": { meaning: "This server has voted for another server to run the group." },
   "refused": {
@@ -162,14 +166,14 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "deactivating": { meaning: "The server is stopping the group's resources in reverse order." },
   "deactivated": { meaning: "A resource has stopped." },
   "deactivation-failed": {
-    meaning: "A resource failed to stop, so it may still be running. Baton then takes the `finalAction` set under " +
-      "the resource's `deactivation`.",
+    meaning: "A resource failed to stop, so it may still be running. Baton then takes the action set in the " +
+      "resource's `deactivation.finalAction` (by default, it powers the server off).",
     todo: "Look up the message's numeric code with `baton explain CODE`. If `finalAction` is `none`, stop the " +
       "resource by hand.",
   },
   "blocked": {
-    meaning: "A resource that has never been online failed to stop. Baton leaves the machine on, but blocks the " +
-      "group from starting on any server.",
+    meaning: "A resource that has never been online failed to stop. This is most likely a configuration mistake, so " +
+      "Baton does not power off the server as it normally would, but blocks the group from starting on any server.",
     todo: "Fix the stop script, or apply a corrected configuration. If you have verified that no part of the group " +
       "is running on that server, run `baton unblock GROUP --yes`.",
   },
@@ -190,8 +194,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "If a replica does not catch up, check the mirror and its replication link on both servers.",
   },
   "freeze": {
-    meaning: "A group was frozen for maintenance or thawed, or a newly started agent has checked whether a frozen " +
-      "group is still running.",
+    meaning: "A group has entered maintenance mode (`baton freeze`) or left it (`baton thaw`), or a newly started " +
+      "agent has checked whether a group in maintenance mode is still running.",
     todo: "When the maintenance is finished, run `baton thaw GROUP`.",
   },
   "mirror": {
@@ -200,33 +204,35 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
   "released": { meaning: "The group has stopped completely on this server, and another server may now acquire it." },
   "lease-lost": {
-    meaning: "This server's lease expired before a majority of the votes renewed it, so the server pauses or stops " +
-      "its groups (self-fencing).",
+    meaning: "This server's lease (its time-limited permission to run groups) expired before a majority of the " +
+      "voters renewed it, so the server pauses or stops its groups (self-fencing).",
     todo: "Check the network between the servers and the tie-breaker, and find out whether the machine stalled.",
   },
   "paused": {
-    meaning: "The lease has expired, so Baton has frozen the group's processes and removed its addresses. The group " +
-      "resumes if quorum returns within `maxPause` and no other server has taken it over.",
+    meaning: "This server has lost quorum and its lease has expired, so Baton has suspended the group's processes " +
+      "and removed its IP addresses. The group resumes if quorum returns within `maxPause` and no other server has " +
+      "taken it over.",
     todo: "Restore the network between the servers, or to the witness.",
   },
   "resumed": { meaning: "The paused group is running again, with the same processes and connections." },
   "pause-ended": {
-    meaning: "The group was paused when its lease expired, and can't resume. Baton kills its processes while they " +
-      "are still frozen, and then stops its resources.",
+    meaning: "The group was paused when this server lost quorum, and can't resume. Baton kills its processes while " +
+      "they are still suspended, and then stops its resources.",
     todo: "`baton status` shows which server starts the group next. If quorum returned too late, consider increasing " +
       "`maxPause`.",
   },
   "cleanup-failed": {
-    meaning: "This server has killed the group's processes and removed its addresses (self-fencing), but the " +
-      "cleanup (running the stop commands) failed, so no other server can take over yet. Baton retries the cleanup. " +
-      "If a standby keeps waiting for the group, Baton takes the `finalAction` set under the key `deactivation`.",
+    meaning: "This server has killed the group's processes and removed its addresses (self-fencing), but the cleanup " +
+      "(running the stop commands) failed, so no other server can take over yet. Baton retries the cleanup. If the " +
+      "cleanup keeps failing while a standby is waiting to take over, Baton takes the action set in " +
+      "`deactivation.finalAction`.",
     todo: "Fix the cause that the message reports, such as a busy mount or a process that hangs in the kernel.",
   },
   "emergency-stopped": { meaning: "Self-fencing succeeded: the group has stopped completely on this server." },
   "emergency-stop-failed": {
     meaning: "Self-fencing failed: the group did not stop in time after its lease expired. Baton then takes the " +
-      "action set by `emergencyStop`. However, if a majority confirms that no other server has acquired the group, " +
-      "this server retries the stop instead.",
+      "action set by the key `emergencyStop` (by default, it powers the server off). However, if a majority confirms " +
+      "that no other server has acquired the group, this server retries the stop instead.",
     todo: "Find out what hung or overloaded the machine. The group must stop within the stop time that `baton check " +
       "--verbose` prints.",
   },
@@ -246,8 +252,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "Fix the drop-in plugin. The agent reloads it without a restart, and `baton status` shows the result.",
   },
   "safeguard": {
-    meaning: "The watchdog or a group's dead man's switch has a problem. These safeguards stop a group if its agent " +
-      "dies or hangs.",
+    meaning: "The watchdog or a group's dead man's switch (a helper process) has a problem. These safeguards stop a " +
+      "group if its agent dies or hangs.",
     todo: "The message gives the cause. For watchdog problems, also see `baton explain 310`.",
   },
   "preflight-ready": { meaning: "This server's preflight check found nothing that would prevent a failover." },
@@ -268,24 +274,26 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "If the script failed, run it by hand to find the cause. The recovery continues even if the script fails.",
   },
   "recovery-skipped": {
-    meaning: "Baton has skipped a recovery step, for example because its target is not running on this server, or no " +
-      "other server could take over the group.",
+    meaning: "Baton has skipped a recovery step, for example because the resource or group to be recovered is not " +
+      "running on this server, or no other server could take over the group.",
     todo: "`baton explain GROUP` shows why each server can or can't run the group.",
   },
   "final-action": {
-    meaning: "Baton has taken the configured final action, either as the last step of a recovery or after a resource " +
-      "failed to start or stop.",
+    meaning: "Baton has taken the action set by `finalAction` (such as stopping the group or rebooting), either as " +
+      "the last step of a recovery or after a resource failed to start or stop.",
     todo: "Find the preceding failure in `baton journal`, and fix it. Then run `baton start GROUP`.",
   },
   "final-action-suppressed": {
-    meaning: "Baton has not carried out a final action, because a limit or rule in cluster.yaml forbids it.",
+    meaning: "Baton has skipped the last step of a recovery (the `finalAction`, such as a reboot), because a limit " +
+      "or rule such as `maxPowerActions` or `lastServer` forbids it.",
     todo: "The failure that triggered the final action persists. Fix it by hand.",
   },
   "power-withheld": {
     meaning: "Baton would have shut down, rebooted or fenced a machine, but did not, because the agent runs with " +
-      "--no-power. The fencing does not count as confirmed, and the group does not count as stopped.",
-    todo: "Fix the failure that triggered the power action. If two servers may be running the group, stop it on the " +
-      "server that lost its lease. When you have finished evaluating Baton, restart the agent without --no-power.",
+      "--no-power. Because the machine is still on, Baton does not treat it as fenced, or its group as stopped.",
+    todo: "Fix the failure that would have caused the shutdown, reboot or fencing. If two servers may be running the " +
+      "group, stop it on the server that lost its lease. When you have finished evaluating Baton, restart the agent " +
+      "without --no-power.",
   },
   "start-wait": {
     meaning: "The group can't start yet, because it is waiting for another group.",
@@ -302,9 +310,18 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
   "failback": { meaning: "The group is failing back to a preferred server." },
   "leaving": { meaning: "This server's agent is shutting down gracefully." },
-  "vote-given": { meaning: "A server that is leaving the cluster has transferred its vote to a remaining server." },
-  "vote-held": { meaning: "This server holds the vote of a server that has left the cluster gracefully." },
-  "vote-returned": { meaning: "A server that had transferred its vote to another server has got it back." },
+  "vote-given": {
+    meaning: "A server that is leaving the cluster has transferred its vote to a remaining server, so that the " +
+      "cluster keeps quorum.",
+  },
+  "vote-held": {
+    meaning: "A server that left the cluster gracefully has transferred its vote to this server, so that the cluster " +
+      "keeps quorum.",
+  },
+  "vote-returned": {
+    meaning: "A server has regained its quorum vote, which it had transferred to another server when it left the " +
+      "cluster.",
+  },
   "broken": {
     meaning: "The agent has hit an internal error, caused by a bug in Baton or by a problem with the machine. The " +
       "agent shuts down gracefully.",

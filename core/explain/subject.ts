@@ -80,7 +80,7 @@ function explainServer(view: AgentView, server: ServerView): Explanation {
           "and accepts no groups.",
         ]
         : []),
-      ...(votes.length > 1 ? [`${name} holds the votes of ${votes.join(", ")}.`] : []),
+      ...(votes.length > 1 ? [`${name} casts the quorum votes of these servers: ${votes.join(", ")}.`] : []),
       ...(carries.length > 0 ? [`${name} is the active server for ${carries.join(", ")}.`] : []),
       ...(fenced
         ? [`Fencing: ${name} is ${fenced.stopped ? "confirmed" : "not confirmed"} to be off. ${fenced.message}`]
@@ -155,7 +155,7 @@ function explainMonitor(view: AgentView, module: ModuleView): Explanation {
         ? [`${suspended.by} has suspended this monitor${suspended.reason === null ? "" : `: ${suspended.reason}`}.`]
         : []),
       ...(status === "offline" && !suspended
-        ? ["This monitor is not running here: it runs only where its recovery target is active."]
+        ? ["This monitor is not running here: it runs only where the resource or group that it recovers is active."]
         : []),
       ...(check
         ? [`The last check ran at ${check.time} and took ${measured(check.elapsedMs)}: ${check.verdict.message}`]
@@ -168,7 +168,7 @@ function explainMonitor(view: AgentView, module: ModuleView): Explanation {
         ? [`Recovery has been triggered ${monitor!.begun} times within the last hour.`]
         : []),
       ...(counts > 0
-        ? [`Recovery so far: reactivations ${monitor!.reactivations}, failovers ${monitor!.failovers}.`]
+        ? [`Recovery so far: local restarts ${monitor!.reactivations}, failovers ${monitor!.failovers}.`]
         : []),
     ],
     failures,
@@ -231,7 +231,7 @@ function explainFence(view: AgentView, module: ModuleView): Explanation {
   return {
     name: module.name,
     kind: "fence",
-    is: `the fence, of the type ${module.type}: ${module.description}`,
+    is: `the fencing method, of the type ${module.type}: ${module.description}`,
     state: failures.length === 0 ? "ready" : "not ready",
     why: targets.map(({ target, ready, message }) => `${target}: ${ready ?? "not checked yet"}; ${message}`),
     failures,

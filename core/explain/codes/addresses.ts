@@ -3,10 +3,10 @@ import type { CodeEntry } from "../entry.ts";
 /** 7: the guide's "belongs to a VPC subnet" of the VIP, and its "does not exist" of the EIP. */
 export const ADDRESS: CodeEntry = {
   code: 7,
-  title: "the address is on the wrong server or in the wrong network",
+  title: "the group's IP address is on the wrong server or in the wrong network",
   meaning: "Either the virtual IP lies inside the VPC's address range, where it can't have its own route, or the " +
-    "group's active server does not have the address. Baton has confirmed this; the check was not merely " +
-    "inconclusive.",
+    "group's active server does not have the address. This code reports a confirmed fault, never an inconclusive " +
+    "check.",
   from: [
     "resource aws-vip",
     "resource aws-secondary-ip",
@@ -27,15 +27,16 @@ export const ADDRESS: CodeEntry = {
       what: "A user or another cluster has moved the Elastic IP to another interface.",
       symptoms: ["elastic-ip-elsewhere"],
       check: "CloudTrail shows who called AssociateAddress; look for another cluster with the same allocation ID",
-      remedy: "give each cluster its own Elastic IP; the monitor's recovery reassociates the address automatically",
+      remedy: "give each cluster its own Elastic IP; Baton reassociates the address automatically when its monitor " +
+        "fails",
     },
     {
       what: "A user or a network manager has removed the VIP from the NIC.",
       symptoms: ["address-gone"],
       check: "run `ip -j addr` on this server, and find out what else configures the NIC (cloud-init, " +
         "NetworkManager, netplan)",
-      remedy: "configure the network manager to keep addresses that it did not add; the monitor's recovery adds the " +
-        "VIP again automatically",
+      remedy: "configure the network manager to keep addresses that it did not add; Baton adds the VIP again " +
+        "automatically when its monitor fails",
     },
     {
       what: "The secondary IP address is not assigned to this server's ENI, or it is an ENI's primary address, which " +
@@ -43,7 +44,8 @@ export const ADDRESS: CodeEntry = {
       symptoms: ["secondary-ip-elsewhere"],
       check:
         "the EC2 console lists the private addresses of each ENI; CloudTrail shows who called AssignPrivateIpAddresses",
-      remedy: "choose an unused address in the subnet; the monitor's recovery reassigns the address automatically",
+      remedy: "choose an unused address in the subnet; Baton reassigns the address automatically when its monitor " +
+        "fails",
     },
   ],
   commands: ["baton status", "baton check", "baton start GROUP"],
@@ -62,7 +64,7 @@ export const ROUTE: CodeEntry = {
       what: "Another cluster, or a server that was removed from this one, uses the same VIP.",
       symptoms: ["route-elsewhere"],
       check: "the error message shows the ENI that the route points to; CloudTrail shows who called ReplaceRoute",
-      remedy: "give each cluster its own VIP; the monitor's recovery corrects the routes automatically",
+      remedy: "give each cluster its own VIP; Baton corrects the routes automatically when the VIP's monitor fails",
     },
     {
       what: "The route or its target ENI was deleted.",
@@ -79,9 +81,9 @@ export const ROUTE: CodeEntry = {
 export const NIC: CodeEntry = {
   code: 12,
   title: "the NIC's address configuration is wrong",
-  meaning: "Either the operating system configures the group's address itself, so several servers could have it at " +
-    "once, or no NIC is in a subnet that contains the address. Using DHCP for the NIC's other addresses is not a " +
-    "problem.",
+  meaning: "Either the group's IP address is part of the operating system's own network configuration, so several " +
+    "servers could have it at once, or no NIC is in a subnet that contains the address. Using DHCP for the NIC's " +
+    "other addresses is not a problem.",
   from: ["resource aws-vip", "resource floating-ip"],
   causes: [
     {
@@ -107,8 +109,8 @@ export const SOURCE_DEST_CHECK: CodeEntry = {
   code: 20,
   title: "EC2 drops packets that are sent to the VIP",
   meaning: "The source/destination check of the ENI is on, so EC2 delivers only packets for the ENI's own addresses, " +
-    "even though the VIP and its routes are correct. Baton reports this as a warning (120), because a failover would " +
-    "not help.",
+    "even though the VIP and its routes are correct. Baton reports this as a warning (code 120), because a failover " +
+    "would not help.",
   from: ["monitor aws-vip"],
   causes: [
     {

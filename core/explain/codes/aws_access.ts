@@ -5,7 +5,7 @@ export const TOO_EARLY: Cause = {
   what: "AWS is still applying a change.",
   symptoms: ["too-early"],
   check: "the AWS console shows the current state of the AWS resource",
-  remedy: "wait; Baton retries until the resource's timeout expires",
+  remedy: "wait; Baton retries until the resource's timeout in cluster.yaml expires",
 };
 
 /** An answer that AWS does not give. */
@@ -13,7 +13,8 @@ export const ANSWER_STRANGE: Cause = {
   what: "The response came from something other than AWS, or a proxy modified it.",
   symptoms: ["answer-strange"],
   check: "`baton check --here` shows the endpoint and the proxy in use",
-  remedy: "correct the endpoint, or add it to NO_PROXY; an S3-compatible store must behave as S3 does",
+  remedy: "correct the endpoint, or add it to NO_PROXY; if the endpoint is a third-party S3-compatible store, it " +
+    "must return the same responses as Amazon S3",
 };
 
 /** Causes for which AWS does not even look at a request. */
@@ -30,12 +31,13 @@ export const AWS_ACCESS: readonly Cause[] = [
     symptoms: ["access-denied"],
     check: "the error message shows the denied action; compare it with the role's policies, its permissions boundary " +
       "and the organization's policies",
-    remedy: "allow this action; `baton iam-policy` prints all permissions that your configuration needs " +
-      "(ec2:ReplaceRoute for aws-vip, ec2:AssociateAddress and ec2:DisassociateAddress for aws-eip, ec2:Describe* " +
-      "for all types). For sts:AssumeRole, the target role's trust policy must also list this server's role",
+    remedy: "allow the denied action in the IAM policy; `baton iam-policy` prints all permissions that your " +
+      "configuration needs (ec2:ReplaceRoute for aws-vip, ec2:AssociateAddress and ec2:DisassociateAddress for " +
+      "aws-eip, ec2:Describe* for all types). For sts:AssumeRole, the target role's trust policy must also list this " +
+      "server's role",
   },
   {
-    what: "A NAT gateway, a load balancer or another account uses this address or interface.",
+    what: "A NAT gateway, a load balancer or another account uses this Elastic IP or network interface.",
     symptoms: ["owned-by-others"],
     check: "the EC2 console shows the association and the owner of the Elastic IP or network interface",
     remedy: "free the address or interface first, or specify a different one in cluster.yaml; more IAM permissions " +

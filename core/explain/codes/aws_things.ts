@@ -12,7 +12,7 @@ export const AWS_THINGS: readonly Cause[] = [
     what: "The ENI ID is wrong, or the network interface was deleted.",
     symptoms: ["no-interface"],
     check: "compare the `eni` option with the instances' network interfaces; each server has its own ENI",
-    remedy: "correct this server's `eni` option under the `individually` key",
+    remedy: "correct this server's `eni` option; per-server values are under the resource's `individually` key",
   },
   {
     what: "The allocation ID of the Elastic IP is wrong, or the address was released.",
@@ -55,15 +55,15 @@ export const AWS_THINGS: readonly Cause[] = [
     what: "AWS has announced that it will stop, reboot or terminate this instance.",
     symptoms: ["instance-ends"],
     check: "the EC2 console shows the notice under Events, Spot Requests or the activity of the Auto Scaling group",
-    remedy: "move all groups off this server with `baton drain SERVER`; stopping and starting the instance moves it " +
-      "to other hardware",
+    remedy: "move all groups off this server with `baton drain SERVER`; if AWS is retiring the host, stop and start " +
+      "the instance to move it to other hardware",
   },
   {
     what: "No route table of the VPC has a route for the VIP.",
     symptoms: ["no-route"],
     check: "look for a /32 route (IPv6: /128) for the VIP in the route table of every subnet that has clients",
-    remedy: "add the route to each table once, with any server's ENI as its target, or set `createRoute: true`; " +
-      "Baton maintains the route from then on",
+    remedy: "create the route in each table by hand, with the ENI of any cluster server as its target, or set " +
+      "`createRoute: true`; Baton maintains the route from then on",
   },
   {
     what: "A route table listed in the `tables` option does not exist, or belongs to another account.",
@@ -82,17 +82,21 @@ export const AWS_THINGS: readonly Cause[] = [
   {
     what: "The ENI belongs to another server, or Baton can't match it to a NIC on this server.",
     symptoms: ["interface-elsewhere"],
-    check: "compare the ENI IDs under the `individually` key with the instances; two IDs may be swapped",
+    check: "compare each server's ENI ID in cluster.yaml (under the key `individually`) with its instance; two IDs " +
+      "may be swapped",
     remedy: "correct the `eni` option, or specify this server's NIC with the `nic` option",
   },
   {
-    what: "This server's lease on the group had expired, so Baton did not send the change to AWS.",
+    what: "This server's lease (its time-limited permission to run the group) had expired, so Baton did not make the " +
+      "AWS API call.",
     symptoms: ["no-lease"],
-    check: "`baton status` shows which votes are reachable; `baton journal` shows when the lease expired",
+    check: "`baton status` shows which voters (servers, witness or tie-breaker) are reachable; `baton journal` shows " +
+      "when the lease expired",
     remedy: "find out why this server lost quorum; AWS is not the cause",
   },
   {
-    what: "The instance to be fenced does not exist or has stop protection, or AWS can't stop it in the requested way.",
+    what: "The instance to be fenced does not exist or has stop protection, or AWS can't stop it as configured (for " +
+      "example, without an OS shutdown).",
     symptoms: ["not-stoppable"],
     check: "`baton status` shows, for each server, whether fencing would be able to stop it",
     remedy: "correct the fence's `instance` option, or turn off the instance's stop protection. If you are certain " +

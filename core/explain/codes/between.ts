@@ -77,17 +77,17 @@ export const FILTER: CodeEntry = {
 /** 43: ours. */
 export const BOOT: CodeEntry = {
   code: 43,
-  title: "a server reboots faster than the detection time",
+  title: "a server reboots in less than the failure detection time",
   meaning: "After a crash, the server is back before the other servers detect the failure. This is safe, but its " +
     "groups wait for it to come back instead of failing over immediately.",
   from: ["agent"],
   causes: [
     {
-      what: "The machine boots in less than the detection time.",
+      what: "The machine boots in less than the failure detection time (the heartbeat timeout).",
       check: "compare the boot time from `systemd-analyze` with the detection time that `baton check " +
         "--verbose` prints",
-      remedy: "shorten `timing.detection`, or delay the agent's start at boot (the EXPRESSCLUSTER guide adjusts the " +
-        "OS startup time for the same reason)",
+      remedy: "shorten `timing.detection`, or delay the agent's start at boot so that a reboot takes longer than the " +
+        "detection time (the EXPRESSCLUSTER guide calls this adjusting the OS startup time)",
     },
   ],
   commands: ["baton check"],
@@ -98,7 +98,7 @@ export const BOOT: CodeEntry = {
 export const FOREIGN: CodeEntry = {
   code: 44,
   title: "a machine outside the cluster uses the same address or record",
-  meaning: "One of this cluster's routes, Elastic IPs or records points to a machine outside the cluster. Two " +
+  meaning: "One of this cluster's routes, Elastic IPs or DNS records points to a machine outside the cluster. Two " +
     "clusters that use the same address keep taking it from each other.",
   from: ["resource aws-vip", "resource aws-eip", "resource aws-secondary-ip", "resource aws-dns", "agent"],
   causes: [
@@ -108,10 +108,11 @@ export const FOREIGN: CodeEntry = {
       remedy: "give each cluster its own addresses",
     },
     {
-      what: "Another cluster with the same name keeps its witness records in the same store, under the same prefix.",
-      check: "the message shows which server holds the witness record",
-      remedy: "give each cluster its own name or prefix. If the server that holds the record was removed from " +
-        "cluster.yaml, make sure that it is off, and then delete the record",
+      what: "Another cluster with the same name uses the same witness store (S3, DynamoDB or etcd) and key prefix, " +
+        "so both clusters write the same records.",
+      check: "the message shows which server the witness has recorded as the group's owner",
+      remedy: "give each cluster its own name or witness `prefix`. If the witness record names a server that was " +
+        "removed from cluster.yaml, make sure that this server is off, and then delete the record",
     },
     {
       what: "An instance was replaced, and the route still points to the old instance.",

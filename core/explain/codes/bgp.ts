@@ -22,7 +22,8 @@ export const BGP: CodeEntry = {
         "set `source` if the peer is in another subnet",
     },
     {
-      what: "The VPC Route Server does not match cluster.yaml, or has not installed the route.",
+      what: "The settings of the AWS VPC Route Server do not match cluster.yaml, or it has not added the virtual " +
+        "IP's route to the route tables.",
       symptoms: ["route-server"],
       check:
         "`baton check --here` compares the route server's endpoints, peers, ASNs and propagations with cluster.yaml",

@@ -19,8 +19,8 @@ export const ARGUMENTS: CodeEntry = {
       remedy: "add the missing option to the command line",
     },
     {
-      what: "The status endpoint rejected a request for an unknown host name, because such a request could come from " +
-        "a malicious web page.",
+      what: "The agent's HTTP status endpoint rejected a request with an unknown host name in the URL, to protect " +
+        "against DNS rebinding attacks.",
       check: "compare the host name in the URL with `statusNames` in cluster.yaml",
       remedy: "use the IP address or localhost in the URL, or add the host name to `statusNames`",
     },
@@ -54,7 +54,8 @@ export const NO_AGENT: CodeEntry = {
       remedy: "specify the agent's configuration file with -c, or its address with --url",
     },
     {
-      what: "The command can't read the operator token, which only the agent's user may read.",
+      what: "The command can't read the token file that authorizes it to the agent. Only root and the agent's user " +
+        "can read this file.",
       check: "run `ls -l` on the path in the error message",
       remedy: "run the command on the server itself, as root or as the agent's user",
     },
@@ -72,8 +73,8 @@ export const REFUSED: CodeEntry = {
   from: ["command line", "agent"],
   causes: [
     {
-      what: "The group, server or monitor does not exist, is waiting for something else, or is already in the " +
-        "requested state.",
+      what: "The group, server or monitor does not exist, has to wait before the operation can proceed, or is " +
+        "already in the requested state.",
       check: "run `baton status`, and `baton explain NAME` with the name from the error message",
       remedy: "resolve whatever blocks the operation, and then try again",
     },
@@ -121,12 +122,12 @@ export const OUTPUT: CodeEntry = {
       remedy: "free some disk space, or choose another directory",
     },
     {
-      what: "The AWS account has no instances or no Elastic IP in this region.",
+      what: "`baton init` found no instances, or no Elastic IP, in this region of the AWS account.",
       check: "look for the instances and Elastic IPs in the EC2 console, in the region that the error message shows",
       remedy: "launch the servers first, allocate an Elastic IP, or specify --region",
     },
     {
-      what: "The addresses in cluster.yaml do not fit into one VPC.",
+      what: "The addresses in cluster.yaml do not fit into the single VPC that the CloudFormation template creates.",
       check: "compare the addresses in the error message",
       remedy: "give all servers addresses in the same /16 block, and put NAT instances in a separate subnet",
     },

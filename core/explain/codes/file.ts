@@ -53,9 +53,9 @@ export const FILE_VALUE: CodeEntry = {
       remedy: "write durations as 500ms, 5s or 2m, and quote numeric strings such as an AWS account ID",
     },
     {
-      what: "A required key is missing, for all servers or for one.",
+      what: "A required key is missing from cluster.yaml, either entirely or for some of the servers.",
       check: "the error message lists the servers that lack the key",
-      remedy: "set the key for all servers, or for a single server under the key `individually`",
+      remedy: "set the key once for all servers, or set per-server values under `individually`",
     },
   ],
   commands: ["baton check", "baton help", "baton schema"],
@@ -106,7 +106,8 @@ export const FILE_TIMES: CodeEntry = {
         "other values",
     },
     {
-      what: "The interval or timeout of a tie-breaker, a witness or the watchdog is too long for the lease duration.",
+      what: "The interval or timeout of a tie-breaker, a witness or the watchdog is too long compared with the lease " +
+        "(how long a server may keep running a group without renewed votes).",
       check: "the error message shows both durations, and a value that would be valid",
       remedy: "shorten that interval or timeout, or increase the detection time",
     },
@@ -118,9 +119,9 @@ export const FILE_TIMES: CodeEntry = {
 /** 304: ours. */
 export const FILE_TYPE: CodeEntry = {
   code: 304,
-  title: "a type in cluster.yaml can't be used, or rejects its options",
+  title: "a resource, monitor, quorum or fence type can't be used, or has invalid options",
   meaning: "A resource, monitor, quorum or fence type in cluster.yaml is unknown, is used in the wrong section, " +
-    "can't be loaded, or rejects its options.",
+    "can't be loaded, or has invalid options.",
   from: ["command line", "agent"],
   causes: [
     {
@@ -146,7 +147,7 @@ export const FILE_TYPE: CodeEntry = {
       remedy: "run the chown or chmod command that the error message gives",
     },
     {
-      what: "The options set for the type contradict each other.",
+      what: "The options of a resource, monitor, quorum or fence entry contradict each other.",
       check: "the error message describes the conflict; docs/types.md lists the options of each type",
       remedy: "correct the options as the error message describes",
     },
@@ -169,12 +170,15 @@ export const FILE_SENSE: CodeEntry = {
       remedy: "break the cycle by removing one entry from `startAfter`, `stopAfter` or `dependsOn`",
     },
     {
-      what: "A monitor's recovery has a step that its target does not support, or a script for a step that never runs.",
+      what: "A monitor's `recovery` settings include a step (restart, failover or final action) that is not possible " +
+        "for the configured `target`, or a script for a step that never runs.",
       check: "compare the monitor's `target`, `reactivations`, `failovers` and `finalAction` settings",
-      remedy: "set `target` to a group or resource, or set the step's count to 0 and remove its script",
+      remedy: "set `target` to a group or resource, or disable the recovery step (set `reactivations` or `failovers` " +
+        "to 0) and remove its script",
     },
     {
-      what: "cluster.yaml defines both a witness and a tie-breaker. A cluster can use only one or the other.",
+      what: "cluster.yaml defines both a witness (a vote stored in S3, DynamoDB or etcd) and a tie-breaker (a vote " +
+        "for reaching a ping, TCP or HTTP target). A cluster can use only one or the other.",
       check: "look at the entries under `quorum`",
       remedy: "remove the witness or the tie-breakers",
     },

@@ -65,7 +65,8 @@ export const ROUTE_ROW: CodeEntry = {
     {
       what: "The route table has no route for the VIP.",
       check: "look for a /32 route (IPv6: /128) for the VIP in the route table that the message shows",
-      remedy: "add the route once, with any server's ENI as its target",
+      remedy: "create the route by hand, with the ENI of any cluster server as its target; Baton updates the target " +
+        "from then on",
     },
     {
       what: "The route points to a network interface that no longer exists.",
@@ -119,8 +120,8 @@ export const UNIT: CodeEntry = {
   code: 52,
   title: "the Baton system service has unsafe settings, or can't be set up",
   meaning: "The systemd unit determines which processes are killed together with the agent. With the current " +
-    "settings, systemd may kill a stop script, or the dead man's switch, which must survive to stop the groups if " +
-    "the agent dies.",
+    "settings, systemd may kill a running stop script, or the dead man's switch (the helper process that stops the " +
+    "groups if the agent dies).",
   from: ["agent"],
   causes: [
     {
@@ -130,12 +131,14 @@ export const UNIT: CodeEntry = {
         "restart is needed",
     },
     {
-      what: "The agent runs as a user who is not allowed to move a process out of the service's cgroup.",
+      what: "The agent's user is not allowed to move the dead man's switch (the helper process that stops the groups " +
+        "if the agent dies) out of the cgroup of baton.service, so systemd could kill both processes at once.",
       check: "run `systemctl show baton.service --property=User`; the journal shows what the agent tried",
       remedy: "run the agent as root",
     },
     {
-      what: "systemd restarts the agent after a final action has deliberately stopped it, so the failure repeats.",
+      what: "systemd restarts the agent even when it has exited deliberately as the last step of a recovery " +
+        "(`finalAction: stop-service`), so the failure repeats.",
       check: "run `systemctl show baton.service --property=Restart,RestartPreventExitStatus`",
       remedy: "run `systemctl edit baton.service`, and add RestartPreventExitStatus=3 under [Service]",
     },

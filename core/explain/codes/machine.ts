@@ -36,8 +36,8 @@ export const PROGRAM: CodeEntry = {
   code: 1,
   title: "a script or OCF agent failed",
   meaning: "A start, stop or fence script exited with a non-zero status, or an OCF agent reported a failure or that " +
-    "its resource is not running. The error message includes the program's last output. For a monitor script, the " +
-    "code is the one that the script reports, or else its exit status.",
+    "its resource is not running. The error message includes the program's last output. A failed monitor script is " +
+    "shown with the error code that it reports or, if it reports none, with its exit status.",
   from: [
     "resource script",
     "resource exec",
@@ -99,9 +99,10 @@ export const INTERNAL: CodeEntry = {
       remedy: "run the chown or chmod command that the error message gives",
     },
     {
-      what: "The dead man's switch, the watchdog or the mechanism for powering off the machine does not work.",
+      what: "The dead man's switch (the helper process that stops a group if the agent dies), the watchdog or the " +
+        "mechanism for powering off the machine does not work.",
       symptoms: ["safeguard-failed"],
-      check: "the journal shows the device or the timing value that causes the problem",
+      check: "`baton journal` shows which device or timing setting causes the problem",
       remedy: "follow the advice at the end of the error message, for example to increase the detection time",
     },
     {

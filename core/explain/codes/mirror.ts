@@ -37,7 +37,8 @@ export const MIRROR: CodeEntry = {
         "after replacing it",
     },
     {
-      what: "DRBD 8.4 lost track of a disk flush while writes were suspended, or a disk is hung.",
+      what: "A write to the mirror never completes: either a disk is hung, or DRBD 8.4 lost a flush request while " +
+        "I/O was suspended.",
       symptoms: ["write-stuck"],
       check: "in `cat /proc/drbd`, the count of pending application writes (ap:) never returns to 0",
       remedy: "reboot the affected server; no acknowledged write is lost",
@@ -57,7 +58,8 @@ export const MIRROR: CodeEntry = {
         "contains",
     },
     {
-      what: "`baton mirror create` would destroy existing data, or a replica that may be the most recent one.",
+      what: "`baton mirror create` would overwrite a partition that holds existing data, or that may hold the " +
+        "mirror's most recent replica.",
       symptoms: ["has-data"],
       check: "the error message shows the partition's serial number, size and contents",
       remedy: "correct `dataPartition`, add --keep-data to mirror the existing file system, or add --overwrite to " +

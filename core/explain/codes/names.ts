@@ -37,7 +37,7 @@ export const NO_LINK: CodeEntry = {
         "The cable, the switch port or the virtual network is down, or the interface was administratively disabled.",
       symptoms: ["no-link"],
       check: "`ip link show NIC` must show the state UP and the flag LOWER_UP",
-      remedy: "restore the link; the monitor's recovery moves the group to a server that has a link",
+      remedy: "restore the link; when the monitor fails, Baton moves the group to a server that has a link",
     },
   ],
   commands: ["baton status", "baton move GROUP SERVER"],
@@ -56,7 +56,7 @@ export const RECORD_CHANGED: CodeEntry = {
       symptoms: ["record-changed"],
       check: "CloudTrail shows who called ChangeResourceRecordSets; look for another cluster with the same DNS name " +
         "and hosted zone",
-      remedy: "give each cluster its own DNS name; the monitor's recovery rewrites the record automatically",
+      remedy: "give each cluster its own DNS name; Baton rewrites the record automatically when its monitor fails",
     },
     {
       what: "The change has not reached all name servers yet, or a resolver has cached the old record.",
@@ -81,21 +81,21 @@ export const FILE_SYSTEM: CodeEntry = {
       what: "The file system is busy: a process is using it, or another file system is mounted inside it.",
       symptoms: ["still-used"],
       check: "the error message lists the processes and mounts; `fuser -vmM PATH` shows more detail",
-      remedy: "manage those processes and mounts with a resource listed later in the group, so that they stop before " +
-        "the unmount",
+      remedy: "add the processes and mounts that keep the file system busy to the group, as resources listed after " +
+        "the file system, so that Baton stops them before it unmounts",
     },
     {
       what: "The disk or the file server does not respond, or reports errors.",
       symptoms: ["disk-failed"],
       check: "`journalctl -k` shows disk errors; for NFS, test the connection to the file server",
-      remedy: "fix the disk or the file server; the monitor's recovery moves the group to another server, which may " +
-        "still have access",
+      remedy: "fix the disk or the file server; when the monitor fails, Baton moves the group to another server, " +
+        "which may still have access",
     },
     {
       what: "The file system is not mounted.",
       symptoms: ["not-mounted"],
       check: "run `findmnt PATH`; the system log shows who unmounted the file system",
-      remedy: "let only Baton mount and unmount this file system; the monitor's recovery mounts it again",
+      remedy: "let only Baton mount and unmount this file system; Baton mounts it again when its monitor fails",
     },
     {
       what: "The mount failed, or a different file system is already mounted at the mount point.",

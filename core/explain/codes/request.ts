@@ -13,10 +13,12 @@ const STORES: readonly Cause[] = [
     remedy: "create the bucket or table, or correct the witness's `bucket`, `table` or `region` option",
   },
   {
-    what: "An object in the witness store is not a Baton witness record.",
+    what: "The witness store (S3, DynamoDB or etcd) contains data that is not in Baton's format, under a key that " +
+      "Baton uses.",
     symptoms: ["not-a-record"],
     check: "inspect the object or item that the error message mentions",
-    remedy: "choose another `prefix`; if you delete the object instead, stop all servers first",
+    remedy: "set another `prefix` for the witness, or stop all servers and then delete the conflicting object from " +
+      "the store",
   },
   {
     what: "etcd rejects the user, has its JSON gateway disabled, or has lost quorum.",
@@ -74,7 +76,8 @@ const NETWORK: readonly Cause[] = [
     what: "The check can't log in to confirm whether the database is a primary or a replica.",
     symptoms: ["role-unknown"],
     check: "the error message shows why the login failed",
-    remedy: "correct the secret or the certificate, or free a database connection",
+    remedy: "correct the check's password or certificate; if the database has reached its connection limit, close a " +
+      "connection",
   },
   {
     what: "The URL is invalid.",
@@ -95,8 +98,8 @@ export const REQUEST: CodeEntry = {
   code: 5,
   title: "a request was refused, or its target does not exist",
   meaning: "EC2, a witness store, a web server or this machine refused a request, because something that " +
-    "cluster.yaml refers to does not exist, is not accessible, or is in the wrong state. As a warning (105), the " +
-    "code means that Baton could not determine the actual state.",
+    "cluster.yaml refers to does not exist, is not accessible, or is in the wrong state. The corresponding warning, " +
+    "code 105, means that Baton could not determine the state of what it was checking.",
   from: [
     "resource aws-vip",
     "resource aws-eip",

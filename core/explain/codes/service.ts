@@ -4,8 +4,8 @@ import type { CodeEntry } from "../entry.ts";
 export const SERVICE: CodeEntry = {
   code: 27,
   title: "a service is not running",
-  meaning: "The service manager reports that a service has stopped, or is being restarted repeatedly. As a warning " +
-    "(127), the code means that the service is starting or stopping.",
+  meaning: "The service manager reports that a service has stopped, or is being restarted repeatedly. The " +
+    "corresponding warning, code 127, means that the service is starting or stopping.",
   from: ["monitor service"],
   causes: [
     {
@@ -18,7 +18,8 @@ export const SERVICE: CodeEntry = {
       what: "The service crashes repeatedly, and systemd restarts it each time.",
       symptoms: ["service-restarts"],
       check: "`journalctl -u SERVICE` shows each exit",
-      remedy: "fix the service or, if it exits by design, increase its monitor's `restarts` option",
+      remedy: "fix the service or, if it exits by design, increase its monitor's `restarts` option (the number of " +
+        "restarts tolerated within 5 minutes)",
     },
   ],
   commands: ["baton status", "baton why"],

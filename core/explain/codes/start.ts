@@ -76,9 +76,9 @@ export const IDENTITY: CodeEntry = {
 export const STATE_FOLDER: CodeEntry = {
   code: 308,
   title: "the state directory can't be used",
-  meaning: "A server persists its votes and its journal in the state directory. Without the stored votes, two " +
-    "servers could run a group at once, so an agent starts only if it can read and write the directory and no other " +
-    "agent is using it.",
+  meaning: "The state directory holds the server's journal and the votes that it has cast on which server runs each " +
+    "group. If a server lost these votes, two servers could run a group at once, so an agent starts only if it can " +
+    "read and write the directory and no other agent is using it.",
   from: ["agent"],
   causes: [
     {
@@ -100,18 +100,19 @@ export const STATE_FOLDER: CodeEntry = {
       remedy: "stop the other agent, or give each agent its own directory with the `state` key",
     },
     {
-      what: "The state was written by another version of Baton, and this version would lose part of it.",
-      check: "the error message shows the file and both versions; running `baton check --here` with a new version " +
-        "warns of this in advance",
+      what: "The state directory was written by a different version of Baton, and the installed version would lose " +
+        "some of its data.",
+      check: "the error message shows the file and both versions; to detect this before you change versions, run " +
+        "`baton check --here` with the new executable",
       remedy: "start the Baton version that wrote the state. Alternatively, make sure that no group is frozen or " +
-        "online on this server, and remove the state directory; the server then votes only after it has been in " +
-        "contact with every other server",
+        "online on this server, and remove the state directory. Having lost its record of earlier votes, the server " +
+        "does not vote until it has been in contact with every other server",
     },
     {
       what: "The files in the state directory belong to another server or cluster, or are corrupt.",
       check: "the error message shows the file; find out whether the directory was copied from another machine",
-      remedy: "give this server its own empty state directory; the server then votes only after it has been in " +
-        "contact with every other server",
+      remedy: "give this server its own empty state directory. Having lost its record of earlier votes, the server " +
+        "does not vote until it has been in contact with every other server",
     },
     {
       what: "The disk is slow. A server writes each vote to disk before sending it, so a slow disk delays group " +

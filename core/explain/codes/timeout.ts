@@ -5,9 +5,9 @@ import { TOO_EARLY } from "./aws_access.ts";
 export const TIMEOUT: CodeEntry = {
   code: 6,
   title: "a request or operation timed out",
-  meaning: "No response arrived before the timeout. For an AWS monitor, this is a warning (106), because the actual " +
-    "state is unknown; recovery starts only with `onUnknown: recover`. For a ping, port or HTTP check, it is an " +
-    "error, because a missing response is the very failure that the check tests for.",
+  meaning: "No response arrived before the timeout. For an AWS monitor, this is a warning (code 106), because the " +
+    "state of the AWS resource is unknown; it triggers recovery only if `onUnknown: recover` is set. For a ping, " +
+    "port or HTTP check, it is an error, because a missing response is the very failure that the check tests for.",
   from: ["every"],
   causes: [
     { area: "aws", ...TOO_EARLY },
@@ -38,7 +38,7 @@ export const TIMEOUT: CodeEntry = {
       symptoms: ["ping-silent"],
       area: "network",
       check: "ping the target from this server by hand; the EC2 console shows whether the instance is running",
-      remedy: "start the target machine; for a NAT gateway, use the `tcp` type instead",
+      remedy: "start the target machine; for a NAT gateway, use a check of the type `tcp` instead of `ping`",
     },
     {
       what: "A script, a service or a drop-in plugin takes longer than its timeout.",
@@ -59,8 +59,8 @@ export const TIMEOUT: CodeEntry = {
       symptoms: ["not-off-yet"],
       area: "aws",
       check: "the EC2 console shows the state of that server's instance",
-      remedy: "increase the fence's timeout; if you are certain that the server is off, run `baton confirm-stopped " +
-        "SERVER --yes`",
+      remedy: "increase the fencing timeout in cluster.yaml; if you are certain that the server is off, run `baton " +
+        "confirm-stopped SERVER --yes`",
     },
     {
       what: "The witness store does not respond.",

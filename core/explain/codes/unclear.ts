@@ -4,9 +4,10 @@ import type { CodeEntry } from "../entry.ts";
 export const UNCLEAR: CodeEntry = {
   code: 51,
   title: "packets arrive from a server, but can't be read",
-  meaning: "Packets arrive from another server's address or under its name, but Baton can't read them. That server's " +
-    "votes therefore do not count, although it may still be running groups. In a cluster with a tie-breaker, no " +
-    "group starts on another server until this is resolved. Groups that are online stay online.",
+  meaning: "Packets arrive from another server's address or under its name, but Baton can't read them. That server " +
+    "therefore does not count towards quorum, although it might still be running groups. To avoid split brain, a " +
+    "cluster with a tie-breaker does not start a group on any other server until this is resolved. Groups that are " +
+    "online stay online.",
   from: ["agent"],
   causes: [
     {
@@ -39,7 +40,7 @@ export const UNCLEAR: CodeEntry = {
     {
       what: "Another machine is spoofing packets with the address of a server that is down.",
       check: "`tcpdump -ni any udp port 7710` still shows packets from the server while it is off",
-      remedy: "restrict this port to the cluster's servers in the security group, and then run `baton " +
+      remedy: "restrict the interconnect port to the cluster's servers in the security group, and then run `baton " +
         "confirm-stopped SERVER --yes`",
     },
   ],
