@@ -41,7 +41,7 @@ const READERS: Readonly<Record<string, Reader>> = {
         const message = `AWS has scheduled ${Code} of this instance for ${NotBefore}`;
         // A time that can't be read counts as near.
         return Date.parse(NotBefore) - Date.now() > ahead
-          ? notice("warning", `${message}; this becomes an error ${duration(ahead)} before the event`)
+          ? notice("warning", `${message}; this warning becomes an error ${duration(ahead)} before that time`)
           : notice("error", message);
       }),
 };

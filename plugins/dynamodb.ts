@@ -18,7 +18,7 @@ const TABLES = new ClientCache<DynamoItems>();
 
 const dynamodb: WitnessPlugin<DynamodbOptions> = {
   kind: "quorum",
-  description: "A witness in a DynamoDB table in a single region. It adds one strong vote, which only one side of a " +
+  description: "A witness in a DynamoDB table in a single region. It adds one quorum vote, which only one side of a " +
     "network partition can win.",
   vote: "sound",
   options: {

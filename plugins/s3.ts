@@ -19,7 +19,7 @@ const BUCKETS = new ClientCache<S3Objects>();
 
 const s3: WitnessPlugin<S3Options> = {
   kind: "quorum",
-  description: "A witness in an S3 bucket, or in an S3-compatible store with conditional writes. It adds one strong " +
+  description: "A witness in an S3 bucket, or in an S3-compatible store with conditional writes. It adds one quorum " +
     "vote, which only one side of a network partition can win.",
   vote: "sound",
   options: {
@@ -81,7 +81,7 @@ const s3: WitnessPlugin<S3Options> = {
     {
       action: "s3:ListBucket",
       resources: [`arn:{partition}:s3:::${bucket}`],
-      purpose: "distinguishing a missing record from denied access",
+      purpose: "distinguishing a missing witness record from denied access",
     },
   ],
 };

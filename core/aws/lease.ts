@@ -36,11 +36,13 @@ export function requireLease(call: AwsCall, leaseRemainingMs: (() => number) | u
   const leftMs = leaseRemainingMs();
   // Written so that NaN is refused too.
   if (leftMs >= MIN_LEASE_MS) return leftMs;
-  const left = leftMs > 0 ? `this server's lease expires in ${measured(leftMs)}` : "this server has no lease";
+  const left = leftMs > 0
+    ? `this server's lease on the group expires in ${measured(leftMs)}`
+    : "this server has no lease on the group";
   throw new Fault(
     FAULT_CODES.requestFailed,
-    `${call.action} of ${call.subject} was not sent: ${left}, and a late call could undo another server's changes ` +
-      `(at least ${duration(MIN_LEASE_MS)} of the lease must remain)`,
+    `${call.action} of ${call.subject} was not sent: ${left}, and a request that arrives after a failover could ` +
+      `undo the new active server's changes (at least ${duration(MIN_LEASE_MS)} of the lease must remain)`,
     {
       symptom: "no-lease",
       uncertain: true,

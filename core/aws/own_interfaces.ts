@@ -60,7 +60,10 @@ export function withIds(options: Options, all: readonly OwnInterface[], addresse
       FAULT_CODES.requestFailed,
       `the option ${option} is not set in cluster.yaml, and ` +
         (listed ? `Baton can't tell whether to use ${listed}` : "no EC2 interface was found"),
-      { symptom: "interface-elsewhere", remedy: `set ${option} for this server under \`individually\`` },
+      {
+        symptom: "interface-elsewhere",
+        remedy: `set ${option} for this server under the per-server key \`individually\``,
+      },
     );
   };
   return {

@@ -150,7 +150,7 @@ function certificatesIn(file: string, source: string): string[] {
   } catch (error) {
     throw new Fault(
       FAULT_CODES.requestFailed,
-      `the CA certificates of ${source} can't be read from ${file}: ${error instanceof Error ? error.message : error}`,
+      `the CA file ${file} (set in ${source}) can't be read: ${error instanceof Error ? error.message : error}`,
       {
         symptom: "certificate-untrusted",
         uncertain: true,

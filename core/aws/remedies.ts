@@ -121,8 +121,8 @@ function credentialsRemedy({ code }: AwsFailure, call: AwsCall): string {
     case "RequestTimeTooSkewed":
       return "synchronize this server's clock (NTP), and check that the credentials are being renewed";
     default:
-      return "use valid credentials: the access key is unknown to AWS, the secret key does not match it, or this " +
-        `server's clock is wrong; the role also needs the action ${allowed(call)}`;
+      return "check that the access key exists in AWS, that the secret key matches it, that this server's clock is " +
+        `correct, and that the IAM policy allows the action ${allowed(call)}`;
   }
 }
 

@@ -139,7 +139,7 @@ function codeOf(error: unknown): string | undefined {
 function tooLong(call: AwsCall): Fault {
   return new Fault(
     FAULT_CODES.requestFailed,
-    `${call.subject} is longer than ${MAX_BYTES} bytes, so it is not a witness record`,
+    `${call.subject} is longer than ${MAX_BYTES} bytes, so it can't be Baton's witness record`,
     {
       symptom: "not-a-record",
       remedy: "choose another prefix, or remove the object",

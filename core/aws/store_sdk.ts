@@ -152,6 +152,7 @@ export function strangeAnswer(call: AwsCall, missing: string): Fault {
   return new Fault(FAULT_CODES.requestFailed, `the response to ${call.action} of ${call.subject} has no ${missing}`, {
     symptom: "answer-strange",
     uncertain: true,
-    remedy: "check that the endpoint is a store of the configured type, and that no proxy removes headers",
+    remedy:
+      "check that the endpoint is compatible with S3 or DynamoDB, as configured, and that no proxy removes headers",
   });
 }

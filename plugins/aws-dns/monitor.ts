@@ -30,7 +30,7 @@ export interface AwsDnsMonitorOptions extends DnsRecordOptions {
 const awsDns: MonitorPlugin<AwsDnsMonitorOptions> = {
   kind: "monitor",
   description:
-    "Checks that the Route 53 record has this server's value, and optionally that it resolves to that value.",
+    "Checks that the Route 53 record points to this server, and optionally that a DNS query returns the same value.",
   options: {
     ...DNS_RECORD_OPTIONS,
     resolve: {

@@ -83,8 +83,8 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
       return [doubtful(
         context.name,
         FAULT_CODES.foreign,
-        `${wanted.type} ${wanted.name} is ${found.values.join(", ")}, which is not the value of any server of this ` +
-          "cluster",
+        `${wanted.type} ${wanted.name} is ${found.values.join(", ")}, which is not the value configured for any ` +
+          "server of this cluster",
         "check whether something else uses the name; the next activation overwrites the record",
       )];
     }),
@@ -105,7 +105,11 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
     if (!options.delete || (reason !== "stop" && reason !== "sweep")) return;
     const wanted = wantedRecord(options);
     if (reason === "stop") {
-      return await persist(`${wanted.type} ${wanted.name}`, context, () => takeAway(context, wanted, signal));
+      return await persist(
+        `the deletion of ${wanted.type} ${wanted.name}`,
+        context,
+        () => takeAway(context, wanted, signal),
+      );
     }
     try {
       await withDeadline(signal, QUICK_MS, (both) => takeAway(context, wanted, both));
@@ -129,7 +133,7 @@ async function writeRecord(context: PluginContext<AwsDnsOptions>): Promise<strin
   const wanted = wantedRecord(options);
   const records = recordsOf(context);
   // Each attempt first reads the record, so that a change whose answer was lost is not made twice.
-  return await persist(`${wanted.type} ${wanted.name}`, context, async () => {
+  return await persist(`the update of ${wanted.type} ${wanted.name}`, context, async () => {
     const found = await records.find(wanted.name, wanted.type, signal);
     refusePolicy(found, wanted.name);
     if (found !== null && says(found, wanted) && found.ttlSeconds === wanted.ttlSeconds) {
@@ -189,7 +193,9 @@ async function takeAway(
   const records = recordsOf(context);
   const found = await records.find(wanted.name, wanted.type, signal);
   if (found === null || !says(found, wanted)) {
-    return context.log.info(`${wanted.type} ${wanted.name} is not ${wanted.values[0]}, so the record is not deleted`);
+    return context.log.info(
+      `${wanted.type} ${wanted.name} does not point to this server (${wanted.values[0]}), so the record is not deleted`,
+    );
   }
   // With the values and the TTL that were read, because Route 53 deletes only an exactly matching record.
   const { policy: _, ...record } = found;

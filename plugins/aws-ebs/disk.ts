@@ -43,10 +43,14 @@ export async function refuseElsewhere(
     (within) => Promise.all([imds.instanceId({ signal: within }), imds.availabilityZone({ signal: within })]),
   );
   if (id !== instance) {
-    throw new Fault(FAULT_CODES.requestFailed, `the option \`instance\` is ${instance}, but ${server} runs on ${id}`, {
-      symptom: "volume-elsewhere",
-      remedy: `in cluster.yaml, set \`instance\` to ${id} for ${server} under the key \`individually\``,
-    });
+    throw new Fault(
+      FAULT_CODES.requestFailed,
+      `the option \`instance\` is ${instance}, but ${server} is the instance ${id}`,
+      {
+        symptom: "volume-elsewhere",
+        remedy: `in cluster.yaml, set \`instance\` to ${id} for ${server} under the key \`individually\``,
+      },
+    );
   }
   if (zone !== availabilityZone) {
     throw new Fault(

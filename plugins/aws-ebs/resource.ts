@@ -45,8 +45,8 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
       type: "string",
       default: "never",
       oneOf: ["never", "failover"],
-      description: "when to take an EBS snapshot of the volume; failover: before this server attaches it after the " +
-        "active server was lost",
+      description: "when to take an EBS snapshot of the volume; failover: after the active server has failed, " +
+        "before the new active server attaches the volume",
     },
   },
   defaults: { activateTimeoutMs: 180_000, deactivateTimeoutMs: 60_000, activateRetries: 1 },
@@ -108,7 +108,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
     const state = attachments.find(({ instanceId }) => instanceId === instance)?.state ?? "detached";
     return state === "attached"
       ? undefined
-      : `a detachment of ${volume} was requested: the volume is ${state} on ${instance}`;
+      : `EC2 was asked to detach ${volume} from ${instance}, and its attachment state is now ${state}`;
   },
 
   preflight: (context) => ebsPreflight(context, true),
@@ -163,7 +163,7 @@ async function attached(
     }
     notYet(
       `${volumeId} is still attached to ${instanceId} (${state})`,
-      `unmount the volume on ${instanceId}, or stop that instance as fencing would; Baton never force-detaches a ` +
+      `unmount the volume on ${instanceId}, or stop that instance; Baton never force-detaches a ` +
         "volume, because the instance may still be writing to it",
     );
   }

@@ -34,7 +34,7 @@ const awsEip: MonitorPlugin<AwsEipOptions> = {
   look(context) {
     const ip = leadsTo(context).get(context.options.allocation);
     return ip === undefined
-      ? Promise.resolve(normal("the private address behind the Elastic IP is not known yet"))
+      ? Promise.resolve(normal("Baton has not yet read which private address the Elastic IP maps to"))
       : localAddress({ ...context, options: { ip } });
   },
 

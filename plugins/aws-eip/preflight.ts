@@ -84,7 +84,7 @@ function placeFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedI
     name,
     FAULT_CODES.wayOut,
     `${place} of ${eni.id} already has the Elastic IP ${own.publicIp} (${own.allocationId}); ${allocation} will ` +
-      "replace it, and it will not be restored",
+      "replace it when the group starts here, and Baton will not associate the original Elastic IP again",
     "associate one of the two Elastic IPs with another private address (option privateIp), or give this server a " +
       "public address that is not an Elastic IP",
   )];
@@ -122,8 +122,8 @@ async function publicFinding(context: PreflightContext<AwsEipOptions>, eni: Insp
   if (eni.allocationId === options.allocation) {
     return fine(
       name,
-      `${eni.id} reaches the EC2 API through the Elastic IP; access without that address can be checked only ` +
-        "while this server is a standby",
+      `${eni.id} reaches the EC2 API through the Elastic IP; whether it can also do so without the Elastic IP ` +
+        "can be checked only while this server is a standby",
     );
   }
   if (eni.publicIp !== undefined) {
@@ -135,7 +135,7 @@ async function publicFinding(context: PreflightContext<AwsEipOptions>, eni: Insp
     name,
     FAULT_CODES.wayOut,
     `${eni.id} uses an internet gateway but has no public address of its own, so this server can't reach the EC2 API ` +
-      `without ${options.allocation}`,
+      `while another server has the Elastic IP ${options.allocation}`,
     "give the instance a public address, route its subnet through a NAT, or add an EC2 endpoint to the VPC",
   );
 }

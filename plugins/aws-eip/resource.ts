@@ -139,10 +139,14 @@ async function refuseAnother(ec2: Ec2, { allocation, eni }: AwsEipOptions, gone:
     return;
   }
   if (eip.eniId !== eni || eip.associationId === gone) return;
-  throw new Fault(FAULT_CODES.requestFailed, `${allocation} was associated with ${eni} again by another request`, {
-    symptom: "taken",
-    uncertain: true,
-  });
+  throw new Fault(
+    FAULT_CODES.requestFailed,
+    `${allocation} was disassociated from ${eni}, but another request has associated it again`,
+    {
+      symptom: "taken",
+      uncertain: true,
+    },
+  );
 }
 
 async function ownAssociation(

@@ -46,7 +46,7 @@ export async function checkIdentity(context: FenceContext<AwsStopOptions>): Prom
   if (actual === options.instance) return;
   throw new Fault(
     FAULT_CODES.requestFailed,
-    `this server runs on ${actual}, not on ${options.instance}, which is configured for ${server}`,
+    `this server is the instance ${actual}, but the option \`instance\` for ${server} is ${options.instance}`,
     { symptom: "not-stoppable", remedy: `set the option \`instance\` to ${actual} for ${server}` },
   );
 }
@@ -60,7 +60,7 @@ export function unknownInstance(instance: string, server: string): Fault {
     {
       symptom: "not-stoppable",
       remedy: `correct aws.region or the option \`instance\` for ${server}; if the instance was terminated more than ` +
-        `an hour ago, verify that and run: baton confirm-stopped ${server}`,
+        `an hour ago, EC2 no longer lists it: verify the termination, then run: baton confirm-stopped ${server}`,
     },
   );
 }

@@ -64,7 +64,7 @@ export class AwsFence {
     } catch (error) {
       throw signal.aborted ? this.#tooLate(signal.reason) : error;
     }
-    throw this.#tooLate(new Error(`its state was read ${MAX_LOOKS} times`));
+    throw this.#tooLate(new Error(`Baton gave up after reading its state ${MAX_LOOKS} times`));
   }
 
   /** A temporary failure costs one read, not the whole attempt. */
@@ -142,7 +142,7 @@ export class AwsFence {
         );
       }
       log.info(
-        `${this.#instance} can't skip the operating system's shutdown, so Baton requests a stop that includes it: ` +
+        `${this.#instance} can't skip the operating system's shutdown, so Baton requests a stop with a shutdown: ` +
           `${answer.message}`,
       );
       this.#cannotSkip = true;

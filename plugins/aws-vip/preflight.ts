@@ -58,7 +58,7 @@ async function checkNics({ name, options: { ip }, signal, os }: PreflightContext
     return [broken(
       name,
       FAULT_CODES.nicAddress,
-      `the VIP ${ip} is configured on ${nic.name} by the operating system, with the prefix length /${found.prefix}`,
+      `the VIP ${ip} is already configured on ${nic.name} outside Baton, with the prefix length /${found.prefix}`,
       `remove ${ip} from the network configuration of this server; Baton adds the address on the active server`,
     )];
   }
@@ -101,7 +101,7 @@ function sourceDestFinding({ name, options }: PreflightContext<AwsVipOptions>, e
     FAULT_CODES.sourceDestCheck,
     `the source/destination check of ${eni.id} is on, so EC2 drops packets for ${options.ip}`,
     `turn the check off: aws ec2 modify-network-interface-attribute --network-interface-id ${eni.id} ` +
-      "--no-source-dest-check, or set sourceDestCheck: disable",
+      "--no-source-dest-check, or set sourceDestCheck: disable so that Baton turns it off",
   );
 }
 
@@ -136,8 +136,8 @@ function routeFindings(
         FAULT_CODES.routeRow,
         `the route for ${block} in ${table.id} is a blackhole: ${route.target || "its target"} no longer exists, or ` +
           "its instance is stopped",
-        "no action is needed if that server is down on purpose; the next activation points the route to the active " +
-          "server",
+        "no action is needed if the route's target is a server that is down on purpose; the next start of the " +
+          "group points the route to the active server",
       ));
     } else findings.push(fine(name, `${table.id} routes ${block} to ${route.target}`));
   }
@@ -171,7 +171,7 @@ function gatewayFinding(name: string, { id, gatewayIds }: InspectedTable, block:
   return broken(
     name,
     FAULT_CODES.requestFailed,
-    `${id} routes traffic that enters through ${gatewayIds.join(", ")}, and EC2 accepts no route for ${block} there`,
+    `${id} is a gateway route table (of ${gatewayIds.join(", ")}), in which EC2 does not allow a route for ${block}`,
     `remove ${id} from the option \`tables\`; traffic from a gateway reaches the VIP through the subnets' ` +
       "route tables",
   );

@@ -164,7 +164,7 @@ function refuseStatic({ ip }: AwsVipOptions, nics: readonly Nic[]): void {
     if (!fixed) continue;
     throw new Fault(
       FAULT_CODES.nicAddress,
-      `the VIP ${ip} is configured on ${nic.name} by the operating system, with the prefix length /${fixed.prefix}`,
+      `the VIP ${ip} is already configured on ${nic.name} outside Baton, with the prefix length /${fixed.prefix}`,
       {
         symptom: "address-configured",
         remedy:

@@ -62,8 +62,9 @@ export async function pointRoutes(
   if (stray.length > 0) throw strayFault(route, stray, failures, signal);
   const skipped = skippedTables(tables, route);
   for (const table of tables) {
-    if (skipped.includes(table)) log.warn(`${table.id} has no route for ${hostBlock(route.ip)}, and is skipped`);
-    else log.info(`${table.id} routes ${hostBlock(route.ip)} to ${route.eni}`);
+    if (skipped.includes(table)) {
+      log.warn(`${table.id} has no route for ${hostBlock(route.ip)}, so Baton does not update that table`);
+    } else log.info(`${table.id} routes ${hostBlock(route.ip)} to ${route.eni}`);
   }
 }
 

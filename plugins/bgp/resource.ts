@@ -88,7 +88,9 @@ async function readiness(context: PluginContext<BgpOptions>): Promise<Finding> {
   if (outdated.length > 0) {
     const remedy = "the agent rewrites these files when it starts; resources that share a peer must have the same " +
       "options for that peer";
-    const message = `${outdated.join(", ")} in ${folder} do not match the options of this resource`;
+    const message = `the BIRD configuration in ${folder} (${
+      outdated.join(", ")
+    }) does not match the options of this resource`;
     return doubtful(name, FAULT_CODES.bgp, message, remedy, "bird-unusable");
   }
   if (sessions.some(({ state }) => state === null)) throw notIncluded(folder);

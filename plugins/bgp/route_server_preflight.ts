@@ -154,7 +154,11 @@ function wayFindings(
       `aws ec2 modify-network-interface-attribute --network-interface-id ${eni.id} --no-source-dest-check`,
     ),
     source === undefined && eni.subnetId !== endpoint.subnetId &&
-    error(context, `${endpoint.ip} is not in the subnet of this server`, `set \`source\` to ${ip} for ${server}`),
+    error(
+      context,
+      `the BGP peer ${endpoint.ip} is not in the subnet of this server, so the session needs a source address`,
+      `set \`source\` to ${ip} for ${server}`,
+    ),
   ].filter((finding) => finding !== false);
 }
 

@@ -23,7 +23,7 @@ const CLIENTS = new ClientCache<EtcdClient>();
 
 const etcd: WitnessPlugin<EtcdOptions> = {
   kind: "quorum",
-  description: "A witness in etcd 3.4 or later, on machines outside the cluster. It adds one strong vote, which only " +
+  description: "A witness in etcd 3.4 or later, on machines outside the cluster. It adds one quorum vote, which only " +
     "one side of a network partition can win.",
   vote: "sound",
   options: {
@@ -39,7 +39,7 @@ const etcd: WitnessPlugin<EtcdOptions> = {
     caFile: { type: "path", description: "PEM file with the CA certificate that signed etcd's server certificates" },
     certFile: {
       type: "path",
-      description: "PEM file with a client certificate; etcd permissions still require the option `user`",
+      description: "PEM file with a TLS client certificate; if etcd authentication is enabled, also set `user`",
     },
     keyFile: { type: "path", description: "PEM file with the private key of certFile" },
   },

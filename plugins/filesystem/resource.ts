@@ -212,7 +212,8 @@ async function stillUsed(volumes: Volumes, context: Looking): Promise<Fault | un
       return usedBy(
         `${path} can't be unmounted:`,
         users,
-        "stop what uses the file system, or add a resource that stops it to the group, after this resource",
+        "stop whatever uses the file system, or manage it with a resource listed after this one in the group, " +
+          "so that Baton stops it first",
       );
     }
   }
@@ -232,14 +233,15 @@ async function mountedElsewhere(
     return usedBy(
       what,
       mounts,
-      "unmount the device there, or add a resource that unmounts it to the group, after this resource",
+      "unmount the device's other mounts, or manage them with resources listed after this one in the group, " +
+        "so that Baton unmounts them first",
     );
   }
   return copies.length === 0 ? undefined : usedBy(
     what,
     copies,
-    "add a resource that stops the containers to the group, after this resource; the kernel may need some time to " +
-      "release the mount",
+    "manage the containers that use the file system with a resource listed after this one in the group, so that " +
+      "Baton stops them first; the kernel may need some time to release the mount",
   );
 }
 

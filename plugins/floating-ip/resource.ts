@@ -117,7 +117,7 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
       const denied = usesArp && await os.whoHas(nic.name, options.ip, 1, signal).then(() => false, (thrown) => thrown);
       signal.throwIfAborted();
       if (denied) return [{ ...findingOfThrown(name, denied), status: "warning" }];
-      return [fine(name, `${options.ip} would be added to ${nic.name}`)];
+      return [fine(name, `${options.ip} will be added to ${nic.name} when the group starts on this server`)];
     } catch (thrown) {
       signal.throwIfAborted();
       return [findingOfThrown(name, thrown)];
@@ -177,7 +177,7 @@ function refuseStatic(nics: readonly Nic[], ip: string): void {
     if (!fixed) continue;
     throw new Fault(
       FAULT_CODES.nicAddress,
-      `${ip} is configured on ${nic.name} by the operating system, with the prefix length /${fixed.prefix}`,
+      `${ip} is already configured on ${nic.name} outside Baton, with the prefix length /${fixed.prefix}`,
       {
         symptom: "address-configured",
         remedy:

@@ -68,7 +68,8 @@ const VIP: OptionSpec = {
 export const NIC: OptionSpec = {
   type: "string",
   description:
-    "network interface that gets the address; default: the interface whose MAC address matches the option eni",
+    "OS name of the network interface that gets the address; default: the interface with the MAC address of the " +
+    "ENI in the option eni",
 };
 
 /** The options that the resource and its monitor share: the VIP and its route tables. */
@@ -86,7 +87,8 @@ export const VIP_OPTIONS: OptionSpecs = {
   assumeRole: {
     type: "strings",
     description: "IAM roles for route tables in other AWS accounts. Each entry is a role ARN followed by route table " +
-      "ids, separated by spaces; without ids, Baton uses all tables that the role can see with a route for the VIP",
+      "ids, separated by spaces; without ids, Baton uses every table that is visible to the role and has a route " +
+      "for the VIP",
     pattern: {
       test: /^arn:aws[a-z-]*:iam::\d{12}:role\/[\w+=,.@/-]+( +rtb-[0-9a-z]+)*$/,
       expected: "the ARN of a role and ids of route tables, such as " +
@@ -96,8 +98,8 @@ export const VIP_OPTIONS: OptionSpecs = {
   createRoute: {
     type: "boolean",
     default: false,
-    description: "create the route for the VIP where it is missing: in the listed route tables, or else in all " +
-      "tables of the VPC, including the main table",
+    description: "create the route for the VIP where it is missing: in the route tables listed in `tables` or, " +
+      "if none are listed, in all tables of the VPC, including the main table",
   },
 };
 

@@ -183,7 +183,7 @@ async function check(database: Database, context: PluginContext<DatabaseOptions>
   const state = stateOf(context);
   const read = state.password ? await state.password.read(signal) : { text: "" };
   if (read === undefined) {
-    const message = "the password is still being read";
+    const message = "the check can't log in yet: the password is still being read from its file or secret";
     return await ifAlive({ status: "unknown", code: FAULT_CODES.timeout, symptom: "too-slow", message });
   }
   if ("problem" in read) {

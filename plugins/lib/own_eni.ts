@@ -132,7 +132,7 @@ function compare(eni: Located, instance: { id: string } | { thrown: unknown }, s
   if (eni.instanceId === instance.id) return { here: true, said: "", remedy: "" };
   return {
     here: false,
-    said: `${eni.id} is ${attached}, but ${server} runs on ${instance.id}`,
+    said: `${eni.id} is ${attached}, but ${server} is the instance ${instance.id}`,
     remedy: `under the key \`individually\`, set \`eni\` for ${server} to the network interface of ${instance.id}`,
   };
 }

@@ -31,7 +31,9 @@ export const PASSWORD: OptionSpec = {
 
 /** Returns the AWS permissions that a parsed {@linkcode PASSWORD} needs. */
 export function passwordPermissions(source: string | undefined): Permission[] {
-  return source?.startsWith(AWS) ? [secretPermission(source.slice(AWS.length), "reading the password of a check")] : [];
+  return source?.startsWith(AWS)
+    ? [secretPermission(source.slice(AWS.length), "reading the password that a monitor logs in with")]
+    : [];
 }
 
 /** A password, or why it can't be read. */

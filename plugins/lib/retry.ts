@@ -89,7 +89,7 @@ function tooLate(what: string, error: unknown, latest: Fault | undefined, signal
   // The error at the deadline is often only the abort itself.
   const last = latest ?? (error instanceof Fault ? error : undefined);
   const why = last?.message ?? (error instanceof Error ? error.message : String(error));
-  return new Fault(last?.code ?? FAULT_CODES.timeout, `${why} (${what}: retried until the deadline)`, {
+  return new Fault(last?.code ?? FAULT_CODES.timeout, `${why} (Baton retried ${what} until the timeout)`, {
     symptom: last === undefined ? "endpoint-silent" : last.symptom,
     uncertain: true,
     cause: signal.reason,

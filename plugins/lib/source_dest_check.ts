@@ -47,6 +47,6 @@ export function warnOfCheck(
 ): void {
   log.warn(
     `the source/destination check of ${options.eni} is on, so EC2 drops packets for ${options.ip}; turn the check ` +
-      "off, or set sourceDestCheck: disable",
+      "off, or set sourceDestCheck: disable so that Baton turns it off",
   );
 }

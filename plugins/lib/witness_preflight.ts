@@ -67,14 +67,18 @@ export async function probeConditions<Options>(
     return broken("the store overwrote an existing record with a create-only write");
   }
   const second = await plugin.write(context, key, first.version, "third");
-  if (second === "conflict") return broken("the store refused to replace an unchanged record");
+  if (second === "conflict") {
+    return broken("the store rejected a conditional write that specified the record's current version");
+  }
   if (second.version === first.version) return broken("a record kept its version after it was replaced");
   if (await plugin.write(context, key, first.version, "fourth") !== "conflict") {
     return broken("the store accepted a write that was conditional on an outdated version");
   }
   const left = await plugin.read(context, key);
   if (left?.text !== "third" || left.version !== second.version) {
-    return broken(`the last successful test write stored "third", but "${left?.text ?? "nothing"}" was read back`);
+    return broken(
+      `the last successful test write stored the text "third", but "${left?.text ?? "nothing"}" was read back`,
+    );
   }
   return {
     honoured: true,

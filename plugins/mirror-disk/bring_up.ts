@@ -130,7 +130,7 @@ export async function writeFiles(context: Context): Promise<string> {
   const { path, ...installed } = await systemOf(context).install(context);
   const present = await files.read(path);
   if (present !== null && !isOurs(present)) {
-    throw new Fault(FAULT_CODES.mirror, `${path} was not written by Baton`, {
+    throw new Fault(FAULT_CODES.mirror, `${path} exists and was not written by Baton, so Baton does not overwrite it`, {
       symptom: "file-unusable",
       remedy: "move the file elsewhere, or rename the resource",
     });

@@ -17,7 +17,8 @@ import { systemOf } from "./system_of.ts";
 type Context = PluginContext<MirrorDiskOptions>;
 
 const NO_ROOM = "the data is unchanged. DRBD needs 32 MiB per TiB plus 1 MiB for its metadata after the end of the " +
-  "file system: enlarge the volume without growing the file system, or set clusterPartition";
+  "file system: enlarge the volume without growing the file system, or set clusterPartition to a separate " +
+  "partition for the metadata";
 
 /**
  * Makes a partition of this server a copy. Whatever it had is lost, unless `keepData` makes it the data of the mirror.
@@ -66,10 +67,10 @@ export async function joinCopies(context: Context): Promise<void> {
   if (state === undefined || !isNew(state)) {
     const now = state === undefined
       ? "is not running"
-      : `is ${state.disk}/${state.peer.disk}, ${state.peer.connection}`;
+      : `has the disk states ${state.disk}/${state.peer.disk} and the connection state ${state.peer.connection}`;
     throw new Fault(
       FAULT_CODES.mirror,
-      `${name} does not have a new, empty replica on both servers: the mirror ${now}`,
+      `${name} can't be initialized, because that requires a new, empty replica on both servers: the mirror ${now}`,
       {
         symptom: "mirror-down",
         remedy: "create the replica on both servers first, and check that the mirror's port is open between them",

@@ -11,7 +11,7 @@ type Context = Pick<PluginContext, "mirror" | "name" | "files" | "exec" | "os">;
 
 /** Returns the part of the context that only mirrors have. */
 export function homeOf({ mirror, name }: Pick<PluginContext, "mirror" | "name">): MirrorHome {
-  if (mirror === undefined) throw new Error(`the context of ${name} has no mirror`);
+  if (mirror === undefined) throw new Error(`internal error: the resource ${name} has no mirror settings`);
   return mirror;
 }
 

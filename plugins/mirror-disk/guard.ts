@@ -30,8 +30,8 @@ export async function guard(context: MirrorContext, consent: Consent): Promise<s
     ...sentences,
     consent.keepData
       ? "The file system is kept, and is copied in full to the other server."
-      : "The replica is synchronized from the other server. If that server's replica is also new, the two form a " +
-        `mirror with an empty file system (${context.options.fileSystem}).`,
+      : "The replica is synchronized from the other server. If that server's replica is also new, Baton instead " +
+        `creates an empty file system (${context.options.fileSystem}) on the mirror.`,
   ].join(" ");
 }
 
@@ -70,7 +70,8 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
 async function guardCopy({ data, metadata }: Disks, { keepData, overwrite, otherHasAll }: Consent): Promise<void> {
   const has = `${described(data)} already contains a mirror ` +
     `replica${metadata?.version ? `, in the format of DRBD ${metadata.version}` : ""}`;
-  const milder = "start the agent with the matching DRBD version, or after a disk failure run baton mirror recover";
+  const milder = "to use the existing replica, start the agent with the DRBD version that created it, or, after a " +
+    "disk failure, run baton mirror recover";
   if (keepData) refuse(has, milder);
   if (!await otherHasAll?.()) {
     refuse(`${has}, and the cluster can't confirm that the other server has all the data`, milder);
@@ -86,7 +87,7 @@ async function guardCopy({ data, metadata }: Disks, { keepData, overwrite, other
 function guardKept({ options: { fileSystem }, os }: VolumeContext, { data, cluster }: Disks): void {
   if (os.name === "windows") {
     refuse(
-      "WinDRBD presents the partition as a whole disk, so an existing file system on it would not be found",
+      "WinDRBD presents the partition as a whole disk, so an existing file system on it can't be kept",
       "create the mirror on a blank partition, then copy the data into it",
     );
   }

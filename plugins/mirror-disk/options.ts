@@ -52,7 +52,7 @@ export const MIRROR_DISK_OPTIONS: OptionSpecs = {
     type: "string",
     oneOf: ["drbd"],
     default: "drbd",
-    description: "the replication driver; on Windows, drbd means WinDRBD, which Baton has never been run with",
+    description: "the replication driver; on Windows, drbd means WinDRBD, with which Baton is untested",
   },
   dataPartition: {
     type: "string",
@@ -128,7 +128,7 @@ export const MIRROR_DISK_OPTIONS: OptionSpecs = {
     max: 1,
     description:
       "DRBD 9 only: the permanent node id of this server's replica; default for a new replica: the server's position " +
-      "in the group's servers, counting from 0",
+      "in the group's `servers` list, counting from 0",
   },
 };
 
@@ -191,9 +191,12 @@ export function optionProblems(options: MirrorDiskOptions): string[] {
     for (const later of volumes.slice(index + 1)) {
       const twice = [later.dataPartition, later.clusterPartition, later.device, later.mountPoint]
         .find((path) => path && own.includes(path));
-      if (twice) problems.push(`two volumes use ${twice}; each volume needs its own value`);
-      else if (isInside(earlier, later)) {
-        problems.push(`${later.mountPoint} would hide ${earlier.mountPoint}; list ${later.mountPoint} first`);
+      if (twice) {
+        problems.push(`two volumes use ${twice}; each volume needs its own partitions, device and mount point`);
+      } else if (isInside(earlier, later)) {
+        problems.push(
+          `mounting ${later.mountPoint} would hide ${earlier.mountPoint}; list ${later.mountPoint} first`,
+        );
       }
       if (isForWindows(earlier) !== isForWindows(later)) problems.push("dataPartition mixes Linux and Windows paths");
     }

@@ -99,8 +99,8 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
     for (const each of context.mirror?.servers ?? []) {
       if (each.addresses[options.interconnect - 1] !== undefined) continue;
       wrong(
-        `${each.name} has no interconnect address number ${options.interconnect}, which the mirror is configured to ` +
-          "use",
+        `the mirror is configured to replicate over each server's interconnect address number ` +
+          `${options.interconnect}, but ${each.name} has fewer addresses`,
         "correct the option `interconnect`, or add another address for that server under the key `servers`",
       );
     }

@@ -91,7 +91,9 @@ function hostPart(each: MirrorServer, index: number, parts: ResourceFileParts): 
   const { interconnect, port } = options;
   const address = each.addresses[interconnect - 1];
   if (address === undefined) {
-    throw new RangeError(`${each.name} has no interconnect address number ${interconnect}`);
+    throw new RangeError(
+      `the mirror's option interconnect is ${interconnect}, but ${each.name} has fewer interconnect addresses`,
+    );
   }
   const shown = address.includes(":") ? `ipv6 [${address}]:${port}` : `${address}:${port}`;
   const host = each.name === server ? hostname : each.hostname;

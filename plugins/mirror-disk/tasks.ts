@@ -33,8 +33,8 @@ export const MIRROR_TASKS: Readonly<
   create: {
     async will(context, consent) {
       if (await makesCopy(context, consent)) return await guard(context, consent);
-      return "This server already has a replica, which is kept. If both replicas are new, they form a mirror with an " +
-        `empty file system (${context.options.fileSystem}).`;
+      return "This server already has a replica, which is kept. If both replicas are new, Baton creates an " +
+        `empty file system (${context.options.fileSystem}) on the mirror.`;
     },
     async run(context, consent = {}) {
       if (await makesCopy(context, consent)) {
@@ -129,8 +129,9 @@ export async function discard(context: Context, victim: string): Promise<string>
         {
           symptom: "two-histories",
           remedy:
-            `run this command on ${victim} first. If you already have, the replicas contain unrelated data, for ` +
-            `example after an old snapshot was restored: baton mirror create --overwrite on ${victim} DESTROYS the ` +
+            `run the same command on ${victim} first. If you have already done so, the replicas contain unrelated ` +
+            `data, for example after an old snapshot was restored. In that case, ` +
+            `baton mirror create --overwrite on ${victim} DESTROYS the ` +
             "replica there and resynchronizes it from this server",
         },
       );

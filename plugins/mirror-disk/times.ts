@@ -72,8 +72,8 @@ export function describeTimes(timing: MirrorTiming): string[] {
     `DRBD detects an unreachable peer within ${duration(noticedMs)} (ping interval ` +
     `${duration(1_000 * pingIntervalS)} + ping timeout ${duration(100 * pingTimeoutTenths)}); the cluster's ` +
     `detection time is ${duration(timing.detectionMs)}`,
-    `if the peer fails, writes block for at most ${duration(noticedMs)}, plus the time until a majority has recorded ` +
-    `the failure, normally less than ${duration(1_000 * answerS)}`,
+    `if the peer fails, writes block for at most ${duration(noticedMs)}, plus the time until a majority of the ` +
+    `cluster has recorded the failure (normally less than ${duration(1_000 * answerS)})`,
     `an unresponsive local disk counts as failed after ${duration(100 * times.diskTimeoutTenths)}; an unresponsive ` +
     `disk on the peer blocks writes for at most ${duration(100 * times.silentWrites * times.timeoutTenths)}`,
   ];

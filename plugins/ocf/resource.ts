@@ -38,8 +38,8 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
     claims: ocfClaims(agent),
     ...actions.has("promote") && {
       caveat: `Baton starts and stops ${agent.name}, but never promotes it, so a read-only replica would count as ` +
-        "a working service. Use this OCF agent only with shared or mirrored data; for replication, see the recipes " +
-        "redis and patroni",
+        "a working service. Use this OCF agent only with shared or mirrored data; for replication, see the example " +
+        "configurations (recipes) redis and patroni",
     },
     defaults: {
       activateTimeoutMs: actions.get("start")?.timeoutMs ?? 20_000,
@@ -113,7 +113,7 @@ function actionFault({ name }: OcfAgent, action: string, result: ExecResult): Fa
   const code = ocfUnable(result.status) ? FAULT_CODES.internal : FAULT_CODES.program;
   return new Fault(code, `${action}: the OCF agent ${name} failed with ${ocfWords(result.status)}: ${said}`, {
     symptom: ocfSymptom(result.status),
-    remedy: "run baton check --here, which has the OCF agent validate its parameters",
+    remedy: "run baton check --here, which asks the OCF agent to validate its parameters",
   });
 }
 

@@ -54,7 +54,9 @@ const script: FencePlugin<ScriptOptions> = {
   async ready(context) {
     const { ready, command } = context.options;
     if (ready === undefined) {
-      return normal(`${command[0]} is the fence command; it was not tested, because the option \`ready\` is not set`);
+      return normal(
+        `${command[0]} is the fence command; it was not tested, because no test command (option \`ready\`) is set`,
+      );
     }
     const result = await run(context, "ready", ready);
     if (result.status === 0) return normal(lastLine(result) ?? `${ready[0]} succeeded`);

@@ -144,8 +144,8 @@ export async function mount(context: VolumeContext): Promise<void> {
   if (await mountedAt(context) !== mountPoint) {
     throw new Fault(FAULT_CODES.mirror, `${device} can't be mounted on ${mountPoint}: ${stderr.trim().slice(0, 300)}`, {
       symptom: "command-failed",
-      remedy: `check dmesg, that ${mountPoint} exists, and that fileSystem and mountOptions are correct; set fsck: ` +
-        "true to repair a damaged file system",
+      remedy: `see dmesg, and check that ${mountPoint} exists and that fileSystem and mountOptions are correct; ` +
+        "set fsck: true to repair a damaged file system",
     });
   }
   log.info(`${device} is mounted on ${mountPoint}`);

@@ -131,8 +131,8 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
   const helper = (await files.read("/sys/module/drbd/parameters/usermode_helper") ?? "").trim();
   if (helper !== "" && !/\/drbdadm$/.test(helper)) {
     found.push([
-      `DRBD runs ${helper} instead of drbdadm, so DRBD can't ask the agent whether writes may continue without the ` +
-      "other server",
+      `DRBD's usermode helper is ${helper} instead of drbdadm, so DRBD can't ask the agent whether writes may ` +
+      "continue without the other server",
       "remove the option usermode_helper of the kernel module drbd from /etc/modprobe.d, and reload the module",
     ]);
   }

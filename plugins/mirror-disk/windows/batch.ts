@@ -17,8 +17,8 @@ export const GO_ON = 204;
 export function handlerIn(folder: string): string {
   if (/^[a-z]:[\w\\.~-]+$/i.test(folder)) return `${folder}\\${HANDLER_BATCH}`.replaceAll("\\", "\\\\");
   throw new RangeError(
-    `WinDRBD can't start a program in ${folder}: set the key \`state\` to a path that contains only ` +
-      "letters, digits and ._-",
+    `WinDRBD can't run Baton's handler script from the path ${folder}: set the state directory (key \`state\`) ` +
+      "to a path that contains only letters, digits and ._-",
   );
 }
 

@@ -96,7 +96,8 @@ function doubts(context: MirrorContext): Finding[] {
     "test each failure listed in docs/mirror.md before you store important data",
   );
   const hurried = doubt(
-    "Windows may need ten seconds to eject the disk, so self-fencing may have to power off this server",
+    "Windows may need ten seconds to eject the mirror disk, so after a loss of quorum this server may fail to " +
+      "release the disk in time, and have to power itself off",
     "set timing: { detection: 30s } or more",
   );
   return homeOf(context).timing.detectionMs < 30_000 ? [untried, hurried] : [untried];
