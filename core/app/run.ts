@@ -218,7 +218,7 @@ async function runAgent(
   joined.resolve();
   ages.start();
   agent.onChange = () => ages.changed();
-  printLog("info", `The agent on ${server} of ${config.cluster} runs, status at ${status.url}/api/v1/status`);
+  printLog("info", `The agent on ${server} (cluster ${config.cluster}) runs, status at ${status.url}/api/v1/status`);
   stop.agent = agent;
   stop.manager?.ready();
   if (stop.asked) stop.leave("a signal");

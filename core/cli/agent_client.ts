@@ -207,8 +207,8 @@ export class AgentClient {
   async #token(): Promise<string> {
     if (this.stateDir === undefined || this.file === undefined) {
       throw new UsageError(
-        "this command requires a token: run it on the server itself with -c FILE, so that it finds the operator " +
-          `token, or use --url and set ${TOKEN_VARIABLE} to an API token (see baton help token)`,
+        "this command requires a token: run it on the server itself with -c FILE, so that it can read the " +
+          `agent's token file, or use --url and set ${TOKEN_VARIABLE} to an API token (see baton help token)`,
       );
     }
     const path = tokenPath(this.stateDir);

@@ -26,7 +26,7 @@ import { folded, type Style, styleFor, wrapped } from "../base/style.ts";
 export const explain: Command = {
   help: `baton explain [NUMBER | WORD | NAME] [-c FILE | --url URL] [--json]
 
-  baton explain             list the numeric codes in messages, as in (5 : ...)
+  baton explain             list the error codes; messages show 5 as (5 : ...)
   baton explain 5           show a code's meaning, causes, checks and remedies
   baton explain lease-lost  explain a journal code (the "code" field in the
                             output of baton journal --json)
@@ -149,7 +149,7 @@ async function ofFile(options: Options, name: string, maybe: boolean): Promise<E
 
 function unknownNumber(code: number): string {
   return `${code} is not a built-in code: it is a script's exit status, or a code of one of your drop-in plugins. ` +
-    `The built-in codes are ${CODES.map(({ code }) => code).join(", ")} (plus 100 for warnings)`;
+    `The built-in codes are ${CODES.map(({ code }) => code).join(", ")} (add 100 to a code for its warning form)`;
 }
 
 function codeOf({ code }: { code: number }) {
@@ -215,7 +215,8 @@ export function namesIn(config: ClusterConfig): string[] {
 /** Returns all numbers, one line each. */
 export function renderCodes(style: Style): string {
   return [
-    "Codes in messages, as in (5 : ...) or (explain 301); warnings add 100:",
+    "Error codes, which messages show as (5 : ...) or (explain 301).",
+    "A warning has the code of the corresponding error plus 100.",
     "",
     ...CODES.map(({ code, title }) => `  ${style.bold(String(code).padStart(3))}  ${title}`),
     "",

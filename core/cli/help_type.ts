@@ -128,9 +128,9 @@ function defaults(plugin: Plugin): string[] {
     const key = ms ? name.slice(0, -2) : name;
     const given = ms ? duration(value) : String(value);
     if (plugin.kind !== "quorum") return [`${KEYS[key] ?? key} ${given}`];
-    if (plugin.vote !== "sound") return [`${key} is the heartbeat interval, at most ${given}`];
+    if (plugin.vote !== "sound") return [`${key} equals the heartbeat interval, but at most ${given}`];
     // A witness has no interval, because it is asked when its vote is needed.
-    return key === "interval" ? [] : [`${key} is a quarter of the lease time, at most ${given}`];
+    return key === "interval" ? [] : [`${key} is a quarter of the lease time, but at most ${given}`];
   });
   return said.length === 0
     ? []

@@ -24,7 +24,8 @@ To rotate the key of a running cluster, take three steps. No group moves.
   1. Run baton key --add on one server. This adds a new key before the old key
      in the key file. An agent that has this file accepts both keys.
   2. Copy the key file to every other server, with mode 600. Each agent reloads
-     it within seconds. Messages to each server use a key that it already has.
+     it within seconds. A server that lacks the new key still gets messages
+     that use the old key.
   3. When \`baton status\` no longer lists any server without the new key, run
      baton key --retire on one server. This removes the old key from the key
      file. Copy the key file to the other servers again.

@@ -125,7 +125,8 @@ export class Access {
 const MISSING = "an API token is required; create one by running `baton token` on the server";
 const WRONG = "the API token is invalid; create a new one by running `baton token` on the server";
 const UNENCRYPTED =
-  "this request requires TLS from other machines: set `https` in cluster.yaml, and use that address with a token";
+  "this request came from another machine, so it requires TLS: set `https` in cluster.yaml, and send the " +
+  "request to that address with a token";
 const BLOCKED = `too many invalid tokens were sent from this address; try again in ${duration(BLOCK_MS)}`;
 
 function caller(from: string, right: Right, token: Credentials, status: RefusalStatus, why: string): Caller {

@@ -71,7 +71,7 @@ export function metrics(agent: AgentView, version: string): string {
   const latest = Object.entries(checks).flatMap(([monitor, check]) => check === null ? [] : [{ monitor, check }]);
   const changes = Object.entries(agent.changes ?? {});
   return [
-    family("baton_info", "Version of the agent; always 1.", [[
+    family("baton_info", "Always 1; the labels show the agent's version.", [[
       { cluster: agent.cluster, server: agent.server, version },
       1,
     ]]),
@@ -93,10 +93,14 @@ export function metrics(agent: AgentView, version: string): string {
     family("baton_disk_write_waiting_seconds", "Elapsed time of the current write of the agent's state; 0 if none.", [
       [{}, seconds(view.disk.waitingMs ?? 0)],
     ]),
-    family("baton_disk_slow", "1 when the disk with the agent's state is slow, so groups prefer another server.", [[
-      {},
-      view.disk.slow !== null,
-    ]]),
+    family(
+      "baton_disk_slow",
+      "1 when the disk with the agent's state is slow; groups are then placed on other servers where possible.",
+      [[
+        {},
+        view.disk.slow !== null,
+      ]],
+    ),
     times("baton_loop_lateness_seconds", "Delay with which the agent's event loop handles its timers.", agent.lateness),
     times(
       "baton_loop_delay_seconds",

@@ -147,7 +147,7 @@ export class SwitchRun {
       fence: (name, how) =>
         how === "kill" && this.#killed.has(name)
           ? undefined
-          : "the resource can only be stopped by its stop or kill commands",
+          : "the dead man's switch can stop this resource only by running its stop or kill commands",
       run: (step, { timeoutMs }, done) => {
         const finish = async () =>
           done(await this.#step(step, timeoutMs).catch(() => false) ? undefined : { message: step.do });

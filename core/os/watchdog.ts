@@ -57,14 +57,15 @@ export class WatchdogDevice {
     } catch {
       throw new Fault(FAULT_CODES.internal, `there is no watchdog device ${this.device} on this server`, {
         symptom: "safeguard-failed",
-        remedy: "load the driver (modprobe softdog if there is no hardware watchdog), or remove `watchdog`",
+        remedy: "load the driver (modprobe softdog if there is no hardware watchdog), or remove `watchdog` from " +
+          "cluster.yaml",
       });
     }
     const seconds = Number(await this.#fact("timeout") || NaN);
     if (!Number.isFinite(seconds) || seconds <= 0) {
       throw new Fault(FAULT_CODES.internal, `the timeout of ${this.device} can't be read from ${this.#facts}/timeout`, {
         symptom: "safeguard-failed",
-        remedy: "use a kernel with CONFIG_WATCHDOG_SYSFS, or remove `watchdog`",
+        remedy: "use a kernel with CONFIG_WATCHDOG_SYSFS, or remove `watchdog` from cluster.yaml",
       });
     }
     return {

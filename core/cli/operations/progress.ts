@@ -37,7 +37,8 @@ export function progressOf({ groups }: ToldView, name: string, wish: GroupReques
   const replaced = replacement(group, wish);
   if (replaced !== undefined) return { is: "over", text: replaced, final: true };
   if (group.blocked) {
-    return { is: "over", text: `${name} is blocked on ${group.blocked.server}: see baton status`, final: false };
+    const text = `${name} is blocked on ${group.blocked.server}, where a resource failed to stop: see baton status`;
+    return { is: "over", text, final: false };
   }
   const failed = failure(group, wish, status, nowMs);
   if (failed !== undefined) return { is: "over", text: failed, final: false };

@@ -63,7 +63,7 @@ function votes({ view: { votes, tieBreaker, disk }, tieBreakers, witness }: Stat
   const lines = [`Votes: ${votes.quorum ? style.good(text) : style.bad(text)}`];
   if (tieBreaker) {
     const state = tieBreaker.reached ? style.good("reachable") : style.warn("unreachable");
-    lines.push(`Tie-breaker: ${state} (${tieBreaker.message}); a weak vote: both sides of a partition could reach it`);
+    lines.push(`Tie-breaker: ${state} (${tieBreaker.message}); both sides of a partition could get its vote`);
     // A single one has the same message as all of them together.
     if (tieBreakers.length > 1) lines.push(...tieBreakers.map((tieBreaker) => renderTieBreaker(tieBreaker, style)));
   }
@@ -75,8 +75,8 @@ function votes({ view: { votes, tieBreaker, disk }, tieBreakers, witness }: Stat
 function renderDisk({ lastMs, slow }: ToldView["disk"], style: Style): string[] {
   if (slow !== null) {
     return [
-      `Disk: ${style.warn(`this server ${slow.text}`)}: its votes are delayed, and groups prefer ` +
-      "another server",
+      `Disk: ${style.warn(`this server ${slow.text}`)}: this delays its quorum votes, so groups are placed ` +
+      "on other servers where possible",
     ];
   }
   return lastMs === null
@@ -88,7 +88,7 @@ function renderWitness({ name, type, reached, message, latencyMs }: WitnessState
   const state = reached ? style.good("reachable") : style.warn(reached === null ? "not contacted yet" : "unreachable");
   const said = reached ? `responded in ${measured(latencyMs ?? 0)}` : message;
   const detail = reached === null ? `${name}, ${type}` : `${name}, ${type}: ${said}`;
-  return `Witness: ${state} (${detail}); a strong vote: only one side of a partition can win it`;
+  return `Witness: ${state} (${detail}); only one side of a partition can get its vote`;
 }
 
 function renderTieBreaker({ name, reached, message }: TieBreakerState, style: Style): string {
@@ -102,7 +102,7 @@ function keys({ keys }: Status, style: Style): string[] {
   const who = keys.waiting.length === 0
     ? style.good("all online servers have the new key: run baton key --retire")
     : style.warn(`the new key is missing on ${keys.waiting.join(", ")}: copy the key file there`);
-  return ["", `Cluster keys: this server accepts ${keys.accepted}; ${who}`];
+  return ["", `Cluster keys: ${keys.accepted} accepted by this server; ${who}`];
 }
 
 /** Shows whether all servers have, and run, the same file. Empty when no file was ever applied and all are equal. */

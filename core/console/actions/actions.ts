@@ -75,7 +75,7 @@ function mirrorActions({ group }: MonitorSummary, { server: me, groups, servers 
     action(`Recover the replica on ${me}`, ""),
     ...(groups.find(({ name }) => name === group)?.candidates ?? []).map((discard) =>
       action(
-        `Discard the writes on ${discard}`,
+        `Discard the writes that only ${discard} has`,
         `Do this first in the console of ${discard}, if that server is up, and then in the other server's console.`,
         // A server that loses and runs has taken the snapshot itself.
         {

@@ -100,7 +100,10 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
     ids.test(String(one)) && !lacksIds({ eni: one, vpc: one })
   );
   if (id !== undefined) {
-    refuse(`${id} would not exist in the stack; remove it from the configuration, and add it later with baton apply`);
+    refuse(
+      `the configuration refers to ${id}, which is not part of the new stack; remove this ID, and add the ` +
+        "new one later with baton apply",
+    );
   }
   const secret = [...secretOptions(config)].find((name) => all.some((options) => options[name] !== undefined));
   if (secret !== undefined) {
@@ -114,18 +117,21 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
   }
   const other = await neighbourOf(config) ??
     (dirname(keyFile) !== dirname(path) || basename(keyFile) !== "baton.key" ? keyFile : undefined);
-  if (other !== undefined) refuse(`the configuration needs ${other}, which the instances would not have`);
+  if (other !== undefined) refuse(`the configuration needs ${other}, which would not be copied to the instances`);
   const odd = config.servers.flatMap(({ name }) => servicesOn(config, name)).find((name) => /[<>\p{C}]/u.test(name));
   if (odd !== undefined) refuse(`${JSON.stringify(odd)} is not a valid service name`);
   if (layout.dataVolumes.length > 0) {
-    refuse("a mirror disk needs DRBD and baton mirror create; use --instances instead of --install");
+    refuse(
+      "a mirror disk must be set up manually (install DRBD, run baton mirror create); use --instances " +
+        "instead of --install",
+    );
   }
   if (
     isNewNetwork && layout.allocations.length > 0 && layout.servers.some(({ secondaries }) => secondaries.length === 0)
   ) {
     refuse(
-      "a server that does not hold the Elastic IP would have no Internet access for downloads; set privateIp of " +
-        "aws-eip to a secondary address of each server",
+      "a server that does not hold the Elastic IP would have no Internet access for downloads; set the privateIp " +
+        "option of the aws-eip resource to a secondary address of each server, so that each gets its own public IP",
     );
   }
 }

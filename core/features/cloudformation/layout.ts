@@ -247,8 +247,9 @@ export function refuseImpossible({ servers, nats, serverSubnets, allocations, be
     servers.find(({ secondaries }) => secondaries.length === 0);
   if (shut) {
     throw new WorkError(
-      `without the Elastic IP, ${shut.name} could not reach ${beyond.join(", ")}. Set privateIp of aws-eip to a ` +
-        "secondary address of each server, so that each server gets its own public IP, or use --network existing",
+      `while ${shut.name} does not hold the Elastic IP, it has no public IP and can't reach ${beyond.join(", ")}. ` +
+        "Set the privateIp option of the aws-eip resource to a secondary address of each server, so that each " +
+        "server gets its own public IP, or use --network existing",
       FAULT_CODES.output,
     );
   }

@@ -53,12 +53,14 @@ Exit status: 0 success, 2 usage error.`,
     }
     if (text.includes("aws:Ec2InstanceSourceVpc")) {
       printToStderr(
-        "the policy allows route changes only with an instance role; to use other credentials, set the option " +
-          "`vpc` in cluster.yaml",
+        "the policy allows route changes only in the calling instance's VPC, which works only with an instance " +
+          "role; to use other credentials, set the option `vpc` in cluster.yaml",
       );
     }
     if (text.includes("network-interface/*")) {
-      printToStderr("the policy allows all network interfaces; to restrict it, set the option `eni` in cluster.yaml");
+      printToStderr(
+        "the policy applies to all network interfaces; to restrict it, set the option `eni` in cluster.yaml",
+      );
     }
     for (const { action, purposes, resourceLevel } of actions) {
       printToStderr(

@@ -43,7 +43,8 @@ export function routeServersOf(resources: readonly ResourceConfig[], servers: re
       if (beside === undefined) {
         throw new WorkError(
           `the BGP peer ${address} is not in any server subnet, so the template can't place its route server ` +
-            `endpoint; use any address in ${server.subnet.block} as a placeholder until AWS has assigned one`,
+            `endpoint; use any address in ${server.subnet.block} as a placeholder until AWS has assigned ` +
+            "the endpoint's address",
           FAULT_CODES.output,
         );
       }

@@ -169,7 +169,7 @@ function parameters(layout: Layout, options: Options): Section[] {
     const zones = layout.zones.map((zone, at) => [`Zone${at + 1}`, {
       Type: "AWS::EC2::AvailabilityZone::Name",
       Default: zone,
-      Description: `Availability Zone to use for ${zone} in cluster.yaml`,
+      Description: `Availability Zone to use where cluster.yaml specifies ${zone}`,
     }]);
     return [...sections, { comment: "The Availability Zones", entries: Object.fromEntries(zones) }];
   }

@@ -18,19 +18,21 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
     }
     const restart = `When all servers have joined, Baton stops ${name} on every server, and then starts it on one.`;
     if (services.length > 0) {
-      return `${running} Baton can't take control of the service without a restart, because the group's other ` +
-        `resources need a fresh start. ${restart}`;
+      return `${running} Baton can't take control of the service without a restart, because the group also has ` +
+        `resources, such as storage or scripts, that Baton must start itself. ${restart}`;
     }
     const isUnseen = resources.some(({ address, plugin }) => !address && plugin.check === undefined);
-    return isUnseen ? `If the service of ${name} is running, it keeps running for now. ${restart}` : [];
+    return isUnseen
+      ? `If the application of group ${name} is already running here, it keeps running for now. ${restart}`
+      : [];
   });
 }
 
 /** Returns a sentence for each running service that the agent of an earlier installation will stop. */
 export function reinstallationNotes(found: readonly RunningServices[]): string[] {
   return found.filter(({ services }) => services.length > 0).map(({ group, services }) =>
-    `Baton has run on this server before, so it stops ${list(services)} now instead of leaving the service running. ` +
-    `The cluster then decides where ${group.name} runs.`
+    `Baton adopts a running service only at the first installation. It has run on this server before, so it stops ` +
+    `${list(services)} now. The cluster then decides where ${group.name} runs.`
   );
 }
 

@@ -25,7 +25,10 @@ export async function placeFile(path: string): Promise<string[]> {
   const config = await openConfig(path);
   const other = await neighbourOf(config);
   if (other !== undefined && from !== HOME) {
-    throw new UsageError(`${path} needs ${other}: copy the whole directory to ${HOME}, and run the command there`);
+    throw new UsageError(
+      `${path} depends on ${other}, which this command does not copy: copy the whole directory to ${HOME}, and ` +
+        "run the command there",
+    );
   }
   const key = relative(from, config.keyFile);
   const files: [source: string, target: string][] = [[path, SYSTEM_FILE]];

@@ -87,8 +87,8 @@ async function checkStart(path: string | undefined, { server, version, configDig
   // The next agent would commit the edit without the other servers.
   if (lacksCommittedConfiguration(version) && config.digest !== configDigest) {
     throw new WorkError(
-      `${config.path} was edited after the running agent (Baton ${version}) read it. Undo the edit, restart, and ` +
-        "then use baton apply or baton reload. Nothing was restarted.",
+      `${config.path} was edited after the running agent (Baton ${version}) read it. Undo the edit, run baton ` +
+        "restart, and then make the change with baton apply or baton reload. Nothing was restarted.",
       FAULT_CODES.refused,
     );
   }

@@ -74,8 +74,16 @@ export async function powerOffFindings(
   const [cycle, group] = await Promise.all([read("instance-life-cycle"), read("autoscaling/target-lifecycle-state")]);
   if (cycle !== "spot" && !group) return [];
   const fate = group ? "its Auto Scaling group may then replace it" : "as a Spot instance it may then be terminated";
-  const message = `if self-fencing does not finish in time, Baton powers this instance off, and ${fate}`;
-  return [doubtful("emergencyStop", FAULT_CODES.unit, message, "set emergencyStop: reboot to keep the instance")];
+  const message = "if this server loses quorum and can't stop its groups in time (self-fencing), Baton powers the " +
+    `instance off, and ${fate}`;
+  return [
+    doubtful(
+      "emergencyStop",
+      FAULT_CODES.unit,
+      message,
+      "to keep the instance, set `emergencyStop: reboot` in cluster.yaml",
+    ),
+  ];
 }
 
 async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal): Promise<Finding[]> {

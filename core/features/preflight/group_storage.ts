@@ -64,7 +64,8 @@ async function excused(
     if (file !== undefined) {
       return fine(
         finding.subject,
-        `${file} is stored on ${resource.name}, and is checked on the server where ${resource.name} is mounted`,
+        `${file} is on the volume of resource ${resource.name}, so it is checked only on the server where that ` +
+          "volume is mounted",
       );
     }
     const mayMount = programs || (occupies?.kind === "service" && occupies.name.endsWith(".mount"));
@@ -74,7 +75,7 @@ async function excused(
   return {
     ...finding,
     status: "unknown",
-    message: `${finding.message}; this is expected if ${suspect} provides the files`,
+    message: `${finding.message}; this is expected if the files exist only while resource ${suspect} is online`,
     remedy: `otherwise, ${finding.remedy}`,
   };
 }

@@ -111,7 +111,7 @@ export function speedFindings(what: string, tookMs: number, limitMs: number): Fi
     what,
     FAULT_CODES.stateFolder,
     `a synced disk write took ${measured(tookMs)}, above the limit of ${measured(limitMs)} for the configured ` +
-      "timing; this server's votes are delayed, and groups prefer another server",
+      "timing; this delays the server's quorum votes, so groups are placed on other servers where possible",
     "find out what keeps the disk busy, or set `state` in cluster.yaml to a directory on another disk",
   )];
 }

@@ -91,8 +91,8 @@ function silenceFinding(news: PeerNews, server: string, why: string): Finding {
 function unclearFindings(news: PeerNews, server: string): Finding[] {
   const why = news.unclear.get(server);
   if (why === undefined) return [];
-  const remedy =
-    "until this is fixed, its vote does not count, and in a cluster with a tie-breaker no server takes over its groups";
+  const remedy = `until this is fixed, the quorum vote of ${server} does not count, and if the cluster uses a ` +
+    `tie-breaker, no server takes over the groups of ${server}`;
   return [broken(server, FAULT_CODES.unclear, `packets arrive from ${server} but can't be used: ${why}`, remedy)];
 }
 

@@ -234,8 +234,10 @@ export async function recordFindings(
     return [broken(
       context.name,
       FAULT_CODES.requestFailed,
-      `this Baton version can't read the record ${key} (${read.problem}), so the witness would not vote for ${group}`,
-      "use the version of Baton that wrote the record; if another program did, stop all agents and delete the record",
+      `this Baton version can't read the witness record ${key} (${read.problem}), so no server would get the ` +
+        `witness's vote to run ${group}`,
+      "use the version of Baton that wrote the record; if another program wrote it, stop all agents and delete " +
+        "the record",
     )];
   }
   const isOwn = read.mark === undefined ? null : isOwnMark?.(read.mark);

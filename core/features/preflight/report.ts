@@ -82,7 +82,9 @@ export function readyNow(
   const aged = ageMs === null ? foreseen : { ...foreseen, message: `${message} (checked ${ago(ageMs)})` };
   const now = group?.servers.find(({ name }) => name === server);
   if (ready === false || group === undefined || now === undefined) return aged;
-  if (group.carrier === server) return { ...aged, message: `${server} is active for ${group.name}; ${aged.message}` };
+  if (group.carrier === server) {
+    return { ...aged, message: `${server} is the active server of ${group.name}; ${aged.message}` };
+  }
   if (now.ready && obstacle) {
     return { ...aged, ready: false, message: `${server} ${obstacleText({ group: group.name, ...obstacle })}` };
   }

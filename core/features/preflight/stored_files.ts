@@ -49,7 +49,8 @@ export async function stateFindings(config: ClusterConfig, server: string, versi
     const isFrozen = (group: string) => isOn(state?.pins[group]?.[server] ?? NO_PIN);
     await new FrozenDefinitions(stateDir, server).check(config, isFrozen);
     const remedy =
-      "at its next start, the agent would set the file aside and recover lost state from the other servers";
+      "at its next start, the agent would set the damaged file aside and recover the lost state from the " +
+      "other servers";
     return damage.map((problem) => doubtful(subject, FAULT_CODES.stateFolder, problem, remedy));
   } catch (thrown) {
     if (!(thrown instanceof StateError)) return unread(subject, thrown, version);

@@ -118,7 +118,7 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   if (most !== undefined && spanMs(most) !== undefined) {
     says(
       `RuntimeMaxSec=${most}`,
-      "systemd stops the agent after that time, even when nothing is wrong",
+      "systemd stops the agent once it has run for that long, even when nothing is wrong",
       "RuntimeMaxSec=infinity",
     );
   }
@@ -134,8 +134,9 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   if (user !== undefined && user !== "" && user !== "root") {
     says(
       `User=${user}`,
-      "without root, the dead man's switch can't leave the service's cgroup, so systemctl kill would kill it " +
-        "together with the agent, and the groups would keep running here while another server takes them over",
+      "without root, the dead man's switch (the process that stops the groups if the agent dies) can't leave " +
+        "the agent's cgroup, so systemctl kill would kill both, and the groups would keep running here while " +
+        "another server takes them over",
       "User=root",
     );
   }

@@ -107,8 +107,12 @@ async function processes({ os, signal, undo }: Context): Promise<string> {
     left.length === 0 && (await os.marked(mark, signal)).length === 0,
     `processes survived a kill: ${left.join(", ")}`,
   );
-  const by = os.cgroups ? "its cgroup" : Deno.build.os === "windows" ? "its job object" : "its environment (no cgroup)";
-  return `a detached process was found by ${by} and killed`;
+  const by = os.cgroups
+    ? "its cgroup"
+    : Deno.build.os === "windows"
+    ? "its job object"
+    : "its environment variables (cgroups are not available)";
+  return `a detached process was found through ${by}, and killed`;
 }
 
 async function deadMan({ os, folder, signal }: Context): Promise<string> {

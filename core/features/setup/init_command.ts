@@ -76,10 +76,11 @@ subnet, for servers in one subnet of a VPC; or lan, outside EC2).
                           NAME=i-... sets the server name for an instance
   --timing WORD           failure detection time: fast, standard or relaxed
   --interconnect IP,IP    addresses for heartbeats, in the order of the servers
-  --quorum HOW            the additional vote. s3: a witness, the default for an
-                          even number of servers. Weaker tie-breakers:
-                          ping:IP,IP (NAT instances) or tcp (port 443 of the
-                          regional EC2 endpoint). none: no additional vote
+  --quorum HOW            the additional quorum vote. s3: a witness, the default
+                          for an even number of servers. Tie-breakers, which
+                          can't rule out split brain: ping:IP,IP (NAT instances)
+                          or tcp (port 443 of the regional EC2 endpoint).
+                          none: no additional vote
   --bucket NAME           S3 bucket of the witness; default: a generated name.
                           init does not create the bucket, but prints the
                           commands that do

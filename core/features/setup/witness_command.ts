@@ -85,8 +85,8 @@ function refuseNeedless({ witness, servers }: ClusterConfig, path: string): void
 
 function refuseForm(path: string, lines: string): never {
   throw new WorkError(
-    `${path} does not have one key per line, so it can't be edited automatically; replace the keys quorum, ` +
-      `tieBreaker and survivor with: ${lines.split("\n").slice(-3, -1).map((line) => line.trim()).join(" ")}`,
+    `${path} is not block-style YAML (one key per line), so it can't be edited automatically; replace the keys ` +
+      `quorum, tieBreaker and survivor with: ${lines.split("\n").slice(-3, -1).map((line) => line.trim()).join(" ")}`,
     FAULT_CODES.output,
   );
 }
@@ -152,7 +152,8 @@ function nextSteps(
     `  baton check --here -c ${out}`,
     "",
     ...(between === undefined ? ["To apply the new configuration to a running cluster:"] : [
-      "A running cluster can change only one vote at a time, so apply it in two steps:",
+      "A running cluster can add or remove only one voter at a time, so first remove",
+      "the tie-breaker, and then add the witness:",
       `  baton apply ${between}`,
     ]),
     `  baton apply ${out}`,

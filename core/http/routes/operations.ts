@@ -25,7 +25,9 @@ const ACCEPTED = z.object({
     z.object({
       startMs: z.nullable(ms("how long the group's latest start took; null if there was none")),
       stopMs: z.nullable(ms("how long the group's latest stop took; null if there was none")),
-    }).check(z.describe("for a dry run of a group operation: the start and stop times on the active server")),
+    }).check(
+      z.describe("for a dry run of a group operation: how long the group took to start and stop on its active server"),
+    ),
   ),
 }).check(z.meta({ id: "Accepted", description: "The agent accepted the operation; the status shows its progress." }));
 

@@ -62,7 +62,9 @@ export async function confirmFrozen(cgroup: string, signal: AbortSignal): Promis
     waiting.push(...waiting.splice(0, BATCH).filter(isRunnable));
     if (waiting.length > 0) await pause(CONFIRM_POLL_MS, signal);
   }
-  if (!isFrozen(cgroup) && isPopulated(cgroup)) throw new Error(`${basename(cgroup)} was thawed by another program`);
+  if (!isFrozen(cgroup) && isPopulated(cgroup)) {
+    throw new Error(`another program unfroze the cgroup of ${basename(cgroup)}`);
+  }
 }
 
 function isRunnable(thread: number): boolean {

@@ -67,7 +67,7 @@ export async function awaitDetection(nic: string, ip: string, signal: AbortSigna
     if (state === "passed") return;
     if (state === "failed") {
       await checked(commands.removeAddress(nic, ip), { env: ENGLISH, signal });
-      throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} has ${ip}`, {
+      throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} already uses ${ip}`, {
         symptom: "address-taken",
         remedy: `remove ${ip} from that machine, or choose another address`,
       });

@@ -62,7 +62,10 @@ export function linuxPower(
 async function knock(action: "shutdown" | "reboot", door: KernelDoor): Promise<void> {
   const [own, first] = await Promise.all([Deno.readLink(door.own), Deno.readLink(door.first)]);
   if (own !== first) {
-    throw new Error("refused, because this process has its own network namespace, as in a container");
+    throw new Error(
+      "refused, because this process has its own network namespace, as in a container, so SysRq " +
+        "would take down the whole host",
+    );
   }
   const file = await Deno.open(door.trigger, { write: true });
   try {

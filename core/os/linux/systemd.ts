@@ -189,7 +189,7 @@ export class Systemd implements ServiceControl {
     await this.#updateFences(service, before, signal, "starting");
     signal.throwIfAborted();
     if (this.#isFenced(service)) {
-      throw new Error(`the service ${service} was paused or killed by self-fencing during its start`);
+      throw new Error(`the service ${service} was still starting when Baton paused or killed it (self-fencing)`);
     }
     if (killFenced(before).length > 0) {
       await this.stopService(service, signal);

@@ -45,7 +45,8 @@ RestartSec=${SERVICE_RESTART_MS / 1_000}
 RestartPreventExitStatus=3
 # Allow time for the groups to stop gracefully.
 TimeoutStopSec=${SERVICE_STOP_MS / 60_000}min
-# These limits also apply to what scripts start. So would PrivateTmp, ProtectSystem and NoNewPrivileges, if set.
+# Programs that the groups' scripts start inherit these limits. They would also inherit PrivateTmp, ProtectSystem and
+# NoNewPrivileges, if you set those.
 LimitNOFILE=65536:524288
 TasksMax=infinity
 

@@ -32,7 +32,8 @@ const START = { name: "zz-baton-start.conf", text: `[Unit]\nAssertPathExists=!${
  */
 const RESTART = { name: "zz-baton-restart.conf", text: `[Service]\nExecCondition=+test ! -e ${BARS_DIR}/%n\n` };
 const PACKAGE = { name: "zz-baton-package.conf", text: `[Unit]\nConditionPathExists=!${PACKAGE_BARS_DIR}/%n\n` };
-const HEADER = "# Written by Baton. Refuses a start while this server has fenced the unit.\n";
+const HEADER = "# Written by Baton. Keeps systemd from starting this unit while Baton blocks it, for example after\n" +
+  "# Baton has paused or killed its processes because quorum was lost.\n";
 
 /** Returns whether systemd may restart a unit after a kill. */
 export function restartsItself({ Restart, RestartForceExitStatus }: Unit): boolean {

@@ -30,7 +30,7 @@ import { kernelHas, lateDelegation, type Target, targetsOf, whyUnfenceable } fro
 
 /** The intervals at which a fence polls the kernel and systemd, and the timeout for the latter. */
 const [KERNEL_POLL_MS, SYSTEMD_POLL_MS, SYSTEMD_TIMEOUT_MS] = [50, 2_000, 10_000];
-const UNEXAMINED = "the service's units have not been examined yet";
+const UNEXAMINED = "Baton has not yet inspected the service's systemd units";
 
 /** The questions that a fence has for systemd. */
 export interface UnitSource {
@@ -168,8 +168,10 @@ export class UnitFence implements ServiceFence {
         if (now.length === 0 || (before.has(main) && !now.includes(main))) {
           return `the main process of ${Id} has exited`;
         }
-        if (!freezer.isFrozen(cgroup) || !freezer.isSecured(cgroup)) return `${Id} was thawed by another program`;
-        if (now.some((pid) => !before.has(pid))) return `a process was started in ${Id}`;
+        if (!freezer.isFrozen(cgroup) || !freezer.isSecured(cgroup)) {
+          return `another program unfroze the cgroup of ${Id}`;
+        }
+        if (now.some((pid) => !before.has(pid))) return `a new process was started in ${Id} while the unit was paused`;
       }
     }
   }
@@ -179,7 +181,7 @@ export class UnitFence implements ServiceFence {
     for (;; await pause(SYSTEMD_POLL_MS, signal)) {
       for (const { Id, cgroup } of this.#targets) {
         const path = await networkLockOf(freezer.processesOf(cgroup));
-        if (path !== undefined) return `${Id} holds a lock on ${path}, which would block a failover`;
+        if (path !== undefined) return `${Id} holds a network file lock on ${path}, which would block a failover`;
       }
     }
   }

@@ -64,12 +64,14 @@ export async function whyUnfenceable(family: readonly Unit[], isStarting: boolea
 async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | undefined> {
   const mayStart = isStarting || unit.Job !== "" || unit.TriggeredBy.length + unit.UpheldBy.length > 0;
   if (isDown(unit) && !mayStart) return undefined;
-  if (!canBar(unit) && (mayStart || restartsItself(unit))) return "can't be prevented from restarting";
+  if (!canBar(unit) && (mayStart || restartsItself(unit))) {
+    return "might be restarted by systemd, and Baton can't prevent that";
+  }
   const programs = [...`${unit.ExecStart} ${unit.ExecStop}`.matchAll(/\bpath=(?:\S*\/)?(\S+)/g)].map(([, name]) =>
     name!
   );
   const client = programs.find((name) => ENGINE_CLIENTS.includes(name));
-  if (client !== undefined) return `runs its service through ${client}`;
+  if (client !== undefined) return `runs its service through ${client}, outside the unit's cgroup`;
   const pids = processesOf(unit.cgroup);
   if (!["active", "reloading", "refreshing"].includes(unit.ActiveState) || pids.length === 0) {
     // Debian's postgresql only groups its parts. nfs-server has parts too, but its stop commands end kernel threads.
@@ -107,5 +109,5 @@ function delegationIn(statuses: readonly string[]): string | undefined {
     ENGINE_CLIENTS.includes(name) ||
     (LOGIN_PROGRAMS.includes(name) && !processes.some(([, , , parent]) => parent === pid))
   );
-  return found && `runs its service through ${found[1]}`;
+  return found && `runs its service through ${found[1]}, outside the unit's cgroup`;
 }

@@ -34,7 +34,8 @@ export async function packageWorkOf(family: readonly Unit[], evidence: WorkEvide
   if (manager === undefined) return undefined;
   // Some programs answer a stop with a failure status; Java does.
   for (const unit of down) if (!endedCleanly(unit) && !await evidence.hadStopJob(unit)) return undefined;
-  return `${down[0]!.Id} is stopped while ${manager.program} (process ${manager.pid}) is changing packages`;
+  return `${down[0]!.Id} is stopped while ${manager.program} (process ${manager.pid}) is installing or ` +
+    "removing packages";
 }
 
 /** Returns a text that changes with each start of a part of the family. */

@@ -32,7 +32,7 @@ export class SimulatedFence implements ServiceFence {
 
   async hold(signal: AbortSignal): Promise<string> {
     while (this.#state === PAUSED) await pause(CHECK_EVERY_MS, signal);
-    return "the service was thawed or stopped outside Baton";
+    return "another program resumed or stopped the paused service";
   }
 
   thaw(): void {

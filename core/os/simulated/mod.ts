@@ -105,7 +105,7 @@ export class SimulatedOs implements Os {
       });
     }
     if (detect && ip.includes(":") && await this.whoHas(nic, ip, 0, signal) !== null) {
-      throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} has ${ip}`, {
+      throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} already uses ${ip}`, {
         symptom: "address-taken",
         remedy: `remove ${ip} from that machine, or choose another address`,
       });

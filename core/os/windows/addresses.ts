@@ -73,7 +73,7 @@ export async function addAddress(nic: string, ip: string, signal: AbortSignal, {
   while (await stateNow() === DAD.tentative) await pause(LOOK_MS, signal);
   if (await stateNow() !== DAD.duplicate) return;
   await removeAddress(ip, signal);
-  throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} has ${ip}`, {
+  throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} already uses ${ip}`, {
     symptom: "address-taken",
     remedy: `remove ${ip} from that machine, or choose another address`,
   });

@@ -26,8 +26,8 @@ import { spawn } from "./spawn.ts";
 
 /** The time for each answer of a switch, in milliseconds. A virus scanner reads a new executable first. */
 const ANSWER_MS = 30_000;
-const TIED = "the agent's Windows job object does not allow processes to break away; run the agent as the service " +
-  "that `baton install` creates";
+const TIED = "the agent's Windows job object does not allow child processes to leave it; run the agent as the " +
+  "service that `baton install` creates";
 
 /** The pipes to a switch. */
 interface Pipes {

@@ -14,7 +14,8 @@ export function fileText(plan: InitPlan): string {
     quorum(plan),
     `groups:
   ${plan.group}: # may run on any server; ${plan.servers[0]!.name} is preferred
-    # stopTime: 30s # time to stop after quorum loss; only for scripts, containers, kernel and Windows services
+    # Set stopTime only if the group runs scripts, containers, kernel services (such as NFS) or Windows services:
+    # stopTime: 30s # time allowed for a graceful stop after quorum loss
     resources: # started in this order, stopped in reverse order
       # Add your service here, before the address, so that clients can't connect until the service is up:
       # app1:

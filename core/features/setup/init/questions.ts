@@ -152,9 +152,9 @@ function pick(answer: string, candidates: readonly AccountInstance[]): Map<strin
     }
     const name = id === undefined ? label(found[0]!) : first;
     if (!NAME.test.test(name)) {
-      return `${JSON.stringify(name)} is not a valid server name; specify NAME=${found[0]!.id}`;
+      return `${JSON.stringify(name)} is not a valid server name; enter the server as NAME=${found[0]!.id}`;
     }
-    if (chosen.has(name)) return `the server name ${name} is used twice; specify NAME=INSTANCE`;
+    if (chosen.has(name)) return `the server name ${name} is used twice; enter each server as NAME=INSTANCE`;
     if ([...chosen.values()].includes(found[0]!)) return `${found[0]!.id} is specified twice`;
     chosen.set(name, found[0]!);
   }
@@ -198,7 +198,7 @@ async function askQuorum(
   const how = await prompter.ask({
     option: "quorum",
     text: "Additional vote for quorum: s3 (a witness in a bucket, which only one side of a network partition can " +
-      "win); a weaker tie-breaker, which both sides may reach: " +
+      "win); a tie-breaker, which is less safe because both sides might reach it: " +
       `${weak === "tcp" ? "ping:ADDRESS,ADDRESS" : weak} (NAT instances) or tcp (port 443 of the regional EC2 ` +
       "endpoint); or none (for an odd number of servers)",
     suggestion: servers.length % 2 === 1 ? "none" : "s3",
