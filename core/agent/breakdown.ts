@@ -40,11 +40,11 @@ export class Breakdown {
       this.ports.record([error({ kind: "broken", message: what, again })]);
       if (again) return this.ports.abandon(what);
       this.#timer = later("the end of a broken agent", this.leaveMs, () => {
-        this.ports.abandon(`${what}; a graceful exit did not complete within ${measured(this.leaveMs)}`);
+        this.ports.abandon(`${what}; the agent then did not shut down gracefully within ${measured(this.leaveMs)}`);
       });
       this.ports.leave();
     } catch (second) {
-      this.ports.abandon(`${what}; a graceful exit failed: ${wordsOf(second)}`);
+      this.ports.abandon(`${what}; the agent then failed to shut down gracefully: ${wordsOf(second)}`);
     }
   }
 

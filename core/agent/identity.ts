@@ -36,7 +36,7 @@ export function identify(servers: readonly ServerConfig[], machine: Machine, ask
   if (byAddress.length === 1) return byAddress[0]!.name;
   const found = byAddress.length === 0
     ? `its host name is ${machine.hostname} and its addresses are: ${machine.addresses.join(", ") || "none"}`
-    : `it has the interconnect addresses of ${byAddress.map(({ name }) => name).join(" and ")}`;
+    : `its IP addresses match more than one server: ${byAddress.map(({ name }) => name).join(" and ")}`;
   throw new IdentityError(
     `can't determine which of the servers ${names} this machine is: ${found}; ` +
       "specify the server with --server, or set the server's `hostname` in cluster.yaml",

@@ -21,7 +21,11 @@ export function runNamed(place: string, work: () => void): void {
     work();
   } catch (thrown) {
     const said = thrown instanceof Error ? thrown.message : String(thrown);
-    reportError(new CallbackError(`in ${place}: ${said}`, { cause: thrown }));
+    reportError(
+      new CallbackError(`the internal task "${place}" failed (quote this task name in a bug report): ${said}`, {
+        cause: thrown,
+      }),
+    );
   }
   const endedMs = performance.now();
   if (endedMs - startedMs >= LONG_MS) long = [...long.slice(-7), { place, startedMs, endedMs }];

@@ -267,8 +267,9 @@ function refusals(before: ClusterConfig, after: ClusterConfig): string[] {
   }
   if (before.stateDir !== after.stateDir) {
     found.push(
-      "state: the state directory holds the server's votes and can't change while the agent is running. On one " +
-        "server at a time, stop the agent, move the directory, and edit cluster.yaml there",
+      "state: the state directory records the quorum votes that the server has cast, so its path can't change " +
+        "while the agent is running. On one server at a time, stop the agent, move the directory, and edit " +
+        "cluster.yaml there",
     );
   }
   for (const { name, resources } of after.groups.filter(isMirrored)) {
@@ -296,14 +297,15 @@ function voteRefusals(before: ClusterConfig, after: ClusterConfig): string[] {
       ...surplus.map((vote) => `adds ${voteName(vote)}`),
     ];
     found.push(
-      "votes can only change one at a time, because otherwise two separate majorities could form, but this " +
-        `configuration changes ${missing.length + surplus.length} votes (${said.join(", ")}). Apply each change ` +
+      "only one voter (a server, the witness or the tie-breaker vote) can be added or removed at a time, because " +
+        "otherwise two separate majorities could form, but this " +
+        `configuration makes ${missing.length + surplus.length} such changes (${said.join(", ")}). Apply each change ` +
         "separately",
     );
   }
   if (missing.length + surplus.length === 1 && differenceBetween(before, after).witness) {
     found.push(
-      "votes can only change one at a time: replace the witness and change the servers in separate steps",
+      "only one quorum voter can change at a time: replace the witness in one step, and change the servers in another",
     );
   }
   return found;

@@ -65,7 +65,8 @@ export async function readCheck(
   if (!("group" in recovery.target) || recovery.target.group !== resource.group) {
     context.problems.add(
       (recoveryAt?.get("target") ?? at).place,
-      `a check can only recover its own group; set recovery.target to ${resource.group} or one of its resources`,
+      `the recovery target of a resource's check must be in the resource's own group; set recovery.target to ` +
+        `${resource.group} or one of its resources`,
       FAULT_CODES.fileSense,
     );
   }

@@ -139,8 +139,8 @@ const KEYS = {
   tieBreaker: {
     type: "string",
     oneOf: ["any", "all"],
-    description: "how many of several tie-breakers must respond for a server to get their vote: any (at least one) " +
-      "or all; default: any",
+    description: "all tie-breakers together provide one quorum vote; this key sets how many of them a server must " +
+      "reach to get that vote: any (at least one) or all; default: any",
   },
   fence: FENCE_SHAPE,
   exclusions: EXCLUSIONS_SHAPE,
@@ -179,7 +179,9 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
   const problems = new Problems(file.label);
   const top = parseYaml(file.text, problems);
   problems.throwIfAny();
-  if (top === undefined) throw new Error("a file that is no map has a problem");
+  if (top === undefined) {
+    throw new Error("internal error: the configuration is not a YAML map, but the parser reported no error");
+  }
 
   const base = { problems, baseDir: file.baseDir };
   const { values, written } = readSection(top, CLUSTER_SHAPE, base);
@@ -314,12 +316,12 @@ function checkLimits(
   if (many > GROUPS.most) {
     problems.add(
       written.get("groups")!.keyPlace,
-      `${many} groups do not fit in a heartbeat (the limit is ${GROUPS.most}); ${advice}`,
+      `the state of ${many} groups does not fit in one heartbeat packet (the limit is ${GROUPS.most}); ${advice}`,
     );
   } else if (many > GROUPS.safe) {
     warnings.push(
-      `groups: more than ${GROUPS.safe} groups may not fit in a heartbeat, which would make every server ` +
-        `appear unreachable; ${advice}`,
+      `groups: the state of more than ${GROUPS.safe} groups might not fit in one heartbeat packet, which would ` +
+        `make every server appear unreachable; ${advice}`,
     );
   }
   const mirrored = groups.filter(({ resources }) => resources.some(({ plugin }) => plugin.mirrored));

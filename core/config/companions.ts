@@ -184,7 +184,8 @@ async function askEach(
   const [type, ...others] = types;
   if (type === undefined) return undefined;
   if (others.length > 0) {
-    const message = `the type ${config.type} would add different monitor types on different servers: ` +
+    const message = `the automatic monitor of a resource must have the same type on all servers, but the plugin ` +
+      `${config.type} chose different types: ` +
       [...types].join(", ");
     context.problems.add(resource.typeAt.place, message, FAULT_CODES.fileType);
     return undefined;

@@ -46,8 +46,9 @@ const STOP_KEYS = {
   at: {
     type: "strings",
     single: true,
-    description: "which stops wait for the other groups: group (an operator stops this group), server (the agent on " +
-      "its server shuts down), cluster (the whole cluster shuts down); default: cluster",
+    description: "occasions on which this group waits for the listed groups before it stops: group (an operator " +
+      "stops this group), server (the agent on its server shuts down), cluster (the whole cluster shuts down); " +
+      "default: cluster",
   },
   timeout: {
     ...TIMEOUT,

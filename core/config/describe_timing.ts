@@ -30,7 +30,8 @@ import { describeWatchdog } from "./watchdog.ts";
  */
 export function describeTiming(config: ClusterConfig): string[] {
   const { intervalMs, leaseMs, pauseMs, stopMs, detectionMs } = config.timing;
-  const holder = `lease ${duration(leaseMs)} + pause ${duration(pauseMs)} + stop ${duration(stopMs)}`;
+  const holder = `lease ${duration(leaseMs)} + pause (tolerated agent stall) ${duration(pauseMs)} + ` +
+    `stop time ${duration(stopMs)}`;
   return [
     `heartbeat interval: ${duration(intervalMs)}`,
     `lease: ${duration(leaseMs)} from the last heartbeat that a majority acknowledged`,
@@ -39,7 +40,7 @@ export function describeTiming(config: ClusterConfig): string[] {
     `${config.emergencyStop} if a resource is still running`,
     `safety: (${holder}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} = ${duration(safeDetectionMs(config.timing))} <= ` +
     `detection ${duration(detectionMs)}`,
-    `liveness: interval ${duration(intervalMs)} * (2 + ${LOST_HEARTBEATS} lost) + round trip ${
+    `lease renewal: interval ${duration(intervalMs)} * (2 + ${LOST_HEARTBEATS} lost heartbeats) + round trip ${
       duration(ROUND_TRIP_MS)
     } = ${duration(worstConfirmationMs(config.timing))} < lease ${duration(leaseMs)}`,
     ...config.quorum.map((tieBreaker) =>
@@ -75,8 +76,9 @@ function describeEmergencyStop({ timing: { stopMs }, emergencyStop: action }: Cl
   const wholeMs = emergencyStopMs(Math.floor(stopMs * EMERGENCY_STOP_SHARE), action);
   const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(wholeMs);
   const rest = action === "stop-service"
-    ? `agent exit ${noMore(endMs(stopMs))}, dead man's switch ${noMore(switchMs(stopMs, action))}`
-    : `${action} ${noMore(powerMs(stopMs))}`;
+    ? `the agent gets ${noMore(endMs(stopMs))} to exit, and the dead man's switch gets ` +
+      `${noMore(switchMs(stopMs, action))} to stop what is still running`
+    : `the ${action} gets ${noMore(powerMs(stopMs))}`;
   return `stop time ${duration(stopMs)}: self-fencing gets ${noMore(wholeMs)} (remove addresses ${
     noMore(addressesMs)
   }, ` +
@@ -132,7 +134,9 @@ function describeMonitor({ name, plugin, intervalMs, timeoutMs, retries, startDe
   const longest = duration((intervalMs + timeoutMs) * (retries + 1));
   const often = plugin.look !== undefined && intervalMs > LOOK_MS;
   const look = often
-    ? `; a quick local check detects some failures within ${duration(2 * LOOK_MS * (retries + 1))}`
+    ? `; an additional local check, run every ${duration(LOOK_MS)}, detects some failures within ${
+      duration(2 * LOOK_MS * (retries + 1))
+    }`
     : "";
   const start = startDelayMs === 0 ? "" : `, with a start delay of ${duration(startDelayMs)}`;
   return `monitor ${name}: detects a failure within (interval ${duration(intervalMs)} + timeout ${
@@ -155,6 +159,6 @@ export function describeRouteLoad({ groups }: Pick<ClusterConfig, "groups">): st
   if (changes <= AT_ONCE) return [];
   return [
     `routes: a failover of all groups changes at least ${changes} routes; EC2 accepts ${AT_ONCE} at once and ${A_SECOND} per ` +
-    `second after that, so the last one waits ${duration(1_000 * (changes - AT_ONCE) / A_SECOND)}`,
+    `second after that, so the last route change waits ${duration(1_000 * (changes - AT_ONCE) / A_SECOND)}`,
   ];
 }

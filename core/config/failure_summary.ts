@@ -48,7 +48,7 @@ function onCrash(group: GroupConfig, own: readonly MonitorConfig[]): string {
   const canFailOver = group.servers.length > 1 && group.failover === "auto" && monitor.recovery.maxFailovers > 0;
   const restarts = crash.restarts === 1 ? "a restart" : `up to ${crash.restarts} restarts`;
   if (monitor.adaptive && canFailOver) {
-    const within = `failover within ${noLess(crash.totalMs)} (${noLess(hang.totalMs)} for a hang)`;
+    const within = `failover within ${noLess(crash.totalMs)} (${noLess(hang.totalMs)} if the service hangs)`;
     return crash.restarts > 0 ? `${restarts}, then ${within}` : within;
   }
   const steps = [...crash.restarts > 0 ? [restarts] : [], ...canFailOver ? ["failover"] : []];
@@ -70,7 +70,7 @@ function onNetworkOutage(config: ClusterConfig, group: GroupConfig, isWindows: b
   const fencing = times.stopTimeMs > 0
     ? `gets ${duration(times.stopTimeMs)} to stop`
     : group.maxPauseMs !== undefined && !isWindows
-    ? `pauses for up to ${duration(group.maxPauseMs)}`
+    ? `is paused for up to ${duration(group.maxPauseMs)}`
     : times.killsFirst
     ? "is killed"
     : "is stopped";

@@ -83,9 +83,9 @@ export function stopTimeWarnings(config: ClusterConfig, isWindows = Deno.build.o
     const machine = config.emergencyStop === "stop-service"
       ? ""
       : ", and reboot or shut down the server if the stop takes too long";
-    return `groups.${name}: ${namesOf(unpausable)} can't be paused, so after a loss of quorum Baton may kill the ` +
-      `service${machine}. Set the group's stopTime to the time that a graceful stop needs, for example ` +
-      "stopTime: 30s";
+    return `groups.${name}: ${namesOf(unpausable)} can't be paused (suspended until quorum returns), so after a ` +
+      `loss of quorum Baton may kill the service${machine}. Set the group's stopTime to the time that a graceful ` +
+      "stop needs, for example stopTime: 30s";
   });
 }
 
@@ -136,9 +136,9 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
     ? `after that it is paused for up to ${duration(group.maxPauseMs)}, and resumes if quorum returns (a systemd ` +
       "unit that runs a container or a kernel service can't be paused, and needs a stopTime)"
     : killsFirst
-    ? "after that it is killed immediately (a systemd unit that only starts a container uses the cluster-wide " +
-      "timing); set stopTime to let it stop gracefully"
-    : `setting stopTime would give its stop commands dedicated time during self-fencing${gain(config, times)}`;
+    ? "after that it is killed immediately (if one of its systemd units only starts a container, the " +
+      "cluster-wide lease and stop time apply instead); set stopTime to let it stop gracefully"
+    : `setting the group's stopTime would reserve time for a graceful stop during self-fencing${gain(config, times)}`;
   return `group ${group.name}: lease ${duration(leaseMs)}, self-fencing within ${duration(stopMs)}, failover ` +
     `possible after ${duration(detectionMs)}; the group tolerates a loss of quorum for ` +
     `${noMore(blipMs(times))}; ${stops}`;
@@ -151,15 +151,14 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   const wait = duration(groupTiming(config, group).detectionMs);
   if (group.mirrored) return `${head} waits ${wait}, because the group's data is mirrored`;
   if (!isReleasedBySwitch(clusterPart(config), group)) {
-    return `${head} waits ${wait}; this wait can be skipped only with a witness or a third server, ` +
-      "and only if the fence does not have `wait: always`";
+    return `${head} waits ${wait}; to take over as soon as the group is down, it would need a witness or a third ` +
+      "server, and `wait: always` must not be set in the fence section";
   }
   const cloud = having(group.resources, ({ needsAgent }) => needsAgent)[0] ??
     group.resources.find(({ plugin }) => isDropIn(plugin));
   if (cloud) {
-    return `${head} waits ${wait}, because the dead man's switch can't ${
-      isDropIn(cloud.plugin) ? "verify the stop of" : "deactivate"
-    } ${cloud.name}`;
+    return `${head} waits ${wait}, because the dead man's switch (the process that stops the group in that case) ` +
+      `can't ${isDropIn(cloud.plugin) ? "verify the stop of" : "deactivate"} the resource ${cloud.name}`;
   }
   const programs = namesOf(
     having(group.resources, (one) => (one.programs || one.fencedBy === "processes") && !one.probed),
@@ -168,7 +167,7 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   const seen = programs && `the processes of ${programs} stay in their cgroup (no container, no su), and `;
   const said = checked && `the monitor action of ${checked} reports "not running", and `;
   return `${head} takes over as soon as the group is down, provided that ${seen}${said}the group uses no drop-in ` +
-    `plugin; otherwise after ${wait}`;
+    `plugin; otherwise it takes over after ${wait}`;
 }
 
 function gain(config: ClusterConfig, now: Timing): string {

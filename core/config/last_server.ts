@@ -14,38 +14,39 @@ const KEYS = {
   monitor: {
     ...CHOICE,
     default: "act",
-    description: "whether the last available server takes (act) or only reports (keep) the final action of a " +
-      "failed monitor",
+    description: "what to do with a failed monitor's final action (such as a reboot) if no other server could run " +
+      "the groups. act: carry it out; keep: only report it",
   },
   activation: {
     ...CHOICE,
     default: "act",
     description:
-      "whether the last available server takes (act) or only reports (keep) the final action after a resource " +
-      "fails to start",
+      "what to do with the final action (such as a reboot) after a failed resource start if no other server " +
+      "could run the groups. act: carry it out; keep: only report it",
   },
   deactivation: {
     ...CHOICE,
     default: "act",
     description:
-      "whether the last available server takes (act) or only reports (keep) the final action after a resource " +
-      "fails to stop",
+      "what to do with the final action (such as a reboot) after a failed resource stop if no other server " +
+      "could run the groups. act: carry it out; keep: only report it",
   },
 } as const satisfies ShapeKeys;
 
 const SECTION: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a separate lastServer setting for each cause of a final action",
+  description: "separate lastServer settings (act or keep) for a failed monitor, a failed start and a failed stop",
   keys: KEYS,
 };
 
 export const LAST_SERVER_SHAPE = {
   form: "word-or-section",
-  description: "whether final actions are taken on the last server that could run the groups. act (default): take " +
-    "them, but reboot instead of shutting down; keep: only report them",
+  description: "what to do with a final action (the last step of a recovery, such as a reboot) if no other server " +
+    "could run the groups. act (default): carry it out, but reboot instead of shutting down; keep: only report it",
   word: {
     ...CHOICE,
-    description: "whether the last available server takes (act) or only reports (keep) final actions",
+    description: "what to do with a final action (such as a reboot) if no other server could run the groups. " +
+      "act: carry it out; keep: only report it",
   },
   section: SECTION,
 } as const satisfies WordOrSectionShape;

@@ -81,7 +81,8 @@ const KEYS = {
     type: "string",
     oneOf: ["always", "active"],
     description: "when the monitor runs. always: at all times, including on standbys; active: only where its " +
-      "recovery target is active. Default: the monitor type's default, or else always",
+      "recovery target (the group or resource that it protects) is running. Default: the monitor type's " +
+      "default, or else always",
   },
   servers: { type: "strings", single: true, description: "servers on which the monitor runs; default: all" },
 } as const satisfies ShapeKeys;

@@ -89,7 +89,8 @@ const SNS = section("publishes each notification to an Amazon SNS topic", {
   attributes: {
     type: "boolean",
     default: false,
-    description: "send the JSON payload to all subscribers, with message attributes that SNS filter policies can match",
+    description: "add message attributes that SNS filter policies can match; email and SMS subscribers then also " +
+      "receive JSON instead of plain text",
   },
 });
 

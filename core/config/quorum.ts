@@ -50,9 +50,9 @@ const VOTE: SectionShape<typeof KEYS> = {
 
 export const QUORUM_SHAPE = {
   form: "table",
-  description: "sources of one additional quorum vote, by name: either one witness, whose vote only one side of a " +
-    "network partition can get (a strong vote), or tie-breakers, whose vote every side that reaches them gets (a " +
-    "weak vote)",
+  description: "the witness or the tie-breakers, by name; either adds one quorum vote. In a network partition, only " +
+    "one side can get a witness's vote (a strong vote), but every side that reaches the tie-breakers gets their " +
+    "vote (a weak vote)",
   of: VOTE,
 } as const satisfies TableShape;
 

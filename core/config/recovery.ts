@@ -118,7 +118,7 @@ const KEYS = {
     min: 0,
     max: 99,
     description: "number of local restarts of the recovery target before a failover; default: up to 3 (0 for " +
-      "LocalServer), but none after a start whose check never passed",
+      "LocalServer), but no restart if the resource's check has not passed since the resource was started",
   },
   failovers: {
     type: "integer",
@@ -182,8 +182,8 @@ export function readRecovery(
       if (count > 0 && countAt !== undefined) {
         context.problems.add(
           countAt.place,
-          `is ${count}, but the target LocalServer can't be reactivated or failed over; set this key to 0, or set ` +
-            "`target` to a group or resource",
+          `is ${count}, but the recovery target is LocalServer (the server itself), which can't be restarted in ` +
+            "place or failed over; set this key to 0, or set `target` to a group or resource",
           FAULT_CODES.fileSense,
         );
       }

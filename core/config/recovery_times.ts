@@ -50,10 +50,12 @@ export function describeRecovery(monitor: MonitorConfig, groups: readonly GroupC
   const promptMs = recoveryBound({ ...monitor, timeoutMs: 0 }, 0).totalMs;
   const fullMs = recoveryBound(monitor, Infinity).totalMs;
   const bound = `monitor ${name}: a failed service fails over within ${noLess(totalMs)} (${parts.join(" + ")}), or ` +
-    `within ${noLess(promptMs)} if its checks fail immediately, plus the time of its stop and start commands`;
-  const longer = `monitor ${name}: a local restart may take ${RESTART_BUDGET.factor} * the usual start time, ` +
-    `and at least ${duration(RESTART_BUDGET.leastMs)}; if the service usually starts slowly, has no measured start ` +
-    "time yet or keeps making progress, the time until failover can grow to " +
+    `within ${noLess(promptMs)} if the checks fail without timing out; both times exclude the service's stop ` +
+    "and start commands";
+  const longer = `monitor ${name}: after a local restart, Baton waits ${RESTART_BUDGET.factor} * the service's usual ` +
+    `start time (at least ${duration(RESTART_BUDGET.leastMs)}) for the check to pass; if the service usually ` +
+    "starts slowly, has no measured start time yet or still shows startup activity, the time until failover can " +
+    "grow to " +
     noLess(fullMs);
   return fullMs > totalMs ? [bound, longer] : [bound];
 }

@@ -43,8 +43,8 @@ const ACTIVATION_KEYS = {
     type: "integer",
     min: 0,
     max: 99,
-    description: "number of failovers after failed starts, counted per server, before the final action is taken; " +
-      "default: unlimited",
+    description: "how many times each server fails the group over after a failed start before that server takes " +
+      "finalAction instead; default: unlimited",
   },
   finalAction: {
     type: "string",
@@ -79,7 +79,8 @@ const DEACTIVATION_KEYS = {
     oneOf: ["none", "stop-service", "shutdown", "reboot"],
     default: "shutdown",
     description: "what to do if the resource fails to stop (stop-service stops the Baton agent); if this key is not " +
-      "set and the resource has never been online, Baton only blocks its group from starting anywhere",
+      "set and the resource has never been online, Baton skips the default action and only prevents the group from " +
+      "starting on any server",
   },
   onTimeout: {
     type: "string",
@@ -192,7 +193,8 @@ export async function readResource(
   if (activationAt !== undefined && activation?.finalAction !== undefined && activation.failovers === undefined) {
     context.problems.add(
       activationAt.get("finalAction")?.place ?? activationAt.place,
-      "has no effect, because the number of failovers is unlimited; set activation.failovers",
+      "has no effect: the final action is taken only after the last allowed failover, and failovers are unlimited " +
+        "by default; set activation.failovers",
       FAULT_CODES.fileSense,
     );
   }
@@ -259,8 +261,8 @@ function checkDeactivationTime(
     const [server, { [name]: waitMs }] = late;
     context.problems.add(
       optionPlace(at, name, server),
-      `is ${duration(Number(waitMs))}, and stopping the resource takes another ${duration(restMs)} after that, but ` +
-        `the deactivation timeout is only ${duration(deactivateTimeoutMs)}; lower this value, or raise ` +
+      `is ${duration(Number(waitMs))}, and after this wait the resource needs another ${duration(restMs)} to stop, ` +
+        `but the deactivation timeout is only ${duration(deactivateTimeoutMs)}; lower this value, or raise ` +
         "deactivation: { timeout }",
       FAULT_CODES.fileTimes,
     );

@@ -44,8 +44,8 @@ export function describeStopLoad(config: ClusterConfig): string[] {
   if (load === undefined) return [];
   const haveMs = stopsMsOf(config, config.timing.stopMs);
   return [
-    `self-fencing load: ${said(load)} * ${duration(STOP_COMMAND_MS)} on a busy machine = ` +
-    `${duration(load.commands * STOP_COMMAND_MS)} of the available ${noMore(haveMs)} ` +
+    `self-fencing load: ${said(load)}; at ${duration(STOP_COMMAND_MS)} per command on a busy machine, stopping ` +
+    `takes ${duration(load.commands * STOP_COMMAND_MS)} of the available ${noMore(haveMs)} ` +
     `(enough for ${Math.floor(haveMs / STOP_COMMAND_MS)} commands)`,
   ];
 }
@@ -65,7 +65,7 @@ export function stopLoadWarnings(config: ClusterConfig): string[] {
     `timing: the stop time is too short for self-fencing: ${said(load)} must stop within ${noMore(haveMs)} after the ` +
     `lease expires, which leaves ${noMore(haveMs / load.commands)} per command, but a busy machine needs about ` +
     `${duration(STOP_COMMAND_MS)}. If a stop is late, Baton takes the emergencyStop action ` +
-    `(${config.emergencyStop}), and the next server inherits the same load; ${remedy}`,
+    `(${config.emergencyStop}), and the server that takes over would have the same problem; ${remedy}`,
   ];
 }
 

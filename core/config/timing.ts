@@ -34,7 +34,8 @@ const KEYS = {
     min: 100,
     max: MAX_DETECTION_MS,
     description:
-      "how long a server may keep running its groups after sending the latest heartbeat that a majority confirmed",
+      "how long a server may keep running its groups without renewed quorum, counted from when it sent the last " +
+      "heartbeat that a majority acknowledged",
   },
   pause: {
     type: "duration",
@@ -134,8 +135,8 @@ export function checkMirrorTiming(
   if (at === undefined || group === undefined || detectionMs >= MIN_MIRROR_DETECTION_MS) return;
   context.problems.add(
     at.place,
-    `the mirror disk of ${group.name} can't detect a lost server within ${duration(detectionMs)}; set a detection ` +
-      `time of at least ${duration(MIN_MIRROR_DETECTION_MS)}`,
+    `the mirror disk of ${group.name} needs more than ${duration(detectionMs)} to detect a failed peer; ` +
+      `set a detection time of at least ${duration(MIN_MIRROR_DETECTION_MS)}`,
     FAULT_CODES.fileTimes,
   );
 }

@@ -132,7 +132,7 @@ function remedy(timing: Timing): string {
   }
   const [least] = sound;
   if (least === undefined) {
-    return "no whole number of seconds is a valid timeout: raise the detection time or lower the lease";
+    return "no watchdog timeout in whole seconds fits these times: raise the detection time or lower the lease";
   }
   const most = sound.at(-1);
   return least === most ? `use a timeout of ${least} s` : `use a timeout of ${least} s to ${most} s`;

@@ -121,7 +121,8 @@ export class DropIns {
     const host = await this.#startFor(dropIn, cell);
     try {
       const { declaration } = await host.load({ type, kind: "any", file, baseDir: dirname(file) }, this.#within());
-      return proxyOf(type, declaration, () => Promise.reject(new Error(`${type} was loaded for inspection only`)));
+      const message = `the plugin ${type} can't be called: it was loaded only to read its description and options`;
+      return proxyOf(type, declaration, () => Promise.reject(new Error(message)));
     } finally {
       // Otherwise, inspecting a folder would leave as many processes as there are files.
       await host.close();
@@ -244,7 +245,9 @@ export class DropIns {
     this.#stop.signal.throwIfAborted();
     const [type = ""] = cell.types;
     const first = this.#types.get(type);
-    if (!first) throw new Error("can't start a process for drop-in plugins without any plugin");
+    if (!first) {
+      throw new Error("internal error: a process for drop-in plugins was requested, but no plugin is assigned to it");
+    }
     return await this.#startFor(first, cell);
   }
 

@@ -183,7 +183,8 @@ export class HostProcess {
         if (answer.t === "loaded") {
           const { declaration, files = [], failure } = answer;
           if (failure || !declaration) {
-            reject(errorOf(failure ?? { kind: "error", message: "the drop-in plugin returned no declaration" }, type));
+            const message = "the drop-in plugin's process did not report the plugin's kind and options";
+            reject(errorOf(failure ?? { kind: "error", message }, type));
           } else resolve({ declaration, files });
         } else if (answer.t === "done") {
           if (answer.failure) return reject(signal.aborted ? signal.reason : errorOf(answer.failure, type));
@@ -347,9 +348,10 @@ async function serve({ what, args }: Ask, context: PluginContext, signal: AbortS
 /** Refuses changes by monitors and tie-breakers: without a lease or the order for a fence, nothing would limit them. */
 function refuseWhoOnlyLooks(what: string, context: PluginContext): void {
   if ("reason" in context || "target" in context) return;
-  throw new Fault(FAULT_CODES.internal, `a drop-in plugin may not use ${what} here`, {
+  throw new Fault(FAULT_CODES.internal, `a drop-in plugin is not allowed to call ${what} from a read-only function`, {
     symptom: "not-allowed",
-    remedy: "only fences and a resource's activate and deactivate functions may make changes",
+    remedy: "only fence plugins, and the activate and deactivate functions of resource plugins, are allowed to " +
+      "change the system or AWS resources",
     uncertain: true,
   });
 }

@@ -164,7 +164,7 @@ export class PluginThread {
       const changed = this.#primordials.changed();
       if (changed !== undefined) {
         // Its neighbours must not be blamed for later errors.
-        this.#post({ t: "fell", reason: `it modified ${changed} while loading`, type });
+        this.#post({ t: "fell", reason: `it modified the shared object ${changed} while loading`, type });
         throw new Error(
           `${file} modifies ${changed}, which all drop-in plugins share; define your own helper functions instead`,
         );

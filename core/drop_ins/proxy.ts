@@ -149,7 +149,7 @@ function sentences(type: string, value: unknown): string[] {
 function companion(type: string, value: unknown): CompanionMonitor {
   const { type: monitor, options } = fields(value);
   if (typeof monitor !== "string") {
-    throw new TypeError(`the companion function of ${type} did not return a monitor type`);
+    throw new TypeError(`the companion function of ${type} must return the type of the resource's automatic monitor`);
   }
   return { type: monitor, options: fields(options) };
 }

@@ -137,7 +137,10 @@ function lineProblem(file: string, args: readonly string[]): InterpreterProblem 
   try {
     if (Deno.build.os === "windows") commandLine(file, args);
   } catch (error) {
-    return { said: (error as Error).message, remedy: "let the program read these values from a file" };
+    return {
+      said: (error as Error).message,
+      remedy: "put these arguments in a file that the program reads, instead of on its command line",
+    };
   }
 }
 

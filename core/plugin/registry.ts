@@ -113,9 +113,13 @@ export async function loadPlugin<Kind extends PluginKind>(
     }
     if (script !== undefined) {
       const instead = kind === "quorum" ? "a TypeScript plugin" : kind === "fence" ? "type: script" : "type: exec";
-      throw new PluginError(type, `${script} is a script, which can only be a monitor; for a ${kind} use ${instead}`, {
-        file: script,
-      });
+      throw new PluginError(
+        type,
+        `${script} is a script, and scripts can define only monitor types; for a ${kind} type, use ${instead}`,
+        {
+          file: script,
+        },
+      );
     }
   }
   if (builtIn !== undefined && (file === undefined || !yieldsToDropIn(kind, type))) {

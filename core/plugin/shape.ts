@@ -132,8 +132,8 @@ function optionsProblem(options: unknown): string | undefined {
       if (!sound) return `${at}.pattern must have \`test\` (a regular expression) and \`expected\` (its description)`;
     }
     if (spec.distinct !== undefined && typeof spec.distinct !== "boolean" && typeof spec.distinct !== "string") {
-      return `${at}.distinct is ${show(spec.distinct)}: it must be true, or the kind of thing that is unique to each ` +
-        'server, such as "network interface"';
+      return `${at}.distinct is ${show(spec.distinct)}: if each server needs its own value, set it to true, or to a ` +
+        'noun for the value, such as "network interface"';
     }
     if (spec.oneOf !== undefined && !Array.isArray(spec.oneOf)) return `${at}.oneOf must be a list of values`;
     for (const limit of ["min", "max", "deactivationRestMs"] as const) {
@@ -153,10 +153,12 @@ function claimsProblem(claims: unknown, options: unknown): string | undefined {
       return `${at} is ${show(claim)}: it must be an object with the keys \`what\`, \`options\` and \`within\``;
     }
     if (typeof claim.what !== "string" || claim.what === "") {
-      return `${at}.what is ${show(claim.what)}: it must be the kind of thing claimed, such as "IP address"`;
+      return `${at}.what is ${show(claim.what)}: it must name what the resource uses exclusively, such as "IP address"`;
     }
     if (!Array.isArray(claim.options) || claim.options.length === 0) {
-      return `${at}.options is ${show(claim.options)}: it must list the options that identify the claimed thing`;
+      return `${at}.options is ${
+        show(claim.options)
+      }: it must list the options that identify what the resource uses exclusively`;
     }
     const strange = claim.options.find((name) => typeof name !== "string" || !Object.hasOwn(options as object, name));
     if (strange !== undefined) {

@@ -59,7 +59,11 @@ export class Client {
     const reply = await this.#send(server, { name, asked }, signal);
     if (!reply.ok) throw new Declined(reply.error);
     const answered = question.answered.safeParse(reply.answer);
-    if (!answered.success) throw new Error(`the response to "${name}" has the format of another version of Baton`);
+    if (!answered.success) {
+      throw new Error(
+        `the response to the request "${name}" has an unexpected format: the servers run different versions of Baton`,
+      );
+    }
     return answered.data;
   }
 

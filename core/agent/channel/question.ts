@@ -54,7 +54,11 @@ export function handler<Asked, Answered>(
 ): Handler {
   const answer = async (asked: unknown, by: Asker) => {
     const parsed = question.asked.safeParse(asked);
-    if (!parsed.success) throw new Error(`the request "${question.name}" has the format of another version of Baton`);
+    if (!parsed.success) {
+      throw new Error(
+        `the request "${question.name}" has an unexpected format: the servers run different versions of Baton`,
+      );
+    }
     return await work(parsed.data, by);
   };
   return { name: question.name, answer };

@@ -492,9 +492,9 @@ export class GroupSwitch {
     if (stop.length > 0 && stopMs < MIN_COMMAND_MS && !timing.stopTimeMs && !timing.killsFirst) {
       throw new Fault(
         FAULT_CODES.internal,
-        `the dead man's switch of ${name} would have only ${measured(stopMs)} for each of ${stop.length} stop ` +
-          `commands (of the stop time of ${measured(timing.stopMs)}, the switch gets ${measured(wholeMs)}, ` +
-          `including ${measured(stopsMs)} for stop commands)`,
+        `the dead man's switch, which stops ${name} if the agent dies, would have only ${measured(stopMs)} ` +
+          `for each of ${stop.length} stop commands (self-fencing may take ${measured(timing.stopMs)}; ` +
+          `the switch gets ${measured(wholeMs)} of that, including ${measured(stopsMs)} for stop commands)`,
         {
           symptom: "safeguard-failed",
           remedy: `each stop command needs at least ${duration(MIN_COMMAND_MS)}: increase \`timing: { detection }\`, ` +

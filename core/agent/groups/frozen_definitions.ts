@@ -78,8 +78,8 @@ export class FrozenDefinitions {
         .then((text) => definitionSchema.parse(JSON.parse(text))).catch(() => undefined);
       if (noted?.digest === digest && isWrittenAlike(noted, now)) continue;
       throw new StateError(
-        `${group.name} is frozen and running on this server, but its resources in cluster.yaml have changed since ` +
-          "the freeze",
+        `${group.name} is running on this server with failover turned off by baton freeze, but its resources in ` +
+          "cluster.yaml have changed since the freeze",
         `restore the previous cluster.yaml, start the agent, run \`baton thaw ${group.name}\`, then make the change`,
       );
     }

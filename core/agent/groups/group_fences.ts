@@ -58,7 +58,7 @@ export class GroupFences {
   /** Returns why a service can't be paused; undefined if it can. */
   unpausable(resource: ResourceConfig): string | undefined {
     const fence = this.of(resource);
-    return fence ? fence.unpausable : "this system can't pause services";
+    return fence ? fence.unpausable : "Baton can't pause services on this operating system";
   }
 
   /** Returns why the resource is not fenced afterwards; undefined if it is. */
@@ -85,7 +85,7 @@ export class GroupFences {
 
   #remove(ip: string): string | undefined {
     const dropped = this.os.dropAddress?.(ip);
-    if (!dropped) return "this system does not support immediate removal of an address";
+    if (!dropped) return "Baton can't remove an IP address instantly on this operating system";
     // A second pause may begin before the first was resumed.
     if (dropped.nics.length > 0) this.#dropped.set(ip, dropped);
     return undefined;

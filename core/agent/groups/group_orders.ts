@@ -601,7 +601,7 @@ export class GroupOrders {
       // The next attempt must not fail because a stop that has succeeded finds nothing to stop.
       for (const resource of stopped) this.#down.add(resource);
       if (!isFenced) letGo();
-      const messages = left.map(({ resource, message = "no time was left for the stop" }) =>
+      const messages = left.map(({ resource, message = "self-fencing ran out of time before the stop completed" }) =>
         resource === undefined ? message : `${resource}: ${message}`
       );
       return { code: FAULT_CODES.internal, message: messages.join("; ") };
@@ -618,8 +618,10 @@ export class GroupOrders {
     // Somebody may have killed the switch during the pause.
     if (!this.#guard.hasFired) await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.arm(within));
     signal.throwIfAborted();
-    if (!(this.contexts.leaseLeftMs(name) > 0)) throw new Error("the group's lease has expired again");
-    if (!this.#guard.resume()) throw new Error("the dead man's switch has been triggered");
+    if (!(this.contexts.leaseLeftMs(name) > 0)) {
+      throw new Error("the group's lease expired again before the paused group could resume");
+    }
+    if (!this.#guard.resume()) throw new Error("the dead man's switch has already begun to stop the group");
     this.#letGo();
     this.extras.watchdog?.fenced(name, false);
     const announce = this.#fences.resume();

@@ -227,7 +227,11 @@ export class GroupStops {
   async #obstruction(signal: AbortSignal): Promise<string> {
     const { group, context, contexts: { os }, mark, switchHasFired, hasRecoveryScripts } = this.parts;
     const left = mark && hasRecoveryScripts() ? await bounded(signal, SEARCH_MS, (own) => os.marked(mark, own), 0) : [];
-    if (left.length > 0) return `a recovery script has processes outside the group's services: ${named(left)}`;
+    if (left.length > 0) {
+      return `processes started by a recovery script run outside the group's services and can't be paused: ${
+        named(left)
+      }`;
+    }
     for (; !switchHasFired(); await pause(CHECK_EVERY_MS, signal)) {
       for (const resource of group().resources.filter(({ plugin }) => plugin.obstruction)) {
         const ask = (own: AbortSignal) => resource.plugin.obstruction!(context(resource, own));
@@ -235,7 +239,7 @@ export class GroupStops {
         if (why !== undefined) return `${resource.name}: ${why}`;
       }
     }
-    return "the dead man's switch has been triggered";
+    return "the dead man's switch has already begun to stop the group";
   }
 
   #resource(name: string): ResourceConfig {

@@ -69,8 +69,9 @@ class RepairingCheck {
     return {
       ...defined({ code: latest.code, symptom: latest.symptom }),
       status: "warning",
-      message: `${this.target.resource} was repaired ${this.#repairs.length} times within an hour: use CloudTrail to ` +
-        `find what keeps changing it (if it is Terraform, set ignore_changes). Latest error: ${latest.message}`,
+      message: `Baton had to restore the AWS settings of ${this.target.resource} ${this.#repairs.length} times ` +
+        "within an hour: use CloudTrail to find what keeps changing them " +
+        `(if it is Terraform, set ignore_changes). Latest error: ${latest.message}`,
     };
   }
 

@@ -106,8 +106,8 @@ export class Beacons {
     const { me } = this.settings;
     if (sign.kind === "knock") return this.settings.invite?.(origin.host);
     if (sign.kind === "name") {
-      const message = `the other server's cluster.yaml does not list ${me} at ${sign.at}, the address that ${me} ` +
-        `sends from: either two machines use the name ${me}, or the two configurations differ`;
+      const message = `${me} sends from ${sign.at}, but cluster.yaml on ${sign.from} lists a different address for ` +
+        `${me}: either two machines use the name ${me}, or the two configurations differ`;
       this.#reportUnclear(sign.from, "name", message, { echo: momentOf(sign.echo) });
       return;
     }
@@ -172,7 +172,7 @@ export class Beacons {
     // If only the port differs, a relay between the two may have translated it.
     if (known.some(({ host }) => host === origin.host) && !this.#settled.has(from)) return false;
     const at = place(origin);
-    const message = `a second server is using the name ${from}, from ${at}; cluster.yaml lists ${from} at ` +
+    const message = `a second machine, at ${at}, claims to be ${from}; cluster.yaml lists ${from} at ` +
       this.#places(known);
     if (this.#reportUnclear(from, "name", message)) {
       this.settings.reply(from, origin, this.#pack(from, { kind: "name", echo: momentOf(moment), at }));

@@ -145,7 +145,12 @@ export class Interconnect {
       reply: (server, { host, port, path }, body) => {
         const [socket, to] = [this.#sockets[path], { transport: "udp", hostname: host, port } as const];
         if (!socket || this.#unsent >= MAX_UNSENT) return;
-        void this.#put(socket, this.#door.wrap(server, body), to, `liveness packet to a second server named ${server}`);
+        void this.#put(
+          socket,
+          this.#door.wrap(server, body),
+          to,
+          `reply to a second machine that claims to be ${server}`,
+        );
       },
     });
   }
@@ -299,7 +304,7 @@ export class Interconnect {
   /** Asks another server over the channel; see {@linkcode Channel.ask}. */
   readonly ask: Ask = (...question) =>
     this.settings.isolated?.()
-      ? Promise.reject(new Error("this server is isolated by a drill"))
+      ? Promise.reject(new Error("a failover drill has cut this server off from the cluster"))
       : this.#channel?.ask(...question) ?? Promise.reject(new Error("the interconnect is not open"));
 
   /** Keeps a connection to another server; see {@linkcode Channel.hold}. */

@@ -69,7 +69,7 @@ export class Seal {
 
   #sealed(message: Uint8Array): Int32Array {
     if (message.length > MAX_SEALED_BYTES) {
-      throw new RangeError(`${message.length} bytes do not fit into one hash block`);
+      throw new RangeError(`internal error: can't sign ${message.length} bytes; the limit is ${MAX_SEALED_BYTES}`);
     }
     const words = this.#words;
     words.fill(0, 0, 16);

@@ -174,8 +174,13 @@ export class FenceRunner {
     const { fence } = this;
     try {
       if (!fence) throw internal("baton-failed", "no fence is configured in cluster.yaml");
-      if (this.isolated()) throw internal("unreachable", "this server is, or was just, isolated by a drill");
-      if (this.noPower) throw internal("no-power", `${server} was not fenced, because of --no-power`);
+      if (this.isolated()) {
+        throw internal(
+          "unreachable",
+          "this server does not fence others during or just after a drill that cuts it off from the cluster",
+        );
+      }
+      if (this.noPower) throw internal("no-power", `${server} was not fenced, because this agent runs with --no-power`);
       if (!this.#states.some(({ target }) => target === server)) {
         throw internal("baton-failed", `${server} is not a peer of this server`);
       }

@@ -239,7 +239,7 @@ export class Watchdog {
       ? "the device has nowayout, so set the timeout when its driver is loaded (softdog: soft_margin=SECONDS)"
       : "set the timeout manually (wdctl -s SECONDS), or use another device";
     throw new WatchdogError(
-      `watchdog: the timeout of ${device} is ${duration(timeoutMs)}, not ${
+      `watchdog: the timeout of ${device} is ${duration(timeoutMs)} instead of the configured ${
         duration(writtenMs)
       }, and ${problem}; ${remedy}`,
     );

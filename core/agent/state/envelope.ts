@@ -96,7 +96,7 @@ export function stateIn(text: string, path: string, owner: Owner): Found | Unusa
     throw otherVersion(
       path,
       envelope,
-      `its format is ${format}, and this version only reads formats up to ${NEWEST_VERSION}`,
+      `the file has format version ${format}, but this Baton release reads only versions up to ${NEWEST_VERSION}`,
     );
   }
   const preview = previewState(envelope);

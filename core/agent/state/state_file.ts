@@ -354,7 +354,7 @@ export function elsewhere(then: MachineFacts, here: MachineFacts): string | unde
   }
   const known = Object.keys(then).length > 0;
   if (known && !kind && (before.length === 0 || now.length === 0)) {
-    return "may have been written on another machine (the machine identifiers that it records can't be read here)";
+    return "may have been written on another machine (this machine's identifiers can't be read for comparison)";
   }
   return undefined;
 }

@@ -166,7 +166,9 @@ export class WitnessRunner {
     const key = `${this.cluster}/${command.group}`;
     // This also holds for a command that still waits when the agent stops: nobody would own a write after that.
     if (signal.aborted) return { kind: "unreached", message: "the agent is stopping" };
-    if (this.isolated()) return { kind: "unreached", message: "this server is isolated by a drill" };
+    if (this.isolated()) {
+      return { kind: "unreached", message: "a failover drill has cut this server off from the cluster" };
+    }
     try {
       return await bounded(
         signal,
@@ -191,7 +193,9 @@ export class WitnessRunner {
     }
     const { version, text } = (found ?? {}) as Record<string, unknown>;
     if (!isVersion(version) || typeof text !== "string") {
-      throw new TypeError(`the ${type} witness did not return a version and text for ${key}`);
+      throw new TypeError(
+        `the witness plugin ${type} did not return the fields version and text when reading the record ${key}`,
+      );
     }
     const read = readRecord(text);
     if ("record" in read) {
@@ -223,7 +227,9 @@ export class WitnessRunner {
     );
     if (written === "conflict") return { kind: "conflict" };
     const { version } = (written ?? {}) as Record<string, unknown>;
-    if (!isVersion(version)) throw new TypeError(`the ${type} witness returned no version after writing ${key}`);
+    if (!isVersion(version)) {
+      throw new TypeError(`the witness plugin ${type} did not return the new version after writing the record ${key}`);
+    }
     this.isWriteDenied = false;
     return { kind: "written", version };
   }

@@ -103,7 +103,7 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
       );
       await stays(subject);
     }),
-    one("ready() returns normal twice; neither ready() nor prepare() stops the target server", [], async (subject) => {
+    one("ready() returns normal on repeated calls; ready() and prepare() stop no server", [], async (subject) => {
       await plugin.prepare?.(contextOf(subject));
       for (let round = 0; round < 2; round++) {
         const verdict = await plugin.ready(contextOf(subject));

@@ -88,7 +88,7 @@ export function resourceCases(plugin: ResourcePlugin<any>): ConformanceCase<Reso
       const { threw } = await endsPromptly(100, (signal) => tool.activate(signal));
       assert.ok(threw, "activate must throw when it is aborted");
     }, ["hang"]),
-    one("deactivate succeeds without a network, unless an operator asked for the stop", async (subject, tool) => {
+    one("deactivate succeeds with the network down, except in an operator's stop", async (subject, tool) => {
       await tool.activate();
       subject.cutNetwork?.();
       for (const reason of ["emergency-stop", "failover", "sweep", "move", "recover"] as const) {
