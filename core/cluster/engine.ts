@@ -244,7 +244,7 @@ export class Engine {
     const anew = [...more, ...rebuilt(this.#file.spec, file)];
     const isUp = groups.some(({ name, active }) => active && anew.includes(name));
     if (isUp || !file.servers.includes(local.me) || !adoptable(this.#file.spec, file)) {
-      throw new Error("an engine that runs can't take this file up");
+      throw new Error("the running agent can't apply this configuration without a restart");
     }
     const isBack = ({ name, spec }: GroupRun) => spec.removed && file.groups.some((group) => group.name === name);
     const again = groups.filter((run) => anew.includes(run.name) || isBack(run));

@@ -22,13 +22,13 @@ export const CLUSTER_KEYS = {
     min: 0,
     max: 99,
     default: 3,
-    description: "maximum number of times per hour that final actions may shut down or reboot a server; " +
-      "further ones are only logged. 0: no limit",
+    description: "maximum number of times per hour that a finalAction may shut down or reboot a server; " +
+      "further shutdowns and reboots are only logged. 0: no limit",
   },
   survivor: {
     type: "string",
-    description: "with tie-breakers: the server on which a group restarts after a split brain; default: " +
-      "the group stays down until an operator starts it",
+    description: "for clusters with a tie-breaker: the server on which a group restarts after a split brain; " +
+      "default: the group stays down until an operator starts it",
   },
 } as const;
 
@@ -56,8 +56,9 @@ export const GROUP_KEYS = {
     type: "string",
     oneOf: ["stable", "priority", "last"],
     default: "stable",
-    description: "how a failover chooses the server. stable: fewest errors, then the order of servers; priority: the " +
-      "order alone; last: the server that ran the group last, or like stable if that server has errors",
+    description: "how a failover chooses the server. stable: the one with the fewest errors, then the first in the " +
+      "servers list; priority: the first in that list; last: the one that ran the group last, or like stable if " +
+      "that server has errors",
   },
 } as const;
 
@@ -67,8 +68,8 @@ export const RECOVERY_KEYS = {
     type: "string",
     oneOf: ["stable", "priority"],
     default: "stable",
-    description: "how a failover chooses the server. stable: fewest errors, then the order of servers; priority: the " +
-      "order alone",
+    description: "how a failover chooses the server. stable: the one with the fewest errors, then the first in the " +
+      "servers list; priority: the first in that list",
   },
   finalAction: {
     type: "string",
@@ -96,8 +97,8 @@ export const FENCE_KEYS = {
     type: "string",
     oneOf: ["auto", "always"],
     default: "auto",
-    description: "when a failover waits until fencing confirms that the unreachable server is off. auto: " +
-      "only if the votes alone can't rule out a split brain; always: on every such failover",
+    description: "whether a failover must wait for fencing to confirm that the unreachable server is off. auto: " +
+      "only if quorum alone can't rule out a split brain; always: on every such failover",
   },
 } as const;
 
@@ -118,8 +119,8 @@ export const HEALTHY_KEYS = {
     type: "string",
     oneOf: ["none", "any"],
     default: "none",
-    description: "what to do if these monitors are in error on every server. none: the group stays down; any: " +
-      "ignore the monitors",
+    description: "what to do if the monitors that a server must pass to run the group are in error on every server. " +
+      "none: the group stays down; any: ignore the monitors",
   },
 } as const;
 

@@ -93,7 +93,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const voteTransfer = new VoteTransfer(state.voteTransfer, local, peers, voter, detectionPromise, waits, disk);
   const groups = state.groups.map((group) => {
     const file = spec.groups.find(({ name }) => name === group.name);
-    if (!file) throw new Error(`the file has no group ${group.name}`);
+    if (!file) throw new Error(`the configuration has no group ${group.name}`);
     return new GroupRun(file, group, local, voter, waits);
   });
   const resumeCheck = new ResumeCheck(state.resume, local, peers, groups);

@@ -39,6 +39,6 @@ export function reachableHost(host: string): string {
 
 /** Returns the warning for such an address. */
 export function openStatusWarning(address: string): string {
-  return `status: other machines can read the status at ${address} without a token or encryption, and their ` +
-    "operations are refused; set status to 127.0.0.1:7711, and configure https with a certificate for remote access";
+  return `status: other machines can read the status at ${address} without a token or encryption, but can't ` +
+    "change anything; set the key status to 127.0.0.1:7711, and configure https with a certificate for remote access";
 }

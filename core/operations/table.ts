@@ -34,8 +34,9 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       to: server("the server to move the group to"),
       force: {
         kind: "flag",
-        about: "true to move even if the group's last start or the preflight failed on that server; default false",
-        help: "move even if the group's last start or the preflight\nfailed on SERVER",
+        about:
+          "true to move even if the group's last start or the preflight check failed on that server; default false",
+        help: "move even if the group's last start or the preflight\ncheck failed on SERVER",
       },
     },
     dryRun: true,
@@ -210,7 +211,7 @@ baton confirm-stopped SERVER --yes`,
 servers, so that they are immediately eligible to run it again. The group's
 monitors start over at their first recovery step. The command itself does not
 start, stop or move the group.`,
-      accepted: ({ group }) => `clearing the errors, cool-downs and recovery progress of ${group} on all servers`,
+      accepted: ({ group }) => `clearing the errors, retry delays and recovery progress of ${group} on all servers`,
     },
     buttons: {
       group: ({ name, frozen }) =>
@@ -221,15 +222,15 @@ start, stop or move the group.`,
     },
     journal: {
       "operator-resets": ({ group, by }) =>
-        `${by} reset ${group}: its recorded errors, cool-downs and recovery progress are cleared.`,
+        `${by} reset ${group}: its recorded errors, retry delays and recovery progress are cleared.`,
     },
   }),
 
   "discard": operation({
     id: "discardData",
     summary: "discard the writes that exist only on one server's replica",
-    description: "For mirrored data, when no server may run the group because another server may have newer data. " +
-      "The server that handles this request is then allowed one start of the group with its own replica.",
+    description: "Use this when a group with mirrored data can't start because the specified server might have " +
+      "newer data. The server that handles this request is then allowed to start the group once, from its own replica.",
     fields: { group, server: server("the server whose writes are discarded") },
     dryRun: false,
     request: ({ group, server }, by) => ({ op: "discard", group, server, by }),
@@ -414,16 +415,16 @@ It appears in the journal and in \`baton status\` on that server.`,
 at the machine. Unreachable is not enough: Baton trusts your confirmation, and
 if the server is still running, its groups become active on two servers at once.
 
-The following wait for this confirmation; \`baton status\` shows which applies:
+Baton waits for this confirmation in these cases (see \`baton status\`):
   - a failover, if fencing cannot determine whether the server is off
   - a failover of a group that is frozen on the server
-  - with a tie-breaker, a failover while unreadable packets still arrive under
-    the server's name
-  - with a tie-breaker, a failover to a server that has lost its saved state and
-    has not been in contact with all other servers since
-  - a replacement machine that has the server's name
-  - a group whose record the witness has lost; in this case, run the command on
-    a server that has the latest cluster.yaml`,
+  - with a tie-breaker, a failover while unreadable packets still arrive that
+    claim to come from the server
+  - with a tie-breaker, a failover to a standby that has lost its saved state
+    and has not been in contact with all other servers since
+  - before a replacement machine can join under the server's name
+  - before a group can start after the witness has lost the group's record; in
+    this case, run the command on a server that has the latest cluster.yaml`,
       consent: {
         help: "confirm that you have verified that the server is off",
         refusal: ({ server }) =>
@@ -446,11 +447,11 @@ The following wait for this confirmation; \`baton status\` shows which applies:
     dryRun: false,
     request: ({ group }, by) => ({ op: "unblock", group, by }),
     command: {
-      help: `A group is blocked when a resource that has never been online fails to stop.
-Baton retries the stop, and unblocks the group when the stop succeeds. If the
-stop cannot succeed, verify that no part of the group is running on that server,
-and confirm that with this command. The group then starts again, unless you have
-stopped it.`,
+      help: `A group is blocked from starting anywhere when a resource that has never started
+successfully also fails to stop on a server. Baton retries the stop, and
+unblocks the group when the stop succeeds. If the stop cannot succeed, verify
+that no part of the group is running on that server, and confirm that with this
+command. The group then starts again, unless you have stopped it.`,
       consent: {
         help: "confirm that you have verified that no part of the group\nis running on that server",
         refusal: ({ group }) =>

@@ -7,7 +7,7 @@ import { list, type Wording } from "./words.ts";
 /** The clauses. */
 export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
   "blocked": ({ group, server }) =>
-    `${group} is blocked on ${server}, where a resource that has never been online failed to stop`,
+    `${group} is blocked on ${server}, where a resource that has never started successfully also failed to stop`,
   "unblocked": () => "the group is no longer blocked by a failed stop",
   "is-blocked": ({ group, server }) =>
     `${group} is blocked on ${server}, because a resource failed to stop there. Run baton status for the next steps.`,
@@ -24,11 +24,13 @@ export function failedStopSentences(
   return {
     "blocked": ({ group, me, why }) =>
       `${group} is blocked on ${me}: ${clause(why)}. ` +
-      "The machine is not shut down or rebooted, because the resource has never been online.",
+      "The machine is not shut down or rebooted, because the resource has never started successfully, " +
+      "which suggests a configuration mistake.",
     "unblocked": ({ group }) => `${group} is no longer blocked.`,
     "stop-killed": ({ resource, afterMs }) => `${resource} did not stop within ${measured(afterMs)}, and was killed.`,
     "evacuating": ({ groups, action, withinMs }) =>
-      `The ${action} waits up to ${measured(withinMs)} for a graceful stop of ${list(groups)}.`,
+      `Before the ${action} of this server, Baton waits up to ${measured(withinMs)} for a graceful stop of ` +
+      `${list(groups)}.`,
     "power-action": ({ me, action, at, why }) => `The agent ordered a ${action} of ${me} at ${at}: ${clause(why)}.`,
     "switch-power-action": ({ me, action, at, group, failed }) =>
       `The dead man's switch ordered a ${action} of ${me} at ${at}: the agent was dead or hung, and ${group} did not ` +

@@ -20,9 +20,9 @@ import { list, worded, type Wording } from "./words.ts";
 
 const DOWN: Readonly<Record<DownWhy, string>> = {
   removed: "a group must be stopped before it is removed",
-  timing: "while a server runs Baton 0.1.0, the timing can change only when no group is active: " +
-    "the leases of one configuration are not safe with the detection time of the other",
-  "no-witness": "a server that still counts the removed witness could reach quorum by itself",
+  timing: "while a server runs Baton 0.1.0, the timing settings can change only when no group is active, " +
+    "because a mix of old and new settings could cause a split brain",
+  "no-witness": "a server that still counts the vote of the removed witness could reach quorum by itself",
   regrouped: "the change may move a resource from one group to another",
   witness: "with two witnesses at the same time, each could vote for a different server",
 };
@@ -52,7 +52,8 @@ const WAITS: Wording<FileWaits> = {
     `the agent is first moving ${list(groups.map(({ group, to }) => `${group} to ${to}`))}; ` +
     "if a group does not move, move it manually or apply a different configuration",
   "stops": ({ groups }) => `the agent is stopping ${list(groups)} for a restart with the new configuration`,
-  "stop-elsewhere": ({ groups }) => `the set of votes changes, so the agent is waiting for ${list(groups)} to stop`,
+  "stop-elsewhere": ({ groups }) =>
+    `the new configuration changes the voters, so the agent is waiting for ${list(groups)} to stop`,
   "leaver-carries": ({ server }) => `a group is still running on ${server}, which the new configuration removes`,
   "newcomers": ({ servers }) =>
     `with the new configuration, the running groups need the vote of ${list(servers)}: start Baton there`,
@@ -67,11 +68,11 @@ const WAITS: Wording<FileWaits> = {
       message !== undefined
         ? `because the change was refused: ${message}`
         : servers.length > 0
-        ? `until ${list(servers)} ${servers.length === 1 ? "starts" : "start"} with the same file`
+        ? `until ${list(servers)} ${servers.length === 1 ? "starts" : "start"} with the same edited file`
         : "until all servers have committed the change"
     }`,
   "drop-ins-unusable": ({ message }) =>
-    `a drop-in plugin can't be used, so the agent keeps the plugin's committed version: ${message}`,
+    `a drop-in plugin can't be used, so the agent keeps the last applied version of the plugin: ${message}`,
   "failed": ({ message }) => message,
   "rejected": ({ failure, rollback }) =>
     `the agent can't start here with the new configuration (${startFailureText(failure)}); ` +
@@ -99,7 +100,7 @@ function rollbackText(rollback: Rollback): string {
     case "begun":
       return "all servers are rolling back to the previous configuration";
     case "not-twice":
-      return "the agent is running the previous configuration; apply one with which all servers can start";
+      return "the agent is running the previous configuration; apply a configuration with which all servers can start";
     case "unheard":
       return `all servers will roll back to the previous configuration once ${rollback.server} is reachable`;
     case "no-majority":
@@ -137,24 +138,25 @@ const OBSTACLES: Wording<FileObstacles> = {
   "not-seen-down": ({ groups }) =>
     `${list(groups)} may still be running on a server that uses the previous configuration: ` +
     `wait until \`baton status\` no longer reports this`,
-  "still-retimes": ({ servers }) => `the previous timing change is still waiting for ${list(servers)}`,
+  "still-retimes": ({ servers }) =>
+    `the previous change of the timing settings has not taken effect on ${list(servers)} yet`,
   "out-of-reach": ({ server }) =>
-    `servers that still have the old configuration could not reach ${server}: keep one of its current ` +
-    "addresses alongside the new one, and remove it in a later change; for a new machine, " +
-    `add --without ${server}`,
+    `servers that still have the old configuration would be unable to reach ${server} at its new address: keep ` +
+    "one of its current addresses alongside the new one, and remove the old address in a later change; " +
+    `if the new address is that of a replacement machine, add --without ${server}`,
   "needs-version": ({ version, old }) =>
     `this change is safe only at cluster version ${version}: ` +
     (old.length === 0 ? "" : `upgrade ${list(old)} to a release later than 0.1.0, then `) +
     "run `baton raise-version`, after which you can't downgrade",
   "no-valid-copy": ({ group }) =>
-    `no server has a valid replica of the data of ${group}, so the groups that get its resources in this ` +
-    `change could not start: first recover its mirror, as \`baton status\` describes`,
+    `this change moves resources from ${group} to other groups, which would be unable to start because no server ` +
+    `has a valid replica of the data of ${group}: first recover that mirror, as \`baton status\` describes`,
   "machine-unknown": ({ server }) =>
     `the machine at the old address of ${server} may still be running, and the cluster can't distinguish it ` +
-    `from a new one. Start Baton there and run \`baton raise-version\`, ` +
+    `from its replacement. Start Baton on the old machine and run \`baton raise-version\`, ` +
     `or add --gone ${server} if that machine will never return`,
   "witness-needed": () =>
-    "the witness is unreachable, and it must record the new configuration for the servers skipped with --without",
+    "the witness is unreachable, but is needed to tell the servers skipped with --without about the change",
   "may-return": ({ server }) =>
     `without a witness, ${server} could return with the old configuration and cause a split brain: ` +
     untilHeard([server]),
@@ -176,11 +178,11 @@ const OBSTACLES: Wording<FileObstacles> = {
     return `${what} (${where}): allow this with --allow-restart`;
   },
   "returns-with-old-file": ({ absent, why }) =>
-    `${why === "timing" ? "all servers must change their timing together" : downText(why)}, ` +
+    `${why === "timing" ? "all servers must change their timing settings together" : downText(why)}, ` +
     `and ${list(absent)} would return with the old configuration: ${startFirst(absent)}`,
   "no-votes-yet": ({ added, absent, inSight, needed, total }) =>
-    `${list(added)} can't vote without first being in contact with ${list(absent)}. Quorum requires ` +
-    `${needed} of ${total} votes and only ${inSight} are reachable, so every group would stop: ` +
+    `${list(added)} would be new to the cluster, and can't vote before a first contact with ${list(absent)}. ` +
+    `Quorum requires ${needed} of ${total} votes and only ${inSight} are reachable, so every group would stop: ` +
     startFirst(absent),
 };
 

@@ -32,6 +32,7 @@ export function obstacleRemedy({ kind, group, name }: Obstacle, server: string):
     case "write":
       return `check the space, quota and permissions of the witness, then run on ${server}: baton check --here`;
     case "write-untested":
-      return `allow each server to read and write the witness key CLUSTER/.probe-SERVER; on AWS, see baton iam-policy`;
+      return `allow each server to read and write its test record CLUSTER/.probe-SERVER in the witness store; ` +
+        "on AWS, see baton iam-policy";
   }
 }

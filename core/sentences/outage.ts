@@ -69,9 +69,11 @@ function outageText({ began, outageMs, from, without }: Titled): string {
   const lasted = `Clients were without it for`;
   if (laterMs === null || laterMs >= outageMs) return `${lasted} at most ${exactly(outageMs)}.`;
   const least = laterMs === 0 ? "" : `${exactly(outageMs - laterMs)} to `;
-  const less = how === "silent" ? `, or less if ${from.server} kept serving while cut off` : "";
+  const less = how === "silent" ? `, or less if ${from.server} kept serving while cut off from the cluster` : "";
   const more = cutOffMs === 0
     ? ""
-    : `, or for up to ${exactly(outageMs + cutOffMs)} if they could not reach ${from.server} either`;
+    : `, or for up to ${
+      exactly(outageMs + cutOffMs)
+    } if ${from.server} was cut off from them as well as from the cluster`;
   return `${lasted} ${least}${exactly(outageMs)}${less}${more}.`;
 }

@@ -18,7 +18,7 @@ export const PAUSE_CLAUSES: Wording<PauseWhys> = {
       quoted(failure)
     }`,
   "may-resume": ({ server, leftMs }) =>
-    `${server} may have paused the group, and has ${measured(leftMs)} left to resume it`,
+    `${server} might only have paused the group, and has ${measured(leftMs)} left to resume it`,
 };
 
 /** Returns the sentences of the journal. */

@@ -41,8 +41,8 @@ const DROP_IN_SENTENCES: Wording<Pick<Happenings, Kinds>> = {
   "drop-in-killed": ({ dropIn, message }) =>
     sentence(`The process of the drop-in plugin ${dropIn} was killed: ${message}`),
   "drop-ins-killed": ({ count, suspects, message }) =>
-    `The process shared by ${count} drop-in plugins was killed: ${message}. The cause is one of ${few(suspects)}, ` +
-    "so these now run in separate processes.",
+    `The process shared by ${count} drop-in plugins was killed: ${message}. One of the plugins ` +
+    `${few(suspects)} is the cause, so each of them now runs in its own process.`,
   "drop-in-apart": ({ dropIn, message }) =>
     sentence(`The drop-in plugin ${dropIn} now runs in its own process: ${message}`),
   "drop-in-renewed": ({ dropIn }) => `The new version of the drop-in plugin ${dropIn} is in use now.`,
@@ -78,7 +78,9 @@ const DRILL_SENTENCES: Wording<DrillHappenings> = {
 
 function outageText({ probed, outageMs }: DrillResult): string {
   if (outageMs === null) {
-    return probed ? "the probe was still failing" : "the length of the outage is unknown";
+    return probed
+      ? "the probe of the service was still failing when the drill ended"
+      : "the length of the outage is unknown";
   }
   if (outageMs <= 0) return `${probed ? "the probe" : "clients"} saw no outage`;
   return probed ? `the probe failed for ${exactly(outageMs)}` : `clients were without it for ${exactly(outageMs)}`;
@@ -103,7 +105,7 @@ const TOKENS: Readonly<Record<Credentials, string>> = {
   operate: "the token `operate`",
   none: "no token",
   wrong: "an invalid token",
-  blocked: "a token that was not checked because the address is blocked",
+  blocked: "a token that was not checked because the client's address is blocked",
 };
 
 /** The sentences about requests to the API. */
@@ -133,9 +135,9 @@ const REFUSALS: Wording<Refusals> = {
   "not-sealed": () => "it was altered in transit, or is meant for another server",
   "no-peer": ({ peer }) => `${peer} is not listed in this server's cluster.yaml`,
   "no-peer-address": () => "its source address belongs to no server of the cluster",
-  "other-sender": ({ peer }) => `it comes from ${peer}, and names another server as its sender`,
+  "other-sender": ({ peer }) => `it names ${peer} as its sender, but does not come from that server`,
   "second-sender": ({ peer }) =>
-    `${peer} has a different address in cluster.yaml, so a second machine is using that name`,
+    `it does not come from the address that cluster.yaml lists for ${peer}, so a second machine is using that name`,
 };
 
 const SENTENCES: Wording<Happenings> = {
@@ -161,14 +163,14 @@ const SENTENCES: Wording<Happenings> = {
   "suspended": ({ forMs }) => `The machine was suspended for ${measured(forMs)}.`,
 
   // Votes.
-  "votes-same": ({ peer }) => `${peer} is configured with the same set of voters as this server again.`,
+  "votes-same": ({ peer }) => `${peer} and this server are configured with the same list of voters again.`,
   "votes-differ": ({ peer, surplus, missing, counted }) => {
     const differences = [
-      ...(surplus.length > 0 ? [`it also counts votes for ${list(surplus)}`] : []),
-      ...(missing.length > 0 ? [`it counts no vote for ${list(missing)}`] : []),
+      ...(surplus.length > 0 ? [`its list of voters additionally contains ${list(surplus)}`] : []),
+      ...(missing.length > 0 ? [`its list of voters lacks ${list(missing)}`] : []),
     ].join(", and ");
     return `${peer} has a different cluster.yaml: ${differences}.` +
-      (counted ? "" : " Its votes do not count here, because configurations may differ by only one vote.");
+      (counted ? "" : " This server ignores its votes, because the two lists must not differ by more than one voter.");
   },
   "peer-late": ({ me, peer, tookMs, detectionMs }) =>
     `${peer} responds slowly (${measured(tookMs)}), so ${me} takes over only after ${measured(detectionMs)} ` +
@@ -177,7 +179,7 @@ const SENTENCES: Wording<Happenings> = {
     `The votes of ${peer} count again: its detection time is now ${measured(detectionMs)}.`,
   "times-too-short": ({ me, peer, detectionMs, neededMs }) =>
     `${peer} has different timing in its cluster.yaml: its detection time is ${measured(detectionMs)}, ` +
-    `but ${me} requires at least ${measured(neededMs)}. The votes of ${peer} do not count here.`,
+    `but ${me} requires at least ${measured(neededMs)}. ${me} ignores the votes of ${peer}.`,
   "tie-breaker-reached": ({ name, again, message }) =>
     sentence(`The tie-breaker ${named(name)}is reachable${again ? " again" : ""}: ${message}`),
   "tie-breaker-lost": ({ name, failure }) =>
@@ -185,21 +187,22 @@ const SENTENCES: Wording<Happenings> = {
   "witness-reached": ({ again }) => `The witness is reachable${again ? " again" : ""}.`,
   "witness-lost": ({ failure }) => sentence(`The witness is unreachable: ${failureText(failure)}`),
   "disk-slow": ({ me, is, limitMs }) =>
-    `${me} ${predicate(is)} (limit ${measured(limitMs)}). Its votes are delayed by the same amount, ` +
+    `${me} ${predicate(is)} (limit ${measured(limitMs)}). Votes must be written to disk, and are delayed too, ` +
     "so groups are placed on other servers where possible.",
   "disk-well": ({ me, tookMs }) => `The disk of ${me} is healthy again: a write took ${measured(tookMs)}.`,
   "granted": ({ peer, group, epoch }) => `Granted ${peer} the vote to run ${group} (epoch ${epoch}).`,
   "refused": ({ peer, group, asked, why }) =>
     `Refused ${peer} the vote to run ${group} (epoch ${asked}): ${clause(why)}.`,
   "vote-given": ({ me, to }) =>
-    `${me} is transferring its vote to ${to}, because the remaining servers would otherwise lose quorum.`,
+    `${me} is transferring its vote to ${to} before it leaves, ` +
+    "because the remaining servers would otherwise lose quorum.",
   "vote-given-forgotten": ({ me, to }) =>
     `${me} has lost its record of transferring its vote to ${to}. It is requesting the vote back, ` +
     "and can't vote until then.",
   "vote-given-unconfirmed": ({ me, to }) => `${to} did not confirm that it holds the vote of ${me}.`,
   "vote-kept": ({ me, unheard }) =>
-    `${me} can't transfer its vote, although the other servers need it: it started with no saved votes, ` +
-    `and has had no contact with ${list(unheard)} since.`,
+    `${me} can't transfer its vote, although the other servers need it: it started with no record of its ` +
+    `earlier votes, and must first be in contact with ${list(unheard)}.`,
   "vote-held": ({ me, votes }) => `${me} now also votes on behalf of ${list(votes)}.`,
   "vote-not-taken": ({ me, peer, group }) =>
     `${me} can't accept the vote transfer from ${peer} yet: the two have voted for different servers to run ` +
@@ -222,7 +225,8 @@ const SENTENCES: Wording<Happenings> = {
     `The service of ${group} already runs on ${me}. Baton leaves it untouched until all servers have joined.`,
   "preexisting-adopted": ({ group, me }) => `${me} adopts the running service of ${group} without a restart.`,
   "preexisting-stopped": ({ group, me }) =>
-    `The service of ${group} is stopped on ${me}: it may run on only one server, and ${me} is not the chosen one.`,
+    `The service of ${group} is stopped on ${me}: it must run on only one server, ` +
+    "and Baton has chosen another server.",
   "sweep-failed": ({ group, failure, blocked }) =>
     blocked
       ? `Stopping ${group} still fails, and will be retried. ${quoted(failure)}`
@@ -234,7 +238,8 @@ const SENTENCES: Wording<Happenings> = {
     `${me} acquired ${group} (epoch ${epoch}): ${clause(why)}; votes: ${list(voters(votes))}, ` +
     `${votes.length} of ${total}.`,
   "epoch-raised": ({ me, group, epoch, peer }) =>
-    `${me} continues to run ${group} with the new epoch ${epoch}, because ${peer} has recorded a conflicting epoch.`,
+    `${me} keeps running ${group}, and raises its epoch (election term) to ${epoch}, ` +
+    `because ${peer} has recorded a conflicting epoch.`,
   "activated": ({ resource }) => `Started the resource ${resource}.`,
   "activation-failed": ({ resource, failure, next, tries }) =>
     `Failed to start the resource ${resource}. ${quoted(failure)}` +
@@ -279,7 +284,7 @@ const SENTENCES: Wording<Happenings> = {
   "handed-over": ({ group }) =>
     `${group} no longer runs anywhere under the previous configuration, so its resources may now start elsewhere.`,
   "retimed": ({ group, leaseMs, stopMs }) =>
-    `${group} now uses a lease of ${measured(leaseMs)} and a stop time of ${measured(stopMs)}.`,
+    `${group} now uses a lease of ${measured(leaseMs)}, and has ${measured(stopMs)} to stop if the lease expires.`,
   "not-retimed": ({ group, failure }) => `The new timing can't be applied to ${group} yet: ${failure.message}.`,
   "timing-changed": ({ generation }) => `All servers now use the timing of configuration generation ${generation}.`,
   "replacement-waits": ({ peer }) =>
@@ -356,8 +361,9 @@ const SENTENCES: Wording<Happenings> = {
     `Recovery for monitor ${monitor}: ${stepText(taken)}, moving ` +
     `${list(groups.map(({ group, to }) => `${group} to ${to}`))}.`,
   "recovery-loops": ({ monitor, times }) =>
-    `Recovery for monitor ${monitor} has started ${times} times within an hour. Each time the monitor passes ` +
-    "for a while, so the cause is never fixed and the final action is never reached.",
+    `Recovery for monitor ${monitor} has started ${times} times within an hour. Each time, the monitor passes ` +
+    "for a while and then fails again, so recovery starts over and never escalates to its final action. " +
+    "The cause is still not fixed.",
   "recovery-script-ended": ({ monitor, before }) => `Monitor ${monitor}: the ${scriptText(before)} succeeded.`,
   "recovery-script-failed": ({ monitor, before, failure }) =>
     `Monitor ${monitor}: the ${scriptText(before)} failed. ${quoted(failure)}`,
@@ -406,7 +412,9 @@ const SENTENCES: Wording<Happenings> = {
   "preflight-unready": ({ message }) => `Preflight: ${message}.`,
   "key-changed": ({ accepted, waiting }) => {
     const keys = accepted === 1 ? "one key is" : `${accepted} keys are`;
-    const more = `; ${list(waiting)} ${waiting.length === 1 ? "does" : "do"} not have the first key yet`;
+    const more = `; ${list(waiting)} ${
+      waiting.length === 1 ? "does" : "do"
+    } not have the new key (the first in the file) yet`;
     return `The cluster key file was changed: ${keys} accepted now${waiting.length === 0 ? "" : more}.`;
   },
   "key-unusable": ({ message }) => sentence(`The agent keeps using its previous cluster keys: ${message}`),
@@ -416,8 +424,8 @@ const SENTENCES: Wording<Happenings> = {
   ...COPY_SENTENCES,
   ...DROP_IN_SENTENCES,
   "state-folder-lost": ({ dir, message }) =>
-    `The state directory ${dir} is unusable: ${message}. The agent will exit when it can't persist its next ` +
-    "vote, and its groups will then stop here. Move them to another server, and repair the directory.",
+    `The state directory ${dir} is unusable: ${message}. The next time the agent has to save a vote to disk, it ` +
+    "will exit, and its groups will stop here. Move them to another server, and repair the directory.",
   "state-folder-back": ({ dir }) => `The state directory ${dir} is usable again.`,
   "history-waits": ({ problem }) =>
     `The history database can't be written: ${historyProblem(problem)}. The agent keeps running, ` +
@@ -497,7 +505,8 @@ const SENTENCES: Wording<Happenings> = {
     `Dropped packets to ${peer}: ${waiting} packets are already queued for sending${repeated(times)}.`,
   "packet-not-sent": ({ what, address, message, times }) =>
     `A ${what} at ${address} could not be sent: ${message}${repeated(times)}.`,
-  "more-trouble": ({ times }) => `Rejected further traffic on the interconnect for other reasons${repeated(times)}.`,
+  "more-trouble": ({ times }) =>
+    `Further interconnect errors occurred, of too many kinds to log separately${repeated(times)}.`,
 };
 
 /** Returns a line of the journal as a sentence. */

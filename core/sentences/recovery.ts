@@ -10,12 +10,16 @@ export const RECOVERY_SENTENCES: Wording<RecoveryHappenings> = {
     "To wait longer, set activation.timeout.",
   "service-kept": ({ monitor, because, failedOn, failure }) =>
     because === "refused"
-      ? `Monitor ${monitor} fails because of its own credentials or certificate trust, ` +
-        `so nothing is restarted or moved. ${quoted(failure)}`
+      ? `Monitor ${monitor} fails because its credentials are rejected or it does not trust the service's ` +
+        `certificate. The fault is in the check, so nothing is restarted or moved. ${quoted(failure)}`
       : `Monitor ${monitor} has failed on ${list(failedOn)}. The check itself may be broken, so the service stays ` +
         `up. ${quoted(failure)}`,
   "recovery-deferred": ({ monitor, because }) =>
     `Monitor ${monitor} fails while the service ${
-      { mirror: "waits for its mirror", starting: "reports that it is starting", overload: "is overloaded" }[because]
+      {
+        mirror: "is waiting for its mirrored disk",
+        starting: "reports that it is starting",
+        overload: "is overloaded",
+      }[because]
     }, so recovery is deferred.`,
 };

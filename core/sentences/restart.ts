@@ -5,8 +5,9 @@ import type { Wording } from "./words.ts";
 
 const OBSTACLES: Readonly<Record<RestartObstacle, string>> = {
   "earlier-release": "another server runs an earlier release; use baton restart to keep the groups running",
-  "unconfirmed": "no other server or witness confirmed in time that it will wait for the restart",
-  "watchdog": "the watchdog needs a running agent; use baton restart to keep the groups running",
+  "unconfirmed": "no other server or witness agreed in time to delay the failover during the restart",
+  "watchdog":
+    "the watchdog would reset the machine without a running agent; use baton restart to keep the groups running",
   "configuration": "the agent will restart with a different configuration",
 };
 

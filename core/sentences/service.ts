@@ -11,7 +11,8 @@ export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
     }.`,
   "service-answers": ({ group, monitor, again, kept }) =>
     kept
-      ? `${group} is considered to be serving again: monitor ${monitor} still fails, but its check may be broken.`
+      ? `${group} is considered to be serving again: monitor ${monitor} still fails, ` +
+        `but the fault may be in the check rather than in the service.`
       : again
       ? `${group} is serving again: monitor ${monitor} no longer fails.`
       : `${group} has started responding to the checks of monitor ${monitor}.`,

@@ -8,7 +8,7 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
     `The agent of ${peer} has died. Its dead man's switch has stopped ${group}, so another server may take over.`,
   "switch-fired": ({ group }) =>
     `Emergency stop (self-fencing) of ${group}: its dead man's switch fired although the agent is running. ` +
-    "Find out what delayed the switch.",
+    "Find out why the switch missed the agent's keepalive signals.",
   "switch-tied": ({ group, message }) =>
     `The dead man's switch of ${group} can't leave the agent's cgroup or job object (${message}). If all ` +
     "processes in it are killed at once (systemctl kill, out of memory), the switch dies with the agent, and " +
@@ -26,8 +26,8 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
     `${blindnessClause(resource, blindness)}.`,
   "lease-shortened": ({ group, resource, blindness }) =>
     `Baton can't kill ${group} instantly, so it shortens the group's lease to leave more time for stopping ` +
-    `it: ${blindnessClause(resource, blindness)}. Set stopTime on the group to get both the full lease and ` +
-    "the time to stop.",
+    `it: ${blindnessClause(resource, blindness)}. To keep the full lease and still allow enough time for the ` +
+    "stop, set stopTime on the group.",
   "members-awaited": ({ resource, processes }) =>
     `The stop of ${resource} has finished, and Baton is waiting for its processes to exit: ${processes}. ` +
     "If they are meant to keep running, set `leftovers: keep` on the resource.",
@@ -51,13 +51,15 @@ function blindnessClause(resource: string, blindness: Blindness): string {
     case "no-member":
       return `the start of ${resource} left no process that Baton can track`;
     case "client":
-      return `${resource} runs under another process manager, and Baton can track only its client ${blindness.process}`;
+      return `${resource} runs under another process manager, such as a container engine, ` +
+        `and Baton can track only that manager's client process ${blindness.process}`;
     case "escaped":
-      return `${blindness.process} runs outside the cgroup of ${resource}, so other processes may too`;
+      return `${blindness.process} runs outside the cgroup of ${resource}, ` +
+        "so other processes may have escaped tracking too";
     case "unpausable":
       return `${resource} can't be paused (${blindness.why})`;
     case "login":
-      return `processes of ${resource} may have moved into the login session ${blindness.login}; use setpriv, ` +
-        "which unlike su opens no session";
+      return `processes of ${resource} may have moved into the login session ${blindness.login}, where Baton ` +
+        "can't track them; to switch users, use setpriv, which unlike su opens no session";
   }
 }

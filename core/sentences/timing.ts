@@ -13,8 +13,9 @@ export function timingText(problem: TimingProblem): string {
       return `${problem.key} is ${problem.value}: it must be a number of milliseconds above 0`;
     case "two-carriers": {
       const { timing: { leaseMs, pauseMs, stopMs, detectionMs }, neededMs } = problem;
-      return `this timing allows a split brain: (lease ${duration(leaseMs)} + pause ${duration(pauseMs)} + stop ` +
-        `${about(stopMs)}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} for clock drift exceeds the detection time ` +
+      return `this timing allows a split brain: (lease ${duration(leaseMs)} + tolerated pause ` +
+        `${duration(pauseMs)} + stop time ${about(stopMs)}) ` +
+        `* ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} for clock drift exceeds the detection time ` +
         `${duration(detectionMs)}; a detection time of ${noLess(neededMs)} would be safe`;
     }
     case "lease-too-short": {

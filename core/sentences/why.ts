@@ -62,7 +62,9 @@ const CLAUSES: Wording<Whys> = {
     `the agent is checking whether all of ${group} is still running` +
     (thawed ? "; if that can't be determined, it will restart the group" : ""),
   "freeze-waits": ({ group, votes, needed, alone }) =>
-    `the freeze of ${group} must be recorded by ${needed} voters${alone ? ", and not all on one disk" : ""}; ` +
+    `the freeze of ${group} must be recorded by ${needed} voters${
+      alone ? ", including one on another machine" : ""
+    }; ` +
     `so far: ${votes.length === 0 ? "none" : `${votes.length} (${voters(votes).join(", ")})`}`,
   "thaw-waits": ({ group, missing = [], voteAt }) =>
     voteAt !== undefined
@@ -75,7 +77,7 @@ const CLAUSES: Wording<Whys> = {
   "file-changes": () => "its server is applying a new configuration",
   "not-whole": ({ resources }) => `${list(resources)} ${resources.length === 1 ? "is" : "are"} not up`,
   "unseen": ({ resource }) =>
-    `a restarted agent could not determine whether ${resource} is running; ` +
+    `after a restart, the agent would be unable to determine whether ${resource} is running; ` +
     `add a monitor with ${resource} as its target`,
   "needs-its-agent": ({ server }) =>
     `the agent on ${server} must keep running: its watchdog has nowayout set, ` +
@@ -98,10 +100,11 @@ const CLAUSES: Wording<Whys> = {
     `the epoch has reached its maximum (${epoch}), so the saved state must be corrupt: stop all agents, ` +
     "and remove the state directory on each server",
   "to-clear": () =>
-    "the server will not start the group, and only verifies that it no longer runs under a previous configuration",
+    "the server will not start the group, and needs the votes only to verify that no server still runs it " +
+    "under a previous configuration",
   "awaits-givers": ({ groups }) =>
-    `a configuration change may have moved a resource to this group from ${list(groups)}, ` +
-    "which must first be confirmed to be stopped",
+    `${list(groups)} must first be confirmed to be stopped, ` +
+    "because a configuration change may have moved a resource from there to this group",
   "other-witness": ({ servers }) =>
     `${list(servers)} may still calculate quorum with the voters of the previous configuration`,
   "witness-later-file": ({ generation }) =>
@@ -111,12 +114,12 @@ const CLAUSES: Wording<Whys> = {
   "comes-before": ({ server, group, for: what, leftMs }) => {
     const todo =
       { "to-be-heard": "become reachable", "to-hear": `learn about ${group}`, "to-get-ready": "become ready" }[what];
-    return `${server} has priority, and has ${measured(leftMs)} left to ${todo}`;
+    return `${server} is preferred for the group, and has ${measured(leftMs)} left to ${todo}`;
   },
   "runs-already": ({ server }) => `the group's service is already running on ${server}`,
   "preexisting-elsewhere": ({ server }) =>
     `${server} must first adopt or stop the service that ran there before Baton was installed`,
-  "comes-before-soon": ({ server }) => `${server} has priority, and may be ready shortly`,
+  "comes-before-soon": ({ server }) => `${server} is preferred for the group, and may be ready shortly`,
   "starts-after": ({ group, on }) => `the group starts after ${group}, which ${comingText(on)}`,
   "awaits-monitors": ({ monitors }) =>
     `the group has started, but the checks of ${list(monitors)} must pass before it is online`,
@@ -159,8 +162,9 @@ const CLAUSES: Wording<Whys> = {
     `${holder} may still be running the group (epoch ${epoch}) until it has been unreachable for ` +
     `${measured(ofMs)} (${measured(silentMs)} so far)`,
   "no-memory": ({ server, unheard }) =>
-    `${server} has no saved votes, and can't vote until it has been in contact with ${list(unheard)}`,
-  "vote-forgotten": ({ unheard }) => `it has no saved votes, and must first be in contact with ${list(unheard)}`,
+    `${server} has no record of its earlier votes, and can't vote until it has been in contact with ${list(unheard)}`,
+  "vote-forgotten": ({ unheard }) =>
+    `it has no record of its earlier votes, and must first be in contact with ${list(unheard)}`,
   "vote-given": ({ to }) =>
     `it transferred its vote to ${to} when it left the cluster, and ${to} has not returned the vote yet`,
   "no-tie-breaker": () => "there is no tie-breaker",
@@ -170,15 +174,15 @@ const CLAUSES: Wording<Whys> = {
   "tie-breaker-new": ({ forMs, ofMs }) =>
     `the tie-breaker counts only after it has been reachable for ${measured(ofMs)} (${measured(forMs)} so far)`,
   "tie-breaker-other-times": ({ server }) =>
-    `the tie-breaker can't replace the vote of ${server}, which has different timing in its cluster.yaml`,
+    `the tie-breaker can't vote in place of ${server}, whose cluster.yaml has different timing settings`,
   "tie-breaker-not-silent": ({ server, silentMs, ofMs }) =>
-    `the tie-breaker replaces the vote of ${server} only after ${server} has been unreachable for ` +
+    `the tie-breaker votes in place of ${server} only after ${server} has been unreachable for ` +
     `${measured(ofMs)} (${measured(silentMs)} so far)`,
   "tie-breaker-restarted": ({ server, whom }) =>
-    `the tie-breaker can't replace the vote of ${server}, which has restarted and receives no heartbeats ` +
+    `the tie-breaker can't vote in place of ${server}, which has restarted and receives no heartbeats ` +
     `from ${whom}`,
   "tie-breaker-unclear": ({ server, unclear }) =>
-    `the tie-breaker can't replace the vote of ${server}, which is running but whose packets can't be read: ` +
+    `the tie-breaker can't vote in place of ${server}, which is running but whose packets can't be read: ` +
     unclearText(unclear),
   "fence-unclear": ({ server, unclear }) =>
     `${server} is running but its packets can't be read, which is not a reason to fence it: ${unclearText(unclear)}`,
@@ -209,7 +213,9 @@ const CLAUSES: Wording<Whys> = {
   // The reasons that prevent a final action, or decide it.
   "no-other-runs": () => "no other server is running",
   "no-other-could": ({ groups }) => `no other server could run ${list(groups)}`,
-  "last-server": ({ why, cause }) => `${clause(why)}, and the key \`lastServer.${cause}\` is set to \`keep\``,
+  "last-server": ({ why, cause }) =>
+    `${clause(why)}, and the key \`lastServer.${cause}\` is set to \`keep\`, ` +
+    "which skips the action on the last available server",
   "power-limit": ({ server, times, limit }) =>
     `final actions have shut down or rebooted ${server} ${times} times within an hour, and the limit is ${limit}`,
   "still-confirmed": () =>
@@ -236,11 +242,11 @@ const CLAUSES: Wording<Whys> = {
   "intents-ended": ({ group, version }) => ended(group, version),
   "not-off": ({ server, heardAgoMs }) => `${server} is not off: its last heartbeat arrived ${ago(heardAgoMs)}.`,
   "off-is-not-enough": ({ server }) =>
-    `Confirming that ${server} is off is not enough: this server has no saved votes, ` +
-    `and only ${server} may know how this server has voted. Start the agent of ${server} once.`,
+    `Confirming that ${server} is off is not enough: this server has no record of its earlier votes, ` +
+    `and ${server} might be the only server that knows them. Start the agent of ${server} once.`,
   "vote-is-away": ({ holder }) =>
     `This confirmation is not enough: this server transferred its vote to ${holder}, ` +
-    `which may come back with a majority. Start ${holder}, or a new instance with its name.`,
+    `which could come back and use that vote to reach quorum. Start ${holder}, or a new instance with its name.`,
   "nothing-waits": () =>
     "Nothing is waiting for this confirmation: cluster.yaml configures no fencing, " +
     "and no server is sending unreadable packets.",
@@ -299,7 +305,7 @@ const CONDITIONS: Wording<Conditions> = {
   "deaf": ({ whom }) => `sends heartbeats, but receives none from ${whom}`,
   "confirms-late": ({ agoMs }) => `responds slowly: the latest heartbeat that it acknowledged was sent ${ago(agoMs)}`,
   "promised": ({ epoch, holder, asked }) =>
-    `has voted for ${holder} to run the group (epoch ${epoch}), and does not confirm epoch ${asked}`,
+    `has voted for ${holder} to run the group (epoch ${epoch}), and so does not confirm the lease for epoch ${asked}`,
   "old-file": ({ generation }) => `is not running configuration generation ${generation} yet`,
   "removed": ({ generation }) => `was removed from the cluster in configuration generation ${generation}`,
   "makes-way": () => "is applying a new configuration",
@@ -329,7 +335,7 @@ const CONDITIONS: Wording<Conditions> = {
   "copy-behind": ({ current, epoch, replaced, since }) =>
     `${replaced ? "has a replaced mirror volume" : "has an outdated replica"}: ${list(current)} continued writing ` +
     `${current.length === 1 ? "alone " : ""}${since === undefined ? "" : `since ${since} `}(epoch ${epoch})`,
-  "copy-lacks": () => "has a replica that was missing data, and has not been confirmed as fully synchronized since",
+  "copy-lacks": () => "has a replica that was missing data earlier and is not yet confirmed to be fully resynchronized",
   "copy-doubted": () =>
     "has lost its saved state and can't tell whether its replica is complete, " +
     "and the other replica is disconnected or was replaced",
@@ -361,7 +367,8 @@ const ASKERS: Wording<Askers> = {
   "final-action": ({ server }) => `the final recovery action on ${server}`,
   "drain": ({ server, by }) => `the drain of ${server} by ${by}`,
   "start-failed": ({ resource, server }) => `the failed start of ${resource} on ${server}`,
-  "start-wait": ({ group, withinMs }) => `the wait for ${group} (not online within ${measured(withinMs)})`,
+  "start-wait": ({ group, withinMs }) =>
+    `the timeout (${measured(withinMs)}) while waiting for ${group} to come online`,
   "freeze-refused": ({ server, why }) => `${server}, which could not freeze the group: ${clause(why)}`,
   "dual-active": ({ carriers }) => `the detection of a split brain between ${carriersText(carriers)}`,
 };

@@ -28,7 +28,7 @@ export function foreignHolder(
   const other = `another cluster named ${cluster} uses this record`;
   const marked =
     `${other}: ${cluster}/${group} was written with a different cluster key, or by servers at other addresses`;
-  if (isOwn === undefined) return `either this server is new to its cluster, or ${marked}`;
+  if (isOwn === undefined) return `either this server is too new to recognize its own cluster's record, or ${marked}`;
   if (isOwn !== null) return isOwn ? undefined : marked;
   if (holder === null || released || servers.includes(holder)) return undefined;
   return `${other}: ${holder}, which holds ${cluster}/${group}, is not one of this cluster's servers (${

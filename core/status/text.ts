@@ -124,7 +124,7 @@ function slowStopLines({ name, slowStop }: GroupReport): string[] {
   if (slowStop === undefined) return [];
   const { tookMs, getsMs } = slowStop;
   const text = `The latest stop of ${name} on this server took ${measured(tookMs)}. ` +
-    `If the server lost quorum, self-fencing would allow the stop only ${measured(getsMs)}. ` +
+    `If the server lost quorum, self-fencing would give the group only ${measured(getsMs)} to stop. ` +
     "To allow more time, add this to the group in cluster.yaml:";
   // The next stop may be slower.
   return ["", ...wrapped(text, "  ", ""), `  stopTime: ${Math.ceil(1.5 * tookMs / 1_000)}s`];
@@ -199,7 +199,7 @@ function monitorRow(
     state(status, style),
     {
       text: [failing, value].filter((part) => part !== "").join("; ") ||
-        (status === "offline" ? "runs elsewhere, or has not passed yet" : ""),
+        (status === "offline" ? "runs on another server, or has not passed a check yet" : ""),
     },
   ];
 }

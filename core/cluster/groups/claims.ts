@@ -96,7 +96,7 @@ export class Claims {
 
   /** Claims a group, because of `placement`. */
   claim(run: GroupRun, placement: Why): void {
-    assert(!run.spec.removed, "a group that the file has lost is not claimed to be started");
+    assert(!run.spec.removed, "a server must not request votes to start a group that is no longer configured");
     const { epoch, before } = this.ballot.claim(run.name);
     this.state.before.set(run.name, before);
     this.state.clearing.delete(run.name);
@@ -139,8 +139,11 @@ export class Claims {
   }
 
   #win(run: GroupRun): void {
-    assert(run.phase === "claiming" && run.lease !== null, "only a claim is won");
-    assert(this.ballot.stands(run), "the own vote still names the winner");
+    assert(
+      run.phase === "claiming" && run.lease !== null,
+      "a server must request votes for a group before it acquires the group",
+    );
+    assert(this.ballot.stands(run), "a server that acquires a group must still be voting for itself");
     const before = this.state.before.get(run.name);
     const votes = this.ballot.win(run.lease);
     const { version, by, to, recovery } = this.intents.of(run.name);

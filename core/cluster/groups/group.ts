@@ -78,9 +78,9 @@ export class GroupRun extends GroupFacts {
 
   /** Begins to ask for votes. Others need not hear of this phase at once. */
   claim(epoch: number, why: Why): void {
-    assert(this.phase === "offline", "only a group that is offline here is claimed");
-    assert(this.raised === 0, "nothing of a group is up before its claim");
-    assert(this.voter.holds(this.name), "the own vote comes before a claim");
+    assert(this.phase === "offline", "a server must request votes only for a group that is offline on it");
+    assert(this.raised === 0, "a group's resources must be down on a server that requests votes to run it");
+    assert(this.voter.holds(this.name), "a server must vote for itself before it requests votes");
     this.state.phase = "claiming";
     this.state.sinceMs = this.local.nowMs;
     this.state.epoch = epoch;
@@ -90,7 +90,7 @@ export class GroupRun extends GroupFacts {
 
   /** Carries the group under a later epoch from now on, by the same right. */
   continueUnder(epoch: number): void {
-    assert(epoch >= this.epoch, "the epoch of a carrier never goes back");
+    assert(epoch >= this.epoch, "the epoch of a running group must never decrease");
     this.state.epoch = epoch;
     if (this.state.lease) this.state.lease.epoch = epoch;
     delete this.state.lease?.next;
@@ -340,7 +340,7 @@ export class GroupRun extends GroupFacts {
 
   /** Lets a paused group run again. From now on it needs its lease. */
   unpause(): void {
-    assert(this.pauseState?.isHeld === true, "only a group that is held paused resumes");
+    assert(this.pauseState?.isHeld === true, "a group must still be paused when it is resumed");
     this.#enter("resuming", this.why);
     this.local.order({ do: "resume", group: this.name, epoch: this.epoch });
   }
@@ -447,7 +447,7 @@ export class GroupRun extends GroupFacts {
    * Goes on with a frozen group that an earlier agent has left running under `epoch`; or finds that it does not run.
    */
   adopt(epoch: number, failure?: Failure): void {
-    assert(this.raised === 0, "only a group that this agent has not started is adopted");
+    assert(this.raised === 0, "an agent must not adopt a group that it has started itself");
     if (failure) return this.#enter("sweeping", { kind: "not-adopted", failure });
     this.state.raised = this.spec.resources.length;
     this.state.epoch = epoch;
@@ -489,7 +489,7 @@ export class GroupRun extends GroupFacts {
 
   /** Hands what is left of a group to a sweep. Its confirmed block takes the place of the lease. */
   sweepBlocked(): void {
-    assert(this.blocked, "only a blocked group does without its lease");
+    assert(this.blocked, "a group must be blocked by a failed stop to give up its lease before it is down");
     this.state.raised = 0;
     this.state.lease = null;
     this.sweepAgain();
@@ -572,10 +572,13 @@ export class GroupRun extends GroupFacts {
   }
 
   #order(resource: ResourceSpec): void {
-    assert(this.phase === "activating", "resources start only while their group does");
-    assert(this.spec.resources[this.raised - 1]?.name === resource.name, "a resource counts as up before its start");
-    assert(this.lease?.epoch === this.epoch, "a start has the epoch of its lease");
-    assert(isWon(this.lease), "a start has a lease that was won");
+    assert(this.phase === "activating", "a resource must start only while its group is starting");
+    assert(
+      this.spec.resources[this.raised - 1]?.name === resource.name,
+      "a resource must be recorded as possibly running before it is started",
+    );
+    assert(this.lease?.epoch === this.epoch, "a resource must start in the same epoch as its group's lease");
+    assert(isWon(this.lease), "a resource must start only after a majority has granted its group's lease");
     this.state.attempt += 1;
     this.local.order({
       do: "activate",

@@ -227,7 +227,7 @@ class StopRun {
     this.port.report({ kind: "paused" });
     const failure = yield* this.#failureOf(this.#begin({ do: "hold" }, Infinity));
     this.#times = timesOf(this.request, this.port.nowMs());
-    return failure?.message ?? "the pause was not maintained";
+    return failure?.message ?? "the processes could not be kept paused";
   }
 
   *removeAddresses(): Phase {

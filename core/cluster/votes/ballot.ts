@@ -43,8 +43,8 @@ export class Ballot {
   claim(group: string): { epoch: number; before: VoteRecord } {
     const before = this.voter.voteRecord(group);
     const epoch = this.#nextEpoch(group);
-    assert(epoch > before.epoch, "a claim has an epoch that this voter has not seen");
-    assert(epoch > this.witness.epoch(group), "a claim has an epoch that the witness has not shown");
+    assert(epoch > before.epoch, "a vote request must have a higher epoch than this server's last vote");
+    assert(epoch > this.witness.epoch(group), "a vote request must have a higher epoch than the witness's record");
     this.voter.write(group, { epoch, holder: this.local.me, won: false, released: false });
     return { epoch, before };
   }
@@ -82,11 +82,11 @@ export class Ballot {
 
   /** Wins the claim. Returns the votes that made the majority. */
   win(lease: Lease): string[] {
-    assert(!isWon(lease), "a lease is won once");
-    assert(this.isAgreed(lease), "a claim is won only while a majority confirms it");
+    assert(!isWon(lease), "a lease must not be acquired twice");
+    assert(this.isAgreed(lease), "a group must be acquired only while a majority confirms the lease");
     assert(
       isPromisedTo(this.disk.voteRecord(lease.group), this.local.me, lease.epoch),
-      "a claim is on the disk before it is won",
+      "a server must persist its vote for itself before it acquires a group",
     );
     const { votes } = this.leases.majority(lease);
     lease.wonMs = this.local.nowMs;

@@ -94,9 +94,12 @@ export class Voter {
   }
 
   write(group: string, voteRecord: VoteRecord): void {
-    assert(voteRecord.epoch >= this.voteRecord(group).epoch, "a vote record can't go back");
-    assert(voteRecord.holder !== null || voteRecord.released, "a promise has a holder");
-    assert((voteRecord.under ?? 0) <= voteRecord.epoch, "a record goes on only to later epochs");
+    assert(voteRecord.epoch >= this.voteRecord(group).epoch, "the epoch of a saved vote must never decrease");
+    assert(
+      voteRecord.holder !== null || voteRecord.released,
+      "a vote that is in effect must name the server that it was granted to",
+    );
+    assert((voteRecord.under ?? 0) <= voteRecord.epoch, "a saved vote must be carried over only to a later epoch");
     this.local.durable.voteRecords[group] = voteRecord;
     this.state.sinceMs.set(group, this.local.nowMs);
     this.local.remember();
@@ -201,8 +204,8 @@ export class Voter {
         this.local.say(info({ kind: "refused", group: name, peer: heartbeat.from, asked: epoch, why }));
         continue;
       }
-      assert(!this.holds(name), "a server that may be active gives its vote to no other one");
-      assert(heartbeat.from !== this.local.me, "a claim in a heartbeat is that of another server");
+      assert(!this.holds(name), "a server that may be running a group must not vote for another server to run it");
+      assert(heartbeat.from !== this.local.me, "a vote request in a received heartbeat must come from another server");
       this.write(name, { epoch, holder: heartbeat.from, won: false, released: false });
       this.local.say(info({ kind: "granted", group: name, peer: heartbeat.from, epoch }));
     }

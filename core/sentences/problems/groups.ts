@@ -83,7 +83,7 @@ export const GROUP_WORDS: Words<Kinds> = {
   }),
   "group-blocked": ({ server, why, away }, { name }) => ({
     what: `${name} is blocked on ${server}`,
-    why: `A resource that has never been online failed to stop there${why ? `: ${clause(why)}` : ""}. ` +
+    why: `A resource that has never started successfully also failed to stop there${why ? `: ${clause(why)}` : ""}. ` +
       `Part of it may still be running, so no server may start ${name}.`,
     todo: away ? [bringBack(away, "the other servers"), `if ${server} does not come back, ${confirmOff(server)}`] : [
       `fix the stop script on ${server}, or correct the configuration: baton apply FILE`,
@@ -146,7 +146,7 @@ function frozenWords(facts: Frozen, group: string): Told {
   if (ending) {
     return {
       what: `${group} is still frozen on ${server}`,
-      why: `${by} has thawed it, but only the agent of ${server} can end the freeze.`,
+      why: `${by} has requested a thaw, but only the agent of ${server} can end the freeze.`,
       todo: away === null
         ? [`wait a moment; if this persists: baton explain ${group} on ${server}`]
         : [...back, ...off],

@@ -23,7 +23,7 @@ export const MONITOR_WORDS: Words<Kinds> = {
     const there = server === undefined ? "" : ` on ${server}`;
     if (kept) {
       const cause = kept === "refused"
-        ? "The check fails because of its own credentials or certificate trust"
+        ? "The check's credentials are rejected, or it does not trust the service's certificate"
         : "Recovery has not made the check pass";
       return {
         what: `the monitor ${name} is in error${there}`,
@@ -58,7 +58,8 @@ export const MONITOR_WORDS: Words<Kinds> = {
   }),
   "not-listening": ({ server, address, port }, { name, group = "its group" }) => ({
     what: `${group} does not listen on ${address}`,
-    why: `${name} passes on loopback port ${port} of ${server}, but clients of ${address} can't connect. ` +
+    why: `The monitor ${name} can connect to port ${port} on the loopback address of ${server}, ` +
+      `but clients can't connect to ${address}. ` +
       "A service can't bind an address that is added after it starts.",
     todo: [
       `on every server, make the service listen on ${address.includes(":") ? "::" : "0.0.0.0"} ` +
@@ -81,7 +82,7 @@ export const MONITOR_WORDS: Words<Kinds> = {
     what: `the failback of ${name} to ${to} is on hold`,
     why: monitor === null
       ? `${name} has failed on ${to}. Baton can't verify on a standby that the cause is fixed, ` +
-        "and an unverified failback would interrupt a working service. The failback waits for baton reset."
+        "and an unverified failback would interrupt a working service. The failback waits until you run baton reset."
       : `The monitor ${monitor} must first pass${passesMs === null ? "" : ` for ${duration(passesMs)}`}.`,
     todo: [
       monitor === null

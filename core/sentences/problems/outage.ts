@@ -58,7 +58,7 @@ export function outageWords(cause: Outage, group: string): Told {
     case "asked-elsewhere":
       return {
         what,
-        why: `${cause.server} is not one of the group's servers, and does not know the reason.`,
+        why: `${cause.server} is not one of the group's servers, and does not know why the group is down.`,
         todo: [`to find out why, run baton explain ${group} on ${list(cause.servers)}`],
       };
     case "fence":
@@ -123,8 +123,10 @@ export function firstStartWords(votes: MissingVotes, group: string): Told {
   const missing = list(unheard);
   return {
     what: `${group} is waiting for ${missing}`,
-    why: "A server with no saved votes, such as a new one, can't vote until it has been in contact with every " +
-      `other server once, because ${unheard.length === 1 ? missing : "one of them"} may be running ${group}.`,
+    why: "A server with no record of its earlier votes, such as a new server, can't vote until it has been in " +
+      `contact with every other server once, because ${
+        unheard.length === 1 ? missing : "one of them"
+      } may be running ${group}.`,
     todo: votesTodo(votes),
   };
 }

@@ -20,8 +20,8 @@ export const OWN_WORDS: Words<Kinds> = {
   "state-folder": ({ message }, { name }) => ({
     what: `${name} can't use its state directory`,
     why: sentence(
-      `The agent on ${name} will exit when it can't persist its next vote, ` +
-        `and its groups will then stop there: ${message}`,
+      `The next time the agent on ${name} has to save a vote to disk, it will exit, ` +
+        `and its groups will stop there. Cause: ${message}`,
     ),
     todo: [`move its groups to another server, then repair the directory: baton explain state-folder`],
   }),
@@ -33,7 +33,7 @@ export const OWN_WORDS: Words<Kinds> = {
   "power-withheld": ({ count, latest }, { name }) => ({
     what: `${name} has skipped ${count === 1 ? "a power action" : `${count} power actions`} because of --no-power`,
     why: latest.join(" "),
-    todo: ["make sure that you want such actions before you restart the agent without --no-power"],
+    todo: ["before you restart the agent without --no-power, make sure that you want Baton to take such actions"],
   }),
   "file-differs": ({ is, waits }, { name }) => ({
     what: is === "other" ? `${name} has a different cluster.yaml` : `${name} still runs the previous cluster.yaml`,

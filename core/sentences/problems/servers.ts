@@ -43,7 +43,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "vote-unreachable": ({ vote, message, servers }, { name }) => ({
     what: `the ${vote} ${name === vote ? "" : `${name} `}is unreachable${servers ? ` from ${list(servers)}` : ""}`,
-    why: sentence(`Its vote will be missing if a server fails. Last error: ${message}`),
+    why: sentence(`If a server fails, the ${vote}'s vote will not be available for quorum. Last error: ${message}`),
     todo: [
       `fix the ${vote}, or the network path to it: baton explain ${name === vote ? `${vote}-lost` : name}` +
       (servers ? ` on ${servers[0]}` : ""),
@@ -52,9 +52,10 @@ export const SERVER_WORDS: Words<Kinds> = {
   "witness-read-only": ({ servers, obstacle }) => ({
     what: `the witness accepts no writes from ${list(servers)}`,
     why: sentence(
-      `Its vote will be missing when a server fails or is stopped: ${servers[0]} ${obstacleText(obstacle)}`,
+      `If a server fails or is stopped, the witness's vote will not be available for quorum: ` +
+        `${servers[0]} ${obstacleText(obstacle)}`,
     ),
-    todo: [obstacleRemedy(obstacle, list(servers)), "until then, do not stop any server"],
+    todo: [obstacleRemedy(obstacle, list(servers)), "do not stop any server until the witness accepts writes again"],
   }),
   "witness-untested": ({ servers, obstacle }) => ({
     what: `writes to the witness are not tested on ${list(servers)}`,
@@ -151,7 +152,8 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "file-missing": ({ generation, servers }, { name }) => ({
     what: `${name} is missing configuration generation ${generation}`,
-    why: "Until it has fetched that configuration from another server, it will not start any group that has changed.",
+    why: "Until it has fetched that configuration from another server, " +
+      "it will not start any group whose settings have changed.",
     todo: [
       `start Baton on ${servers.length === 0 ? "a server that has it" : servers.join(" or ")}`,
       "or, if that machine will never return: baton apply FILE --gone SERVER",
@@ -160,10 +162,10 @@ export const SERVER_WORDS: Words<Kinds> = {
   "not-seen-down": ({ blocks }, { name }) => ({
     what: `${name} may still be running somewhere under a previous configuration`,
     why: blocks
-      ? "Groups that may have been given its resources by a configuration change can't start yet."
+      ? "A configuration change may have moved its resources to other groups, so those groups can't start yet."
       : "The cluster's list of servers can't be changed again yet.",
     todo: [
-      "get a majority of the servers running the latest configuration, " +
+      "make sure that a majority of the servers run the latest configuration, " +
       "and stop the group wherever it still runs under the old one",
     ],
   }),
