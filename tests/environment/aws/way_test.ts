@@ -167,7 +167,10 @@ Deno.test("a file without certificates, and one that is not there, is named with
   withCompany(({ proxy }) => ({ HTTPS_PROXY: proxy }), async ({ folder }, bench) => {
     await Deno.writeTextFile(join(folder, "empty.pem"), "nothing\n");
     await withEnv({ AWS_CA_BUNDLE: join(folder, "nosuchfile") }, async () => {
-      assert.match((await faultOf(askAll(bench))).message, /of AWS_CA_BUNDLE can't be read from .*nosuchfile/);
+      assert.match(
+        (await faultOf(askAll(bench))).message,
+        /the CA file .*nosuchfile \(set in AWS_CA_BUNDLE\) can't be read/,
+      );
     });
     const fault = await faultOf(askAll(bench, { caBundle: join(folder, "empty.pem") }));
     assert.match(fault.message, /empty\.pem \(set in aws\.caBundle\) contains no PEM certificate/);

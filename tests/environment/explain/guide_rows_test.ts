@@ -60,7 +60,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       name: "awsvip1",
       message: /\(5 : .*UnauthorizedOperation/,
       cause: /The IAM role or user has no permission/,
-      remedy: /allow this action/,
+      remedy: /allow the denied action in the IAM policy/,
     },
     {
       setting: {
@@ -85,7 +85,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       name: "awsvip1",
       message: /\(5 : no route table of vpc-1234abcd has a route for 10\.1\.0\.20\/32/,
       cause: /No route table of the VPC has a route for the VIP/,
-      remedy: /add the route to each table once/,
+      remedy: /create the route in each table by hand/,
     },
   ],
   "vip-5-vpc": [{
@@ -124,7 +124,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
           nics.map((nic) => ({ ...nic, addresses: [...nic.addresses, { ip: "10.1.0.20", prefix: 24 }] })),
     },
     name: "awsvip1",
-    message: /\(12 : the VIP 10\.1\.0\.20 is configured on eth0 by the operating system, with the prefix length \/24/,
+    message: /\(12 : the VIP 10\.1\.0\.20 is already configured on eth0 outside Baton, with the prefix length \/24/,
     cause: /The network configuration of this server contains the VIP/,
     remedy: /remove the VIP from the network configuration/,
   }],

@@ -90,7 +90,7 @@ Deno.test("a check changes neither the machine nor EC2", async () => {
     for (const way of ["removeAddress", "stopService", "replaceRoute", "assuming"]) {
       const { status, message } = await agent.check(plugin, 30_000, { way });
       assert.equal(status, "unknown");
-      assert.match(message, /^a drop-in plugin may not use (os|ec2)\.\w+ here/);
+      assert.match(message, /^a drop-in plugin is not allowed to call (os|ec2)\.\w+ from a read-only function/);
     }
     assert.equal((await agent.check(plugin, 30_000, { way: "nics" })).message, "done");
   });

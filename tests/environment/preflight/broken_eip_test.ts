@@ -35,7 +35,7 @@ finds("a standby that has no way to EC2 without the Elastic IP", {
   "error",
   47,
   "awseip1",
-  /no public address of its own.*this server can.t reach the EC2 API without eipalloc-1234abcd/,
+  /no public address of its own.*this server can.t reach the EC2 API while another server has the Elastic IP eipalloc-1234abcd/,
 ]);
 
 finds("another cluster that has the same Elastic IP", {
@@ -63,7 +63,12 @@ finds("a fence that has the instances interchanged", {
     "instance: i-0,",
     "instance: i-00000000000000003,",
   ]],
-}, ["error", 5, "fence of server1", /this server runs on i-00000000000000003, not on i-00000000000000001/]);
+}, [
+  "error",
+  5,
+  "fence of server1",
+  /this server is the instance i-00000000000000003, but the option `instance` for server2 is i-00000000000000001/,
+]);
 
 finds("an availability zone that is impaired", {
   world: ({ sandbox }) => {
@@ -135,7 +140,7 @@ Deno.test("preflight shows the way to AWS that is used, and finds a proxy and ce
   ]];
   assert.match(
     await way(proxied, named),
-    /^error 5 the CA certificates of aws\.caBundle can't be read from .*\/ca\.pem/,
+    /^error 5 the CA file .*\/ca\.pem \(set in aws\.caBundle\) can't be read/,
   );
   // The endpoint is one that has to be asked by the proxy, and there is no such proxy.
   await onBench("eip", {

@@ -375,7 +375,10 @@ timerTest("an error of the history keeps nothing from the engine, and no command
     driver.handle(tick);
     await settle();
     assert.equal(reported.length, 1);
-    assert.match(reported[0]!, /in the history: no such record/);
+    assert.match(
+      reported[0]!,
+      /the internal task "the history" failed \(quote this task name in a bug report\): no such record/,
+    );
   } finally {
     globalThis.removeEventListener("error", listener);
     await driver.stop();

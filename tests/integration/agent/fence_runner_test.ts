@@ -95,7 +95,7 @@ timerTest("fences: with --no-power no request stops a server; the fence is still
     await fences.fenceServer("server2", 1);
     assert.deepEqual([answers[0]?.stopped, answers[0]?.message], [
       false,
-      "server2 was not fenced, because of --no-power",
+      "server2 was not fenced, because this agent runs with --no-power",
     ]);
     await eventually("it was looked at", () => reasons.some(({ code }) => code === "fence-ready"));
   }, true);

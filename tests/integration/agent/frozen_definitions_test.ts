@@ -53,7 +53,10 @@ async function inFolder(work) {
       freeze: (config) => notes.save(config.groups[0]),
       starts,
       refuses: (config) =>
-        assert.rejects(starts(config), /web is frozen and running on this server.*restore the previous cluster\.yaml/),
+        assert.rejects(
+          starts(config),
+          /web is running on this server with failover turned off by baton freeze.*restore the previous cluster\.yaml/,
+        ),
     });
   } finally {
     await Deno.remove(dir, { recursive: true });

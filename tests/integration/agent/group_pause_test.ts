@@ -76,7 +76,9 @@ Deno.test("pause: nothing is thawed without a lease", () =>
   whilePaused(async ({ order, state, answers, world }) => {
     world.leaseMs = 0;
     await order(RESUME);
-    assert.deepEqual([answers, state()], [["resumed: the group's lease has expired again"], ["paused", 0]]);
+    assert.deepEqual([answers, state()], [[
+      "resumed: the group's lease expired again before the paused group could resume",
+    ], ["paused", 0]]);
   }));
 
 Deno.test("pause: a thaw by somebody else ends in a kill, after which nothing resumes", () =>
@@ -86,7 +88,7 @@ Deno.test("pause: a thaw by somebody else ends in a kill, after which nothing re
     await order(RESUME);
     assert.match(
       answers.join(),
-      /^pause-failed: the service was thawed or stopped outside Baton,self-fenced,emergency-stopped,resumed: .* killed$/,
+      /^pause-failed: another program resumed or stopped the paused service,self-fenced,emergency-stopped,resumed: .* killed$/,
     );
     assert.deepEqual(state(), ["stopped", 0]);
   }));

@@ -126,10 +126,13 @@ Deno.test("a second server of a name is told of, with its address, and tells its
     });
     const [told] = two.unclear;
     assert.deepEqual([told!.server, told!.cause], ["server1", "name"]);
-    assert.match(told!.message, /a second server is using the name server1, from 127\.0\.0\.3:\d+/);
+    assert.match(told!.message, /a second machine, at 127\.0\.0\.3:\d+, claims to be server1/);
     const [tells] = second.unclear;
     assert.deepEqual([tells!.server, tells!.cause], ["server2", "name"]);
-    assert.match(tells!.message, /does not list server1 at 127\.0\.0\.3:\d+/);
+    assert.match(
+      tells!.message,
+      /server1 sends from 127\.0\.0\.3:\d+, but cluster\.yaml on server2 lists a different address for server1/,
+    );
     assert.deepEqual(tells!.echo, { incarnation: "the second", sentMs: 7 }, "it repeats what was sent: a proof");
     assert.ok(two.heard.every(({ incarnation }) => incarnation === "server1-1"), "nothing of the second is taken in");
     assert.deepEqual(one.unclear, []);

@@ -44,7 +44,9 @@ Deno.test("the state of another version is refused with both versions, and nothi
       await Deno.writeTextFile(path, text.replace('"format":1', '"format":99,"baton":"9.1.0"'));
       // The other one is torn, which would otherwise set it aside.
       await Deno.writeTextFile(path === first ? second : first, "{");
-      await refused(/written by Baton 9\.1\.0: its format is 99, and this version only reads formats up to/);
+      await refused(
+        /written by Baton 9\.1\.0: the file has format version 99, but this Baton release reads only versions up to/,
+      );
     }
     await anew();
     await rewrite(second, (state) => state.pins = { g: { server1: { number: 1, boot: "b", until: 7 } } });

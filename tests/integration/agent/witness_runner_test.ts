@@ -225,7 +225,10 @@ timerTest("a drop-in that gives nonsense is unreached", async () => {
       read();
       const outcome = await next();
       assert.ok(outcome.kind === "unreached");
-      assert.match(outcome.message, /the fake witness did not return a version and text for cluster\/g/);
+      assert.match(
+        outcome.message,
+        /the witness plugin fake did not return the fields version and text when reading the record cluster\/g/,
+      );
     });
   }
   for (const nonsense of [undefined, null, "ok", {}, { version: 1 }]) {
@@ -234,7 +237,10 @@ timerTest("a drop-in that gives nonsense is unreached", async () => {
       write("v1");
       const outcome = await next();
       assert.ok(outcome.kind === "unreached");
-      assert.match(outcome.message, /the fake witness returned no version after writing cluster\/g/);
+      assert.match(
+        outcome.message,
+        /the witness plugin fake did not return the new version after writing the record cluster\/g/,
+      );
     });
   }
 });

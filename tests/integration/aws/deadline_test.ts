@@ -136,7 +136,7 @@ Deno.test("a lease that ends while credentials are fetched stops the change befo
     });
     const fault = await faultOf(ec2.replaceRoute(ROUTE, { signal: bench.signal }));
     assert(asked >= 2, "the lease is looked at again when the credentials are there");
-    assert.match(fault.message, /was not sent: this server's lease expires in 20 ms/);
+    assert.match(fault.message, /was not sent: this server's lease on the group expires in 20 ms/);
     assert.equal(bench.sandbox.calls.list().length, 0);
     assert.equal(target(bench), "eni-4bc00502");
   }));
@@ -147,7 +147,7 @@ Deno.test("a lease that ends while the request is made ready stops it right befo
     let asked = 0;
     const ec2 = bench.leased(() => ++asked < 3 ? 1_000 : 20);
     const fault = await faultOf(ec2.replaceRoute(ROUTE, { signal: bench.signal }));
-    assert.match(fault.message, /was not sent: this server's lease expires in 20 ms/);
+    assert.match(fault.message, /was not sent: this server's lease on the group expires in 20 ms/);
     assert.equal(bench.sandbox.calls.list().length, 0);
     assert.equal(target(bench), "eni-4bc00502");
   }));

@@ -77,7 +77,7 @@ Deno.test("Route 53: nothing is written without a lease, also when it ends on th
     assert.match(none.message, /ChangeResourceRecordSets of A db\.example\.com\. in Z0+1 was not sent: .*no lease/);
     let asked = 0;
     const ending = await faultOf(records.upsert(OURS, { signal, leaseRemainingMs: () => asked++ < 2 ? 1_000 : 10 }));
-    assert.match(ending.message, /lease expires in 10 ms/);
+    assert.match(ending.message, /lease on the group expires in 10 ms/);
     assert.equal(sandbox.calls.list({ action: "ChangeResourceRecordSets" }).length, 0);
     await records.upsert(OURS, { signal, leaseRemainingMs: () => 1_000 });
     assert.equal(sandbox.calls.list({ action: "ChangeResourceRecordSets" }).length, 1);

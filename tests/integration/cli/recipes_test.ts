@@ -66,8 +66,11 @@ Deno.test("stack: its instances get the file with a prefix of its own, its role 
     assert.doesNotMatch(JSON.stringify(Resources.ServerRole), /-auto|ofstack/);
     assert.match((await baton(["iam-policy", "-c", path])).out, /vpc\/\$\{aws:Ec2InstanceSourceVpc\}/);
 
-    assert.match((await stack(RECIPES.postgresql!)).out, /a mirror disk needs DRBD/);
-    assert.match((await stack(file.replace("aws-vip,", "aws-vip, tables: [rtb-1],"))).out, /rtb-1 would not exist/);
+    assert.match((await stack(RECIPES.postgresql!)).out, /a mirror disk must be set up manually \(install DRBD/);
+    assert.match(
+      (await stack(file.replace("aws-vip,", "aws-vip, tables: [rtb-1],"))).out,
+      /rtb-1, which is not part of the new stack/,
+    );
     assert.match(
       (await stack(`${file}notify: { ops: { webhook: { url: "https://example.com/x" } } }`)).out,
       /Secrets Manager/,

@@ -103,8 +103,8 @@ test("a thaw by another program ends the pause, and a pending request is never a
   await unit.secured();
   await unit.ask();
   await Deno.writeTextFile(`${unit.cgroup}/cgroup.freeze`, "0");
-  assert.match(await held, /was thawed/);
-  await assert.rejects(unit.fence.confirm(unit.signal), /was thawed/);
+  assert.match(await held, /another program unfroze the cgroup/);
+  await assert.rejects(unit.fence.confirm(unit.signal), /another program unfroze the cgroup/);
   assert.equal(unit.fence.kill(), true);
   assert.equal(await unit.answer(), "");
   assert.throws(() => unit.fence.thaw(), /killed/);
@@ -122,7 +122,7 @@ test("a new process ends the pause, and one that follows the kill is killed too"
   fence.freeze();
   const held = fence.hold(signal);
   spawn();
-  assert.match(await held, /a process was started/);
+  assert.match(await held, /a new process was started/);
   assert.equal(fence.kill(), true);
   assert.equal((await spawn().status).signal, "SIGKILL");
 });
@@ -155,8 +155,8 @@ test("a unit that is still starting is fenced by a kill", async ({ fence, main, 
 
 for (
   const [what, properties, program, reason] of [
-    ["restarts and has no bar", "Restart=always", "cat", /prevented from restarting/],
-    ["has a socket and no bar", "TriggeredBy=a.socket", "cat", /prevented from restarting/],
+    ["restarts and has no bar", "Restart=always", "cat", /restarted by systemd, and Baton can't prevent that/],
+    ["has a socket and no bar", "TriggeredBy=a.socket", "cat", /restarted by systemd, and Baton can't prevent that/],
     ["runs a container", DROP_INS, "docker", /through docker/],
     ["stops a container", "ExecStop={ path=/bin/podman ; argv[]=a\n\nb ; ignore_errors=no }", "cat", /through podman/],
     ["has lost the child of su", DROP_INS, "su", /through su/],

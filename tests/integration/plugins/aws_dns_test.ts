@@ -97,7 +97,7 @@ Deno.test("aws-dns: errors inside Route 53 cost a moment and no activation, and 
   await activate(one);
   assert.equal(recordOf(one)?.values[0], OURS);
   assert.equal(one.sandbox.calls.list({ action }).length, 4);
-  assert.match(one.warnings.join(), /retrying A db\.example\.com\./);
+  assert.match(one.warnings.join(), /retrying the update of A db\.example\.com\./);
 
   say(one, THEIRS);
   one.sandbox.calls.clear();
@@ -151,7 +151,7 @@ Deno.test("aws-dns: a preflight accepts no record, or one of a server of the clu
     assert.deepEqual(await look(), [["ok", null, `A ${NAME} is ${value}`]]);
   }
   say(one, "192.0.2.1");
-  const foreign = `A ${NAME} is 192.0.2.1, which is not the value of any server of this cluster`;
+  const foreign = `A ${NAME} is 192.0.2.1, which is not the value configured for any server of this cluster`;
   assert.deepEqual(await look(), [["warning", FAULT_CODES.foreign, foreign]]);
 });
 

@@ -103,7 +103,7 @@ Deno.test("aws-ebs never forces a volume off a server that still uses it, and sa
   await assert.rejects(resource.activate(activateContext(context, "failover", 2, "server1")), (error) => {
     assert.ok(error instanceof Fault && error.uncertain && error.symptom === "volume-elsewhere", String(error));
     assert.match(error.message, /is still attached to i-\w+ \(busy\)/);
-    assert.match(error.remedy, /unmount the volume on i-\w+, or stop that instance as fencing would/);
+    assert.match(error.remedy, /unmount the volume on i-\w+, or stop that instance; Baton never force-detaches/);
     return true;
   });
   const sent = bench.sandbox.calls.list({ action: "DetachVolume" });
@@ -130,7 +130,7 @@ Deno.test("aws-ebs refuses a volume of another zone, before anything is detached
 Deno.test("aws-ebs refuses the instance id of another server", async () => {
   await using bench = await createSandboxBench(oneZone());
   const context = onSandbox(bench, { instance: instanceOf(bench, bench.peerEni) });
-  await assert.rejects(resource.activate(activateContext(context, "start", 1)), /but server2 runs on i-/);
+  await assert.rejects(resource.activate(activateContext(context, "start", 1)), /but server2 is the instance i-/);
 });
 
 Deno.test("aws-ebs takes one snapshot after the loss of a server, and none after a move", async () => {
@@ -283,7 +283,7 @@ Deno.test("aws-ebs ends a pause when somebody asks for the volume, or EC2 can't 
   await (await context.ec2()).releaseVolume({ volumeId, instanceId }, { signal: never });
   assert.match(
     await resource.obstruction!(context) ?? "",
-    /a detachment of vol-\w+ was requested: the volume is (busy|detaching)/,
+    /EC2 was asked to detach vol-\w+ from i-\w+, and its attachment state is now (busy|detaching)/,
   );
   bench.hang("DescribeVolumes");
   await assert.rejects(resource.obstruction!(context));

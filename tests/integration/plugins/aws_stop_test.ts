@@ -214,7 +214,10 @@ test("wrong credentials end the attempt at once, so that it is told", async (ben
 
 test("the own instance is checked against the metadata service, and two servers can't share one", async (bench) => {
   const swapped = await faultOf(stop(bench, { instance: bench.target.id, other: bench.own.id }));
-  assert.match(swapped.message, new RegExp(`runs on ${bench.own.id}, not on ${bench.target.id}`));
+  assert.match(
+    swapped.message,
+    new RegExp(`is the instance ${bench.own.id}, but the option \`instance\` for ${FENCER} is ${bench.target.id}`),
+  );
   assert.match((await faultOf(stop(bench, { other: bench.own.id }))).message, /are configured with the same instance/);
   await assert.rejects(ready(bench, { other: bench.own.id }), /are configured with the same instance/);
   assert.deepEqual(bench.stops(), []);

@@ -48,6 +48,6 @@ Deno.test("aws-eip without network: a stop ends with a warning, that of an emerg
   await dropEip(bench, "stop");
   assert.match(
     bench.warnings.at(-1)!,
-    /the EC2 endpoint did not answer \(the release of eipalloc-1 from eni-a: retried until the deadline\)/,
+    /the EC2 endpoint did not answer \(Baton retried the release of eipalloc-1 from eni-a until the timeout\)/,
   );
 });

@@ -63,7 +63,7 @@ unix("modules and built-in types keep their names, and a script is no resource",
   );
   await assert.rejects(
     load(folder, { "mine.sh": "true" }, "{ type: mine }", "{ type: mine }"),
-    /can only be a monitor; .*type: exec/,
+    /scripts can define only monitor types; .*type: exec/,
   );
   await assert.rejects(load(folder, { "mine.py": "" }, "{ type: mine }"), /two files define the type mine/);
 });

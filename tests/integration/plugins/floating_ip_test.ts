@@ -131,7 +131,7 @@ Deno.test("floating-ip goes on the NIC of its subnet, or says that there is none
   await assert.rejects(resource.prepare!(bench.context({ ...anywhere, nic: "eth9" })), /no network interface eth9/);
   await assert.rejects(
     activate(bench, { ip: "192.0.2.1" }),
-    /configured on eth0 by the operating system, with the prefix length \/24/,
+    /already configured on eth0 outside Baton, with the prefix length \/24/,
   );
 });
 

@@ -122,7 +122,7 @@ Deno.test("pauses between attempts grow, and end with the signal", async () => {
   for (const [index, ms] of pauses.entries()) assert.ok(ms >= 0.5 * 200 * 2 ** index - 2, pauses.join());
   await assert.rejects(
     persist("the thing", { signal: AbortSignal.timeout(50), log }, () => Promise.reject(uncertain("not yet"))),
-    /not yet \(the thing: retried until the deadline\)/,
+    /not yet \(Baton retried the thing until the timeout\)/,
   );
 });
 

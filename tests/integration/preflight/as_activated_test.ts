@@ -64,7 +64,7 @@ Deno.test("createRoute: a gateway's table that is listed is found before the act
       "error",
       5,
       "awsvip1",
-      /rtb-000000ed9e routes traffic that enters through igw-\w+, and EC2 accepts no route for 10\.1\.0\.20\/32 there; remove rtb-/,
+      /rtb-000000ed9e is a gateway route table \(of igw-\w+\), in which EC2 does not allow a route for 10\.1\.0\.20\/32; remove rtb-/,
     ]);
     assert.ok(
       bench.sandbox.calls.list({ action: "CreateRoute" }).every(({ params }) => params.RouteTableId !== GATEWAY),
@@ -108,7 +108,7 @@ Deno.test("preflight of an Elastic IP finds that the standby's own one would be 
       "error",
       47,
       "awseip1",
-      /203\.0\.113\.9 \(eipalloc-0000000e\); eipalloc-1234abcd will replace it, and it will not be restored; associate one of the two/,
+      /203\.0\.113\.9 \(eipalloc-0000000e\); eipalloc-1234abcd will replace it when the group starts here, and Baton will not associate the original Elastic IP again; associate one of the two/,
     ])));
 
 Deno.test("preflight of an Elastic IP tries the very association that is wanted, with its private address", async () => {

@@ -50,7 +50,7 @@ Deno.test("preflight of a VIP finds ENIs that are interchanged", () =>
       "error",
       5,
       "awsvip1",
-      /eni-4bc00502 is attached to i-\w+, but server2 runs on i-\w+; under the key `individually`, set `eni`/,
+      /eni-4bc00502 is attached to i-\w+, but server2 is the instance i-\w+; under the key `individually`, set `eni`/,
     ]);
   }));
 

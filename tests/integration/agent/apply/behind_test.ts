@@ -19,7 +19,7 @@ Deno.test("a second file waits for groups that are down as long as a server is b
     const next = fileWith(2, "timing: relaxed");
     await assert.rejects(
       servers[0]!.coordinator.apply(request(next), soon()),
-      /nothing was changed: server2: .* the timing can change only .*`baton stop g`.*server3: .* the timing can change only/,
+      /nothing was changed: server2: .* the timing settings can change only .*`baton stop g`.*server3: .* the timing settings can change only/,
     );
     for (const { path } of servers) assert.equal(await Deno.readTextFile(path), fileWith(1, "timing: relaxed"));
     for (const server of servers) server.groups = [{ name: "g", carrier: null, intent: { ...intent, run: false } }];

@@ -32,11 +32,14 @@ Deno.test("channel: who answers knows who asks; its refusal is told; what it doe
     const unknown: Question<null, null> = { name: "dance", asked: done, answered: done };
     await assert.rejects(one.ask("server2", unknown, null, soon()), /does not support the request "dance"/);
     const asked = { ...echo, asked: z.number() } as unknown as Question<number, string>;
-    await assert.rejects(one.ask("server2", asked, 1, soon()), /the request "echo" has the format of another version/);
+    await assert.rejects(
+      one.ask("server2", asked, 1, soon()),
+      /(?<!response to )the request "echo" has an unexpected format: the servers run different versions/,
+    );
     const answered = { ...echo, answered: z.number() } as unknown as Question<string, number>;
     await assert.rejects(
       one.ask("server2", answered, "x", soon()),
-      /the response to "echo" has the format of another version/,
+      /the response to the request "echo" has an unexpected format: the servers run different versions/,
     );
     await assert.rejects(one.ask("server3", echo, "x", soon()), /server3 is not a peer of this server/);
   }));
