@@ -165,10 +165,10 @@ browserTest("console: a mirror gives writes up only after its dry run and a conf
   await page.getByLabel("Token").fill(TOKEN);
   await page.keyboard.press("Enter");
   await page.getByRole("button", { name: "Recover" }).click();
-  await page.getByLabel("Discard the writes on server1").check();
+  await page.getByLabel("Discard the writes that only server1 has").check();
   await page.getByText("server1 has changed 32 KiB.").waitFor();
   await page.getByLabel("Your name").fill("zoe");
-  await page.getByRole("button", { name: "Discard the writes on server1" }).click();
+  await page.getByRole("button", { name: "Discard the writes that only server1 has" }).click();
   await page.getByText("It gets the other copy.").waitFor();
   const recovery = { group: "orders", discard: "server1", snapshot: true };
   assert.deepEqual(asked, [{ ...recovery, dryRun: true, by: "console" }, { ...recovery, dryRun: false, by: "zoe" }]);

@@ -99,7 +99,10 @@ Deno.test("apply: what one server refuses, and what is not sound in a running cl
     ).replace("[server1, server2, server3]", "[server1, server2, server5]");
     const votes = await cluster.apply(server1, two, "--allow-restart");
     assert.equal(votes.status, 1, votes.text);
-    assert.match(votes.text, /votes can only change one at a time.*changes 2 votes \(removes server3, adds server5\)/);
+    assert.match(
+      votes.text,
+      /only one voter \(.*\) can be added or removed at a time.*makes 2 such changes \(removes server3, adds server5\)/,
+    );
 
     assert.deepEqual(await startedAt(cluster), before);
     for (const { folder } of cluster.machines) {

@@ -46,7 +46,7 @@ Deno.test("baton check prints the derived times and says what the tie-breaker is
   const { status, out } = await baton(["check", "--verbose", VIP]);
   assert.equal(status, 0);
   assert.match(out, /^ok .*vip\.yaml: 2\s+servers,\s+1\s+group,\s+2\s+resources,\s+4\s+monitors/);
-  assert.match(out, /safety: .*<=\s+detection\s+10 s/);
+  assert.match(out, /safety: .*(?:\n {2}.*)?<=\s+detection\s+10 s/);
   assert.match(out, /weak vote/);
   assert.match(out, /replace the tie-breaker with a witness:\n {2}baton witness -c \S+guide-vip\.yaml\n$/);
   const sound = await baton(["check", VIP.replace("guide-", "")]);

@@ -132,7 +132,7 @@ Deno.test("baton drill: the fence stops the machine of the carrier, with consent
     assert.equal(refused.status, 1);
     assert.match(
       refused.text.replaceAll(/\s+/g, " "),
-      /because an unreachable server is fenced; .* add --consent-power/,
+      /because the other servers would fence it once it is unreachable; .* add --consent-power/,
     );
     assert.ok(await online(server1));
 

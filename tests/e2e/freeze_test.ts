@@ -86,10 +86,16 @@ Deno.test("freeze: an agent of a version that can't read the state does not star
     await write(later);
     const checked = await one.baton("check", "--here", "--server", "server1");
     assert.equal(checked.status, 2, checked.text);
-    assert.match(checked.text.replaceAll(/\s+/g, " "), /its format is 99, and this version only reads formats up to/);
+    assert.match(
+      checked.text.replaceAll(/\s+/g, " "),
+      /the file has format version 99, but this Baton release reads only versions up to/,
+    );
     const run = await one.baton("run", "--server", "server1");
     assert.equal(run.status, 1, run.text);
-    assert.match(run.text.replaceAll(/\s+/g, " "), /its format is 99, .* Nothing was changed.*explain 308/);
+    assert.match(
+      run.text.replaceAll(/\s+/g, " "),
+      /the file has format version 99, .* Nothing was changed.*explain 308/,
+    );
     assert.deepEqual(await Promise.all(paths.map((path) => Deno.readTextFile(path))), later);
     assert.equal(cluster.observer.answering(), "server1");
 

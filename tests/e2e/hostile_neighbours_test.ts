@@ -57,7 +57,10 @@ Deno.test("who changes what all inherit while it is loaded is refused, and nobod
   const changes = `Array.prototype.last = function () { return this.at(-1); };\n${HONEST}`;
   await DropInAgent.with({ "changes.js": changes, "honest.js": HONEST }, async (agent) => {
     const honest = await agent.load("honest", "monitor");
-    await assert.rejects(agent.load("changes", "monitor"), /it modified Array\.prototype while loading/);
+    await assert.rejects(
+      agent.load("changes", "monitor"),
+      /it modified the shared object Array\.prototype while loading/,
+    );
     assert.equal((await agent.check(honest, 5_000)).message, "broken");
     assert.deepEqual(agent.dropIns.states().map(({ type, misdeed }) => [type, misdeed]), [["honest", null]]);
   });

@@ -17,7 +17,10 @@ await withFleet(async (fleet) => {
   const systemd = Deno.listenDatagram({ transport: "unixpacket", path });
   const two = await fleet.add("server2", fileOf(servers), { ip: "10.0.2.77", env: { NOTIFY_SOCKET: path } });
   two.start();
-  await until("it waits for a proof", async () => /not confirmed to be gone/.test(await logOf(two)));
+  await until(
+    "it waits for a proof",
+    async () => /previously ran as server2 is not confirmed to be off/.test(await logOf(two)),
+  );
   const [told] = await bounded(systemd.receive(), AbortSignal.timeout(20_000)).finally(() => systemd.close());
   assert.equal(new TextDecoder().decode(told), "READY=1");
   assert.equal(await Deno.readTextFile(join(one.folder, "cluster.yaml")), fileOf(servers));

@@ -66,7 +66,7 @@ Deno.test("maintenance: a service and both of its servers are patched, from any 
     // All groups, from any server.
     await says(two, /failover1 is offline, after/, "stop", "--all");
     await says(two, /failover1 is online on server\d, epoch \d+, after/, "start", "--all", "--on", one.name);
-    await says(two, /clearing the errors, cool-downs and recovery progress of failover1/, "reset", name);
+    await says(two, /clearing the errors, retry delays and recovery progress of failover1/, "reset", name);
   } finally {
     await cluster.close();
     await removeFolder(folder);

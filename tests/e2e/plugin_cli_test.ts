@@ -128,7 +128,7 @@ Deno.test("baton plugin: Baton's own source is no drop-in, names stay apart from
     const { out } = await baton(folder, "plugin", "list");
     assert.match(
       out,
-      /service\s+is\s+also\s+a\s+built-in\s+resource\s+type,\s+which\s+can't\s+be\s+used\s+while\s+this\s+file\s+exists/,
+      /this\s+file\s+hides\s+the\s+built-in\s+resource\s+type\s+service,\s+which\s+has\s+the\s+same\s+name/,
     );
   });
 });

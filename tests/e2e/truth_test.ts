@@ -100,7 +100,7 @@ Deno.test("truth: a stopped agent is a move, and the last final action leaves be
     await until("the agent has ended", async () => (await pair.ask(last, "health")).status === 3);
     const critical = alerts.filter(({ severity }) => severity === "critical").map(({ what }) => what);
     assert.deepEqual(critical.slice(0, 2), [
-      `${last} is stopping its agent as the final action of a recovery`,
+      `${last} is stopping its agent as the last recovery step after a failure`,
       "orders is down",
     ]);
   } finally {

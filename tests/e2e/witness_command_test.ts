@@ -53,7 +53,7 @@ Deno.test("baton witness: two files that a running cluster takes one after the o
     );
     for (const [from, to] of [["cluster", "cluster.without-vote"], ["cluster.without-vote", "cluster.witness"]]) {
       const diff = await baton("diff", `${from}.yaml`, `${to}.yaml`);
-      assert.doesNotMatch(diff.out + diff.err, /votes can only change one at a time/, `${from} to ${to}`);
+      assert.doesNotMatch(diff.out + diff.err, /only\s+one\s+(?:quorum\s+)?voter/, `${from} to ${to}`);
     }
     const again = await baton("witness");
     assert.equal(again.status, 1);
@@ -83,7 +83,7 @@ Deno.test("baton witness: who has a sound vote, needs none, or writes in braces 
       "groups: { g: { resources: { s: { type: service, service: x } } } } }\n";
     await refused(
       braces,
-      /does not have one key per line.*with: quorum: witness: \{ type: s3, bucket: votes \}/,
+      /is not block-style YAML \(one key per line\).*with: quorum: witness: \{ type: s3, bucket: votes \}/,
       1,
       "--bucket",
       "votes",

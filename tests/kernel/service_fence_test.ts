@@ -81,7 +81,7 @@ Deno.test("systemd: a fenced service can't act", async (test) => {
     ): Call[] => [
       ...PAUSE_DB,
       ...does(`sh systemctl ${verb} db; sleep 1`),
-      ["held db", /thawed/],
+      ["held db", /another program unfroze the cgroup/],
       ...does("kill db", isDown("db"), "stop db", NO_TRACE),
       NEVER_RAN,
     ]),
@@ -152,7 +152,7 @@ Deno.test("systemd: a fenced service can't act", async (test) => {
     ...does("sh bash /opt/nfs", "activate locker", awaits("[ -e /run/locked ]")),
     ...PAUSE_DB,
     ...does("pause locker"),
-    ["held locker", /holds a lock on \/nfs/],
+    ["held locker", /holds a network file lock on \/nfs/],
     ...does("kill locker", "sh flock /nfs/lock true", "stop locker", "resume db", "stop db"),
     ...does("sh umount /nfs; echo 0 >/proc/fs/nfsd/threads"),
   );

@@ -44,7 +44,7 @@ groups: { ${group("first")}, ${group("second")} }
         .map(({ status, group, message }) => `${status} ${group}: ${message}`).join("\n");
       assert.equal(code, 2);
       assert.match(report.version, version);
-      assert.match(said, /^error second: this Baton version can't read the record c\/second /m);
+      assert.match(said, /^error second: this Baton version can't read the witness record c\/second /m);
       assert.doesNotMatch(said, /c\/first/);
       return said;
     };

@@ -137,7 +137,10 @@ for (const release of RELEASES) {
     const path = join(home, "cluster.yaml");
     await Deno.writeTextFile(path, textOf(path).replace(/(frozen-app: .*?stop: )\["true"\]/, '$1["false"]'));
     const [finding] = await stateFindings(await openConfig(path), "server1", name);
-    assert.match(finding?.message ?? "", /^frozen is frozen and running on this server, but /);
+    assert.match(
+      finding?.message ?? "",
+      /^frozen is running on this server with failover turned off by baton freeze, but /,
+    );
   });
 
   stored(name, "the hash of a token", async (_, dir) => {

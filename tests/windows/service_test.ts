@@ -73,7 +73,7 @@ Deno.test("the service", async (test) => {
     await pair.moveToWindows();
     await probeIs("normal");
     assert.match(await succeed(EXE, "status"), /shop +online +windows/);
-    assert.match(await Deno.readTextFile(`${WORK}/services.log`), /ReportEventW.*windows of pair runs/);
+    assert.match(await Deno.readTextFile(`${WORK}/services.log`), /ReportEventW.*windows \(cluster pair\) runs/);
     const memory = (pid?: number) =>
       Number(/RssAnon:\s*(\d+)/.exec(Deno.readTextFileSync(`/proc/${pid}/status`))![1]) >> 10;
     const [agent, linux, guard] = [pair.agent, pair.linux.pid, processes(/__deadmans-switch$/)[0]?.pid].map(memory);
