@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { WantedStory } from "../../../core/features/history/find_story.ts";
 import type { Told } from "../../../core/features/history/story/story.ts";
-import { WHY } from "../../../core/features/history/story_schema.ts";
+import type { WhyAnswer } from "../../../core/features/history/why_route.ts";
 import { viewOf } from "./agent_view.ts";
 import { endpointOf, TOKEN } from "./endpoint.ts";
 import { toldOf } from "./told.ts";
@@ -27,7 +27,7 @@ Deno.test("why: who may read gets the story as data, with its sentences", async 
   const { asked, ask } = endpoint();
   const answer = await ask("?group=web&at=1767276123400");
   assert.equal(answer.status, 200);
-  const why = WHY.parse(await answer.json());
+  const why: WhyAnswer = await answer.json();
   assert.deepEqual(asked, [{ group: "web", atMs: 1_767_276_123_400 }]);
   const { title, beginning, phases, outageMs } = why.story!;
   assert.equal(title, "web moved from server1 to server2, in a drill by ann. Clients were without it for 3.00 s.");
@@ -45,7 +45,7 @@ Deno.test("why: who may read gets the story as data, with its sentences", async 
 Deno.test("why: without an end, it has what keeps the group down now", async () => {
   const told = toldOf();
   const { ask } = endpoint({ ...told, story: { ...told.story!, to: null, servedMs: null, outageMs: null } });
-  const { present } = WHY.parse(await (await ask()).json());
+  const { present }: WhyAnswer = await (await ask()).json();
   assert.equal(typeof present?.certain, "boolean");
   assert.equal((await endpoint({ ...told, story: null }).ask()).status, 200);
 });
