@@ -51,10 +51,10 @@ Deno.test("breakdown: when it happens again, or the agent can't leave, it ends a
   });
   stuck.breakdown.report(new Error("one"));
   stuck.breakdown.close();
-  assert.match(stuck.did[1]!, /^abandon: .*one.*a graceful exit failed: no step is possible/);
+  assert.match(stuck.did[1]!, /^abandon: .*one.*the agent then failed to shut down gracefully: no step is possible/);
 
   const slow = broken(() => {}, 20);
   slow.breakdown.report(new Error("one"));
   await eventually("its end", () => slow.did.length === 2);
-  assert.match(slow.did[1]!, /a graceful exit did not complete within 20 ms$/);
+  assert.match(slow.did[1]!, /the agent then did not shut down gracefully within 20 ms$/);
 });

@@ -143,7 +143,11 @@ Deno.test("drills: a machine ends only with consent, and only by the fence", asy
   );
   config.fence = { type: "aws-stop", wait: "auto", timeoutMs: 1_000 } as typeof config.fence;
   for (const how of ["agent", "isolation", "power"] as const) {
-    assert.match(String(await begin(other, { how })), /an unreachable server is fenced; .* add --consent-power/, how);
+    assert.match(
+      String(await begin(other, { how })),
+      /the other servers would fence it once it is unreachable; .* add --consent-power/,
+      how,
+    );
   }
   assert.deepEqual(done, []);
   await begin(carrier, { how: "power", consentPower: true });

@@ -42,7 +42,7 @@ Deno.test("a machine that is none of the servers, or two of them, is told what w
   );
   assert.throws(
     () => identify(SERVERS, { hostname: "other", addresses: ["10.0.110.10", "10.0.120.20"] }),
-    /addresses of server1 and server2; specify the server with --server/,
+    /IP addresses match more than one server: server1 and server2; specify the server with --server/,
   );
 });
 

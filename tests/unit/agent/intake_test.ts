@@ -55,5 +55,7 @@ Deno.test("intake: a packet whose taker throws is told as uncaught, a socket tha
     globalThis.removeEventListener("error", listener);
   }
   assert.deepEqual(lengths, [1, 3, 4]);
-  assert.deepEqual(said, ["in a packet of the interconnect: bad"]);
+  assert.deepEqual(said, [
+    'the internal task "a packet of the interconnect" failed (quote this task name in a bug report): bad',
+  ]);
 });

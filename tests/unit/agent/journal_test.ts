@@ -164,7 +164,10 @@ Deno.test("a history that fails keeps no line from the journal, and is reported 
       await journal.flush();
       assert.equal((await linesOf(join(dir, "journal.jsonl"))).length, 3);
       assert.equal(reported.length, 1);
-      assert.match(reported[0]!, /in the history: no such record/);
+      assert.match(
+        reported[0]!,
+        /the internal task "the history" failed \(quote this task name in a bug report\): no such record/,
+      );
     } finally {
       globalThis.removeEventListener("error", listener);
     }

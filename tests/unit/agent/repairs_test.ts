@@ -65,7 +65,7 @@ timerTest("repair: a tug of war is a warning for an hour, and clients keep the a
   const { world, check } = bench();
   for (const status of ["normal", "normal", "warning", "warning"]) assert.equal((await check(WRONG)).status, status);
   assert.equal(world.route, RIGHT);
-  assert.match((await check(RIGHT)).message, /repaired 4 times/);
+  assert.match((await check(RIGHT)).message, /had to restore the AWS settings of vip 4 times/);
   await sleep(3_600_000);
   assert.equal(await check(RIGHT), RIGHT);
 });

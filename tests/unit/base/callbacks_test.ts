@@ -33,10 +33,10 @@ Deno.test("callbacks: what a timer, a signal or a callback throws is told with i
     await sleep(20);
   });
   assert.deepEqual(said.toSorted(), [
-    "in a deadline: four",
-    "in a packet: one",
-    "in a timer: two",
-    "in an answer: three",
+    'the internal task "a deadline" failed (quote this task name in a bug report): four',
+    'the internal task "a packet" failed (quote this task name in a bug report): one',
+    'the internal task "a timer" failed (quote this task name in a bug report): two',
+    'the internal task "an answer" failed (quote this task name in a bug report): three',
   ]);
 });
 
@@ -54,7 +54,10 @@ Deno.test("callbacks: an interval goes on after it has thrown, and all of them c
     for (let looks = 0; times < 5 && looks < 500; looks++) await sleep(5);
     clearInterval(interval);
   });
-  assert.deepEqual(said, ["in a look: not yet", "in a look: not yet"]);
+  assert.deepEqual(said, [
+    'the internal task "a look" failed (quote this task name in a bug report): not yet',
+    'the internal task "a look" failed (quote this task name in a bug report): not yet',
+  ]);
   assert.ok(times >= 5);
   assert.equal(late, 0);
 });

@@ -91,7 +91,7 @@ Deno.test("drill: the report has the phases, what was measured, the promise, and
     /The isolation was lifted early because of --max-outage\./,
   );
   const unknown = told({ how: "agent" }, { told: null });
-  assert.match(unknown, /Run this later, or on another server: baton why web failed: .* is unknown\.$/);
+  assert.match(unknown, /To see it, run baton why web later or on another server\. failed: .* is unknown\.$/);
 });
 
 Deno.test("drill: what can't be meant is refused before anybody is asked", async () => {

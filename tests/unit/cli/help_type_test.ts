@@ -16,9 +16,9 @@ Deno.test("help of a type: its times stand under the keys that cluster.yaml has 
 
 Deno.test("help of a type: what is asked for a vote keeps to the timing, and a witness has no interval", async () => {
   assert.deepEqual(await timesOf("ping"), [
-    "interval is the heartbeat interval, at most 5 s; timeout is the heartbeat interval, at most 3 s",
+    "interval equals the heartbeat interval, but at most 5 s; timeout equals the heartbeat interval, but at most 3 s",
   ]);
   for (const type of ["s3", "dynamodb", "etcd"]) {
-    assert.deepEqual(await timesOf(type), ["timeout is a quarter of the lease time, at most 3 s"], type);
+    assert.deepEqual(await timesOf(type), ["timeout is a quarter of the lease time, but at most 3 s"], type);
   }
 });

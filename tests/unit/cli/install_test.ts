@@ -17,7 +17,7 @@ Deno.test("install: it says whether a running service is adopted, restarted or m
     note(["postgresql"], false),
     /can't take control of the service without a restart.*stops main on every server/,
   );
-  assert.match(note([], false, {}), /If the service of main is running/);
+  assert.match(note([], false, {}), /If the application of group main is already running here/);
   assert.equal(note([], false), "");
 });
 

@@ -131,6 +131,6 @@ Deno.test("without a fault each usual question has its result", async () => {
 });
 
 Deno.test("the wait after the death of an agent is explained only if an agent is killed", async () => {
-  assert.match((await simulate(["--kill", "server1"])).text, /When an agent is killed/);
-  assert.doesNotMatch((await simulate(["--crash", "server1"])).text, /When an agent is killed/);
+  assert.match((await simulate(["--kill", "server1"])).text, /For a killed agent/);
+  assert.doesNotMatch((await simulate(["--crash", "server1"])).text, /For a killed agent/);
 });

@@ -123,7 +123,7 @@ Deno.test("status: a stop that an emergency would cut off comes with the line to
   };
   assert.match(
     after("group failover1"),
-    /stop of failover1 on this server took 8\.\d+ s[^]*after\s+2\.\d+\s+s[^]*\n {2}stopTime: 13s\n/,
+    /stop of failover1 on this server took 8\.\d+ s[^]*only\s+2\.\d+\s+s\s+to\s+stop[^]*\n {2}stopTime: 13s\n/,
   );
   assert.doesNotMatch(after("group failover1 stop-time=13s"), /stopTime/);
 });

@@ -39,7 +39,10 @@ Deno.test("stack: second paths, the table of the witness, and NAT instances that
 Deno.test("stack: a server without the Elastic IP reaches all that the file names, or the file is refused", async () => {
   const { Resources } = await stackOf(eipFile(TOPIC));
   assert.deepEqual(["Ec2Endpoint", "SnsEndpoint", "Server1Address"].map((id) => id in Resources), [true, true, false]);
-  await assert.rejects(stackOf(eipFile(HOOK)), /a could not reach hooks\.example\.com\. .*privateIp/);
+  await assert.rejects(
+    stackOf(eipFile(HOOK)),
+    /while a does not hold the Elastic IP, it has no public IP and can't reach hooks\.example\.com\. .*privateIp/,
+  );
   const own = (await stackOf(eipFile(HOOK, true))).Resources;
   assert.equal(own.Server2AddressAssociation.Properties.PrivateIpAddress, "10.0.2.10");
   assert.equal(own.Server2Interface.Properties.PrivateIpAddresses[1].PrivateIpAddress, "10.0.2.11");

@@ -35,7 +35,7 @@ function linesOf(
 
 Deno.test("status: the witness shows whether it answers, and that its vote is sound", () => {
   const state = { name: "store", type: "s3", message: "answered", failure: null, latencyMs: 12 };
-  const sound = "a strong vote: only one side of a partition can win it";
+  const sound = "only one side of a partition can get its vote";
   assert.deepEqual(linesOf(null), []);
   assert.deepEqual(linesOf({ ...state, reached: true }), [
     `Witness: reachable (store, s3: responded in 12 ms); ${sound}`,
@@ -58,7 +58,8 @@ Deno.test("status: how long the disk takes, and what a slow one means", () => {
       slow: { kind: "disk-waits", forMs: 2_000, text: "has waited 2.0 s for its disk" },
     }),
     [
-      "Disk: this server has waited 2.0 s for its disk: its votes are delayed, and groups prefer another server",
+      "Disk: this server has waited 2.0 s for its disk: this delays its quorum votes, so groups are placed on " +
+      "other servers where possible",
     ],
   );
 });

@@ -119,7 +119,10 @@ Deno.test("monitors that are gone are stopped, new ones are started, and changed
 });
 
 Deno.test("a file that an engine can't go on with is no event for it", () => {
-  assert.throws(() => alone().step({ type: "file", spec: spec({ tieBreaker: true }) }, 1), /can't take this file up/);
+  assert.throws(
+    () => alone().step({ type: "file", spec: spec({ tieBreaker: true }) }, 1),
+    /can't apply this configuration without a restart/,
+  );
 });
 
 Deno.test("a new group goes to its preferred server, also where another one has the file a moment earlier", () => {

@@ -134,8 +134,9 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "timing that is not safe": [
     yaml({ top: "timing: { detection: 8s, lease: 7s }" }),
-    "2:22: timing.detection: this timing allows a split brain: (lease 7 s + pause 800 ms + stop 3.2 s) * 1.001 / " +
-    "0.999 for clock drift exceeds the detection time 8 s; a detection time of 11.1 s would be safe",
+    "2:22: timing.detection: this timing allows a split brain: (lease 7 s + tolerated pause 800 ms + " +
+    "stop time 3.2 s) * 1.001 / 0.999 for clock drift exceeds the detection time 8 s; " +
+    "a detection time of 11.1 s would be safe",
   ],
   "timing that is not live": [
     yaml({ top: "timing:\n  interval: 3s", quorum: "" }),
@@ -340,8 +341,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "recovery of the server itself": [
     monitor("m: { type: aws-az, zone: z, recovery: { failovers: 1, finalAction: stop-group } }"),
-    "7:54: monitors.m.recovery.failovers: is 1, but the target LocalServer can't be reactivated or failed over; set " +
-    "this key to 0, or set `target` to a group or resource",
+    "7:54: monitors.m.recovery.failovers: is 1, but the recovery target is LocalServer (the server itself), which " +
+    "can't be restarted in place or failed over; set this key to 0, or set `target` to a group or resource",
     "7:70: monitors.m.recovery.finalAction: stop-group requires a group; set `target` to a group or resource, or use " +
     "stop-service (which stops the Baton agent)",
   ],

@@ -76,14 +76,14 @@ Deno.test("change: what two files at a time can't bear is refused, or needs grou
   await refused(
     "cluster: cluster",
     "cluster: cluster\nstate: /elsewhere",
-    /the state directory holds the server's votes/,
+    /the state directory records the quorum votes that the server has cast/,
   );
   const replaced = await change("10.0.110.10 }", "10.0.110.99 }");
   assert.deepEqual([replaced.reach, replaced.replaced, replaced.refusals], ["live", ["server1"], []]);
   await refused(
     /quorum:\n.*\n/,
     "quorum: { s: { type: s3, bucket: my-votes } }\n",
-    /changes 2 votes \(removes the tie-breaker, adds the witness\)/,
+    /makes 2 such changes \(removes the tie-breaker, adds the witness\)/,
   );
   assert.deepEqual((await change("10.0.110.10 }", "[10.0.110.99, 10.0.110.10] }")).refusals, []);
 

@@ -16,10 +16,10 @@ async function summary({ resources = CHECKED, keys = "", top = `${TWO}\n${WITNES
 
 Deno.test("failure summary: a checked service restarts, fails over and pauses", async () => {
   assert.deepEqual(await summary({}), {
-    crash: "a restart, then failover within 8 s (14 s for a hang)",
+    crash: "a restart, then failover within 8 s (14 s if the service hangs)",
     powerLoss: "failover after 10 s",
     networkOutage:
-      "runs for 6.1 s without quorum, then pauses for up to 60 s; a standby with quorum takes over after 10 s",
+      "runs for 6.1 s without quorum, then is paused for up to 60 s; a standby with quorum takes over after 10 s",
   });
 });
 
@@ -58,5 +58,5 @@ Deno.test("failure summary: a stop time and a fence delay the failover", async (
 
 Deno.test("failure summary: it promises no pause for a script, or on Windows", async () => {
   assert.match((await summary({ resources: SCRIPT })).networkOutage, /, then is stopped;/);
-  assert.doesNotMatch((await summary({ isWindows: true })).networkOutage, /pauses/);
+  assert.doesNotMatch((await summary({ isWindows: true })).networkOutage, /paused/);
 });

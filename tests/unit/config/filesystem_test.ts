@@ -35,7 +35,7 @@ Deno.test("filesystem: the time to deactivate must leave some for ending those w
     const [problem, ...others] = await problemsOf(`path: /srv/data, ${more}`);
     assert.match(
       problem ?? "",
-      /data1\.patience: is .* s, and stopping the resource takes another 5 s after that, but the deactivation timeout is only/,
+      /data1\.patience: is .* s, and after this wait the resource needs another 5 s to stop, but the deactivation timeout is only/,
     );
     assert.deepEqual(others, []);
   }

@@ -306,8 +306,8 @@ Deno.test("config: a sound file may still be warned about", async () => {
       "individually: { server2: { start: [c] } } } } } }",
   }));
   assert.deepEqual(unused.warnings, [
-    "groups.g.resources.a.individually.server2: has no effect, because this entry applies only to server1 and not to " +
-    "server2",
+    "groups.g.resources.a.individually.server2: has no effect, because what it configures is used only on server1, " +
+    "not on server2",
   ]);
 });
 
@@ -377,20 +377,21 @@ Deno.test("config: every derived time is printed with its formula", async () => 
     "heartbeat interval: 1 s",
     "lease: 5 s from the last heartbeat that a majority acknowledged",
     "detection: 10 s without heartbeats, then a standby may take over",
-    "self-fencing: lease 5 s + pause 1 s + stop 3.97 s = 9.97 s after the last acknowledged heartbeat, then shutdown " +
-    "if a resource is still running",
-    "safety: (lease 5 s + pause 1 s + stop 3.97 s) * 1.001 / 0.999 = 9.99 s <= detection 10 s",
-    "liveness: interval 1 s * (2 + 2 lost) + round trip 50 ms = 4.05 s < lease 5 s",
+    "self-fencing: lease 5 s + pause (tolerated agent stall) 1 s + stop time 3.97 s = 9.97 s after the last " +
+    "acknowledged heartbeat, then shutdown if a resource is still running",
+    "safety: (lease 5 s + pause (tolerated agent stall) 1 s + stop time 3.97 s) * 1.001 / 0.999 = 9.99 s <= " +
+    "detection 10 s",
+    "lease renewal: interval 1 s * (2 + 2 lost heartbeats) + round trip 50 ms = 4.05 s < lease 5 s",
     "tie-breaker nat: interval 1 s + timeout 1 s + heartbeat interval 1 s = 3 s < lease 5 s",
     "stop time 3.97 s: self-fencing gets 2.9 s (remove addresses 372 ms, stop scripts and services 1.7 s, kill 297 " +
-    "ms, retry 446 ms), then shutdown 993 ms",
-    "self-fencing load: 1 group on server1 with 1 stop command * 50 ms on a busy machine = 50 ms of the available " +
-    "1.7 s (enough for 34 commands)",
+    "ms, retry 446 ms), then the shutdown gets 993 ms",
+    "self-fencing load: 1 group on server1 with 1 stop command; at 50 ms per command on a busy machine, stopping " +
+    "takes 50 ms of the available 1.7 s (enough for 34 commands)",
     "group g: lease 5 s, self-fencing within 3.97 s, failover possible after 10 s; the group tolerates a loss of " +
-    "quorum for 1.9 s; setting stopTime would give its stop commands dedicated time during self-fencing, and let " +
-    "the group tolerate a loss of quorum for 6.1 s",
-    "group g: if the agent on the active server dies, a standby waits 10 s; this wait can be skipped only with a " +
-    "witness or a third server, and only if the fence does not have `wait: always`",
+    "quorum for 1.9 s; setting the group's stopTime would reserve time for a graceful stop during self-fencing, " +
+    "and let the group tolerate a loss of quorum for 6.1 s",
+    "group g: if the agent on the active server dies, a standby waits 10 s; to take over as soon as the group is " +
+    "down, it would need a witness or a third server, and `wait: always` must not be set in the fence section",
     "group g: a start takes at most 60 s * (1 + 5 retries) + 15.5 s between them = 6 min 16 s",
     "group g: a stop takes at most 60 s",
     "group g: clients wait at most 7 min 18 s in a switchover: stop 60 s + voting 2.1 s + start 6 min 16 s",

@@ -58,7 +58,7 @@ Deno.test("group times: check promises no early release for what exists only in 
   };
   assert.match(await said("aws-vip"), /takes over as soon as the group is down/);
   for (const type of ["aws-eip", "aws-dns", "aws-ebs"]) {
-    assert.match(await said(type), /waits 10 s, .* can't deactivate vip/);
+    assert.match(await said(type), /waits 10 s, .* can't deactivate the resource vip/);
   }
 });
 
@@ -88,6 +88,6 @@ Deno.test("group times: on Windows a service gets that warning too", async () =>
   const [warning] = stopTimeWarnings(await real([SERVICE, FLOATING]), true);
   assert.match(
     warning,
-    /^groups\.g: db can't be paused, .* kill the service, and reboot or shut down the server .* stopTime: 30s$/,
+    /^groups\.g: db can't be paused \(suspended until quorum returns\), .* kill the service, and reboot or shut down the server .* stopTime: 30s$/,
   );
 });

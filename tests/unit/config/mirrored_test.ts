@@ -91,7 +91,7 @@ Deno.test("mirrored: a detection time within which the mirror can't notice a los
   const problems = (time: string) => problemsOf(`${file([mirror("md1", 0)])}\ntiming: { detection: ${time} }\n`);
   assert.match(
     await problems("1s"),
-    /timing: the mirror disk of failover1 can't detect a lost server within 1 s; .* 1\.5 s/,
+    /timing: the mirror disk of failover1 needs more than 1 s to detect a failed peer; .* 1\.5 s/,
   );
   assert.equal(await problems("1.5s"), "");
 });

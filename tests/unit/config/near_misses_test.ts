@@ -104,7 +104,7 @@ Deno.test("the limits of groups agree with the size of real heartbeats", async (
   const head = FILE.slice(0, FILE.indexOf("  shop:\n"));
   const group = (_, i) => `  g${i}: { resources: { r${i}: { type: script, start: [a], stop: [b] } } }\n`;
   const file = (length) => head + Array.from({ length }, group).join("");
-  await assert.rejects(read(file(GROUPS.most + 1)), /do not fit in a heartbeat/);
+  await assert.rejects(read(file(GROUPS.most + 1)), /does not fit in one heartbeat packet/);
   const world = new World(toSpec(await read(file(20))), 1);
   const sizes = [];
   for (const machine of world.machines) {

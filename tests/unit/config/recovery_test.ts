@@ -33,8 +33,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "activation without an end": [
     group(`a: { ${SCRIPT}, activation: { finalAction: shutdown, onTimeout: fial } }`),
-    "8:76: groups.g.resources.a.activation.finalAction: has no effect, because the number of failovers is unlimited; " +
-    "set activation.failovers",
+    "8:76: groups.g.resources.a.activation.finalAction: has no effect: the final action is taken only after the last " +
+    "allowed failover, and failovers are unlimited by default; set activation.failovers",
     '8:97: groups.g.resources.a.activation.onTimeout: must be one of fail, stop-service, shutdown, reboot (got "fial"); ' +
     "did you mean fail?",
   ],

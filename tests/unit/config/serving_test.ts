@@ -60,7 +60,7 @@ Deno.test("check: mistakes are reported at their place", async () => {
   await assert.rejects(read(`${APP}, check: { type: tcp, port: 1, timing: always }`), /timing: is not a known key/);
   await assert.rejects(
     read(`${APP}, check: { type: tcp, port: 1, recovery: { target: LocalServer } }`),
-    /check\.recovery\.target: a check can only recover its own group/,
+    /check\.recovery\.target: the recovery target of a resource's check must be in the resource's own group/,
   );
 });
 

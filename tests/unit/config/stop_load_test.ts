@@ -21,8 +21,8 @@ Deno.test("check counts what one server may have to stop against the stop time, 
   );
   assert.ok(
     describeTiming(crowded).includes(
-      "self-fencing load: 20 groups on server1 with 20 stop commands * 50 ms on a busy machine = 1 s of the " +
-        "available 642 ms (enough for 12 commands)",
+      "self-fencing load: 20 groups on server1 with 20 stop commands; at 50 ms per command on a busy machine, " +
+        "stopping takes 1 s of the available 642 ms (enough for 12 commands)",
     ),
   );
   // What is asked for is enough.
@@ -51,5 +51,5 @@ Deno.test("the longest detection time is advised where it does, and none where i
     return stopLoadWarnings({ ...config, timing: fast, groups: [{ ...group!, resources }] })[0];
   };
   assert.match(advice(2_059)!, /; set timing: \{ detection: 600s \}, or spread the groups over more servers$/);
-  assert.match(advice(2_060)!, /inherits the same load; spread the groups over more servers$/);
+  assert.match(advice(2_060)!, /would have the same problem; spread the groups over more servers$/);
 });

@@ -51,7 +51,7 @@ Deno.test("watchdog: what can't be sound is refused with the numbers", async () 
     [
       "{ timeout: 1s }",
       "{ detection: 1500ms }",
-      /no whole number of seconds is a valid timeout: raise the detection time/,
+      /no watchdog timeout in whole seconds fits these times: raise the detection time/,
     ],
     [
       "{ timeout: 2500ms }",

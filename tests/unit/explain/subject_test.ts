@@ -144,8 +144,8 @@ Deno.test("a resource is explained by its latest failure and the cause that its 
 Deno.test("a monitor is explained by its verdict; one that does not run needs nothing", () => {
   const { failures, why } = only("nat1");
   assert.equal(failures[0]?.code, 6);
-  assert.ok(why.includes("The check has failed 2 times in a row."));
-  assert.ok(why.includes("Recovery so far: reactivations 1, failovers 0."));
+  assert.ok(why.includes("Consecutive failed checks: 2."));
+  assert.ok(why.includes("Recovery so far: local restarts 1, failovers 0."));
   const idle = only("idle1");
   assert.deepEqual([idle.failures, idle.todo], [[], []]);
   assert.match(idle.why[0]!, /is not running here/);

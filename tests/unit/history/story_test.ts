@@ -91,7 +91,7 @@ Deno.test("story: while an agent stands still, its switch stops the group; what 
   assert.ok(story.outageMs! >= really && story.outageMs! < 3_000, `${story.outageMs} told, ${really} really`);
   assert.match(storyTitle(story), /moved from server1 to server2\. Clients were without it for at most \d/);
   assert.deepEqual(beginningText(story), [
-    "The agent on server1 hung, so its dead man's switch stopped failover1.",
+    "The agent on server1 hung, so its dead man's switch (a watchdog process) stopped failover1.",
   ]);
 
   const alone = storyOf({ ...cluster, records: cluster.without("server1"), world: cluster.world });
@@ -193,7 +193,10 @@ Deno.test("story: a machine that lost its power ended before its next heartbeat;
   const away = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.deepEqual([away.began!.how, away.began!.laterMs], ["silent", intervalMs]);
   assert.ok(reallyMs <= away.outageMs! && reallyMs >= away.outageMs! - intervalMs, `${away.outageMs}, ${reallyMs}`);
-  assert.match(title(away), /^\d\.\d\d s to \d\.\d\d s, or less if server1 kept serving while cut off$/);
+  assert.match(
+    title(away),
+    /^\d\.\d\d s to \d\.\d\d s, or less if server1 kept serving while cut off from the cluster$/,
+  );
 
   cluster.play("start server1", "run 20s");
   const back = storyOf(cluster);
@@ -230,7 +233,10 @@ Deno.test("story: a carrier that is cut off stops by itself; its own history sho
   cluster.play(...FILE, "cut server1 server2", "tie-breaker server1 off", "run 5s");
   const known = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.equal(known.began!.how, "silent");
-  assert.match(storyTitle(known), /for 2\.\d\d s to 3\.\d\d s, or less if server1 kept serving while cut off\.$/);
+  assert.match(
+    storyTitle(known),
+    /for 2\.\d\d s to 3\.\d\d s, or less if server1 kept serving while cut off from the cluster\.$/,
+  );
   const whole = storyOf(cluster);
   assert.equal(whole.began!.how, "stopped");
   assert.deepEqual(lengths(whole).map((text) => text.replace(/ \d+$/, "")), [
@@ -244,7 +250,7 @@ Deno.test("story: a carrier that is cut off stops by itself; its own history sho
   // Nobody knows whether clients could reach it meanwhile. Both figures are told.
   assert.match(
     storyTitle(whole),
-    /without it for 2\.0\d s, or for up to 3\.\d\d s if they could not reach server1 either\.$/,
+    /without it for 2\.0\d s, or for up to 3\.\d\d s if server1 was cut off from them as well as from the cluster\.$/,
   );
   assert.ok(Math.abs(whole.outageMs! + whole.began!.cutOffMs - known.outageMs!) < 5);
 });

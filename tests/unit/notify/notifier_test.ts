@@ -149,7 +149,7 @@ timerTest("notifier: a final action that could not be told is told after the reb
 Deno.test("notifier: a memory of another format or shape is refused with the reason", async () => {
   const recall = (text: string) =>
     new StoredMemory({ read: () => Promise.resolve(text), replace: () => Promise.resolve() }).recall();
-  await assert.rejects(recall('{"format":2}'), /the file has format 2, but this release reads 1/);
+  await assert.rejects(recall('{"format":2}'), /the file has format version 2, but this release reads only version 1/);
   await assert.rejects(recall('{"format":1,"arrivals":[],"receivers":7}'), /the field receivers is invalid/);
 });
 

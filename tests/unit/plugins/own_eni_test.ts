@@ -58,7 +58,7 @@ for (const [what, resource, monitor, common] of cases) {
       async () => await resource.activate(activateContext(bench.context(wrong), "failover", 7)),
       (error) => {
         assert.ok(error instanceof Fault && error.code === FAULT_CODES.requestFailed && !error.uncertain);
-        assert.match(error.message, /eni-b is attached to i-b, but server1 runs on i-a/);
+        assert.match(error.message, /eni-b is attached to i-b, but server1 is the instance i-a/);
         assert.match(error.remedy, /set `eni` for server1 .* i-a/);
         return true;
       },
@@ -74,7 +74,7 @@ for (const [what, resource, monitor, common] of cases) {
     await bench.os.addAddress("eth0", common.ip ?? "10.0.0.10", signal);
     const verdict = await monitor.check(bench.context(wrong));
     assert.deepEqual([verdict.status, verdict.code], ["error", FAULT_CODES.requestFailed]);
-    assert.match(verdict.message, /eni-b is attached to i-b, but server1 runs on i-a/);
+    assert.match(verdict.message, /eni-b is attached to i-b, but server1 is the instance i-a/);
   });
 
   Deno.test(`${what}: a deactivation with the ENI of another server takes nothing from that one`, async () => {
@@ -94,7 +94,7 @@ for (const [what, resource, monitor, common] of cases) {
     await hideMac(bench);
     await assert.rejects(
       async () => await resource.activate(activateContext(bench.context(right), "failover", 7)),
-      /eni-a is attached to i-c, but server1 runs on i-a/,
+      /eni-a is attached to i-c, but server1 is the instance i-a/,
     );
   });
 

@@ -39,7 +39,7 @@ Deno.test("ready now: what would fail is said first, and the carrier is called s
   assert.match(readyNow(failing, silent, 9_000).message, /would fail to take over web.*checked 9\.0 s ago/);
   assert.match(
     readyNow(foreseen, group({ ready: false, why: null }, "server1"), 1).message,
-    /^server1 is active for web; /,
+    /^server1 is the active server of web; /,
   );
   assert.deepEqual(readyNow(foreseen, undefined, null), foreseen);
 });

@@ -43,7 +43,10 @@ const cases: [UnitProperties, RegExp][] = [
     /^Restart=always: when a recovery stops the agent on purpose \(final action stop-service, exit status 3.*restart loop; set RestartPreventExitStatus=3 in/,
   ],
   [{ RestartPreventExitStatus: "1 33", Restart: "on-failure" }, /^Restart=on-failure: .*RestartPreventExitStatus=3/],
-  [{ User: "baton" }, /^User=baton: without root, the dead man's switch can't leave the service's cgroup/],
+  [
+    { User: "baton" },
+    /^User=baton: without root, the dead man's switch \(the process that stops the groups if the agent dies\) can't leave the agent's cgroup/,
+  ],
 ];
 for (const [properties, said] of cases) {
   Deno.test(`unit: ${Object.entries(properties)[0]!.join("=")} is a warning with what is right`, () => {

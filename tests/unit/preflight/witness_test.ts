@@ -88,7 +88,7 @@ Deno.test("preflight: a record that this version can't read is named, and nothin
     await plugin.write(context(true), "web/b", null, text);
     const found = await findingsWith(plugin);
     assert.deepEqual(found.map(({ group, status }) => [group, status]), [["b", "error"]], text);
-    assert.match(found[0]!.message, /can't read the record web\/b /);
+    assert.match(found[0]!.message, /can't read the witness record web\/b /);
     assert.equal(writes(), 2);
   }
 });

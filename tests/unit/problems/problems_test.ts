@@ -221,7 +221,7 @@ const CASES: Record<ProblemKind, Case> = {
   }],
   "not-seen-down": [
     "warning",
-    /old may still be running[^]*its resources by a configuration change can't start yet/,
+    /old may still be running[^]*A configuration change may have moved its resources to other groups, so those groups can't start yet/,
     (seen) => {
       seen.view.files = { ...NO_CHANGE, uncleared: ["old"], givers: ["old"] };
     },
@@ -287,7 +287,7 @@ Deno.test("problems: a server that has forgotten all waits for the others, or un
   const [file] = TWO;
   const view = viewAfter(file!, "group failover1", "start server1", "run 5s");
   assert.deepEqual(tellProblem(problemsOf({ ...healthy(), view })[0]!).todo, [
-    "start the agent on server2, or fix the network to it; this contact is required only once",
+    "start the agent on server2, or fix the network to it; it has to be reachable only once",
     "if server2 can't be started now: make sure that server2 is off, then run: baton confirm-stopped server2 --yes",
   ]);
 });

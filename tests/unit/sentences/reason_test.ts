@@ -76,11 +76,11 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
     "Rejected a packet on the interconnect: server7 is not listed in this server's cluster.yaml; 6000 times since " +
     "this was last logged.",
   ],
-  [{ kind: "more-trouble", times: 1 }, "Rejected further traffic on the interconnect for other reasons."],
+  [{ kind: "more-trouble", times: 1 }, "Further interconnect errors occurred, of too many kinds to log separately."],
   [
     { kind: "drop-ins-killed", count: 5, suspects: ["a", "b", "c", "d", "e"], message: "it spins" },
-    "The process shared by 5 drop-in plugins was killed: it spins. The cause is one of a, b, c and 2 more, so " +
-    "these now run in separate processes.",
+    "The process shared by 5 drop-in plugins was killed: it spins. One of the plugins a, b, c and 2 more is the " +
+    "cause, so each of them now runs in its own process.",
   ],
 ];
 

@@ -33,7 +33,12 @@ Deno.test("a single server is told of a second one", () => {
 
 Deno.test("two servers without a further vote are told of one", () => {
   assert.deepEqual(adviceOn(whatIf(specOf("two"), [CRASH])), {
-    quorum: ["with a witness", "with a tie-breaker (a weak vote)", "with a third server", "with fencing"],
+    quorum: [
+      "with a witness",
+      "with a tie-breaker (both sides of a partition might get its vote)",
+      "with a third server",
+      "with fencing",
+    ],
   });
 });
 

@@ -36,7 +36,7 @@ const LASTING: Partial<Change> = { timing: true };
 Deno.test("left out: a server that is dead would come back with the old timing or witness, so these wait for it", async () => {
   assert.match(
     await applied({ change: LASTING }) ?? "",
-    /^all servers must change their timing together, and server3 would return with the old configuration: start its agent first/,
+    /^all servers must change their timing settings together, and server3 would return with the old configuration: start its agent first/,
   );
 });
 
@@ -50,14 +50,14 @@ Deno.test("left out: a new server is not added when those in sight would be no m
   const added = { change: { added: ["server4"] } };
   assert.match(
     await applied(added) ?? "",
-    /server4 can't vote without first being in contact with server3\. Quorum requires 3 of 4 votes and only 2 are reachable/,
+    /server4 would be new to the cluster, and can't vote before a first contact with server3\. Quorum requires 3 of 4 votes and only 2 are reachable/,
   );
   // server3 left in order, and its vote is held by another.
   assert.equal(await applied({ ...added, visible: ["server1", "server2", "server3"] }), null);
   // A tie-breaker is one vote more, and remembers nothing that the new server could ask for.
   assert.match(
     await applied({ ...added, tieBreaker: true }) ?? "",
-    /server4 can't vote without first being in contact with server3/,
+    /server4 would be new to the cluster, and can't vote before a first contact with server3/,
   );
   assert.equal(await applied({ ...added, tieBreaker: true, visible: ["server1", "server2", "(tie-breaker)"] }), null);
 });

@@ -42,7 +42,10 @@ Deno.test("config store: a version that the state folder can't take does not bec
     // Nothing can be written there, as on a full disk.
     const store = await storeIn(folder, join(folder, "missing"));
     await assert.rejects(store.prepare(APPLIED, NEXT), /can't write \S+ in the state directory/);
-    await assert.rejects(store.commit(APPLIED, true, OLD), /does not contain the configuration that was prepared/);
+    await assert.rejects(
+      store.commit(APPLIED, true, OLD),
+      /no longer contains the new configuration that was staged there for the commit/,
+    );
     await store.dropPrepared();
     assert.deepEqual([await Deno.readTextFile(store.path), existsSync(`${store.path}.next`)], [OLD, false]);
   }));

@@ -45,7 +45,10 @@ Deno.test("drbd: the file holds back writes after a loss, and never solves two h
 });
 
 Deno.test("drbd: a path of the interconnect that a server lacks, or a folder that no quotes hold, is refused", () => {
-  assert.throws(() => file(8, { interconnect: 2 }), /server1 has no interconnect address number 2/);
+  assert.throws(
+    () => file(8, { interconnect: 2 }),
+    /option interconnect is 2, but server1 has fewer interconnect addresses/,
+  );
   assert.throws(() => file(8, {}, "/var/lib/it's"), RangeError);
 });
 

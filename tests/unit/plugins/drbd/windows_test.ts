@@ -60,7 +60,7 @@ Deno.test("windrbd: its file is in the folder of the installation, and starts a 
   await writeFiles(context);
   assert.deepEqual(server.did, []);
   assert.equal((await look(context)).volume, "vol0a below");
-  assert.throws(() => handlerIn("C:\\a & b"), /set the key `state` to a path/);
+  assert.throws(() => handlerIn("C:\\a & b"), /set the state directory \(key `state`\) to a path/);
   await assert.rejects(WINDOWS.install(new Played().context()), /WinDRBD is not installed/);
 });
 
@@ -90,7 +90,10 @@ Deno.test("windrbd: the volume gets its own drive letter once its disk has appea
 Deno.test("windrbd: check names what is missing, and says that it was never run", async () => {
   const found = async (context: MirrorContext) =>
     (await mirrorPreflight(context as never)).map(({ message }) => message).join("\n");
-  assert.match(await found(windows().context), /never been run with the real driver\n.*power off this server/);
+  assert.match(
+    await found(windows().context),
+    /never been run with the real driver\n.*this server may fail to release the disk in time, and have to power itself off/,
+  );
   const lacking = { ...windows({ clusterPartition: "F:" }, "stopped").context, name: "aux" };
   assert.match(
     await found(lacking),
