@@ -27,21 +27,22 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
   "peer-late": {
     meaning: "Another server is reachable, but acknowledges heartbeats too slowly for its vote to count towards " +
-      "quorum: its CPU is overloaded, or the network is slow. The active server keeps its groups by using the " +
-      "tie-breaker's vote instead. To make this safe, Baton extends the failure detection time between the two " +
-      "servers, so a failover takes longer.",
-    todo: "Find out what is loading the slow server's CPU or network. With a witness instead of a tie-breaker, Baton " +
-      "does not have to extend the failure detection time for a slow server.",
+      "quorum: its CPU is overloaded, or the network is slow. The active server keeps quorum through a tie-breaker " +
+      "(a ping, TCP or HTTP check) that counts as one vote. Both servers could pass that check at once, so to " +
+      "prevent split brain the slow server now waits longer before it takes over.",
+    todo: "Find out what is loading the slow server's CPU or network. A slow server delays failover only if quorum " +
+      "relies on a ping, TCP or HTTP check (a tie-breaker). To avoid the delay, use a witness (a vote stored in S3, " +
+      "DynamoDB or etcd) instead.",
   },
   "peer-unclear": {
-    meaning: "Packets that appear to come from another server are unreadable, or their content is implausible. Baton " +
-      "ignores their content, but does not consider the server down. In a cluster with a tie-breaker, no other " +
-      "server takes over its groups until this is resolved.",
+    meaning: "Packets that appear to come from another server are unreadable or implausible. Baton ignores their " +
+      "content, but assumes that the sender may still be running. If quorum relies on a ping, TCP or HTTP check (a " +
+      "tie-breaker), the sender's groups can't fail over until this is resolved.",
     todo: "`baton status` shows the cause. If the server is off, run `baton confirm-stopped SERVER --yes`.",
   },
   "peer-left": {
-    meaning: "Another server has left the cluster gracefully. If the remaining servers need its vote for quorum, it " +
-      "has transferred that vote to one of them.",
+    meaning: "Another server has left the cluster gracefully. If the remaining servers would have lost quorum " +
+      "without it, it has handed its vote over to one of them, which casts that vote in addition to its own.",
   },
   "peer-died": {
     meaning: "The agent on another server has died. That server's dead man's switch (a helper process that outlives " +
@@ -67,12 +68,14 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
   "key": {
     meaning: "This server's cluster key file has changed, or can't be used.",
-    todo: "If the key file can't be used, the message gives the reason. The agent keeps using the previous keys " +
-      "until it restarts.",
+    todo: "If the cluster key file (the shared secret that authenticates the servers) can't be used, fix the problem " +
+      "that the journal line reports. The running agent continues with the keys that it loaded earlier, but can't " +
+      "start again without a valid key file.",
   },
   "tie-breaker-reached": { meaning: "The tie-breaker is reachable." },
   "tie-breaker-lost": {
-    meaning: "The tie-breaker is unreachable, so its vote will be missing if a server fails.",
+    meaning: "The tie-breaker (a ping, TCP or HTTP check that counts as one quorum vote) is unreachable, so its vote " +
+      "will be missing if a server fails.",
     todo: "Fix the tie-breaker or the connection to it now, before a server fails.",
   },
   "witness-reached": { meaning: "The witness is reachable." },
@@ -119,7 +122,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "history": {
     meaning: "This server can't write to its event history. Groups are not affected. This event is also logged when " +
       "writing works again.",
-    todo: "Check the free space in the state directory with `df`, because the votes are stored on the same disk.",
+    todo: "Check the free space in the state directory with `df`. If that disk is full, the server also can't save " +
+      "its quorum votes, which it needs to do for a failover.",
   },
   "notify": {
     meaning: "Notifications from this server can't be delivered to a receiver. The other servers also try to deliver " +
@@ -311,16 +315,16 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "failback": { meaning: "The group is failing back to a preferred server." },
   "leaving": { meaning: "This server's agent is shutting down gracefully." },
   "vote-given": {
-    meaning: "A server that is leaving the cluster has transferred its vote to a remaining server, so that the " +
-      "cluster keeps quorum.",
+    meaning: "A server that is shutting down has handed its quorum vote over to a remaining server. That server " +
+      "casts the vote in addition to its own, so that the shutdown does not cost the cluster its quorum.",
   },
   "vote-held": {
-    meaning: "A server that left the cluster gracefully has transferred its vote to this server, so that the cluster " +
-      "keeps quorum.",
+    meaning: "Another server has shut down gracefully and handed its quorum vote over to the local server. The local " +
+      "server casts that vote in addition to its own, so that the shutdown does not cost the cluster its quorum.",
   },
   "vote-returned": {
-    meaning: "A server has regained its quorum vote, which it had transferred to another server when it left the " +
-      "cluster.",
+    meaning: "A server has rejoined the cluster and casts its own quorum vote again. While it was shut down, another " +
+      "server cast that vote on its behalf, so that the cluster kept quorum.",
   },
   "broken": {
     meaning: "The agent has hit an internal error, caused by a bug in Baton or by a problem with the machine. The " +

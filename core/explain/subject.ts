@@ -80,7 +80,12 @@ function explainServer(view: AgentView, server: ServerView): Explanation {
           "and accepts no groups.",
         ]
         : []),
-      ...(votes.length > 1 ? [`${name} casts the quorum votes of these servers: ${votes.join(", ")}.`] : []),
+      ...(votes.length > 1
+        ? [
+          `${name} holds ${votes.length} quorum votes (those of ${votes.join(", ")}), because a server that shuts ` +
+          "down gracefully hands its vote over so that the remaining servers keep quorum.",
+        ]
+        : []),
       ...(carries.length > 0 ? [`${name} is the active server for ${carries.join(", ")}.`] : []),
       ...(fenced
         ? [`Fencing: ${name} is ${fenced.stopped ? "confirmed" : "not confirmed"} to be off. ${fenced.message}`]
@@ -155,7 +160,10 @@ function explainMonitor(view: AgentView, module: ModuleView): Explanation {
         ? [`${suspended.by} has suspended this monitor${suspended.reason === null ? "" : `: ${suspended.reason}`}.`]
         : []),
       ...(status === "offline" && !suspended
-        ? ["This monitor is not running here: it runs only where the resource or group that it recovers is active."]
+        ? [
+          `This monitor is not running on ${view.server}. It runs only where its recovery target (the resource or ` +
+          "group to restart after a failure) is active.",
+        ]
         : []),
       ...(check
         ? [`The last check ran at ${check.time} and took ${measured(check.elapsedMs)}: ${check.verdict.message}`]
@@ -189,9 +197,10 @@ function explainGroup(view: AgentView, group: ToldGroup, nowMs: number): Explana
     name: group.name,
     kind: "group",
     is: `a failover group that contains ${group.resources.map(({ name }) => name).join(", ")}`,
-    state: `${whereIs(group, nowMs)}, epoch ${group.epoch}`,
+    state: `${whereIs(group, nowMs)}, epoch ${group.epoch} (rises each time a server acquires the group)`,
     why: [
-      `On this server, the group has been ${group.status} since ${localClock(nowMs - group.forMs)}: ${group.why.text}`,
+      `On ${view.server}, the group has been ${group.status} since ${localClock(nowMs - group.forMs)}: ` +
+      group.why.text,
       ...(group.waiting === null ? [] : [`The group is waiting: ${group.waiting.text}`]),
       ...group.servers.map(({ name, ready, why, status, errors }) =>
         `${name}: ${status}; ${ready ? "ready" : why?.text ?? "not ready"}` +
@@ -231,7 +240,7 @@ function explainFence(view: AgentView, module: ModuleView): Explanation {
   return {
     name: module.name,
     kind: "fence",
-    is: `the fencing method, of the type ${module.type}: ${module.description}`,
+    is: `the name of the cluster's fencing method (type ${module.type}): ${module.description}`,
     state: failures.length === 0 ? "ready" : "not ready",
     why: targets.map(({ target, ready, message }) => `${target}: ${ready ?? "not checked yet"}; ${message}`),
     failures,

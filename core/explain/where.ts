@@ -10,11 +10,11 @@ export function whereIs(group: GroupView, nowMs: number): string {
   if (carrier !== null) return `on ${carrier}`;
   if (known) return "not active on any server";
   if (lastKnown !== null) {
-    return `at a location unknown to this server; last seen on ${lastKnown.server} at ` +
+    return `possibly running on another server (can't be verified); last seen on ${lastKnown.server} at ` +
       localClock(nowMs - lastKnown.agoMs);
   }
   const { holder, won, released } = voteRecord;
   return holder !== null && won && !released
-    ? `at a location unknown to this server; last acquired by ${holder}`
-    : "at a location unknown to this server";
+    ? `possibly running on another server (can't be verified); last acquired by ${holder}`
+    : "possibly running on another server (can't be verified)";
 }

@@ -229,8 +229,9 @@ start, stop or move the group.`,
   "discard": operation({
     id: "discardData",
     summary: "discard the writes that exist only on one server's replica",
-    description: "Use this when a group with mirrored data can't start because the specified server might have " +
-      "newer data. The server that handles this request is then allowed to start the group once, from its own replica.",
+    description: "Use this when a group with mirrored data can't start because the server given in `server` might " +
+      "have newer data. Any writes that exist only on that server are lost. Send the request to the server whose " +
+      "data you want to keep, which may then start the group once from its own replica.",
     fields: { group, server: server("the server whose writes are discarded") },
     dryRun: false,
     request: ({ group, server }, by) => ({ op: "discard", group, server, by }),
@@ -338,7 +339,7 @@ Time during which no agent is running does not count towards --for.`,
       monitor: ({ name, status }) =>
         status === "suspended" ? [] : [{
           label: "Suspend",
-          effect: `${name} triggers no recovery on any server until an operator resumes it.`,
+          effect: `The monitor "${name}" stops checking and triggers no recovery on any server until you resume it.`,
           isDone: (now) => now.status === "suspended",
         }],
     },
@@ -361,7 +362,7 @@ Time during which no agent is running does not count towards --for.`,
         status === "suspended"
           ? [{
             label: "Resume",
-            effect: `${name} runs again, and triggers recovery when it fails.`,
+            effect: `The monitor "${name}" runs again, and triggers recovery when it fails.`,
             isDone: (now) => now.status !== "suspended",
           }]
           : [],
@@ -371,8 +372,8 @@ Time during which no agent is running does not count towards --for.`,
   "fail": operation({
     id: "failMonitor",
     summary: "force a monitor to fail, to test its recovery",
-    description: "Every check of the monitor counts as failed until the operation `clear`. " +
-      "The recovery that follows is real.",
+    description: "Makes every check of the specified monitor count as failed, until you call the `clear` operation. " +
+      "This triggers real recovery actions, such as a restart or a failover.",
     fields: { monitor },
     dryRun: false,
     request: ({ monitor }, by) => ({ op: "fail-monitor", monitor, clear: false, by }),
@@ -388,8 +389,8 @@ It appears in the journal and in \`baton status\` on that server.`,
       accepted({ monitor }, on, clear) {
         const where = on === undefined ? "" : ` on ${on}`;
         return clear
-          ? `${monitor} uses its real check results again${where}`
-          : `${monitor} will fail${where}, starting with its next check`;
+          ? `monitor "${monitor}" uses its real check results again${where}`
+          : `monitor "${monitor}" will report failure${where}, starting with its next check`;
       },
     },
   }),
@@ -418,8 +419,8 @@ if the server is still running, its groups become active on two servers at once.
 Baton waits for this confirmation in these cases (see \`baton status\`):
   - a failover, if fencing cannot determine whether the server is off
   - a failover of a group that is frozen on the server
-  - with a tie-breaker, a failover while unreadable packets still arrive that
-    claim to come from the server
+  - with a tie-breaker (a ping, TCP or HTTP check), a failover while unreadable
+    packets still arrive that claim to come from the server
   - with a tie-breaker, a failover to a standby that has lost its saved state
     and has not been in contact with all other servers since
   - before a replacement machine can join under the server's name
@@ -459,7 +460,8 @@ command. The group then starts again, unless you have stopped it.`,
           "two servers at once. Make sure that the group has completely stopped, then repeat the command with --yes",
       },
       on: "the server that handles the request; default: the server\non which the group is blocked",
-      accepted: ({ group }) => `${group} will be unblocked after the next attempt to stop it`,
+      accepted: ({ group }) =>
+        `group ${group} will be unblocked when Baton's automatic retry of the stop ends, even if the stop fails again`,
       exit: "0 accepted; 1 refused (the reason is printed); 2 --yes is missing.",
     },
     journal: {
@@ -470,7 +472,7 @@ command. The group then starts again, unless you have stopped it.`,
 
   "raise-version": operation({
     id: "raiseVersion",
-    summary: "finish an upgrade: switch to the newest cluster version",
+    summary: "finish an upgrade: switch all servers to the newest protocol version",
     description: "Every server must support that version. Afterwards, no server can be downgraded to an earlier " +
       "release.",
     fields: {},
@@ -478,9 +480,9 @@ command. The group then starts again, unless you have stopped it.`,
     request: (_, by) => ({ op: "raise-version", by }),
     command: {
       summary: "finish an upgrade: enable this release's new features",
-      help: `Finishes an upgrade: the cluster switches to the newest cluster version that
-this agent supports, which enables that version's new features. Every server
-must run a release that supports this version. No group stops or moves.
+      help: `Finishes an upgrade: the cluster switches to the newest protocol version (the
+"cluster version") that this agent supports, which enables its new features.
+Every server must run a release that supports it. No group stops or moves.
 
 Afterwards, no server can be downgraded to an earlier release.`,
       dryRun: "change nothing; show whether the version can be raised",

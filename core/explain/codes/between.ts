@@ -112,7 +112,7 @@ export const FOREIGN: CodeEntry = {
         "so both clusters write the same records.",
       check: "the message shows which server the witness has recorded as the group's owner",
       remedy: "give each cluster its own name or witness `prefix`. If the witness record names a server that was " +
-        "removed from cluster.yaml, make sure that this server is off, and then delete the record",
+        "removed from cluster.yaml, make sure that the removed server is off, and then delete the record",
     },
     {
       what: "An instance was replaced, and the route still points to the old instance.",

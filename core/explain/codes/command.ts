@@ -124,11 +124,13 @@ export const OUTPUT: CodeEntry = {
     {
       what: "`baton init` found no instances, or no Elastic IP, in this region of the AWS account.",
       check: "look for the instances and Elastic IPs in the EC2 console, in the region that the error message shows",
-      remedy: "launch the servers first, allocate an Elastic IP, or specify --region",
+      remedy: "`baton init` generates cluster.yaml from existing AWS resources: create the missing instances or " +
+        "Elastic IP, or use --region if they are in another region",
     },
     {
       what: "The addresses in cluster.yaml do not fit into the single VPC that the CloudFormation template creates.",
-      check: "compare the addresses in the error message",
+      check: "`baton cloudformation` generates a template with one VPC: check whether the IP addresses in the error " +
+        "message are all in the same /16 block",
       remedy: "give all servers addresses in the same /16 block, and put NAT instances in a separate subnet",
     },
   ],

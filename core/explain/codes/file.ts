@@ -109,7 +109,8 @@ export const FILE_TIMES: CodeEntry = {
       what: "The interval or timeout of a tie-breaker, a witness or the watchdog is too long compared with the lease " +
         "(how long a server may keep running a group without renewed votes).",
       check: "the error message shows both durations, and a value that would be valid",
-      remedy: "shorten that interval or timeout, or increase the detection time",
+      remedy: "shorten the interval or timeout that the error message names, or increase the failure detection time " +
+        "(`timing.detection`)",
     },
   ],
   commands: ["baton check", "baton simulate"],
@@ -119,7 +120,7 @@ export const FILE_TIMES: CodeEntry = {
 /** 304: ours. */
 export const FILE_TYPE: CodeEntry = {
   code: 304,
-  title: "a resource, monitor, quorum or fence type can't be used, or has invalid options",
+  title: "a resource, monitor, quorum or fence type or its options are invalid",
   meaning: "A resource, monitor, quorum or fence type in cluster.yaml is unknown, is used in the wrong section, " +
     "can't be loaded, or has invalid options.",
   from: ["command line", "agent"],
@@ -180,7 +181,8 @@ export const FILE_SENSE: CodeEntry = {
       what: "cluster.yaml defines both a witness (a vote stored in S3, DynamoDB or etcd) and a tie-breaker (a vote " +
         "for reaching a ping, TCP or HTTP target). A cluster can use only one or the other.",
       check: "look at the entries under `quorum`",
-      remedy: "remove the witness or the tie-breakers",
+      remedy: "under `quorum`, keep only one kind of entry: either the witness (a vote stored in S3, DynamoDB or " +
+        "etcd) or the tie-breakers (ping, TCP or HTTP checks)",
     },
   ],
   commands: ["baton check"],

@@ -49,10 +49,11 @@ const NETWORK: readonly Cause[] = [
     remedy: "fix the service, or correct the check's `status`, `contains`, `method`, `url`, `expect` or `query` option",
   },
   {
-    what: "The service reports that it is starting or recovering.",
+    what: "The monitored service (such as a database) refuses requests because it is still starting or recovering.",
     symptoms: ["starting"],
-    check: "the service's log shows its progress",
-    remedy: "wait; recovery after a crash can take minutes",
+    check: "look in the log of the monitored service (such as a database) to see whether it is still starting",
+    remedy: "wait until the monitored service accepts requests; a database that has crashed can take minutes to " +
+      "recover",
   },
   {
     what: "The service is running, but has reached its connection limit.",
@@ -61,23 +62,23 @@ const NETWORK: readonly Cause[] = [
     remedy: "close idle connections, use a connection pool, or raise the limit",
   },
   {
-    what: "The service rejects the check's login, or the secret can't be read.",
+    what: "The service rejects the monitor's login, or the secret that holds the password can't be read.",
     symptoms: ["login-refused"],
-    check: "log in from this server with the check's user name and password",
+    check: "log in from this server with the monitor's user name and password",
     remedy: "correct the secret, or grant the user access; restarting the service does not help",
   },
   {
     what: "The database is a replica where a primary is expected, or the reverse.",
     symptoms: ["role-wrong"],
     check: "run `SELECT pg_is_in_recovery()` on PostgreSQL, or `SELECT @@read_only` on MySQL",
-    remedy: "promote or demote the database, or correct the check's `role` option",
+    remedy: "promote or demote the database, or correct the monitor's `role` option",
   },
   {
-    what: "The check can't log in to confirm whether the database is a primary or a replica.",
+    what: "The database monitor can't log in to confirm whether the database is a primary or a replica.",
     symptoms: ["role-unknown"],
     check: "the error message shows why the login failed",
-    remedy: "correct the check's password or certificate; if the database has reached its connection limit, close a " +
-      "connection",
+    remedy: "correct the monitor's password or certificate; if the database has reached its connection limit, close " +
+      "a connection",
   },
   {
     what: "The URL is invalid.",

@@ -5,9 +5,9 @@ export const UNCLEAR: CodeEntry = {
   code: 51,
   title: "packets arrive from a server, but can't be read",
   meaning: "Packets arrive from another server's address or under its name, but Baton can't read them. That server " +
-    "therefore does not count towards quorum, although it might still be running groups. To avoid split brain, a " +
-    "cluster with a tie-breaker does not start a group on any other server until this is resolved. Groups that are " +
-    "online stay online.",
+    "therefore does not count towards quorum, although it might still be running groups. If quorum relies on a ping, " +
+    "TCP or HTTP check (a tie-breaker), the remaining servers start no groups until this is resolved, to avoid split " +
+    "brain. Groups that are online stay online.",
   from: ["agent"],
   causes: [
     {
@@ -21,8 +21,9 @@ export const UNCLEAR: CodeEntry = {
       what: "Two machines use the same server name, because of a cloned image, a copied --server NAME option, or a " +
         "wrong host name.",
       symptoms: ["name"],
-      check: "the message shows the address of the other machine",
-      remedy: "stop the agent on the other machine, or give that machine its own name in cluster.yaml",
+      check: "the error message shows the IP address of a second machine that uses the same server name",
+      remedy: "stop the agent on the machine that wrongly uses the name, or give that machine its own name in " +
+        "cluster.yaml",
     },
     {
       what: "The network loses large packets, because of a smaller MTU (tunnel, VPN, peering) or blocked ICMP.",
@@ -39,9 +40,11 @@ export const UNCLEAR: CodeEntry = {
     },
     {
       what: "Another machine is spoofing packets with the address of a server that is down.",
-      check: "`tcpdump -ni any udp port 7710` still shows packets from the server while it is off",
-      remedy: "restrict the interconnect port to the cluster's servers in the security group, and then run `baton " +
-        "confirm-stopped SERVER --yes`",
+      check: "if the server is powered off but `tcpdump -ni any udp port 7710` still shows packets from its address, " +
+        "another machine is sending them",
+      remedy: "block the spoofed packets: in the security group, open the interconnect port only to the cluster's " +
+        "servers. Then confirm that the server whose address was spoofed is powered off: `baton confirm-stopped " +
+        "SERVER --yes`",
     },
   ],
   commands: ["baton status", "baton check --all", "baton explain SERVER", "baton confirm-stopped SERVER --yes"],

@@ -31,7 +31,10 @@ function word(
     ...declared,
     method: "GET",
     right: "none",
-    answers: { 200: answer(`\`${well}\``), 503: answer("The kind of the problem that fails the health check.") },
+    answers: {
+      200: answer(`\`${well}\``),
+      503: answer("The check failed. The body is a keyword that identifies the problem."),
+    },
     handle({ agent }) {
       const found = problemsOf(agent.view()).find(counts);
       return found ? reply(503, `${found.kind}\n`) : reply(200, `${well}\n`);

@@ -78,7 +78,7 @@ const statuses = route({
       z.object({
         server: text("the responding server"),
         statuses: z.record(z.string(), STATUS).check(
-          z.describe("the statuses, keyed by the reporting server"),
+          z.describe("the cluster status as each server sees it, keyed by that server's name"),
         ),
         missing: z.array(
           z.object({ server: text("a server that did not respond"), why: text("why its status is missing") }),
