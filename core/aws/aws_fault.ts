@@ -97,7 +97,8 @@ function describe(failure: AwsFailure, call: AwsCall): string {
     case "server":
       return `${call.action} of ${call.subject} failed with an AWS server error: ${said} (${failure.code}${request})`;
     case "other":
-      return `${call.action} of ${call.subject} failed: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} failed: ${said}` +
+        (failure.code === "Error" && request === "" ? "" : ` (${failure.code}${request})`);
   }
 }
 

@@ -110,18 +110,18 @@ function silentFault(silence: unknown, error: unknown): Fault {
   const why = silence instanceof Error ? silence.message : String(silence);
   const remedy = silence instanceof Fault && silence.remedy !== ""
     ? silence.remedy
-    : "check that the instance metadata service is enabled, that no firewall on this server blocks its address, " +
-      "and, in a container, that its hop limit is 2 (aws ec2 modify-instance-metadata-options --instance-id " +
+    : "check that the instance metadata service is enabled and not blocked by a local firewall. If Baton runs " +
+      "in a container, set the metadata hop limit to 2 (aws ec2 modify-instance-metadata-options --instance-id " +
       "ID --http-put-response-hop-limit 2)";
   return new Fault(
     FAULT_CODES.requestFailed,
-    `${NONE}: neither the environment nor the shared AWS files have keys, and the metadata service did not ` +
+    `${NONE}. Neither the environment nor the shared AWS files have keys, and the metadata service did not ` +
       `return credentials for the instance's IAM role: ${why}`,
     {
       symptom: "metadata-silent",
       uncertain: true,
       cause: error,
-      remedy: `${remedy}; if the instance has no IAM role, attach one, or provide keys in the environment or in the ` +
+      remedy: `${remedy}. If the instance has no IAM role, attach one, or provide keys in the environment or in the ` +
         "shared AWS files",
     },
   );

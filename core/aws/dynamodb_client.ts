@@ -63,7 +63,8 @@ export class DynamoItems {
       if (version === undefined || text === undefined) {
         throw new Fault(
           FAULT_CODES.requestFailed,
-          `${call.subject} lacks the string attribute ${VERSION} or ${RECORD}`,
+          `the DynamoDB item ${call.subject} is not a valid witness record: it needs the string attributes ` +
+            `"${VERSION}" and "${RECORD}"`,
           {
             symptom: "not-a-record",
             remedy: "use a dedicated table for Baton, or remove the item",
@@ -103,6 +104,6 @@ export class DynamoItems {
 
   #named(action: string, key: string): AwsCall {
     const { table } = this.names;
-    return { action, subject: `${key} in the table ${table}`, configured: `the table ${table}` };
+    return { action, subject: `${key} in the table "${table}"`, configured: `the table ${table}` };
   }
 }

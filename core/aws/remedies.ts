@@ -36,7 +36,8 @@ export function remedyOf(failure: AwsFailure, call: AwsCall): string {
     case "detached":
       return failure.code === "Gateway.NotAttached"
         ? "attach an internet gateway to the VPC of the network interface: an Elastic IP requires one"
-        : `create the attachment that AWS reports as missing for this request (${call.subject})`;
+        : `attach the resource that AWS reports as not attached, such as a network interface to its instance ` +
+          `(request: ${call.subject})`;
     case "passing":
       return "Baton retries until the timeout; if the failure persists, check the state of the resources in this " +
         `request (${call.subject})`;
@@ -60,7 +61,9 @@ export function remedyOf(failure: AwsFailure, call: AwsCall): string {
     case "server":
       return "Baton retries the call; if the failure persists, check the AWS Health Dashboard for the region";
     case "other":
-      return `look up ${failure.code} in the list of ${serviceOf(call).name}'s error codes`;
+      return failure.code === "Error"
+        ? "if the failure persists, report it as a bug"
+        : `look up the error code "${failure.code}" in the ${serviceOf(call).name} documentation`;
   }
 }
 

@@ -244,11 +244,16 @@ export async function reportedPid(
     const pid = Number(new RegExp(`${word} (\\d+)\\s`).exec(said)?.[1]);
     if (Number.isSafeInteger(pid) && pid > 1) return pid;
   }
-  throw new Fault(FAULT_CODES.internal, `the dead man's switch did not start within ${duration(ARM_TIMEOUT_MS)}`, {
-    symptom: "safeguard-failed",
-    remedy: "check that this server can start new processes (memory, process limits)",
-    uncertain: true,
-  });
+  throw new Fault(
+    FAULT_CODES.internal,
+    `the dead man's switch (a helper process that stops the group if the agent dies or hangs) did not start ` +
+      `within ${duration(ARM_TIMEOUT_MS)}`,
+    {
+      symptom: "safeguard-failed",
+      remedy: "check that this server can start new processes (memory, process limits)",
+      uncertain: true,
+    },
+  );
 }
 
 /** After "armed", a switch says nothing but that it fires. */

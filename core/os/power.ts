@@ -29,11 +29,15 @@ export async function endMachine(action: string, steps: readonly PowerStep[], wi
   for (const [index, step] of steps.entries()) {
     const after = steps.length - 1 - index;
     const partMs = after === 0 ? LAST_MS : Math.max(0, untilMs - performance.now()) / after;
-    failures.push(`${step.name}: ${await failureOf(step, partMs)}`);
+    failures.push(`(${index + 1}) ${step.name}: ${await failureOf(step, partMs)}`);
   }
-  throw new Fault(FAULT_CODES.internal, `the ${action} of this server failed: ${failures.join("; ")}`, {
-    symptom: "safeguard-failed",
-  });
+  throw new Fault(
+    FAULT_CODES.internal,
+    `the ${action} of this server failed. Baton tried these methods in turn: ${failures.join("; ")}`,
+    {
+      symptom: "safeguard-failed",
+    },
+  );
 }
 
 /** Takes one step. Returns why it did not end the machine: at once when it failed, otherwise after `ms`. */

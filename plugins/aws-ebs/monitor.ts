@@ -36,9 +36,13 @@ const awsEbs: MonitorPlugin<AwsEbsOptions> = {
     }
     const [holder] = found.attachments;
     if (holder?.instanceId === instance && holder.state === "attached") return here;
-    const where = holder === undefined ? "detached" : `${holder.state} on ${holder.instanceId}`;
+    const where = holder === undefined
+      ? "it is detached"
+      : holder.instanceId === instance
+      ? `its attachment state is "${holder.state}"`
+      : `it is in use by ${holder.instanceId} (attachment state "${holder.state}")`;
     const message =
-      `${volume} is ${where}, but should be attached to ${instance}; check whether another cluster uses the volume`;
+      `${volume} should be attached to ${instance}, but ${where}; check whether another cluster uses the volume`;
     return { status: "error", code: FAULT_CODES.requestFailed, symptom: "volume-elsewhere", message };
   },
 };

@@ -108,7 +108,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
     const state = attachments.find(({ instanceId }) => instanceId === instance)?.state ?? "detached";
     return state === "attached"
       ? undefined
-      : `EC2 was asked to detach ${volume} from ${instance}, and its attachment state is now ${state}`;
+      : `${volume} is being detached from ${instance}, or already has been (attachment state "${state}")`;
   },
 
   preflight: (context) => ebsPreflight(context, true),

@@ -83,8 +83,9 @@ function placeFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedI
   return [broken(
     name,
     FAULT_CODES.wayOut,
-    `${place} of ${eni.id} already has the Elastic IP ${own.publicIp} (${own.allocationId}); ${allocation} will ` +
-      "replace it when the group starts here, and Baton will not associate the original Elastic IP again",
+    `this server will lose its own Elastic IP ${own.publicIp} (${own.allocationId}) when the group starts here, ` +
+      `and Baton will not restore it. The group's Elastic IP (${allocation}) uses the same private address, ` +
+      `${place} on ${eni.id}`,
     "associate one of the two Elastic IPs with another private address (option privateIp), or give this server a " +
       "public address that is not an Elastic IP",
   )];
@@ -122,8 +123,8 @@ async function publicFinding(context: PreflightContext<AwsEipOptions>, eni: Insp
   if (eni.allocationId === options.allocation) {
     return fine(
       name,
-      `${eni.id} reaches the EC2 API through the Elastic IP; whether it can also do so without the Elastic IP ` +
-        "can be checked only while this server is a standby",
+      `${eni.id} reaches the EC2 API through the Elastic IP; to test access without the Elastic IP, ` +
+        "repeat this check while this server is a standby",
     );
   }
   if (eni.publicIp !== undefined) {

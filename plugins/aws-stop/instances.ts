@@ -46,7 +46,7 @@ export async function checkIdentity(context: FenceContext<AwsStopOptions>): Prom
   if (actual === options.instance) return;
   throw new Fault(
     FAULT_CODES.requestFailed,
-    `this server is the instance ${actual}, but the option \`instance\` for ${server} is ${options.instance}`,
+    `${server} runs on the instance ${actual}, but the option \`instance\` for ${server} is ${options.instance}`,
     { symptom: "not-stoppable", remedy: `set the option \`instance\` to ${actual} for ${server}` },
   );
 }

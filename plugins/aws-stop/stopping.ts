@@ -166,17 +166,22 @@ export class AwsFence {
     const { target, server } = this.context;
     const why = reason instanceof Error ? reason.message : String(reason);
     const took = measured(performance.now() - this.#startedMs);
-    const state = this.#seen === "" ? "its state could not be read" : `its last known state is ${this.#seen}`;
+    const state = this.#seen === ""
+      ? "the instance's state could not be read"
+      : `the instance's last known state is ${this.#seen}`;
     const told = this.#told ? "EC2 accepted the stop request" : `${server} could not send the stop request to EC2`;
     const trouble = this.#trouble === undefined ? "" : `; ${this.#trouble.message}`;
     return new Fault(
       FAULT_CODES.timeout,
-      `${this.#instance} (server ${target}) is not confirmed to be off after ${took} (${why}): ${told}, ` +
+      `${this.#instance} (server ${target}) is not confirmed to be off after ${took} (${why}): ${told}, and ` +
         `${state}${trouble}`,
       {
         symptom: "not-off-yet",
         uncertain: true,
-        remedy: this.#trouble?.remedy || "increase the timeout of the fence if the instances take longer to stop",
+        remedy: this.#trouble?.remedy ||
+          (this.#told
+            ? "increase the timeout of the fence if the instances take longer to stop"
+            : `check that ${server} can reach the EC2 API, or increase the timeout of the fence`),
         cause: reason,
       },
     );

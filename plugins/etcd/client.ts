@@ -99,7 +99,7 @@ export class EtcdClient {
     const password = (await fileText(passwordFile)).replace(/\r?\n$/, "");
     const { token } = await this.#askAny(
       {
-        what: `the login of ${user}`,
+        what: `the login of the etcd user "${user}"`,
         path: "/v3/auth/authenticate",
         body: { name: user, password },
         answer: tokenAnswer,

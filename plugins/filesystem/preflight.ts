@@ -36,7 +36,8 @@ async function deviceFinding(context: PreflightContext<MountedOptions>): Promise
         name,
         FAULT_CODES.autostart,
         `after a crash, Windows would mount ${device} on this server again at boot, while another server is using it`,
-        `set device: DISK=${block.serial || "SERIAL"}; Baton then keeps the disk offline on standby servers`,
+        `in cluster.yaml, set the resource's option \`device\` to "DISK=${block.serial || "SERIAL"}" (the disk's ` +
+          "serial number); Baton then keeps the disk offline on standby servers",
       );
     }
     return fine(

@@ -240,8 +240,8 @@ async function mountedElsewhere(
   return copies.length === 0 ? undefined : usedBy(
     what,
     copies,
-    "manage the containers that use the file system with a resource listed after this one in the group, so that " +
-      "Baton stops them first; the kernel may need some time to release the mount",
+    "wait for the kernel to release the device. If a container is keeping it in use, add that container to the " +
+      "group as a resource after this one, so that Baton stops the container first",
   );
 }
 

@@ -84,7 +84,10 @@ export function httpProblems({ url, method, caFile, contains, status, statusBelo
     problems.push("caFile: has no effect with an http URL; use https in url, or remove caFile");
   }
   if (contains !== undefined && method === "HEAD") {
-    problems.push("contains: the response to a HEAD request has no body; set method to GET, or remove `contains`");
+    problems.push(
+      "contains: this option searches the response body, but a HEAD response has no body; set `method` to " +
+        "GET, or remove `contains`",
+    );
   }
   if (status !== undefined && statusBelow !== undefined) {
     problems.push("statusBelow: can't be combined with `status`; set only one of them");

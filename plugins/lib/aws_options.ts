@@ -91,7 +91,7 @@ export const VIP_OPTIONS: OptionSpecs = {
       "for the VIP",
     pattern: {
       test: /^arn:aws[a-z-]*:iam::\d{12}:role\/[\w+=,.@/-]+( +rtb-[0-9a-z]+)*$/,
-      expected: "the ARN of a role and ids of route tables, such as " +
+      expected: "a role ARN, optionally followed by space-separated route table IDs, such as " +
         '"arn:aws:iam::123456789012:role/baton-routes rtb-0a1b2c3d"',
     },
   },

@@ -38,7 +38,7 @@ export const MOUNTED_OPTIONS: OptionSpecs = {
     type: "strings",
     default: ["defaults"],
     description: "mount options, such as noatime",
-    pattern: { test: /^[^,\s][^,]*$/, expected: "one option in each entry, such as noatime" },
+    pattern: { test: /^[^,\s][^,]*$/, expected: "a single mount option without commas, such as noatime" },
   },
 };
 

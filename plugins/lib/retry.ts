@@ -75,7 +75,7 @@ export async function persistUntilSeen(
     }
     if (await seen()) return;
     due = true;
-    const message = `${what}: EC2 does not show the change yet`;
+    const message = "EC2 does not show the change yet";
     throw failure ?? new Fault(FAULT_CODES.timeout, message, { symptom: "too-early", uncertain: true });
   });
 }

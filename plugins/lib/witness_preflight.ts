@@ -77,7 +77,7 @@ export async function probeConditions<Options>(
   const left = await plugin.read(context, key);
   if (left?.text !== "third" || left.version !== second.version) {
     return broken(
-      `the last successful test write stored the text "third", but "${left?.text ?? "nothing"}" was read back`,
+      "the test record that was read back does not match the last write that the store accepted",
     );
   }
   return {

@@ -91,7 +91,7 @@ async function adjust(context: Context, inUse: boolean): Promise<void> {
   if (inUse && /\bdetach\b/.test(await missing())) {
     throw new Fault(
       FAULT_CODES.mirror,
-      `the partition of the mirror ${name} can't be changed while this server is using its data`,
+      `the mirror "${name}" can't be moved to another disk partition while it is in use on this server`,
       {
         symptom: "command-failed",
         remedy: "move the group to the other server first",
@@ -106,7 +106,7 @@ async function adjust(context: Context, inUse: boolean): Promise<void> {
   if (state === undefined || !isComplete(context, state) || await missing() !== "") {
     throw commandFault(args, name, said, state);
   }
-  log.info(`the mirror ${name} is up (disk ${state.disk}, connection ${state.peer.connection})`);
+  log.info(`the mirror "${name}" is running (disk ${state.disk}, connection ${state.peer.connection})`);
 }
 
 /** Notes that this server uses its disk again, also if the last way out was interrupted. */

@@ -16,9 +16,9 @@ import { systemOf } from "./system_of.ts";
 
 type Context = PluginContext<MirrorDiskOptions>;
 
-const NO_ROOM = "the data is unchanged. DRBD needs 32 MiB per TiB plus 1 MiB for its metadata after the end of the " +
-  "file system: enlarge the volume without growing the file system, or set clusterPartition to a separate " +
-  "partition for the metadata";
+const NO_ROOM = "the existing data is unchanged. DRBD needs 32 MiB per TiB plus 1 MiB for its metadata after the " +
+  "end of the file system: enlarge the volume without growing the file system, or set clusterPartition to a " +
+  "separate partition for the metadata";
 
 /**
  * Makes a partition of this server a copy. Whatever it had is lost, unless `keepData` makes it the data of the mirror.
@@ -31,7 +31,8 @@ export async function constructCopy(context: Context, keepData = false): Promise
   const drbdadm = async (args: string[], what = name, remedy = "") => {
     const { status, stderr } = await exec(["drbdadm", ...args, what]);
     if (status === 0) return;
-    const message = `the replica of ${name} can't be created: ${stderr.trim().replace(/\s+/g, " ").slice(0, 400)}`;
+    const message = `the replica of the mirror "${name}" can't be created: ` +
+      `drbdadm reported "${stderr.trim().replace(/\s+/g, " ").slice(0, 400)}"`;
     throw new Fault(FAULT_CODES.mirror, message, { symptom: "command-failed", remedy });
   };
   await writeFiles(context);
@@ -70,7 +71,7 @@ export async function joinCopies(context: Context): Promise<void> {
       : `has the disk states ${state.disk}/${state.peer.disk} and the connection state ${state.peer.connection}`;
     throw new Fault(
       FAULT_CODES.mirror,
-      `${name} can't be initialized, because that requires a new, empty replica on both servers: the mirror ${now}`,
+      `the mirror "${name}" can't be initialized: it needs a new, empty replica on both servers, but it ${now}`,
       {
         symptom: "mirror-down",
         remedy: "create the replica on both servers first, and check that the mirror's port is open between them",

@@ -70,11 +70,14 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
 async function guardCopy({ data, metadata }: Disks, { keepData, overwrite, otherHasAll }: Consent): Promise<void> {
   const has = `${described(data)} already contains a mirror ` +
     `replica${metadata?.version ? `, in the format of DRBD ${metadata.version}` : ""}`;
-  const milder = "to use the existing replica, start the agent with the DRBD version that created it, or, after a " +
-    "disk failure, run baton mirror recover";
+  const milder = "to use the existing replica, start the agent with the DRBD version that created it. If the disk " +
+    "had failed, run baton mirror recover instead";
   if (keepData) refuse(has, milder);
   if (!await otherHasAll?.()) {
-    refuse(`${has}, and the cluster can't confirm that the other server has all the data`, milder);
+    refuse(
+      `${has}. Overwriting it could lose data, because the other server's replica is not confirmed to be current`,
+      milder,
+    );
   }
   if (!overwrite) {
     refuse(

@@ -33,6 +33,14 @@ const STUCK_MS = 60_000;
 /** The colour of a copy as a measurement. */
 const COLOUR_NUMBERS = { gray: 0, red: 1, yellow: 2, green: 3 } as const;
 
+/** The meaning of a colour, for messages. */
+const COLOUR_WORDS = {
+  gray: "unknown",
+  red: "outdated or unusable",
+  yellow: "resyncing",
+  green: "up to date",
+} as const;
+
 const mirror: MonitorPlugin<MirrorOptions> = {
   kind: "monitor",
   description: "Checks the state of both replicas of a mirror disk, and how much data remains to be synchronized.",
@@ -48,6 +56,7 @@ const mirror: MonitorPlugin<MirrorOptions> = {
     const apart = apartIn(memory).has(name);
     const judgement = judge(state, apart);
     const { status, message, own, other } = judgement;
+    const replicas = `DRBD disk states: local ${COLOUR_WORDS[own]}, peer ${COLOUR_WORDS[other]}`;
     const stalled = stalledMs(memory, name, state, performance.now()) >= STALLED_MS;
     const measurements = {
       remainingKiB: judgement.remainingKiB,
@@ -61,12 +70,12 @@ const mirror: MonitorPlugin<MirrorOptions> = {
       const text = await procText({ ...context, name });
       const waitedMs = Math.max(...minorsOf(state).map((minor) => stuckMs(memory, minor, text, performance.now())));
       if (waitedMs >= STUCK_MS) {
-        const message = `abnormal (local replica ${own}, peer replica ${other}): a write has been stuck in DRBD ` +
+        const message = `abnormal (${replicas}): a write has been stuck in DRBD ` +
           `for more than ${duration(STUCK_MS)}, so the process that issued it hangs; reboot this server`;
         return { status: "error", code: FAULT_CODES.mirror, symptom: "write-stuck", message, measurements };
       }
     }
-    const said = `${status} (local replica ${own}, peer replica ${other}): ${message}` +
+    const said = `${status} (${replicas}): ${message}` +
       (stalled
         ? `; the resynchronization has made no progress for more than ${duration(STALLED_MS)}; check both ` +
           "disks and the network"

@@ -27,7 +27,7 @@ export async function promote(context: ActivateContext<MirrorDiskOptions>): Prom
   const { log, name } = context;
   const before = await readState(context);
   if (before === undefined || !hasAllVolumes(context, before)) {
-    throw new Fault(FAULT_CODES.mirror, `the mirror ${name} is not running on this server`, {
+    throw new Fault(FAULT_CODES.mirror, `the mirror "${name}" is not running on this server`, {
       symptom: "mirror-down",
       remedy: "run baton mirror status; if the mirror was never created, run baton mirror create",
     });
@@ -43,7 +43,9 @@ export async function promote(context: ActivateContext<MirrorDiskOptions>): Prom
   if (state.peer.connection !== "StandAlone" || await isMarked(context, TWO_HISTORIES_FILE)) return;
   // The connection was cut for this. Clients wait meanwhile, so the result is left to the agent's next `bringUp`.
   const { status, stderr } = await context.exec(["drbdadm", "connect", name]);
-  if (status !== 0) log.warn(`the mirror ${name} could not start connecting to the other server yet: ${stderr.trim()}`);
+  if (status !== 0) {
+    log.warn(`the mirror "${name}" could not start connecting to the other server yet: ${stderr.trim()}`);
+  }
 }
 
 async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before: MirrorState): Promise<MirrorState> {
@@ -59,7 +61,7 @@ async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before
     ? await reach(context, ["primary", "--force"], inUse, { from, tries: 1 })
     : await reach(context, ["primary"], inUse, { from });
   log.info(
-    `this server is now primary for the mirror ${name} (local replica ${up.disk}, peer replica ${up.peer.disk})`,
+    `this server is now primary for the mirror "${name}" (local replica ${up.disk}, peer replica ${up.peer.disk})`,
   );
   return up;
 }
@@ -114,7 +116,7 @@ function refuseBad(state: MirrorState, name: string): void {
       isCopying(state) ? `it is still being synchronized, and ${missing}` : missing,
     ] as const
     : ["disk-failed", `its disk is ${disk}`] as const;
-  throw new Fault(FAULT_CODES.mirror, `the replica of ${name} on this server can't be used: ${why}`, {
+  throw new Fault(FAULT_CODES.mirror, `this server's replica of the mirror "${name}" can't be used: ${why}`, {
     symptom,
     remedy: "start the server that has the current replica, or wait until the synchronization has finished; see " +
       "baton mirror status",

@@ -47,7 +47,7 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
         const is = `DRBD is ${state?.role ?? "not running"}, and the device is ${
           at ? `mounted on ${at}` : "not mounted"
         }`;
-        const message = `the mirror ${context.name} is not in use on this server: ${is}`;
+        const message = `the mirror "${context.name}" is not in use on this server: ${is}`;
         return { status: "error", code: FAULT_CODES.mirror, symptom: "not-on-server", message };
       }
       mounted.push(isRaw(volume.options) ? `${device} is writable` : `${device} is mounted on ${mountPoint}`);
@@ -124,11 +124,11 @@ export async function takeDown(context: DeactivateContext<MirrorDiskOptions>): P
   const { name, options, reason, exec, log } = context;
   const system = systemOf(context);
   const { status, stderr } = await exec(system.wayOut(context, reason));
-  if (status === 0) return log.info(`the mirror ${name} is no longer in use on this server`);
+  if (status === 0) return log.info(`the mirror "${name}" is no longer in use on this server`);
   const devices = volumesIn(options).map(({ device }) => device);
   throw new Fault(
     FAULT_CODES.mirror,
-    `${devices.join(" or ")} is still in use: ${stderr.trim().split("\n").at(-1) ?? ""}`,
+    `the DRBD device ${devices.join(" or ")} is still in use: ${stderr.trim().split("\n").at(-1) ?? ""}`,
     {
       symptom: "command-failed",
       remedy: `find the processes that use the device: ${system.findUsers(context)}`,

@@ -92,7 +92,8 @@ function hostPart(each: MirrorServer, index: number, parts: ResourceFileParts): 
   const address = each.addresses[interconnect - 1];
   if (address === undefined) {
     throw new RangeError(
-      `the mirror's option interconnect is ${interconnect}, but ${each.name} has fewer interconnect addresses`,
+      `the mirror is configured to replicate over each server's address number ${interconnect} ` +
+        `(option \`interconnect\`), but ${each.name} has fewer addresses`,
     );
   }
   const shown = address.includes(":") ? `ipv6 [${address}]:${port}` : `${address}:${port}`;

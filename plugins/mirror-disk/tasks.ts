@@ -132,11 +132,11 @@ export async function discard(context: Context, victim: string): Promise<string>
             `run the same command on ${victim} first. If you have already done so, the replicas contain unrelated ` +
             `data, for example after an old snapshot was restored. In that case, ` +
             `baton mirror create --overwrite on ${victim} DESTROYS the ` +
-            "replica there and resynchronizes it from this server",
+            `replica on ${victim} and resynchronizes it from ${context.server}`,
         },
       );
     }
-    return `this server keeps its data, and ${victim} will be resynchronized from it as soon as it connects`;
+    return `${context.server} keeps its data, and ${victim} will be resynchronized from it as soon as they connect`;
   }
   if (state === undefined || state.role === "Primary") {
     throw new Fault(
@@ -154,7 +154,8 @@ export async function discard(context: Context, victim: string): Promise<string>
   await reach(context, ["connect", "--discard-my-data"], ({ peer }) => peer.connection !== "StandAlone");
   // The agent leaves the mirror alone for as long as the file exists.
   await forget(context, TWO_HISTORIES_FILE);
-  return `the writes that only ${victim} had will be discarded; now run the same command on the other server`;
+  const peer = context.mirror?.servers.find(({ name }) => name !== victim)?.name ?? `the mirror peer of ${victim}`;
+  return `the writes that only ${victim} had will be discarded; now run the same command on ${peer}`;
 }
 
 /** Returns whether a verification has found blocks that differ. DRBD does not copy them by itself. */

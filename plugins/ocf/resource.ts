@@ -89,16 +89,16 @@ function validated(subject: PluginContext["name"], { name }: OcfAgent, result: E
   const said = ocfReason(result) ?? ocfWords(result.status);
   // Before the activation the resource normally does not run.
   if (result.status === OCF.success || result.status === OCF.notRunning) {
-    return fine(subject, `${name} accepts its parameters`);
+    return fine(subject, `the OCF agent ${name} accepts its parameters`);
   }
-  const remedy = `run ${name} validate-all manually, as the user that runs the Baton agent`;
+  const remedy = `run the OCF agent's validate-all action manually, as the user that runs the Baton agent`;
   if (result.status === OCF.unimplemented || couldNotLook(result.status)) {
-    return unclear(subject, FAULT_CODES.internal, `${name} can't check its parameters: ${said}`);
+    return unclear(subject, FAULT_CODES.internal, `the OCF agent ${name} can't check its parameters: ${said}`);
   }
   const finding = broken(
     subject,
     FAULT_CODES.program,
-    `${name} rejects its parameters: ${ocfWords(result.status)}: ${said}`,
+    `the OCF agent ${name} rejects its parameters (OCF result: ${ocfWords(result.status)}): ${said}`,
     remedy,
     "program-failed",
   );

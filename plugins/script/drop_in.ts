@@ -76,7 +76,7 @@ async function commandFor(file: string): Promise<string[]> {
   const source = await Deno.readTextFile(file).catch((error: Error) => {
     throw unusable(
       `${file} can't be read: ${error.message}`,
-      "restore the file, or run `baton reload` on a server that still has it, which copies it to this server",
+      "restore the file, or run `baton reload` on a server that still has it, to copy it to the other servers",
     );
   });
   const open = await exposed(file);

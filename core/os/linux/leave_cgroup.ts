@@ -64,7 +64,7 @@ export async function leaveCgroup(pid: number, parts: CgroupParts = {}): Promise
         if (target !== place.mount) await Deno.mkdir(target).catch(() => {});
         const failure = await write(join(target, "cgroup.procs"), String(pid));
         if (failure === undefined && await out()) return true;
-        failures.push(`${target}: ${failure ?? "the switch's process stayed in the agent's cgroup"}`);
+        failures.push(`${target}: ${failure ?? "the helper process stayed in the agent's cgroup"}`);
       }
       return false;
     }),
@@ -75,7 +75,7 @@ export async function leaveCgroup(pid: number, parts: CgroupParts = {}): Promise
   } else if (await Deno.stat(systemd).then(() => true, () => false)) {
     const failure = await askSystemd(pid, await unitOf(proc), parts);
     if (failure === undefined && await movedSoon(pid, proc)) return undefined;
-    failures.push(`systemd: ${failure ?? "the switch's process is still in the agent's cgroup"}`);
+    failures.push(`systemd: ${failure ?? "the helper process is still in the agent's cgroup"}`);
   }
   // A group that was soon down again needs its switch no more.
   return await hasEnded(proc, pid) ? undefined : failures.join("; ");

@@ -37,7 +37,12 @@ export class Job implements Disposable {
     if (owner === undefined || isTrusted(owner)) return new Job(handle);
     // Its owner could end and limit what runs in it.
     kernel32().CloseHandle(handle);
-    if (typeof of !== "number") throw new Error(`the job object baton-${of} belongs to ${owner}`);
+    if (typeof of !== "number") {
+      throw new Error(
+        `Baton can't use the Windows job object baton-${of}, because an untrusted account owns it (${owner}); ` +
+          "stop the process that created the job object",
+      );
+    }
     // Any account can guess process ids, and take their names. That must not keep a stop script from running.
     const job = Job.create();
     nameless.set(job, of);

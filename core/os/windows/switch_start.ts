@@ -90,11 +90,15 @@ async function answer<T>({ pipe, output }: Pipes, awaited: Promise<T>): Promise<
   } catch (cause) {
     // A switch that reads its plan later must not take the end of the pipe for the death of the agent.
     void Promise.allSettled([pipe.write(new TextEncoder().encode(LINES.disarm())), pipe.close(), output.cancel()]);
-    throw new Fault(FAULT_CODES.internal, "the dead man's switch did not start", {
-      symptom: "safeguard-failed",
-      remedy: `check that this server can start ${program ?? "new processes"} (memory, virus scanner, AppLocker)`,
-      uncertain: true,
-      cause,
-    });
+    throw new Fault(
+      FAULT_CODES.internal,
+      "the dead man's switch (a helper process that stops the group if the agent dies or hangs) did not start",
+      {
+        symptom: "safeguard-failed",
+        remedy: `check that this server can start ${program ?? "new processes"} (memory, virus scanner, AppLocker)`,
+        uncertain: true,
+        cause,
+      },
+    );
   }
 }

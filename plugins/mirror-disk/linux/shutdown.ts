@@ -68,5 +68,8 @@ export async function installShutdownUnit(context: MirrorContext): Promise<void>
   if (result?.status === 0 || warned.has(name)) return;
   memory.set(WARNED, warned.add(name));
   const why = result?.stderr.trim() ?? "systemd-run is missing";
-  log.warn(`can't start ${unit}, so a shutdown of this server stalls writes until DRBD times out: ${why}`);
+  log.warn(
+    `can't start ${unit} (${why}). Without that unit, whenever this server shuts down, writes on the other ` +
+      `server block until DRBD times out`,
+  );
 }

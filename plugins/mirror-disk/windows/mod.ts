@@ -83,7 +83,8 @@ export const WINDOWS: DrbdSystem = {
   },
   // An unmount closes what is open.
   killUsers: () => [],
-  findUsers: ({ options }) => `in Resource Monitor, search the open handles for ${options.mountPoint}`,
+  findUsers: ({ options }) =>
+    `in Windows Resource Monitor, search the open handles for its mount point, ${options.mountPoint}`,
   lacks,
   otherUsers: (context) => Promise.resolve(doubts(context)),
 };
