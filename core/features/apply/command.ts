@@ -78,8 +78,8 @@ ${OPTIONS_HELP}`,
     const { client, status } = await agentOf(options, plan.before?.config);
     if (plan.before && status.file && status.file.running !== plan.before.config.digest) {
       printToStderr(
-        "warning: the changes shown are relative to a configuration that the local agent is not running, so the " +
-          "actual changes will differ",
+        "warning: the changes shown are relative to the configuration stored on disk, but the local agent is " +
+          "running a different one, so the actual changes will differ",
       );
     }
     const applied = await send(options, plan, client, status);
@@ -198,7 +198,9 @@ async function send(
   more = {},
 ): Promise<ApplyOutcome> {
   const [without, gone] = ["without", "gone"].map((name) => (options.string(name) ?? "").split(",").filter(Boolean));
-  if (view.version === undefined && gone!.length > 0) throw new WorkError("--gone needs a newer agent on this server");
+  if (view.version === undefined && gone!.length > 0) {
+    throw new WorkError("the local agent is too old to support --gone; upgrade it first");
+  }
   const later = view.version === undefined
     ? {}
     : { gone, dropIns: plan.dropIns.files, dryRun: options.boolean("dry-run") };
@@ -277,7 +279,7 @@ async function rehearse(
     return { stops: outcome.stops, raisesVersion: outcome.raisesVersion ?? null };
   } catch (error) {
     if (!(error instanceof WorkError)) throw error;
-    printStep(options, `The change would be refused now: ${error.message}`);
+    printStep(options, `Applying the change now would fail with the error "${error.message}".`);
     return { refused: error.message };
   }
 }
@@ -287,7 +289,9 @@ function printRehearsal(options: Options, { stops, raisesVersion }: ApplyOutcome
   printStep(
     options,
     `The change can be applied now. ${
-      named === "" ? "No group stops." : `It stops these groups, once each: ${named}.`
+      named === ""
+        ? "No group stops."
+        : `It moves or restarts these groups once (or stops them, if it removes them): ${named}.`
     }`,
   );
   if (raisesVersion) printStep(options, raiseText(raisesVersion));
@@ -309,7 +313,8 @@ function toldChange(before: Version, after: Version) {
 /** Names the servers that have not confirmed the file, with the reason. */
 function notYet({ late }: Pick<ApplyOutcome, "late">): string {
   if (late.length === 0) return "";
-  return `, except ${late.map(({ server, why }) => `${server} (${why})`).join(", ")}, which will fetch it later`;
+  return `, except ${late.map(({ server, why }) => `${server} (${why})`).join(", ")}. ` +
+    "Any server that is behind will fetch the latest configuration later";
 }
 
 /** `baton diff`. */

@@ -63,8 +63,8 @@ async function runFirstThatWorks<Result>(
   } catch (thrown) {
     if (!starts.isOver && thrown instanceof ConfigError && text !== committed.text) {
       printToStderr(
-        `error: the last committed configuration is also invalid; to start from cluster.yaml ` +
-          `alone, remove ${store.committedPath}`,
+        `error: the agent's saved copy of the last applied configuration is invalid; to start without that copy, ` +
+          `make sure that cluster.yaml is valid, and remove ${store.committedPath}`,
       );
     }
     throw thrown;
@@ -73,7 +73,7 @@ async function runFirstThatWorks<Result>(
 
 function printUnusable(thrown: unknown): void {
   const said = thrown instanceof Error ? thrown.message : String(thrown);
-  printToStderr(`error: ${said}\nStarting with the committed configuration instead.`);
+  printToStderr(`error: ${said}\nStarting with the last applied configuration instead.`);
 }
 
 async function runEdited<Result>(
@@ -139,7 +139,7 @@ class Starts<Result> {
       return await this.#attempt(startup, { ...more, source: { text } });
     } catch (thrown) {
       if (this.isOver || !(thrown instanceof ConfigError) || Object.keys(dropIns).length === 0) throw thrown;
-      printToStderr(`error: ${thrown.message}\nStarting with the committed drop-in plugins instead.`);
+      printToStderr(`error: ${thrown.message}\nStarting with the last applied versions of the plugin files instead.`);
     }
     const { path, dropInsDir: dir } = this.store;
     await this.store.unpack(dropIns);

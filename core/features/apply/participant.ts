@@ -221,7 +221,7 @@ export class Applying {
       const config = await this.versions.check(version);
       const prepared = await this.#changeTo(config, from, applied);
       if (!this.#hold.has(held)) {
-        throw new Error(`${from} sent another configuration while this one was being validated`);
+        throw new Error(`validation was aborted because another configuration arrived from ${from}`);
       }
       await this.versions.prepare(version, config);
       this.#change = prepared.change;

@@ -43,7 +43,7 @@ export async function reconfigure(
   const up = moves.find((group) => !down.includes(group));
   if (up !== undefined) {
     await others?.drop();
-    throw new Error(`group ${up} has started on ${server} in the meantime`);
+    throw new Error(`the change requires group ${up} to be stopped on ${server}, but the group has just started there`);
   }
   // Everything from here on happens in one step, because the checks above must still hold.
   const were = new Map(before.monitors.map((monitor) => [monitor.name, monitor]));

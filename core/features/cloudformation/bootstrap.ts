@@ -107,13 +107,19 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
   }
   const secret = [...secretOptions(config)].find((name) => all.some((options) => options[name] !== undefined));
   if (secret !== undefined) {
-    refuse(`the option ${secret} is a secret, and EC2 user data is not protected; add it later with baton apply`);
+    refuse(
+      `the option "${secret}" in cluster.yaml holds a secret, which would be exposed in the EC2 user data; ` +
+        "remove the option, and add it later with baton apply",
+    );
   }
   const told = notify.find(({ to }) =>
     (to.kind === "webhook" && typeof to.url === "string") || secretsOf(to).some((source) => !("aws" in source))
   );
   if (told !== undefined) {
-    refuse(`the notification receiver ${told.name} must get its URL and secrets from Secrets Manager (aws:NAME)`);
+    refuse(
+      `the URL or secrets of notification receiver "${told.name}" can't be put in EC2 user data; store them in ` +
+        "Secrets Manager, and refer to them as aws:NAME in cluster.yaml",
+    );
   }
   const other = await neighbourOf(config) ??
     (dirname(keyFile) !== dirname(path) || basename(keyFile) !== "baton.key" ? keyFile : undefined);

@@ -172,8 +172,9 @@ export function layoutOf(config: ClusterConfig): Layout {
   const nats = [...new Set(pinged)].map((ip, at) => {
     if (serverSubnets.some((subnet) => cidrContains(subnet.block, ip))) {
       throw new WorkError(
-        `the template would create a NAT instance at the ping target ${ip}, but that address is in a server subnet; ` +
-          "a NAT instance needs a separate public subnet",
+        `cluster.yaml pings ${ip}, which is in a server subnet. The template creates a NAT instance to answer at ` +
+          "each pinged address in the VPC, and a NAT instance needs its own public subnet; choose an address outside " +
+          "the server subnets",
         FAULT_CODES.output,
       );
     }
@@ -238,8 +239,9 @@ export function refuseImpossible({ servers, nats, serverSubnets, allocations, be
   const fourth = serverSubnets.find(({ zone, number }) => zone === undefined && number > 2);
   if (fourth !== undefined) {
     throw new WorkError(
-      `the subnet ${fourth.block} would need a fourth Availability Zone, which many regions lack; specify the zone ` +
-        "of each server in a monitor of the type aws-az",
+      `by default, the template puts each server subnet in a different Availability Zone, so ${fourth.block} would ` +
+        "need a fourth zone, which many regions lack. To choose the zones yourself, add an aws-az monitor to " +
+        "cluster.yaml and set its `zone` option for each server; the template uses those zones",
       FAULT_CODES.output,
     );
   }

@@ -211,9 +211,13 @@ function outputs(layout: Layout, options: Options, tables: readonly string[]): S
   const put = (name: string, what: string, value: Value) => entries[name] = { Description: what, Value: value };
   put("Vpc", "Value for the vpc option of the aws-vip resource", ref(ours ? "Vpc" : "VpcId"));
   for (const { name, id } of layout.servers) {
-    put(`${id}Interface`, `Value for the eni option of ${name}`, ref(`${id}Interface`));
+    put(
+      `${id}Interface`,
+      `Network interface ID of ${name}, for the "eni" option in cluster.yaml`,
+      ref(`${id}Interface`),
+    );
     if (!options.instances) continue;
-    put(`${id}Instance`, `Value for the instance option of ${name}`, ref(id));
+    put(`${id}Instance`, `EC2 instance ID of ${name}, for the "instance" option in cluster.yaml`, ref(id));
     put(`${id}Shell`, `Command that opens a shell on ${name}`, sub(`aws ssm start-session --target \${${id}}`));
   }
   if (layout.tables.length > 0) {
@@ -230,12 +234,23 @@ function outputs(layout: Layout, options: Options, tables: readonly string[]): S
   for (const { id, endpoints } of layout.routeServers) {
     put(id, "Value for the routeServer option of the bgp resource", attribute(id, "Id"));
     for (const one of endpoints) {
-      put(one.id, `Address that replaces ${one.written} in the peers option of bgp`, attribute(one.id, "EniAddress"));
+      put(
+        one.id,
+        `Route server endpoint address. In cluster.yaml, replace the placeholder BGP peer ${one.written} with it`,
+        attribute(one.id, "EniAddress"),
+      );
     }
   }
   for (const { id, mirror, server } of layout.dataVolumes) {
-    if (options.system === "windows") put(`${id}Volume`, `EBS volume of ${mirror} on ${server.name}`, ref(id));
-    else put(`${id}Partition`, `Value for dataPartition of ${mirror} on ${server.name}`, partitionName(id));
+    if (options.system === "windows") {
+      put(`${id}Volume`, `EBS volume of mirror disk "${mirror}" on ${server.name}`, ref(id));
+    } else {
+      put(
+        `${id}Partition`,
+        `Device of mirror disk "${mirror}" on ${server.name}, for the dataPartition option in cluster.yaml`,
+        partitionName(id),
+      );
+    }
   }
   if (options.bootstrap) {
     put("Status", "Command that shows the cluster status", statusCommand(layout.servers[0]!.id, options.system));

@@ -7,7 +7,7 @@ export default {
       name: "demo",
       task: "extend",
       before: "version",
-      summary: "watch clusters fail over on this machine",
+      summary: "run demo clusters locally and watch them fail over",
       load: async () => (await import("./command.ts")).demo,
     },
   ],

@@ -117,7 +117,7 @@ function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, moved
   const { carrier, to, isolationMs } = begun;
   const unlimited = maxOutageMs === null
     ? ""
-    : `, and will not be moved back if the outage exceeds ${duration(maxOutageMs)}`;
+    : `; the automatic move back after ${duration(maxOutageMs)} of outage (--max-outage) is cancelled`;
   const goesOn: Record<DrillHow, string> = {
     move: movedBack ? `${group} is moving back to ${carrier}` : `${group} is still moving to ${to}${unlimited}`,
     agent: `the failover of ${group} to ${to} continues`,

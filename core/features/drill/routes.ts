@@ -14,8 +14,8 @@ const BEGUN = z.object({
   isolationMs: z.nullable(ms("how long the active server is isolated; null if it is not")),
   shortened: z.boolean().check(
     z.describe(
-      "true: the request's `maxMs` is so short that the active server might be reconnected before the " +
-        "failover is complete",
+      "true: the request's `maxMs` is so short that the drill might end the network isolation of the active " +
+        "server before the failover is complete",
     ),
   ),
 }).check(z.meta({ id: "Drill", description: "The drill has started or, in a dry run, could start." }));
@@ -86,7 +86,10 @@ const drillEnded = route({
   description: "Stores the result in the history, where `baton why` shows it. `baton drill` calls this automatically.",
   body: {
     group: GROUP,
-    how: how("the kind of drill, as in the request that started it"),
+    how: how(
+      "what the drill did to the active server. move: a switchover; agent: killed its agent; isolation: cut its " +
+        "agent off from the cluster; power: powered it off",
+    ),
     carrier: z.string().check(
       z.minLength(1),
       z.maxLength(256),

@@ -55,7 +55,12 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): 
       ? [`The drill ended early: after ${duration(maxOutageMs!)}, ${group} was moved back to ${carrier}.`]
       : []),
     ...(shortened ? ["The isolation was lifted early because of --max-outage."] : []),
-    ...(tooLong && (how === "agent" || how === "power") ? ["--max-outage can't cut this kind of drill short."] : []),
+    ...(tooLong && (how === "agent" || how === "power")
+      ? [
+        "The drill was not ended at the --max-outage limit, because killing an agent or powering off a server " +
+        "can't be undone.",
+      ]
+      : []),
     ...(how === "power" ? [`${carrier} is powered off. Start it again.`] : []),
   ];
   const verdict = `${passed ? style.good("passed") : style.bad("failed")}: ${limit} an outage of at most ` +

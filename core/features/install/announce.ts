@@ -16,10 +16,11 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
         `(in the order ${list(servers)}) that is running the service adopts it without a restart, and Baton stops ` +
         "it on the other servers.";
     }
-    const restart = `When all servers have joined, Baton stops ${name} on every server, and then starts it on one.`;
+    const restart =
+      `When all servers have joined, Baton stops group ${name} on every server, and then starts it on one.`;
     if (services.length > 0) {
-      return `${running} Baton can't take control of the service without a restart, because the group also has ` +
-        `resources, such as storage or scripts, that Baton must start itself. ${restart}`;
+      return `${running} Baton must restart ${list(services)} to take control, because the service belongs to group ` +
+        `${name}, whose other resources (such as storage or scripts) must be started by Baton. ${restart}`;
     }
     const isUnseen = resources.some(({ address, plugin }) => !address && plugin.check === undefined);
     return isUnseen
@@ -31,8 +32,8 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
 /** Returns a sentence for each running service that the agent of an earlier installation will stop. */
 export function reinstallationNotes(found: readonly RunningServices[]): string[] {
   return found.filter(({ services }) => services.length > 0).map(({ group, services }) =>
-    `Baton adopts a running service only at the first installation. It has run on this server before, so it stops ` +
-    `${list(services)} now. The cluster then decides where ${group.name} runs.`
+    `Baton adopts a running service only at the first installation. This is a reinstallation, so Baton stops ` +
+    `${list(services)} now. The cluster then decides where group ${group.name} runs.`
   );
 }
 

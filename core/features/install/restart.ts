@@ -117,7 +117,9 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
     const left = asked.filter((group) =>
       now === undefined || now.some(({ name, frozen }) => name === group && frozen?.ending === false)
     );
-    const thaw = left.length === 0 ? "" : ` Run baton thaw for ${list(left)}, which may still be frozen.`;
+    const thaw = left.length === 0
+      ? ""
+      : ` Maintenance mode (no failover) may still be on for ${list(left)}; to turn it off, run baton thaw.`;
     throw failure(
       thrown,
       "Nothing was restarted. To restart the agent anyway and let its groups move to another server, stop and " +

@@ -153,13 +153,16 @@ async function hasAllData(agent: Pick<AgentClient, "status">, group: string, ser
 async function giveUp(victim: string, { context, ec2, sides }: Found, options: Options): Promise<string[]> {
   const servers = context.mirror!.servers.map((server) => server.name);
   if (!servers.includes(victim)) {
-    throw new UsageError(`${victim} has no replica of ${context.name}; specify one of ${servers.join(", ")}`);
+    throw new UsageError(
+      `${victim} has no replica of mirror disk "${context.name}"; specify one of ${servers.join(", ")}`,
+    );
   }
   const lost = await victimsOf(context, victim);
   const saved = options.boolean("no-snapshot") ? [] : lost.filter((one): one is Required<Victim> => "volume" in one);
   const will = [
     ...(await sides()).map(sideText),
-    `This DISCARDS ALL WRITES that exist only on ${victim}, and overwrites its replica with the other server's data.`,
+    `This command DISCARDS ALL WRITES that exist only on ${victim}, and overwrites its replica with the other ` +
+    "server's data.",
     ...lost.map((one) =>
       one.volume && saved.length > 0 ? `A snapshot of ${one.volume} is taken first.` : snapshotAdvice(one)
     ),
@@ -174,7 +177,7 @@ async function giveUp(victim: string, { context, ec2, sides }: Found, options: O
   await agree(await AgentClient.find(options), context.group!, keeper, victim);
   return [
     ...snapshots,
-    `the cluster allows ${keeper} to run ${context.group} without the writes that only ${victim} has`,
+    `the replica on ${keeper} is now the authoritative copy for group ${context.group}`,
     await waiting.for(`the disks of ${context.name}`, () => discard(context, victim)),
   ];
 }
@@ -220,7 +223,9 @@ async function withMirror(
   const addresses = (await os.nics(signal)).flatMap((nic) => nic.addresses.map(({ ip }) => ip));
   const server = identify(config.servers, { hostname: os.hostname(), addresses }, options.string("server"));
   const { group, resource } = chosen;
-  if (!group.servers.includes(server)) throw new WorkError(`${server} has no replica of ${resource.name}`);
+  if (!group.servers.includes(server)) {
+    throw new WorkError(`${server} has no replica of mirror disk "${resource.name}"`);
+  }
   const [key] = await readKeys(config.keyFile);
   const contexts = new Contexts(server, os, config.aws, () => SILENT, () => 0);
   try {

@@ -108,6 +108,6 @@ export function sideText({ server, changedKiB, alone }: Side): string {
     ? `${server} did not report how much data it has changed.`
     : `${server} has changed ${changedKiB} KiB since the replicas were last in sync.`;
   return alone === null
-    ? `${changed} The history has no record that ${server} was authorized to write without replication.`
+    ? `${changed} Baton has no record of when, or whether, ${server} began to write without replication.`
     : `${changed} It began to write without replication at ${localTime(alone.sinceMs)} (epoch ${alone.epoch}).`;
 }

@@ -112,7 +112,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import plugin from "./${name}.ts";
 
-test("${name}: activate creates the file and deactivate removes it, also when repeated", async () => {
+test("${name}: activate() creates the file and deactivate() removes it, also when repeated", async () => {
   const folder = await mkdtemp(join(tmpdir(), "${name}-"));
   // The mock context needs only the members that the plugin uses.
   const context = {
@@ -226,7 +226,7 @@ export default plugin;
 import { test } from "node:test";
 import plugin from "./${name}.ts";
 
-test("${name}: stop resolves only when the switch reports that the outlet is off", async () => {
+test("${name}: stop() returns only when the switch reports that the outlet is off", async () => {
   const answers = ["on", "on", "off"];
   // The mock context needs only the members that the plugin uses.
   const context = {

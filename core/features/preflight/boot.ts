@@ -31,15 +31,16 @@ export function bootFindings(server: string, { detectionMs }: Timing, bootMs: nu
     return [
       fine(
         server,
-        `the server boots in ${measured(bootMs)}, longer than the detection time of ${duration(detectionMs)}`,
+        `the server takes ${measured(bootMs)} to boot, so the other servers detect a crash (which takes ` +
+          `${duration(detectionMs)}) before it is back up`,
       ),
     ];
   }
   return [doubtful(
     server,
     FAULT_CODES.boot,
-    `the server boots in ${measured(bootMs)}, less than the detection time of ${duration(detectionMs)}, so after a ` +
-      "crash its groups may restart on the same server instead of failing over",
+    `the server boots in ${measured(bootMs)}, less than the ${duration(detectionMs)} that the other servers need to ` +
+      "detect a crash, so after a crash its groups may restart on the same server instead of failing over",
     "shorten timing.detection, or delay the agent's start at boot",
   )];
 }

@@ -91,7 +91,7 @@ async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal
   const subject = "credentials";
   const leftMs = expiresAtMs === undefined ? Infinity : expiresAtMs - Date.now();
   if (leftMs <= 0) {
-    const message = `the AWS credentials (…${hint}) expired at ${localTime(expiresAtMs!)}`;
+    const message = `the AWS credentials (key ID ending in ${hint}) expired at ${localTime(expiresAtMs!)}`;
     return [
       broken(
         subject,
@@ -102,11 +102,16 @@ async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal
     ];
   }
   if (kind === "role") {
-    return [fine(subject, `the credentials come from an IAM role and are renewed automatically (…${hint})`)];
+    return [
+      fine(subject, `the credentials come from an IAM role and are renewed automatically (key ID ending in ${hint})`),
+    ];
   }
-  if (kind === "assumed") return [fine(subject, `the credentials come from an assumed role (…${hint})`)];
+  if (kind === "assumed") {
+    return [fine(subject, `the credentials come from an assumed role (key ID ending in ${hint})`)];
+  }
   if (kind === "other") {
-    const message = `the AWS credentials (…${hint}) are temporary, and may expire without being renewed`;
+    const message =
+      `the AWS credentials (key ID ending in ${hint}) are temporary, and may expire without being renewed`;
     const remedy = "attach an IAM role to the instance instead";
     const tell = leftMs < SOON_MS ? broken : doubtful;
     return [tell(subject, FAULT_CODES.credentials, message, remedy)];
@@ -114,7 +119,8 @@ async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal
   return [doubtful(
     subject,
     FAULT_CODES.credentials,
-    `a long-term access key is in use (…${hint}): it never expires, and anyone who obtains it can use it from anywhere`,
+    `a long-term access key is in use (key ID ending in ${hint}): it never expires, and anyone who obtains it ` +
+      "can use it from anywhere",
     "attach an IAM role to the instance, and remove the access key",
   )];
 }

@@ -64,7 +64,7 @@ async function excused(
     if (file !== undefined) {
       return fine(
         finding.subject,
-        `${file} is on the volume of resource ${resource.name}, so it is checked only on the server where that ` +
+        `${file} is on the volume of resource "${resource.name}", so it is checked only on the server where that ` +
           "volume is mounted",
       );
     }

@@ -41,7 +41,8 @@ export async function machineFindings(
 /** An agent refuses to start with files that others could change. */
 async function ownedFindings(path: string): Promise<Finding[]> {
   const findings = [
-    await exposedFinding(path, path, FAULT_CODES.fileText) ?? fine(path, "only the owner can modify this file"),
+    await exposedFinding(path, path, FAULT_CODES.fileText) ??
+      fine(path, "the configuration file has safe permissions: only its owner can modify it"),
   ];
   const folder = join(dirname(path), "plugins");
   const names: string[] = [];
@@ -63,7 +64,7 @@ async function exposedFinding(what: string, path: string, code: FaultCode): Prom
     const open = await exposed(path);
     return open && broken(what, code, open.message, open.remedy);
   } catch (error) {
-    return unclear(what, code, `its owner can't be determined (${(error as Error).message})`);
+    return unclear(what, code, `the owner of this file can't be determined (${(error as Error).message})`);
   }
 }
 

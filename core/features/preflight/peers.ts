@@ -74,14 +74,14 @@ function silenceFinding(news: PeerNews, server: string, why: string): Finding {
     return unclear(
       server,
       FAULT_CODES.path,
-      `the server did not respond (${why}), so ${unknown}`,
+      `${server} did not respond (${why}), so ${unknown}`,
       `check whether its agent is running: run baton status on ${server}`,
     );
   }
   return doubtful(
     server,
     FAULT_CODES.path,
-    `the server's heartbeats arrive, but it does not respond to requests: ${why}; ${unknown}, and no configuration ` +
+    `heartbeats from ${server} arrive, but requests to it fail (${why}), so ${unknown}, and no configuration ` +
       "change can be applied",
     `allow TCP as well as UDP to the interconnect port of ${server} in security groups, network ACLs, and the ` +
       "firewalls of both servers",
@@ -91,8 +91,9 @@ function silenceFinding(news: PeerNews, server: string, why: string): Finding {
 function unclearFindings(news: PeerNews, server: string): Finding[] {
   const why = news.unclear.get(server);
   if (why === undefined) return [];
-  const remedy = `until this is fixed, the quorum vote of ${server} does not count, and if the cluster uses a ` +
-    `tie-breaker, no server takes over the groups of ${server}`;
+  const remedy = `until this is fixed, the quorum vote of ${server} does not count. If quorum relies on a ` +
+    `tie-breaker (a ping, TCP or HTTP check), ${server} may still have quorum too, so no other server takes over ` +
+    "its groups";
   return [broken(server, FAULT_CODES.unclear, `packets arrive from ${server} but can't be used: ${why}`, remedy)];
 }
 
@@ -129,7 +130,7 @@ function isDead({ deadMs }: PeerNews, { silentMs }: HeardPath): boolean {
 
 function clockFinding({ server, offsetMs, uncertaintyMs }: PeerAnswer): Finding {
   const sureMs = Math.max(0, Math.abs(offsetMs) - uncertaintyMs);
-  const shown = `the server's clock is ${measured(Math.abs(offsetMs))} ${offsetMs >= 0 ? "ahead" : "behind"}`;
+  const shown = `the clock of ${server} is ${measured(Math.abs(offsetMs))} ${offsetMs >= 0 ? "ahead" : "behind"}`;
   const remedy = "run an NTP client on both servers; on EC2 the time service is at 169.254.169.123";
   if (sureMs >= REFUSED_MS) {
     return broken(
@@ -148,18 +149,21 @@ function clockFinding({ server, offsetMs, uncertaintyMs }: PeerAnswer): Finding 
 
 function sameFindings(news: PeerNews, { server, digest, version }: PeerAnswer): Finding[] {
   return [
-    digest === news.digest ? fine(server, "the server has the same cluster.yaml") : doubtful(
+    digest === news.digest ? fine(server, `${server} has the same cluster.yaml as ${news.server}`) : doubtful(
       server,
       FAULT_CODES.differs,
-      `the server has a different cluster.yaml (checksum ${digest.slice(0, 12)}, local ${news.digest.slice(0, 12)})`,
+      `cluster.yaml differs between ${server} (checksum ${digest.slice(0, 12)}) and ${news.server} ` +
+        `(checksum ${news.digest.slice(0, 12)})`,
       "copy the same cluster.yaml to all servers and restart their agents; put options that differ between servers " +
         "under `individually`",
     ),
-    version === news.version ? fine(server, `the server runs the same version of Baton (${version})`) : doubtful(
-      server,
-      FAULT_CODES.differs,
-      `the server runs Baton ${version}, but ${news.server} runs ${news.version}`,
-      "finish the upgrade: all servers should run the same version",
-    ),
+    version === news.version
+      ? fine(server, `${server} runs the same version of Baton as ${news.server} (${version})`)
+      : doubtful(
+        server,
+        FAULT_CODES.differs,
+        `${server} runs Baton ${version}, but ${news.server} runs ${news.version}`,
+        "finish the upgrade: all servers should run the same version",
+      ),
   ];
 }

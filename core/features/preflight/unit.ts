@@ -126,7 +126,7 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   if (RESTARTS.includes(restart) && !prevents.split(/\s+/).includes(FINAL_ACTION)) {
     says(
       `Restart=${restart}`,
-      `when a recovery stops the agent on purpose (final action stop-service, exit status ${FINAL_ACTION}), ` +
+      `when the agent exits deliberately after a failure (finalAction: stop-service, exit status ${FINAL_ACTION}), ` +
         "systemd restarts it immediately, which causes a restart loop",
       `RestartPreventExitStatus=${FINAL_ACTION}`,
     );
@@ -134,8 +134,8 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   if (user !== undefined && user !== "" && user !== "root") {
     says(
       `User=${user}`,
-      "without root, the dead man's switch (the process that stops the groups if the agent dies) can't leave " +
-        "the agent's cgroup, so systemctl kill would kill both, and the groups would keep running here while " +
+      "without root, the dead man's switch (a helper process that stops the groups if the agent dies) can't " +
+        "leave the agent's cgroup, so systemctl kill would kill both, and the groups would keep running here while " +
         "another server takes them over",
       "User=root",
     );
@@ -143,8 +143,8 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   return wrong.length > 0 ? wrong : [
     fine(
       unit,
-      "systemd signals only the agent, gives it enough time to stop, and does not restart it when a recovery " +
-        "has stopped it on purpose",
+      "the unit settings are correct: systemd stops the agent without killing its child processes, gives it " +
+        "enough time to stop, and does not restart it after a deliberate exit (finalAction: stop-service)",
     ),
   ];
 }

@@ -112,7 +112,7 @@ async function processes({ os, signal, undo }: Context): Promise<string> {
     : Deno.build.os === "windows"
     ? "its job object"
     : "its environment variables (cgroups are not available)";
-  return `a detached process was found through ${by}, and killed`;
+  return `process tracking works: a detached test process was found through ${by}, and killed`;
 }
 
 async function deadMan({ os, folder, signal }: Context): Promise<string> {
@@ -123,8 +123,9 @@ async function deadMan({ os, folder, signal }: Context): Promise<string> {
   const diedMs = performance.now();
   while (await readIfThere(join(folder, "fired")) === undefined) await pause(LOOK_MS, signal);
   const tied = stdout.slice("armed".length).trim();
-  return `the dead man's switch ran its stop command ${measured(performance.now() - diedMs)} after the watched ` +
-    "process died" + (tied && `; however, killing the whole Baton service would also kill the switch: ${tied}`);
+  return "the dead man's switch (a helper process that stops the groups if the agent dies) reacted " +
+    `${measured(performance.now() - diedMs)} after a test process died` +
+    (tied && `. However, killing the whole Baton service would kill this helper too. Cause: ${tied}`);
 }
 
 async function pace({ folder }: Context): Promise<string> {

@@ -70,7 +70,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
 function refuseNeedless({ witness, servers }: ClusterConfig, path: string): void {
   if (witness !== undefined) {
     throw new WorkError(
-      `${path} already has a witness: ${witness.name}, of the type ${witness.type}`,
+      `${path} already has a witness (the quorum entry "${witness.name}", of type ${witness.type})`,
       FAULT_CODES.output,
     );
   }
@@ -85,8 +85,8 @@ function refuseNeedless({ witness, servers }: ClusterConfig, path: string): void
 
 function refuseForm(path: string, lines: string): never {
   throw new WorkError(
-    `${path} is not block-style YAML (one key per line), so it can't be edited automatically; replace the keys ` +
-      `quorum, tieBreaker and survivor with: ${lines.split("\n").slice(-3, -1).map((line) => line.trim()).join(" ")}`,
+    `${path} is not block-style YAML (one key per line), so it can't be edited automatically. Remove the keys ` +
+      `tieBreaker and survivor, and set the key quorum to { ${lines.split("\n").at(-2)!.trim()} }`,
     FAULT_CODES.output,
   );
 }
@@ -153,7 +153,8 @@ function nextSteps(
     "",
     ...(between === undefined ? ["To apply the new configuration to a running cluster:"] : [
       "A running cluster can add or remove only one voter at a time, so first remove",
-      "the tie-breaker, and then add the witness:",
+      "the old tie-breaker (a ping, TCP or HTTP check), and then add the witness (the",
+      "vote stored in S3):",
       `  baton apply ${between}`,
     ]),
     `  baton apply ${out}`,

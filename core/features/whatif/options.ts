@@ -108,13 +108,16 @@ function faultsOf(option: string, value: string, config: ClusterConfig): Fault[]
     case "third-vote":
       if (config.quorum.length === 0 && !config.witness) {
         throw new UsageError(
-          "--third-vote: cluster.yaml has no quorum section, so there is no tie-breaker or witness to lose",
+          "--third-vote: cluster.yaml has no quorum section, so there is no external quorum voter to lose",
         );
       }
       return [value === "all" ? { kind: "tie-breaker" } : { kind: "tie-breaker", servers: [server(value)] }];
     case "witness-outage":
       if (!config.witness) {
-        throw new UsageError("--witness-outage: cluster.yaml has no witness; for tie-breakers use --third-vote all");
+        throw new UsageError(
+          "--witness-outage: cluster.yaml has no witness (a vote stored in S3, DynamoDB or etcd); to simulate the " +
+            "loss of a tie-breaker (a ping, TCP or HTTP check), use --third-vote all",
+        );
       }
       return [{ kind: "witness-outage" }];
     case "fence-fails":

@@ -53,7 +53,7 @@ export function renderReport(report: Report, file: SimulatedFile, style: Style, 
       } after ${duration(outcome.runMs)}`,
       `  outage: ${(group.down && !group.stopped ? style.bad : style.good)(outageText(group))}`,
       `  split brain: ${(group.two ? style.bad : style.good)(twoText(group.two))}`,
-      `  decided by: ${group.decides}`,
+      `  explanation: ${group.decides}`,
     );
   }
   lines.push(...broken(report, style));

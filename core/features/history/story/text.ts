@@ -119,7 +119,10 @@ function waitText({ kind, cause, server, reason }: Phase, { group }: Story): str
         return sentenceOf(reason);
       }
       if (kind === "start") return `${group} recovered on ${server} without a restart by Baton.`;
-      return `${group} ${goesOn ? "keeps" : "kept"} failing on ${server}, with no restart or failover under way.`;
+      return `Group ${group} ${goesOn ? "is" : "was"} still failing on ${server}, and Baton ${
+        goesOn ? "has" : "had"
+      } ` +
+        "not yet begun a restart or failover.";
     case "no-server":
       return `No server was ready to start ${group}.`;
     default:

@@ -197,10 +197,10 @@ async function askQuorum(
   const weak = topology === "vip" && nats.length > 0 ? `ping:${nats.join(",")}` : "tcp";
   const how = await prompter.ask({
     option: "quorum",
-    text: "Additional vote for quorum: s3 (a witness in a bucket, which only one side of a network partition can " +
-      "win); a tie-breaker, which is less safe because both sides might reach it: " +
-      `${weak === "tcp" ? "ping:ADDRESS,ADDRESS" : weak} (NAT instances) or tcp (port 443 of the regional EC2 ` +
-      "endpoint); or none (for an odd number of servers)",
+    text: "Additional vote for quorum. Enter s3 (a vote stored in a bucket), " +
+      `${weak === "tcp" ? "ping:ADDRESS,ADDRESS" : weak} (ping your NAT instances), tcp (connect to the regional EC2 ` +
+      "endpoint, port 443), or none (for an odd number of servers). s3 is safest: with ping or tcp, both sides of a " +
+      "network partition might get the vote",
     suggestion: servers.length % 2 === 1 ? "none" : "s3",
     problem: (answer) => {
       const found = readQuorum(answer, survey.account.region);

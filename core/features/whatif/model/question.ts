@@ -122,8 +122,8 @@ export function wordsOf(fault: Fault): string {
       return `the agent on ${fault.server} hangs for ${duration(fault.forMs)}`;
     case "tie-breaker":
       return fault.servers
-        ? `${list(fault.servers)} can't reach the tie-breaker or witness`
-        : "no server can reach the tie-breaker or witness";
+        ? `${list(fault.servers)} can't reach the external quorum voter`
+        : "no server can reach the external quorum voter";
     case "witness-outage":
       return "witness is down";
     case "fence-fails":

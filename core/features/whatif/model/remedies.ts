@@ -27,7 +27,7 @@ export function witness(question: Question): Remedy {
 /** Adds a weak vote. */
 export function tieBreaker(question: Question): Remedy {
   return {
-    label: "with a tie-breaker (both sides of a partition might get its vote)",
+    label: "with a ping, TCP or HTTP check as a tie-breaker (risk: both sides of a partition might pass it)",
     question: withSpec(question, { tieBreaker: true }),
   };
 }
@@ -42,7 +42,7 @@ export function anotherServer(question: Question): Remedy {
   const groups = spec.groups.map((group, index) => group.mirrored ? group : grown.groups[index]!);
   const more = spec.servers.length === 2 ? "with a third server" : "with one more server";
   return {
-    label: spec.tieBreaker || spec.witness ? `${more} instead of the tie-breaker or witness` : more,
+    label: spec.tieBreaker || spec.witness ? `${more} instead of the external quorum voter` : more,
     question: { ...question, spec: { ...grown, groups, tieBreaker: false, witness: false } },
   };
 }

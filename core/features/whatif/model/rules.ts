@@ -48,7 +48,8 @@ const weakVote: Rule = (question, _outcome, { two }) => {
   if (two?.why !== "weak vote") return undefined;
   return {
     ...QUORUM,
-    text: "a tie-breaker votes for every server that can reach it, so both sides of the partition had quorum",
+    text: "a tie-breaker (a ping, TCP or HTTP check) counts as a vote for every server that passes it, so both " +
+      "sides of the partition had quorum",
     remedies: [
       remedies.witness(question),
       remedies.anotherServer(question),
@@ -75,8 +76,8 @@ const noMajority: Rule = (question, _outcome, group) => {
   return {
     ...QUORUM,
     text: alone
-      ? `with ${spec.servers.length} servers and no witness or tie-breaker, half of them are not enough for quorum`
-      : "the vote of the witness or tie-breaker was unavailable when it was needed for quorum",
+      ? `with ${spec.servers.length} servers and no external quorum voter, half of them are not enough for quorum`
+      : "the external quorum voter was unavailable when its vote was needed",
     remedies: [
       ...(spec.witness ? [] : [remedies.witness(question)]),
       ...(alone ? [remedies.tieBreaker(question)] : []),
@@ -151,7 +152,7 @@ const failoverByHand: Rule = (question, _outcome, group) => {
   if (!group.down || !waitsFor(group, "manual-failover")) return undefined;
   return {
     ...keyOf(group, "failover"),
-    text: "the group does not fail over until an operator starts it",
+    text: "failover is manual, so the group stays down until an operator starts the group on another server",
     remedies: [remedies.group(question, group.group, "with failover: auto", { failover: "auto" })],
   };
 };
@@ -225,7 +226,8 @@ const switchedOff: Rule = (question, { trace }, group) => {
   return {
     keyPath: ["monitors", monitor, "recovery", "finalAction"],
     near: ["monitors", monitor],
-    text: "the monitor's last recovery step (`finalAction`) took down a server that the group needed",
+    text: "the monitor's last recovery step (`finalAction`) took a server down, and no remaining server could run " +
+      "the group",
     remedies: [remedies.harmless(question, monitor)],
   };
 };

@@ -65,7 +65,7 @@ export function twoText(two: TwoCarriers | null): string {
   const why = two.why === "standstill"
     ? `one of the two active servers was stalled for ${measured(two.stillMs)} of that time`
     : two.why === "weak vote"
-    ? "both sides got the tie-breaker's vote"
+    ? "both sides had quorum, because both passed the tie-breaker's ping, TCP or HTTP check"
     : "cause unknown";
   return `${how} (${why})`;
 }
