@@ -214,7 +214,7 @@ export class Operations {
       const refused = await this.ask(on, operateQuestion, request, AbortSignal.timeout(ANSWER_MS));
       return refused === null ? { on } : { on, refused };
     } catch (thrown) {
-      throw new Error(`no response from ${on}: ${(thrown as Error).message}`, { cause: thrown });
+      throw new Error(`${on} did not confirm the request: ${(thrown as Error).message}`, { cause: thrown });
     }
   }
 }

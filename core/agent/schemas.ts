@@ -387,7 +387,8 @@ export function isOfNumbers({ issues }: z.core.$ZodError): boolean {
 export function firstProblem(error: z.core.$ZodError): string {
   const [issue] = error.issues;
   if (issue?.code === "unrecognized_keys") {
-    return `${issue.path.join(".") || "top level"}: this version does not recognize ${issue.keys.join(", ")}`;
+    const fields = issue.keys.map((key) => `"${[...issue.path, key].join(".")}"`);
+    return `unknown field${fields.length === 1 ? "" : "s"} ${fields.join(", ")}`;
   }
   return issue ? `${issue.path.join(".") || "top level"}: ${issue.message}` : "the data has an unexpected structure";
 }

@@ -22,7 +22,7 @@ export function runNamed(place: string, work: () => void): void {
   } catch (thrown) {
     const said = thrown instanceof Error ? thrown.message : String(thrown);
     reportError(
-      new CallbackError(`the internal task "${place}" failed (quote this task name in a bug report): ${said}`, {
+      new CallbackError(`unexpected exception in the callback named "${place}": ${said}`, {
         cause: thrown,
       }),
     );

@@ -99,8 +99,8 @@ function clientFor(hostname: string, port: number, from: string | undefined): De
     return Deno.createHttpClient({ proxy: { transport: "tcp", hostname, port }, ...defined({ localAddress: from }) });
   } catch (cause) {
     // The runtime reads its certificates also for a client that needs none.
-    const remedy = "correct DENO_CERT or DENO_TLS_CA_STORE in the environment of this agent";
-    throw new Error(`this server can't send requests (${(cause as Error).message}); ${remedy}`, { cause });
+    const remedy = "correct DENO_CERT or DENO_TLS_CA_STORE in the environment of the local agent";
+    throw new Error(`the local server can't send requests (${(cause as Error).message}); ${remedy}`, { cause });
   }
 }
 

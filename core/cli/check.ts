@@ -142,9 +142,10 @@ function promised(config: ClusterConfig, group: GroupConfig): { moveMs: number |
 function suggestWitness({ path, servers, quorum, witness, fence }: ClusterConfig): string[] {
   if (witness !== undefined || fence !== undefined || servers.length % 2 === 1) return [];
   const what = quorum.length > 0
-    ? "To rule out split brain, replace the tie-breaker with a witness:"
-    : "To keep quorum when half of the servers fail, add a witness:";
-  return [what, `  baton witness -c ${path}`];
+    ? "To rule out split brain, replace the tie-breaker (a ping, TCP or HTTP check) with a witness (a vote stored " +
+      "in S3, DynamoDB or etcd):"
+    : "To keep quorum when half of the servers fail, add a witness (a vote stored in S3, DynamoDB or etcd):";
+  return [folded(what), `  baton witness -c ${path}`];
 }
 
 /** Describes the vote besides those of the servers. */
@@ -152,14 +153,15 @@ function describeVote({ quorum, tieBreaker, witness, fence }: ClusterConfig): st
   if (witness !== undefined) return ["The witness prevents split brain: only one side of a partition gets its vote."];
   if (quorum.length === 0) return [];
   const together = quorum.length === 1 ? [] : [
-    `The tie-breaker's vote requires a response from ${tieBreaker} of ${quorum.map(({ name }) => name).join(", ")}.`,
+    `A server gets the tie-breaker vote if ${tieBreaker === "all" ? "all" : "at least one"} of these checks ` +
+    `succeed${tieBreaker === "all" ? "" : "s"}: ${quorum.map(({ name }) => `"${name}"`).join(", ")}.`,
   ];
   return [
     ...together,
     fence !== undefined
-      ? "The tie-breaker is a weak vote: both sides of a partition can get it, so every failover waits for the fence."
-      : "The tie-breaker is a weak vote: if both sides of a partition can reach it, both may run a group until they " +
-        "reconnect.",
+      ? "Both sides of a partition can get the tie-breaker's vote, so every failover waits for fencing."
+      : "The tie-breaker does not prevent split brain: if both sides of a partition can reach it, both may run a " +
+        "group until they reconnect.",
   ];
 }
 

@@ -36,7 +36,9 @@ Exit status: 0 the agent responded, 1 it did not.`,
     const options = readOptions("debug", argv, debug.options);
     const [what, part] = options.args;
     if (what === "lateness") {
-      if (part !== undefined) throw new UsageError(`baton debug lateness takes no PART argument; remove ${part}`);
+      if (part !== undefined) {
+        throw new UsageError(`unexpected argument "${part}": \`baton debug lateness\` takes no arguments`);
+      }
       const { lateness, lateBy = [] } = await (await AgentClient.find(options)).status();
       printResult(options, { lateness, lateBy }, () => latenessText(lateness?.count ?? 0, lateBy));
       return 0;
@@ -47,7 +49,9 @@ Exit status: 0 the agent responded, 1 it did not.`,
     const state = await (await AgentClient.find(options)).engineState();
     const shown = partOfState(state, part);
     if (shown === undefined) {
-      throw new UsageError(`the agent's state has no part ${part}; its parts are ${Object.keys(state).join(", ")}`);
+      throw new UsageError(
+        `unknown part "${part}" of the agent's state; valid parts: ${Object.keys(state).join(", ")}`,
+      );
     }
     printResult(options, shown, () => stateLines(shown).join("\n"));
     return 0;

@@ -253,8 +253,8 @@ export function renderCode(
     "",
     `Useful commands: ${entry.commands.join("; ")}`,
     ...(entry.guide.length === 0 ? [] : [
-      "Related symptoms in chapter 7 of the EXPRESSCLUSTER guide (see docs/guide.md): " +
-      entry.guide.map((id) => guideRow(id).symptom).join("; "),
+      "For users of NEC EXPRESSCLUSTER, the matching symptoms in chapter 7 of its guide (listed in docs/guide.md): " +
+      entry.guide.map((id) => `"${guideRow(id).symptom}"`).join(", "),
     ]),
   ].join("\n");
 }

@@ -56,8 +56,8 @@ export function lookingWith(load: DropInLoader): DropInLoader {
       return await load(type, kind, file, { allow: NOTHING_ALLOWED, memoryMb: settings.memoryMb });
     } catch (error) {
       if (error instanceof Error) {
-        error.message += "; Baton loaded the drop-in plugin without the permissions granted in cluster.yaml, " +
-          `because other users could modify its code: ${theirs}`;
+        error.message = `the drop-in plugin ${type} failed to load: ${error.message}. Baton withheld the permissions ` +
+          `that cluster.yaml grants the plugin, because other users could modify its code. ${theirs}`;
       }
       throw error;
     }

@@ -297,10 +297,9 @@ function voteRefusals(before: ClusterConfig, after: ClusterConfig): string[] {
       ...surplus.map((vote) => `adds ${voteName(vote)}`),
     ];
     found.push(
-      "only one voter (a server, the witness or the tie-breaker vote) can be added or removed at a time, because " +
-        "otherwise two separate majorities could form, but this " +
-        `configuration makes ${missing.length + surplus.length} such changes (${said.join(", ")}). Apply each change ` +
-        "separately",
+      `this configuration makes ${missing.length + surplus.length} changes to the quorum voters ` +
+        `(${said.join(", ")}). Add or remove only one voter at a time, because otherwise two separate majorities ` +
+        "could form",
     );
   }
   if (missing.length + surplus.length === 1 && differenceBetween(before, after).witness) {

@@ -42,7 +42,7 @@ const KEYS = {
 export const CHECK_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
   description: "health check that must pass before the resource counts as started, and then keeps monitoring the " +
-    `resource; the options of its type go next to the type key, and the option host defaults to ${HOST}`,
+    `resource. Set the check's type and that type's options in this section; \`host\` defaults to ${HOST}`,
   plugin: "monitor",
   later: ["successes"],
   filled: ["host"],

@@ -111,8 +111,8 @@ async function readCompanion(
   if (serversOfTarget(recovery.target, groups) === undefined) {
     context.problems.add(
       (section?.written.get("recovery") ?? resource.typeAt).place,
-      "a resource's automatic monitor runs only where its recovery target is active; set recovery.target to the " +
-        `group ${config.group} or one of its resources`,
+      "the monitor that Baton adds for this resource must recover a group or resource, because it runs only where " +
+        `that is active; set recovery.target to the group ${config.group} or one of its resources`,
       FAULT_CODES.fileSense,
     );
   }

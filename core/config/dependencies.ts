@@ -68,7 +68,7 @@ export const STOP_AFTER_SHAPE = {
   word: {
     type: "strings",
     single: true,
-    description: "names of the groups to wait for when the whole cluster shuts down",
+    description: "groups that must stop before this group does when the whole cluster shuts down",
   },
   section: STOP,
 } as const satisfies WordOrSectionShape;

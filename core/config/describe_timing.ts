@@ -30,26 +30,25 @@ import { describeWatchdog } from "./watchdog.ts";
  */
 export function describeTiming(config: ClusterConfig): string[] {
   const { intervalMs, leaseMs, pauseMs, stopMs, detectionMs } = config.timing;
-  const holder = `lease ${duration(leaseMs)} + pause (tolerated agent stall) ${duration(pauseMs)} + ` +
-    `stop time ${duration(stopMs)}`;
+  const holder = `lease ${duration(leaseMs)} + tolerated agent stall ${duration(pauseMs)} + ` +
+    `time to stop ${duration(stopMs)}`;
   return [
     `heartbeat interval: ${duration(intervalMs)}`,
     `lease: ${duration(leaseMs)} from the last heartbeat that a majority acknowledged`,
     `detection: ${duration(detectionMs)} without heartbeats, then a standby may take over`,
-    `self-fencing: ${holder} = ${duration(leaseMs + pauseMs + stopMs)} after the last acknowledged heartbeat, then ` +
-    `${config.emergencyStop} if a resource is still running`,
+    `self-fencing: a server that loses quorum stops its groups within ${duration(leaseMs + pauseMs + stopMs)} of ` +
+    `its last acknowledged heartbeat (${holder}); if a resource does not stop, Baton takes the emergencyStop ` +
+    `action (${config.emergencyStop})`,
     `safety: (${holder}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} = ${duration(safeDetectionMs(config.timing))} <= ` +
     `detection ${duration(detectionMs)}`,
-    `lease renewal: interval ${duration(intervalMs)} * (2 + ${LOST_HEARTBEATS} lost heartbeats) + round trip ${
-      duration(ROUND_TRIP_MS)
-    } = ${duration(worstConfirmationMs(config.timing))} < lease ${duration(leaseMs)}`,
+    `lease renewal: even if ${LOST_HEARTBEATS} heartbeats are lost, the active server renews its ` +
+    `${duration(leaseMs)} lease in time, within ${duration(worstConfirmationMs(config.timing))} ` +
+    `(${2 + LOST_HEARTBEATS} heartbeat intervals of ${duration(intervalMs)} + round trip ${duration(ROUND_TRIP_MS)})`,
     ...config.quorum.map((tieBreaker) =>
-      `tie-breaker ${tieBreaker.name}: interval ${duration(tieBreaker.intervalMs)} + timeout ${
-        duration(tieBreaker.timeoutMs)
-      } + ` +
-      `heartbeat interval ${duration(intervalMs)} = ${
-        duration(tieBreaker.intervalMs + tieBreaker.timeoutMs + intervalMs)
-      } < lease ${duration(leaseMs)}`
+      `tie-breaker "${tieBreaker.name}": fast enough to renew the active server's ${duration(leaseMs)} lease; a ` +
+      `result takes at most ${duration(tieBreaker.intervalMs + tieBreaker.timeoutMs + intervalMs)} (check interval ` +
+      `${duration(tieBreaker.intervalMs)} + timeout ${duration(tieBreaker.timeoutMs)} + heartbeat interval ` +
+      `${duration(intervalMs)})`
     ),
     ...describeWitness(config),
     ...(config.watchdog === undefined ? [] : [describeWatchdog(config.timing, config.watchdog)]),
@@ -65,9 +64,8 @@ function describeWitness({ witness, timing: { leaseMs } }: ClusterConfig): strin
   if (witness === undefined) return [];
   const { name, timeoutMs } = witness;
   return [
-    `witness "${name}": one read and one write take at most 2 * timeout ${duration(timeoutMs)} = ${
-      duration(2 * timeoutMs)
-    } < lease ${duration(leaseMs)}`,
+    `witness "${name}": fast enough to renew the active server's ${duration(leaseMs)} lease; one read and one ` +
+    `write take at most ${duration(2 * timeoutMs)} (timeout ${duration(timeoutMs)} each)`,
   ];
 }
 
@@ -76,7 +74,7 @@ function describeEmergencyStop({ timing: { stopMs }, emergencyStop: action }: Cl
   const wholeMs = emergencyStopMs(Math.floor(stopMs * EMERGENCY_STOP_SHARE), action);
   const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(wholeMs);
   const rest = action === "stop-service"
-    ? `the agent gets ${noMore(endMs(stopMs))} to exit, and the dead man's switch gets ` +
+    ? `the agent gets ${noMore(endMs(stopMs))} to exit, and a helper process gets ` +
       `${noMore(switchMs(stopMs, action))} to stop what is still running`
     : `the ${action} gets ${noMore(powerMs(stopMs))}`;
   return `stop time ${duration(stopMs)}: self-fencing gets ${noMore(wholeMs)} (remove addresses ${

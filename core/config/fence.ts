@@ -45,7 +45,7 @@ const KEYS = {
 export const FENCE_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
   description:
-    "fencing (STONITH): how to power off an unreachable server; the options of the fence type go next to the type key",
+    "fencing (STONITH): how to power off an unreachable server; set the type and that type's options in this section",
   plugin: "fence",
   keys: KEYS,
 };

@@ -131,17 +131,19 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
   const times = groupTiming(config, group);
   const { leaseMs, stopMs, detectionMs, stopTimeMs, killsFirst } = times;
   const stops = stopTimeMs > 0
-    ? `after that its stop commands get ${duration(stopTimeMs)} to stop it gracefully`
+    ? `Baton halts the group gracefully, and gives its stop commands ${duration(stopTimeMs)}`
     : group.maxPauseMs !== undefined && Deno.build.os !== "windows"
-    ? `after that it is paused for up to ${duration(group.maxPauseMs)}, and resumes if quorum returns (a systemd ` +
-      "unit that runs a container or a kernel service can't be paused, and needs a stopTime)"
+    ? `Baton halts the group by pausing its processes for up to ${duration(group.maxPauseMs)}, and resumes them ` +
+      "if quorum returns (a systemd unit that runs a container or a kernel service can't be paused, and needs a " +
+      "stopTime)"
     : killsFirst
-    ? "after that it is killed immediately (if one of its systemd units only starts a container, the " +
-      "cluster-wide lease and stop time apply instead); set stopTime to let it stop gracefully"
-    : `setting the group's stopTime would reserve time for a graceful stop during self-fencing${gain(config, times)}`;
-  return `group ${group.name}: lease ${duration(leaseMs)}, self-fencing within ${duration(stopMs)}, failover ` +
-    `possible after ${duration(detectionMs)}; the group tolerates a loss of quorum for ` +
-    `${noMore(blipMs(times))}; ${stops}`;
+    ? "Baton halts the group by killing its processes; set stopTime for a graceful stop. If a systemd unit of the " +
+      "group only starts a container, the group uses the cluster-wide times, not these"
+    : `Set the group's stopTime to reserve time for a graceful stop${gain(config, times)}`;
+  return `group ${group.name}: tolerates a loss of quorum for ${noMore(blipMs(times))}. Its lease (permission to ` +
+    `run) expires ${duration(leaseMs)} after the last acknowledged heartbeat; the server then has ` +
+    `${duration(stopMs)} to halt the group. A standby may take over after ${duration(detectionMs)} without ` +
+    `heartbeats. ${stops}`;
 }
 
 /** Returns the line about the wait after the death of a carrier's agent; undefined if no other server would follow. */
@@ -149,30 +151,33 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   if (group.servers.length < 2 || !survivesLoss(config, group)) return undefined;
   const head = `group ${group.name}: if the agent on the active server dies, a standby`;
   const wait = duration(groupTiming(config, group).detectionMs);
-  if (group.mirrored) return `${head} waits ${wait}, because the group's data is mirrored`;
+  if (group.mirrored) return `${head} takes over only after ${wait}, because the group's data is mirrored`;
   if (!isReleasedBySwitch(clusterPart(config), group)) {
-    return `${head} waits ${wait}; to take over as soon as the group is down, it would need a witness or a third ` +
-      "server, and `wait: always` must not be set in the fence section";
+    return `${head} takes over only after ${wait}. A faster takeover needs a third server or a witness (a vote ` +
+      "stored in S3, DynamoDB or etcd), and is turned off by `wait: always` in the fence section";
   }
   const cloud = having(group.resources, ({ needsAgent }) => needsAgent)[0] ??
     group.resources.find(({ plugin }) => isDropIn(plugin));
   if (cloud) {
-    return `${head} waits ${wait}, because the dead man's switch (the process that stops the group in that case) ` +
-      `can't ${isDropIn(cloud.plugin) ? "verify the stop of" : "deactivate"} the resource ${cloud.name}`;
+    return `${head} takes over only after the full detection time of ${wait}, because the helper process that ` +
+      `stops the group for a dead agent can't ${isDropIn(cloud.plugin) ? "verify the stop of" : "deactivate"} the ` +
+      `resource "${cloud.name}"`;
   }
   const programs = namesOf(
     having(group.resources, (one) => (one.programs || one.fencedBy === "processes") && !one.probed),
   );
   const checked = namesOf(having(group.resources, ({ probed }) => probed));
-  const seen = programs && `the processes of ${programs} stay in their cgroup (no container, no su), and `;
-  const said = checked && `the monitor action of ${checked} reports "not running", and `;
-  return `${head} takes over as soon as the group is down, provided that ${seen}${said}the group uses no drop-in ` +
-    `plugin; otherwise it takes over after ${wait}`;
+  const seen = programs && `; the processes of resource ${programs} stay in their cgroup (no container, no su)`;
+  const said = checked && `; the monitor action of resource ${checked} reports "not running"`;
+  return `${head} takes over as soon as a helper process has stopped the group. Requirements: the group uses no ` +
+    `drop-in plugin${seen}${said}. Otherwise the standby takes over after ${wait}`;
 }
 
 function gain(config: ClusterConfig, now: Timing): string {
   const then = groupTiming(config, { stopTimeMs: 1 });
-  return then.leaseMs > now.leaseMs ? `, and let the group tolerate a loss of quorum for ${noMore(blipMs(then))}` : "";
+  return then.leaseMs > now.leaseMs
+    ? `; that also lengthens the lease, so that the group tolerates ${noMore(blipMs(then))} without quorum`
+    : "";
 }
 
 /** Returns the longest time without any vote that ends no lease, in milliseconds. */

@@ -150,8 +150,8 @@ function isMirrored(resources: readonly ReadResource[], servers: readonly string
   for (const { typeAt } of others) {
     context.problems.add(
       typeAt.place,
-      `a group can have only one mirror disk, and this group already has ${first.config.name}; list both volumes in ` +
-        "that resource: dataPartition: [A, B], mountPoint: [C, D]",
+      `a group can have only one mirror disk, and the resource "${first.config.name}" is already one; list both ` +
+        "volumes in that resource: dataPartition: [A, B], mountPoint: [C, D]",
       FAULT_CODES.fileSense,
     );
   }
@@ -181,8 +181,8 @@ export function checkHealthy(at: Cursor | undefined, monitors: readonly MonitorC
       } else if (monitor.timing === "active") {
         context.problems.add(
           item.place,
-          `the monitor ${name} runs only where its recovery target is active, so it can't check a standby; set its ` +
-            "`timing` to `always`",
+          `the monitor "${name}" has \`timing: active\`, so it runs only on the active server and can't check a ` +
+            "standby; set `timing: always`",
           FAULT_CODES.fileSense,
         );
       }

@@ -14,22 +14,20 @@ const KEYS = {
   monitor: {
     ...CHOICE,
     default: "act",
-    description: "what to do with a failed monitor's final action (such as a reboot) if no other server could run " +
-      "the groups. act: carry it out; keep: only report it",
+    description: "whether a failed monitor may trigger its finalAction (such as a reboot) on the last server " +
+      "that can run the groups. act: yes; keep: no, keep the server running and only report the failure",
   },
   activation: {
     ...CHOICE,
     default: "act",
-    description:
-      "what to do with the final action (such as a reboot) after a failed resource start if no other server " +
-      "could run the groups. act: carry it out; keep: only report it",
+    description: "whether a failed resource start may trigger its finalAction (such as a reboot) on the last server " +
+      "that can run the groups. act: yes; keep: no, keep the server running and only report the failure",
   },
   deactivation: {
     ...CHOICE,
     default: "act",
-    description:
-      "what to do with the final action (such as a reboot) after a failed resource stop if no other server " +
-      "could run the groups. act: carry it out; keep: only report it",
+    description: "whether a failed resource stop may trigger its finalAction (such as a reboot) on the last server " +
+      "that can run the groups. act: yes; keep: no, keep the server running and only report the failure",
   },
 } as const satisfies ShapeKeys;
 

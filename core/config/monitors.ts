@@ -89,7 +89,7 @@ const KEYS = {
 
 const MONITOR: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a monitor (periodic health check); the options of its type go next to the type key",
+  description: "a monitor (periodic health check); set its type and that type's options in this section",
   plugin: "monitor",
   later: ["successes"],
   keys: KEYS,

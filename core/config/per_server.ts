@@ -124,8 +124,8 @@ function readIndividually(request: PerServerRequest, context: FileContext): Map<
     }
     if (!request.servers.includes(server)) {
       context.warnings.push(
-        `${place.keyPath}: has no effect, because what it configures is used only on ` +
-          `${request.servers.join(", ")}, not on ${server}`,
+        `${place.keyPath}: these options for ${server} have no effect, because the enclosing entry applies only to ` +
+          request.servers.join(", "),
       );
     }
     const written = new Map<string, Cursor>();

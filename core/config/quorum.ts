@@ -29,30 +29,33 @@ const KEYS = {
     min: 50,
     max: 60_000,
     description:
-      "how often to probe a tie-breaker; default: the heartbeat interval, or the type's default if that is shorter",
+      "how often to run a tie-breaker (a ping, TCP or HTTP check); default: the heartbeat interval, or less if " +
+      "the check's plugin has a shorter default",
   },
   timeout: {
     type: "duration",
     min: 50,
     max: 60_000,
-    description: "timeout for one request; default: the heartbeat interval for a tie-breaker and a quarter of the " +
-      "lease for a witness, or the type's default if that is shorter. A late response from a witness still counts",
+    description: "timeout for one request. Default for a tie-breaker (a ping, TCP or HTTP check): the heartbeat " +
+      "interval. Default for a witness (a vote stored in S3, DynamoDB or etcd): a quarter of timing.lease. The " +
+      "plugin may have a shorter default. A witness's vote is accepted even if it arrives after the timeout",
   },
   individually: INDIVIDUALLY_SHAPE,
 } as const satisfies ShapeKeys;
 
 const VOTE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a tie-breaker or a witness; the options of its type go next to the type key",
+  description: "a tie-breaker (a ping, TCP or HTTP check) or a witness (a vote stored in S3, DynamoDB or etcd); " +
+    "set its type and that type's options in this section",
   plugin: "quorum",
   keys: KEYS,
 };
 
 export const QUORUM_SHAPE = {
   form: "table",
-  description: "the witness or the tie-breakers, by name; either adds one quorum vote. In a network partition, only " +
-    "one side can get a witness's vote (a strong vote), but every side that reaches the tie-breakers gets their " +
-    "vote (a weak vote)",
+  description: "one extra quorum vote, from a witness (a vote stored in S3, DynamoDB or etcd) or from " +
+    "tie-breakers (ping, TCP or HTTP checks), by name. In a network partition, only one side can get a witness's " +
+    "vote, but every side that reaches the tie-breakers gets theirs",
   of: VOTE,
 } as const satisfies TableShape;
 
@@ -93,8 +96,8 @@ export async function readQuorum(
       if (other !== undefined) {
         context.problems.add(
           place,
-          `${name} is a second witness in addition to ${other.name}, but a cluster can have only one; remove one of ` +
-            "them",
+          `the entries "${other.name}" and "${name}" each define a witness (a vote stored in S3, DynamoDB or ` +
+            "etcd), but a cluster can have only one; remove one of them",
           FAULT_CODES.fileSense,
         );
       }
@@ -106,16 +109,17 @@ export async function readQuorum(
     const [witness, tieBreaker] = plugin.vote === "sound" ? [name, first.name] : [first.name, name];
     context.problems.add(
       place,
-      `${witness} is a witness and ${tieBreaker} is a tie-breaker, but a cluster can't have both: both sides of a ` +
-        "network partition could get the tie-breaker's vote, so the witness could no longer prevent split brain; " +
-        "keep either the witness or the tie-breakers",
+      `the entry "${witness}" is a witness (a vote stored in S3, DynamoDB or etcd) and "${tieBreaker}" is a ` +
+        "tie-breaker (a ping, TCP or HTTP check), but a cluster can't have both: both sides of a network partition " +
+        "could pass the check, which would allow split brain; keep only one of the two kinds",
       FAULT_CODES.fileSense,
     );
   }
   if (tieBreaker !== undefined && (written.length === 0 || witnesses.length > 0)) {
     context.problems.add(
       tieBreaker.keyPlace,
-      "applies only to tie-breakers, but the quorum section defines none; remove this key, or add tie-breakers",
+      "sets how many of the ping, TCP or HTTP checks in the quorum section must succeed, but that section has no " +
+        "such check; remove this key, or add checks",
       FAULT_CODES.fileSense,
     );
   }
@@ -155,9 +159,9 @@ function readTieBreaker(
   if (intervalMs + timeoutMs + timing.intervalMs >= timing.leaseMs) {
     context.problems.add(
       entry.placeOf("interval") ?? entry.placeOf("timeout") ?? place,
-      `a server that depends on the tie-breaker for quorum would lose its lease: interval ${duration(intervalMs)} + ` +
-        `timeout ${duration(timeoutMs)} + heartbeat interval ${duration(timing.intervalMs)} must be less than the ` +
-        `lease of ${duration(timing.leaseMs)}; set both interval and timeout to ${duration(timing.intervalMs)}`,
+      `this check is too slow to keep a server's quorum: its interval (${duration(intervalMs)}), its timeout ` +
+        `(${duration(timeoutMs)}) and one heartbeat (${duration(timing.intervalMs)}) must add up to less than ` +
+        `timing.lease (${duration(timing.leaseMs)}); set both interval and timeout to ${duration(timing.intervalMs)}`,
       FAULT_CODES.fileTimes,
     );
   }
@@ -201,7 +205,7 @@ export function voteWarnings(servers: number, { quorum: tieBreakers, witness }: 
     const after = half === 1
       ? "one server fails, the other has no quorum and can't take over"
       : `${half} servers fail, the other ${half} have no quorum and can't take over`;
-    return [`quorum: ${servers} servers without a tie-breaker or a witness; if ${after}`];
+    return [`quorum: ${servers} servers and no extra vote: if ${after}; add a vote with \`baton witness\``];
   }
   if (servers % 2 === 1 && tieBreakers.length > 0) {
     return [`quorum: a tie-breaker adds no fault tolerance to an odd number of servers (${servers}); remove it`];

@@ -110,7 +110,7 @@ const KEYS = {
   target: {
     type: "string",
     description: "what the recovery acts on: the name of a group or resource, all groups, or LocalServer (the server " +
-      "itself); default: the resource for its own check or automatic monitor, otherwise LocalServer",
+      "itself); default: for a monitor that belongs to a resource, that resource; otherwise LocalServer",
   },
   script: SCRIPT_SHAPE,
   reactivations: {

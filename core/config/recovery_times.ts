@@ -45,17 +45,16 @@ export function describeRecovery(monitor: MonitorConfig, groups: readonly GroupC
   const parts = [
     `error detection ${noLess(errorMs)}`,
     ...scriptsMs > 0 ? [`scripts ${noLess(scriptsMs)}`] : [],
-    ...restarts > 0 ? [`${restarts > 1 ? `${restarts} * ` : ""}restart ${noLess(restartMs)}`] : [],
+    ...restarts > 0 ? [`${restarts > 1 ? `${restarts} * ` : ""}local restart attempt ${noLess(restartMs)}`] : [],
   ];
   const promptMs = recoveryBound({ ...monitor, timeoutMs: 0 }, 0).totalMs;
   const fullMs = recoveryBound(monitor, Infinity).totalMs;
-  const bound = `monitor ${name}: a failed service fails over within ${noLess(totalMs)} (${parts.join(" + ")}), or ` +
-    `within ${noLess(promptMs)} if the checks fail without timing out; both times exclude the service's stop ` +
-    "and start commands";
-  const longer = `monitor ${name}: after a local restart, Baton waits ${RESTART_BUDGET.factor} * the service's usual ` +
-    `start time (at least ${duration(RESTART_BUDGET.leastMs)}) for the check to pass; if the service usually ` +
-    "starts slowly, has no measured start time yet or still shows startup activity, the time until failover can " +
-    "grow to " +
-    noLess(fullMs);
+  const bound = `monitor ${name}: a service whose checks time out fails over within ${noLess(totalMs)} ` +
+    `(${parts.join(" + ")}); one whose checks fail immediately, within ${noLess(promptMs)}. Both times exclude the ` +
+    "service's stop and start commands";
+  const longer = `monitor ${name}: failover can take up to ${noLess(fullMs)} if the service is slow to start, has ` +
+    "never been timed, or still appears to be starting. After a local restart, Baton normally gives the service " +
+    `${RESTART_BUDGET.factor} times its usual start time (at least ${duration(RESTART_BUDGET.leastMs)}) to pass the ` +
+    "check";
   return fullMs > totalMs ? [bound, longer] : [bound];
 }

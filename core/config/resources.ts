@@ -43,8 +43,9 @@ const ACTIVATION_KEYS = {
     type: "integer",
     min: 0,
     max: 99,
-    description: "how many times each server fails the group over after a failed start before that server takes " +
-      "finalAction instead; default: unlimited",
+    description:
+      "maximum number of failovers after failed starts of this resource, counted per server. A server that " +
+      "has reached the limit takes finalAction instead. Default: unlimited",
   },
   finalAction: {
     type: "string",
@@ -78,9 +79,10 @@ const DEACTIVATION_KEYS = {
     type: "string",
     oneOf: ["none", "stop-service", "shutdown", "reboot"],
     default: "shutdown",
-    description: "what to do if the resource fails to stop (stop-service stops the Baton agent); if this key is not " +
-      "set and the resource has never been online, Baton skips the default action and only prevents the group from " +
-      "starting on any server",
+    description:
+      "what to do if the resource fails to stop; stop-service stops the Baton agent. The default, shutdown, " +
+      "is skipped for a resource that has never been online: Baton then only blocks the group from starting on any " +
+      "server",
   },
   onTimeout: {
     type: "string",
@@ -138,7 +140,7 @@ const KEYS = {
     oneOf: ["end", "keep"],
     default: "end",
     description: "what to do with processes of the resource that are still running after its stop command. end: wait " +
-      "for them to exit, then kill them; keep: leave them running",
+      "up to 10 s, then kill any that remain; keep: leave them running",
   },
   activation: ACTIVATION,
   deactivation: DEACTIVATION,
@@ -148,7 +150,7 @@ const KEYS = {
 
 const RESOURCE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "a resource, such as a service or an IP address; the options of its type go next to the type key",
+  description: "a resource, such as a service or an IP address; set its type and that type's options in this section",
   plugin: "resource",
   later: ["leftovers", "check"],
   keys: KEYS,
@@ -261,9 +263,9 @@ function checkDeactivationTime(
     const [server, { [name]: waitMs }] = late;
     context.problems.add(
       optionPlace(at, name, server),
-      `is ${duration(Number(waitMs))}, and after this wait the resource needs another ${duration(restMs)} to stop, ` +
-        `but the deactivation timeout is only ${duration(deactivateTimeoutMs)}; lower this value, or raise ` +
-        "deactivation: { timeout }",
+      `lets the resource's stop wait up to ${duration(Number(waitMs))}, and the rest of the stop needs ` +
+        `${duration(restMs)}, which together does not fit in the deactivation timeout of ` +
+        `${duration(deactivateTimeoutMs)}; lower this value, or raise deactivation: { timeout }`,
       FAULT_CODES.fileTimes,
     );
   }

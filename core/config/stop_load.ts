@@ -62,10 +62,10 @@ export function stopLoadWarnings(config: ClusterConfig): string[] {
     ? "spread the groups over more servers"
     : `set timing: { detection: ${Math.ceil(detectionMs / 1_000)}s }, or spread the groups over more servers`;
   return [
-    `timing: the stop time is too short for self-fencing: ${said(load)} must stop within ${noMore(haveMs)} after the ` +
-    `lease expires, which leaves ${noMore(haveMs / load.commands)} per command, but a busy machine needs about ` +
-    `${duration(STOP_COMMAND_MS)}. If a stop is late, Baton takes the emergencyStop action ` +
-    `(${config.emergencyStop}), and the server that takes over would have the same problem; ${remedy}`,
+    `timing: a server that loses quorum may not stop its groups in time: ${said(load)} must stop within ` +
+    `${noMore(haveMs)}. That leaves ${noMore(haveMs / load.commands)} per command, but a busy machine needs about ` +
+    `${duration(STOP_COMMAND_MS)}. A late stop triggers the emergencyStop action (${config.emergencyStop}), and the ` +
+    `same could happen to the server that takes over; ${remedy}`,
   ];
 }
 

@@ -92,15 +92,17 @@ export function watchdogProblems(timing: Timing, timeoutMs: number): string[] {
   const sum = safetyMs(timing, timeoutMs);
   if (sum > timing.detectionMs) {
     problems.push(
-      `the watchdog would reset the machine too late: ${safety(timing, timeoutMs)} = ${duration(sum)} exceeds the ` +
-        `detection time of ${duration(timing.detectionMs)}; ${remedy(timing)}`,
+      `the watchdog would reset the machine too late: after up to ${duration(sum)} (lease ` +
+        `${duration(timing.leaseMs)} + watchdog timeout ${duration(timeoutMs)} + keepalive interval ` +
+        `${duration(everyMs)} + clock drift), while a standby may take over after ${duration(timing.detectionMs)}; ` +
+        remedy(timing),
     );
   }
   if (everyMs + timing.pauseMs >= timeoutMs) {
     problems.push(
-      `the watchdog could reset a healthy server: keepalive interval ${duration(everyMs)} + timing.pause ` +
-        `${duration(timing.pauseMs)} = ${duration(everyMs + timing.pauseMs)} must be less than the timeout of ` +
-        `${duration(timeoutMs)}; ${remedy(timing)}`,
+      `the watchdog could reset a healthy server: keepalives can be ${duration(everyMs + timing.pauseMs)} apart ` +
+        `(sent every ${duration(everyMs)}, and timing.pause lets the agent stall for ${duration(timing.pauseMs)}), ` +
+        `but the timeout is only ${duration(timeoutMs)}; ${remedy(timing)}`,
     );
   }
   return problems;

@@ -33,7 +33,10 @@ export async function main(): Promise<number> {
     return 0;
   } catch (error) {
     // A plugin has closed or read the input that only this thread may read.
-    host?.fell(`its standard input can't be read: ${error instanceof Error ? error.message : String(error)}`);
+    host?.fell(
+      "it can no longer receive the agent's requests, probably because plugin code closed or read standard input " +
+        `(${error instanceof Error ? error.message : String(error)})`,
+    );
     return 1;
   } finally {
     await host?.end();

@@ -108,7 +108,7 @@ function commandLines(type: string, method: string, value: unknown): GuardComman
     );
   if (!sound) {
     throw new TypeError(
-      `the ${method} function of ${type} must return an array of at most ${MAX_COMMANDS} commands, ` +
+      `${method}() in the plugin ${type} must return an array of at most ${MAX_COMMANDS} commands, ` +
         "each an array of strings",
     );
   }
@@ -142,14 +142,14 @@ function written(type: string, value: unknown): { version: string } | "conflict"
 }
 
 function sentences(type: string, value: unknown): string[] {
-  if (!Array.isArray(value)) throw new TypeError(`the validate function of ${type} must return an array of strings`);
+  if (!Array.isArray(value)) throw new TypeError(`validate() in the plugin ${type} must return an array of strings`);
   return value.slice(0, 32).map((each) => plainText(String(each), MAX_MESSAGE));
 }
 
 function companion(type: string, value: unknown): CompanionMonitor {
   const { type: monitor, options } = fields(value);
   if (typeof monitor !== "string") {
-    throw new TypeError(`the companion function of ${type} must return the type of the resource's automatic monitor`);
+    throw new TypeError(`companion() in the plugin ${type} must return an object whose \`type\` names a monitor type`);
   }
   return { type: monitor, options: fields(options) };
 }

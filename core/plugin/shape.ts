@@ -64,25 +64,29 @@ export function checkShape(type: string, kind: PluginKind, plugin: unknown, file
 function shapeProblem(type: string, kind: PluginKind, plugin: unknown): string | undefined {
   if (!isRecord(plugin)) return `its default export must be an object with kind, description, options and functions`;
   if (!KINDS.includes(plugin.kind as PluginKind)) {
-    return `kind is ${show(plugin.kind)}: it must be one of ${KINDS.map(show).join(", ")}`;
+    return `the property \`kind\` is ${show(plugin.kind)}: it must be one of ${KINDS.map(show).join(", ")}`;
   }
   if (plugin.kind !== kind) {
-    return `${type} is a ${plugin.kind}, but it is used as a ${kind}: set kind to ${show(kind)}`;
+    return `"${type}" is a ${plugin.kind} plugin, but is used as a ${kind} plugin: set its \`kind\` property to ` +
+      show(kind);
   }
   if (plugin.api !== undefined && plugin.api !== API) {
-    return `api is ${show(plugin.api)}, but this Baton release supports only version ${API} of the plugin API; use a ` +
-      `release that supports that version, or port the plugin to version ${API}`;
+    return `the property \`api\` is ${show(plugin.api)}, but this Baton release supports only version ${API} of ` +
+      `the plugin API; use a release that supports that version, or port the plugin to version ${API}`;
   }
   if (typeof plugin.description !== "string" || plugin.description === "") {
-    return `description is ${show(plugin.description)}: it must be one sentence that says what the type does`;
+    return `the property \`description\` is ${show(plugin.description)}: it must be one sentence that says what ` +
+      "the type does";
   }
   for (const [name, required] of Object.entries(FUNCTIONS[kind])) {
     if (plugin[name] === undefined && !required) continue;
-    if (typeof plugin[name] !== "function") return `${name} is ${show(plugin[name])}: it must be a function`;
+    if (typeof plugin[name] !== "function") {
+      return `the property \`${name}\` is ${show(plugin[name])}: it must be a function`;
+    }
   }
   for (const name of Object.keys(plugin)) {
     if (!(name in FUNCTIONS[kind]) && !DATA[kind].includes(name)) {
-      return `${name} is not a valid property of a ${kind} plugin: the valid properties are ` +
+      return `\`${name}\` is not a valid property of a ${kind} plugin: the valid properties are ` +
         `${[...DATA[kind], ...Object.keys(FUNCTIONS[kind])].join(", ")}`;
     }
   }
@@ -92,7 +96,9 @@ function shapeProblem(type: string, kind: PluginKind, plugin: unknown): string |
   }
   for (const flag of ["address", "cloudOnly"]) {
     const value = plugin[flag];
-    if (value !== undefined && typeof value !== "boolean") return `${flag} is ${show(value)}: it must be true or false`;
+    if (value !== undefined && typeof value !== "boolean") {
+      return `the property \`${flag}\` is ${show(value)}: it must be true or false`;
+    }
   }
   return optionsProblem(plugin.options) ?? claimsProblem(plugin.claims, plugin.options) ??
     defaultsProblem(plugin.defaults);
@@ -101,22 +107,26 @@ function shapeProblem(type: string, kind: PluginKind, plugin: unknown): string |
 /** Checks the members that depend on the kind of vote. */
 function voteProblem(plugin: Record<string, unknown>): string | undefined {
   if (plugin.vote !== "weak" && plugin.vote !== "sound") {
-    return `vote is ${show(plugin.vote)}: it must be "weak" (a tie-breaker) or "sound" (a witness)`;
+    return `the property \`vote\` is ${show(plugin.vote)}: it must be "weak" (a reachability check, such as ping) or ` +
+      '"sound" (a store that grants its vote to only one server, such as S3)';
   }
   const [needed, others] = plugin.vote === "weak"
     ? [["probe"], ["read", "write", "prepare"]]
     : [["read", "write"], ["probe"]];
   for (const name of needed) {
-    if (typeof plugin[name] !== "function") return `${name} is ${show(plugin[name])}: it must be a function`;
+    if (typeof plugin[name] !== "function") {
+      return `the property \`${name}\` is ${show(plugin[name])}: it must be a function`;
+    }
   }
   const strange = others.find((name) => plugin[name] !== undefined);
-  return strange === undefined
-    ? undefined
-    : `${strange} is not a valid property of a quorum plugin with vote: "${plugin.vote}"`;
+  return strange === undefined ? undefined : `the property \`${strange}\` is not allowed in a quorum plugin that ` +
+    `${plugin.vote === "weak" ? "only checks reachability" : "stores votes"} (\`vote: "${plugin.vote}"\`)`;
 }
 
 function optionsProblem(options: unknown): string | undefined {
-  if (!isRecord(options)) return `options is ${show(options)}: it must be an object ({} for no options)`;
+  if (!isRecord(options)) {
+    return `the property \`options\` is ${show(options)}: it must be an object ({} for no options)`;
+  }
   for (const [name, spec] of Object.entries(options)) {
     const at = `options.${name}`;
     if (!isRecord(spec)) return `${at} is ${show(spec)}: it must be an object with type and description`;
@@ -132,8 +142,8 @@ function optionsProblem(options: unknown): string | undefined {
       if (!sound) return `${at}.pattern must have \`test\` (a regular expression) and \`expected\` (its description)`;
     }
     if (spec.distinct !== undefined && typeof spec.distinct !== "boolean" && typeof spec.distinct !== "string") {
-      return `${at}.distinct is ${show(spec.distinct)}: if each server needs its own value, set it to true, or to a ` +
-        'noun for the value, such as "network interface"';
+      return `${at}.distinct is ${show(spec.distinct)}: it must be true (each server needs its own value), false, or ` +
+        'a string that means true and names the value in messages, such as "network interface"';
     }
     if (spec.oneOf !== undefined && !Array.isArray(spec.oneOf)) return `${at}.oneOf must be a list of values`;
     for (const limit of ["min", "max", "deactivationRestMs"] as const) {
@@ -146,19 +156,18 @@ function optionsProblem(options: unknown): string | undefined {
 /** Checks the claims. A claim that can't be compared would let two resources take the same thing. */
 function claimsProblem(claims: unknown, options: unknown): string | undefined {
   if (claims === undefined) return undefined;
-  if (!Array.isArray(claims)) return `claims is ${show(claims)}: it must be a list`;
+  if (!Array.isArray(claims)) return `the property \`claims\` is ${show(claims)}: it must be a list`;
   for (const [index, claim] of claims.entries()) {
     const at = `claims[${index}]`;
     if (!isRecord(claim)) {
       return `${at} is ${show(claim)}: it must be an object with the keys \`what\`, \`options\` and \`within\``;
     }
     if (typeof claim.what !== "string" || claim.what === "") {
-      return `${at}.what is ${show(claim.what)}: it must name what the resource uses exclusively, such as "IP address"`;
+      return `${at}.what is ${show(claim.what)}: it must name what two resources can't share, such as "IP address"`;
     }
     if (!Array.isArray(claim.options) || claim.options.length === 0) {
-      return `${at}.options is ${
-        show(claim.options)
-      }: it must list the options that identify what the resource uses exclusively`;
+      return `${at}.options is ${show(claim.options)}: it must list the options whose values two resources can't ` +
+        "share, such as an IP address";
     }
     const strange = claim.options.find((name) => typeof name !== "string" || !Object.hasOwn(options as object, name));
     if (strange !== undefined) {
@@ -174,7 +183,7 @@ function claimsProblem(claims: unknown, options: unknown): string | undefined {
 
 function defaultsProblem(defaults: unknown): string | undefined {
   if (defaults === undefined) return undefined;
-  if (!isRecord(defaults)) return `defaults is ${show(defaults)}: it must be an object`;
+  if (!isRecord(defaults)) return `the property \`defaults\` is ${show(defaults)}: it must be an object`;
   for (const [name, value] of Object.entries(defaults)) {
     const sound = name === "timing"
       ? value === "always" || value === "active"

@@ -110,7 +110,9 @@ export function soundVerdict(type: string, value: unknown): Verdict {
     throw new TypeError(`${type} did not return a result with a valid status and a message`);
   }
   const { sound, refused } = sifted(fields(measurements));
-  const why = refused.length === 0 ? "" : ` (ignored: ${refused.slice(0, MAX_TOLD).join(", ")})`;
+  const why = refused.length === 0
+    ? ""
+    : ` (Baton ignored invalid metrics from this check: ${refused.slice(0, MAX_TOLD).join(", ")})`;
   return {
     status: status as Verdict["status"],
     ...(Number.isSafeInteger(code) ? { code: code as number } : {}),
@@ -126,10 +128,10 @@ function sifted(measurements: Record<string, unknown>): { sound: [string, number
   const refused: string[] = [];
   for (const [given, number] of Object.entries(measurements)) {
     const name = plainText(given, MAX_NAME).trim();
-    if (name === "" || given.length > MAX_NAME) refused.push("a measurement with an empty or overlong name");
+    if (name === "" || given.length > MAX_NAME) refused.push("a name is empty or too long");
     else if (typeof number !== "number" || !Number.isFinite(number)) {
-      refused.push(`${name}, which is not a finite number`);
-    } else if (sound.length >= MAX_MEASUREMENTS) refused.push(`all measurements after the first ${MAX_MEASUREMENTS}`);
+      refused.push(`"${name}" is not a finite number`);
+    } else if (sound.length >= MAX_MEASUREMENTS) refused.push(`only ${MAX_MEASUREMENTS} are allowed`);
     else sound.push([name, number]);
   }
   return { sound, refused: [...new Set(refused)] };

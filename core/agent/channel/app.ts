@@ -100,7 +100,7 @@ export function createChannelApp(parts: AppParts): Hono<{ Bindings: Bindings }> 
     let reply: Reply;
     try {
       const handler = handlers.get(name);
-      if (!handler) throw new Error(`the receiving server's version of Baton does not support the request "${name}"`);
+      if (!handler) throw new Error(`the Baton version on ${me} does not support requests of type "${name}"`);
       reply = { ok: true, answer: await handler.answer(asked, { server: from, signal }) };
     } catch (error) {
       reply = { ok: false, error: error instanceof Error ? error.message : String(error) };

@@ -61,7 +61,7 @@ export class Client {
     const answered = question.answered.safeParse(reply.answer);
     if (!answered.success) {
       throw new Error(
-        `the response to the request "${name}" has an unexpected format: the servers run different versions of Baton`,
+        `the servers run different versions of Baton, so the response (request type "${name}") can't be parsed`,
       );
     }
     return answered.data;
@@ -95,7 +95,7 @@ export class Client {
 
   async #send(server: string, content: unknown, signal: AbortSignal): Promise<Reply> {
     const endpoints = this.parts.peers.get(server);
-    if (!endpoints) throw new Error(`${server} is not a peer of this server in cluster.yaml`);
+    if (!endpoints) throw new Error(`${server} is not one of the other servers in ${this.parts.me}'s cluster.yaml`);
     const key = this.parts.keys.for(server);
     let letter: Letter | undefined;
     let trouble: string | undefined;
@@ -109,7 +109,7 @@ export class Client {
         } catch (error) {
           if (error instanceof Answered) throw error;
           if (signal.aborted) break;
-          trouble = `the server can't be reached over TCP at ${endpoint.host}, port ${endpoint.port}: ${said(error)}`;
+          trouble = `${server} can't be reached over TCP at ${endpoint.host}, port ${endpoint.port}: ${said(error)}`;
         }
       }
       await elapsed(AGAIN_MS, signal);
@@ -187,8 +187,8 @@ interface Destination {
 
 const FORGED = "the response was not encrypted with this cluster's key, or was modified in transit";
 const REFUSALS: Readonly<Record<number, string>> = {
-  [STATUS.key]: "the remote server rejects this server's cluster key: the key files differ",
-  [STATUS.stranger]: "the remote server's cluster.yaml does not list this server",
+  [STATUS.key]: "the remote server rejects the local server's cluster key: the key files differ",
+  [STATUS.stranger]: "the remote server's cluster.yaml does not list the local server",
   [STATUS.ticket]: "the connection broke before a response arrived, so the request may or may not have been executed",
 };
 

@@ -56,7 +56,7 @@ export function handler<Asked, Answered>(
     const parsed = question.asked.safeParse(asked);
     if (!parsed.success) {
       throw new Error(
-        `the request "${question.name}" has an unexpected format: the servers run different versions of Baton`,
+        `the servers run different versions of Baton, so the request (type "${question.name}") can't be parsed`,
       );
     }
     return await work(parsed.data, by);

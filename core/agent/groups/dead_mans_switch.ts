@@ -492,9 +492,8 @@ export class GroupSwitch {
     if (stop.length > 0 && stopMs < MIN_COMMAND_MS && !timing.stopTimeMs && !timing.killsFirst) {
       throw new Fault(
         FAULT_CODES.internal,
-        `the dead man's switch, which stops ${name} if the agent dies, would have only ${measured(stopMs)} ` +
-          `for each of ${stop.length} stop commands (self-fencing may take ${measured(timing.stopMs)}; ` +
-          `the switch gets ${measured(wholeMs)} of that, including ${measured(stopsMs)} for stop commands)`,
+        `the helper process that stops group ${name} if the agent dies would have only ${measured(stopsMs)} for ` +
+          `${stop.length} stop commands, or ${measured(stopMs)} each`,
         {
           symptom: "safeguard-failed",
           remedy: `each stop command needs at least ${duration(MIN_COMMAND_MS)}: increase \`timing: { detection }\`, ` +

@@ -101,7 +101,7 @@ export class GroupFences {
    * addresses: during the pause, the neighbors' requests for them went unanswered.
    */
   resume(): (signal: AbortSignal) => Promise<void> {
-    if (this.#wasKilled) throw new Error("the group's processes have been killed");
+    if (this.#wasKilled) throw new Error("Baton had already killed the group's processes");
     const dropped = [...this.#dropped];
     for (const [, address] of dropped) address.restore();
     for (const fence of this.#frozen) fence.thaw();

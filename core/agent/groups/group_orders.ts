@@ -601,7 +601,7 @@ export class GroupOrders {
       // The next attempt must not fail because a stop that has succeeded finds nothing to stop.
       for (const resource of stopped) this.#down.add(resource);
       if (!isFenced) letGo();
-      const messages = left.map(({ resource, message = "self-fencing ran out of time before the stop completed" }) =>
+      const messages = left.map(({ resource, message = "the stop did not complete within the time limit" }) =>
         resource === undefined ? message : `${resource}: ${message}`
       );
       return { code: FAULT_CODES.internal, message: messages.join("; ") };
@@ -621,7 +621,9 @@ export class GroupOrders {
     if (!(this.contexts.leaseLeftMs(name) > 0)) {
       throw new Error("the group's lease expired again before the paused group could resume");
     }
-    if (!this.#guard.resume()) throw new Error("the dead man's switch has already begun to stop the group");
+    if (!this.#guard.resume()) {
+      throw new Error("a helper process that enforces the lease has already begun to stop the group");
+    }
     this.#letGo();
     this.extras.watchdog?.fenced(name, false);
     const announce = this.#fences.resume();

@@ -95,7 +95,7 @@ async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<b
     if (nowMs > deadlineAtMs + ownMs + 2 * usualMs) break;
     if (nowMs > failsAtMs && !parts.frozen) {
       failsAtMs = nowMs + SWEEP_AGAIN_MS;
-      const message = "the dead man's switch left by the previous agent process is still stopping the group";
+      const message = "a helper process of the previous agent is still stopping the group";
       parts.handle({ type: "swept", group, failure: { code: FAULT_CODES.timeout, message } });
     }
     await switches.outlived(group, POSTPONE_MS, signal);
@@ -192,7 +192,7 @@ function looks(resource: ResourceConfig, { config, contexts, signal }: Inspectio
       status: "unknown",
       code: FAULT_CODES.internal,
       symptom: "baton-failed",
-      message: "no monitor on this server has this resource as its recovery target",
+      message: "no monitor on this server has this resource as its recovery.target",
     }]);
   }
   return Promise.all(

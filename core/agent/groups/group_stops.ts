@@ -239,7 +239,7 @@ export class GroupStops {
         if (why !== undefined) return `${resource.name}: ${why}`;
       }
     }
-    return "the dead man's switch has already begun to stop the group";
+    return "a helper process that enforces the lease has already begun to stop the group";
   }
 
   #resource(name: string): ResourceConfig {

@@ -106,8 +106,9 @@ export class Beacons {
     const { me } = this.settings;
     if (sign.kind === "knock") return this.settings.invite?.(origin.host);
     if (sign.kind === "name") {
-      const message = `${me} sends from ${sign.at}, but cluster.yaml on ${sign.from} lists a different address for ` +
-        `${me}: either two machines use the name ${me}, or the two configurations differ`;
+      const message =
+        `${sign.from} rejects packets from ${me}, because they come from ${sign.at} and its cluster.yaml ` +
+        `lists another address for ${me}: either two machines use the name ${me}, or the two configurations differ`;
       this.#reportUnclear(sign.from, "name", message, { echo: momentOf(sign.echo) });
       return;
     }
@@ -172,8 +173,8 @@ export class Beacons {
     // If only the port differs, a relay between the two may have translated it.
     if (known.some(({ host }) => host === origin.host) && !this.#settled.has(from)) return false;
     const at = place(origin);
-    const message = `a second machine, at ${at}, claims to be ${from}; cluster.yaml lists ${from} at ` +
-      this.#places(known);
+    const message = `packets in the name of ${from} come from ${at} and are ignored, because cluster.yaml lists ` +
+      `${from} at ${this.#places(known)}; a second machine may be using that name`;
     if (this.#reportUnclear(from, "name", message)) {
       this.settings.reply(from, origin, this.#pack(from, { kind: "name", echo: momentOf(moment), at }));
     }

@@ -113,7 +113,7 @@ function readGroup(line: string, known: Map<string, GroupNews>): [string, GroupN
     withReasons(facts, value[1]);
   if (alike) return [value[0], alike];
   const parsed = groupLineSchema.safeParse(value);
-  if (!parsed.success) return firstProblem(parsed.error).replace(/^1\./, "");
+  if (!parsed.success) return firstProblem(parsed.error).replace(/(?<=^|")1\./g, "");
   known.set(text, without(parsed.data[1], REASONS));
   return parsed.data;
 }

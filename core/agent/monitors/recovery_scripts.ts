@@ -72,7 +72,7 @@ export class RecoveryScripts {
   emergencyStop(group: string): void {
     for (const { groups, stop } of this.#running) {
       if (groups === "all" || groups === group) {
-        stop.abort(new DOMException(`aborted by the self-fencing of ${group}`, "AbortError"));
+        stop.abort(new DOMException(`aborted by the emergency stop of group ${group}`, "AbortError"));
       }
     }
   }

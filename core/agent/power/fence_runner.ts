@@ -182,7 +182,7 @@ export class FenceRunner {
       }
       if (this.noPower) throw internal("no-power", `${server} was not fenced, because this agent runs with --no-power`);
       if (!this.#states.some(({ target }) => target === server)) {
-        throw internal("baton-failed", `${server} is not a peer of this server`);
+        throw internal("baton-failed", `${server} is not one of the other servers in the local cluster.yaml`);
       }
       const proof: unknown = await bounded(
         this.#stop.signal,

@@ -236,12 +236,11 @@ export class Watchdog {
     const [problem] = watchdogProblems(this.timing, timeoutMs);
     if (problem === undefined) return;
     const remedy = noWayOut
-      ? "the device has nowayout, so set the timeout when its driver is loaded (softdog: soft_margin=SECONDS)"
-      : "set the timeout manually (wdctl -s SECONDS), or use another device";
+      ? "The device has nowayout, so set its timeout when its driver is loaded (softdog: soft_margin=SECONDS)"
+      : "Set the device's timeout with wdctl -s SECONDS, or use another device";
     throw new WatchdogError(
-      `watchdog: the timeout of ${device} is ${duration(timeoutMs)} instead of the configured ${
-        duration(writtenMs)
-      }, and ${problem}; ${remedy}`,
+      `watchdog: the device ${device} has its own timeout of ${duration(timeoutMs)}, not the configured ` +
+        `${duration(writtenMs)}, so ${problem}. ${remedy}`,
     );
   }
 }

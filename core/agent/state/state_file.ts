@@ -169,7 +169,9 @@ export class StateFile {
   /** Writes the memory. Resolves once it would survive a power loss. */
   async save(state: DurableState): Promise<void> {
     if (this.#closed) {
-      throw new StateError(`can't write to the state directory ${this.dir}: the agent has already closed it`);
+      throw new StateError(
+        `a write to the state directory ${this.dir} was requested after the agent had stopped using it`,
+      );
     }
     this.#saves += 1;
     try {
@@ -345,7 +347,7 @@ export function elsewhere(then: MachineFacts, here: MachineFacts): string | unde
   if (kind && then[kind[0]] !== here[kind[0]]) {
     const [name, how] = kind;
     return name === "instance"
-      ? `was written on instance ${then.instance}, but this is ${here.instance}`
+      ? `was written on instance ${then.instance}, but the local instance is ${here.instance}`
       : `was written on another machine (${how})`;
   }
   const [before, now] = [then.volumes ?? [], here.volumes ?? []];

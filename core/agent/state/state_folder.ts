@@ -21,8 +21,8 @@ export async function strangersIn(dir: string): Promise<string | undefined> {
     }
     const foreign = Deno.build.os === "windows" ? await exposedOnWindows(path, "itself") : exposedAs(path, info);
     if (foreign === undefined) continue;
-    return `the state directory can't be used: ${foreign.message}; find out who created the file, or run ` +
-      `\`${foreign.remedy}\``;
+    return `the state directory can't be used: ${foreign.message}; find out who created the file, or ` +
+      foreign.remedy;
   }
   return undefined;
 }

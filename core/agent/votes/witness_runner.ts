@@ -228,7 +228,9 @@ export class WitnessRunner {
     if (written === "conflict") return { kind: "conflict" };
     const { version } = (written ?? {}) as Record<string, unknown>;
     if (!isVersion(version)) {
-      throw new TypeError(`the witness plugin ${type} did not return the new version after writing the record ${key}`);
+      throw new TypeError(
+        `the witness plugin ${type} wrote the record ${key}, but did not return the record's new version ID`,
+      );
     }
     this.isWriteDenied = false;
     return { kind: "written", version };

@@ -96,7 +96,9 @@ export class WriteProbe {
         (within) => plugin.read(contexts.of({ name, options }, within), key),
       );
       // A drop-in that ignores the key has returned a vote record.
-      if (before !== null && before.text !== TEXT) throw new Error(`${key} contains data other than the test record`);
+      if (before !== null && before.text !== TEXT) {
+        throw new Error(`the key ${key}, which Baton uses only to check write access, contains unexpected data`);
+      }
       isRead = true;
       const written = await bounded(
         signal,

@@ -203,7 +203,8 @@ async function tellResumption(client: AgentClient, name: string, options: Option
   const meant = monitorsMeant((await client.status()).view.monitors, name);
   const other = meant.find(({ suspended }) => suspended);
   const text = other?.suspended?.with
-    ? `${other.name} stays suspended as long as ${other.suspended.with} is suspended`
+    ? `monitor ${other.name} stays suspended, because it is suspended together with monitor ` +
+      `${other.suspended.with}; resume ${other.suspended.with} to resume both`
     : other?.suspended && other.name !== name
     ? `${other.name} stays suspended ${suspensionText(other.suspended, Date.now())}`
     : meant.some((one) => one.name !== name)

@@ -84,8 +84,8 @@ function replacement({ name, intent: { run, to, by } }: ToldGroup, wish: Placing
   if (run !== (wish.op !== "stop")) return `${by} has ${run ? "started" : "stopped"} ${name} in the meantime`;
   if (wish.op !== "move" || to === wish.to) return undefined;
   return to === undefined
-    ? `${by} has requested in the meantime that ${name} start on any server`
-    : `${by} has requested in the meantime that ${name} move to ${to}`;
+    ? `a later request by ${by} replaced this one: start ${name} on a server that Baton chooses`
+    : `a later request by ${by} replaced this one: move ${name} to ${to}`;
 }
 
 /** Returns what keeps a group from starting until an operator does something else. */

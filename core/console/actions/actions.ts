@@ -76,7 +76,8 @@ function mirrorActions({ group }: MonitorSummary, { server: me, groups, servers 
     ...(groups.find(({ name }) => name === group)?.candidates ?? []).map((discard) =>
       action(
         `Discard the writes that only ${discard} has`,
-        `Do this first in the console of ${discard}, if that server is up, and then in the other server's console.`,
+        `Data that exists only on ${discard} will be lost. Run this action on both servers: first in the console of ` +
+          `${discard}, if it is up, then in the other server's console.`,
         // A server that loses and runs has taken the snapshot itself.
         {
           discard,
