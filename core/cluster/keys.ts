@@ -119,7 +119,7 @@ export const HEALTHY_KEYS = {
     type: "string",
     oneOf: ["none", "any"],
     default: "none",
-    description: "what to do if the monitors that a server must pass to run the group are in error on every server. " +
+    description: "what to do if the group's required monitors fail on every server. " +
       "none: the group stays down; any: ignore the monitors",
   },
 } as const;

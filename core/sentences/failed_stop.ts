@@ -7,14 +7,14 @@ import { list, type Wording } from "./words.ts";
 /** The clauses. */
 export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
   "blocked": ({ group, server }) =>
-    `${group} is blocked on ${server}, where a resource that has never started successfully also failed to stop`,
+    `a resource of ${group} failed to start and then failed to stop on ${server}, so no server may start the group`,
   "unblocked": () => "the group is no longer blocked by a failed stop",
   "is-blocked": ({ group, server }) =>
     `${group} is blocked on ${server}, because a resource failed to stop there. Run baton status for the next steps.`,
   "not-blocked": ({ group }) => `${group} is not blocked.`,
   "block-unconfirmed": ({ group }) =>
-    `Too few servers have recorded that ${group} is blocked by a failed stop. Start the other servers, or fix ` +
-    `the stop command and run: baton stop ${group}`,
+    `${group} can't be unblocked yet, because a majority of the cluster must first learn of its failed stop. ` +
+    `Start the other servers, or fix the stop command and run: baton stop ${group}`,
 };
 
 /** Returns the sentences of the journal. */
@@ -33,8 +33,8 @@ export function failedStopSentences(
       `${list(groups)}.`,
     "power-action": ({ me, action, at, why }) => `The agent ordered a ${action} of ${me} at ${at}: ${clause(why)}.`,
     "switch-power-action": ({ me, action, at, group, failed }) =>
-      `The dead man's switch ordered a ${action} of ${me} at ${at}: the agent was dead or hung, and ${group} did not ` +
-      `stop in time${failed.length === 0 ? "" : ` (${failed.map(commandText).join("; ")})`}.`,
+      `Baton's helper process ordered a ${action} of ${me} at ${at}: the agent was dead or hung, and ${group} ` +
+      `did not stop in time${failed.length === 0 ? "" : ` (${failed.map(commandText).join("; ")})`}.`,
   };
 }
 

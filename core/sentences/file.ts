@@ -34,29 +34,32 @@ export function downText(why: DownWhy): string {
 
 const BEFORE = {
   unheard: "is unreachable",
-  behind: "is not running the new configuration yet",
-  "without-vote": "has not regained the vote that it transferred to another server",
+  behind: "has not switched yet",
+  "without-vote": "has not fully rejoined the cluster yet",
 } as const;
 
-const WAITS: Wording<FileWaits> = {
-  "comes-before": ({ server, is }) => `${server} must restart first, but ${BEFORE[is]}`,
-  "no-majority": () => "the agent is waiting for quorum",
+const waits = (me: string): Wording<FileWaits> => ({
+  "comes-before": ({ server, is }) =>
+    `the servers switch to the new configuration one at a time; ${server} comes before ${me}, and ${BEFORE[is]}`,
+  "no-majority": () => `${me} needs quorum before it can switch to the new configuration`,
   "may-not-move": ({ groups }) =>
-    `this server runs ${list(groups)}, and the configuration was applied without --allow-restart; ` +
-    `move ${groups.length === 1 ? "the group" : "the groups"} to another server`,
-  "no-taker": ({ group }) => `no other server is ready to take over ${group}`,
+    `${me} can't switch to the new configuration while it runs ${list(groups)}, because --allow-restart was ` +
+    `not specified; move ${groups.length === 1 ? "the group" : "the groups"} to another server`,
+  "no-taker": ({ group }) =>
+    `${me} must move ${group} away before it switches to the new configuration, and no standby is ready`,
   "settles": ({ group }) =>
-    `the agent is waiting until ${group} is online on another server, ` +
-    "so that the group can move back if it fails there",
+    `${me} is waiting for ${group} to come online on another server before it switches to the new configuration`,
   "moves": ({ groups }) =>
-    `the agent is first moving ${list(groups.map(({ group, to }) => `${group} to ${to}`))}; ` +
-    "if a group does not move, move it manually or apply a different configuration",
+    `${me} is moving ${list(groups.map(({ group, to }) => `${group} to ${to}`))} before it switches to the new ` +
+    "configuration; if the move gets stuck, run `baton move`, or revert the configuration change",
   "stops": ({ groups }) => `the agent is stopping ${list(groups)} for a restart with the new configuration`,
   "stop-elsewhere": ({ groups }) =>
-    `the new configuration changes the voters, so the agent is waiting for ${list(groups)} to stop`,
+    "the new configuration changes how quorum is counted, which is safe only while all groups are down; " +
+    `${me} is waiting for the other servers to stop ${list(groups)}`,
   "leaver-carries": ({ server }) => `a group is still running on ${server}, which the new configuration removes`,
   "newcomers": ({ servers }) =>
-    `with the new configuration, the running groups need the vote of ${list(servers)}: start Baton there`,
+    `${me} can't switch to the new configuration yet, because its groups would lose quorum without ` +
+    `${list(servers)}: start Baton on ${list(servers)}`,
   "restarts": () => "the agent is restarting",
   "fetches": ({ server, generation }) => `the agent is fetching configuration generation ${generation} from ${server}`,
   "changed-by-hand": ({ path, message }) =>
@@ -64,7 +67,7 @@ const WAITS: Wording<FileWaits> = {
       ? `${path} was edited, and the cluster runs the committed configuration until you run \`baton reload\``
       : `the edited cluster.yaml can't be used, so the agent runs the committed configuration: ${message}`,
   "presented": ({ path, servers, message }) =>
-    `the agent has started with an edited ${path}, and runs the committed configuration ${
+    `${path} was edited before the agent started, but the agent keeps using the previous configuration ${
       message !== undefined
         ? `because the change was refused: ${message}`
         : servers.length > 0
@@ -75,13 +78,13 @@ const WAITS: Wording<FileWaits> = {
     `a drop-in plugin can't be used, so the agent keeps the last applied version of the plugin: ${message}`,
   "failed": ({ message }) => message,
   "rejected": ({ failure, rollback }) =>
-    `the agent can't start here with the new configuration (${startFailureText(failure)}); ` +
-    rollbackText(rollback),
-};
+    `the new configuration failed on ${me} (${startFailureText(failure)}); ` +
+    rollbackText(rollback, me),
+});
 
 /** Returns what an agent waits for before it runs the file on its disk. */
-export function fileWaitText(wait: FileWait): string {
-  return worded(WAITS, wait);
+export function fileWaitText(wait: FileWait, server = "the server"): string {
+  return worded(waits(server), wait);
 }
 
 /** Returns why no agent can start with a file. */
@@ -92,19 +95,19 @@ export function startFailureText(failure: StartFailure): string {
 
 /** Returns the author of a rollback: the server that asks for it, and why. */
 export function rollbackAuthor(server: string, generation: number, failure: StartFailure): string {
-  return `${server}, which can't start with generation ${generation}: ${startFailureText(failure)}`;
+  return `${server} as a rollback, after generation ${generation} failed there: ${startFailureText(failure)}`;
 }
 
-function rollbackText(rollback: Rollback): string {
+function rollbackText(rollback: Rollback, me: string): string {
   switch (rollback.kind) {
     case "begun":
       return "all servers are rolling back to the previous configuration";
     case "not-twice":
-      return "the agent is running the previous configuration; apply a configuration with which all servers can start";
+      return `${me} has gone back to the previous one; apply a configuration that works on all servers`;
     case "unheard":
       return `all servers will roll back to the previous configuration once ${rollback.server} is reachable`;
     case "no-majority":
-      return "all servers will roll back to the previous configuration once this server has quorum";
+      return `all servers will roll back to the previous configuration once ${me} has quorum`;
     case "failed":
       return `the rollback of all servers to the previous configuration failed: ${rollback.message}`;
   }
@@ -127,7 +130,7 @@ export function takenUpText({ monitors, options, rules, added, tieBreakers, witn
 const OBSTACLES: Wording<FileObstacles> = {
   "unheard": ({ server }) =>
     `${server} is unreachable: start its agent, or skip it with --without ${server} if it is down`,
-  "frozen": ({ group }) => `${group} is frozen: first run \`baton thaw ${group}\``,
+  "frozen": ({ group }) => `${group} is in maintenance mode (frozen): first run \`baton thaw ${group}\``,
   "up": ({ groups, why, old = [] }) =>
     `${downText(why)}: first run ${groups.map((group) => `\`baton stop ${group}\``).join(", ")}` +
     (old.length === 0 ? "" : `, or upgrade Baton on ${list(old)}`),
@@ -149,14 +152,15 @@ const OBSTACLES: Wording<FileObstacles> = {
     (old.length === 0 ? "" : `upgrade ${list(old)} to a release later than 0.1.0, then `) +
     "run `baton raise-version`, after which you can't downgrade",
   "no-valid-copy": ({ group }) =>
-    `this change moves resources from ${group} to other groups, which would be unable to start because no server ` +
-    `has a valid replica of the data of ${group}: first recover that mirror, as \`baton status\` describes`,
+    `the mirror disk of ${group} has no valid replica on any server, so its resources can't move to other ` +
+    "groups. First recover the mirror disk, as `baton status` describes",
   "machine-unknown": ({ server }) =>
-    `the machine at the old address of ${server} may still be running, and the cluster can't distinguish it ` +
-    `from its replacement. Start Baton on the old machine and run \`baton raise-version\`, ` +
-    `or add --gone ${server} if that machine will never return`,
+    `the old machine of ${server} may still be running, and the cluster has no machine ID to tell it from its ` +
+    `replacement. If the old machine will never return, add --gone ${server}. Otherwise start Baton on it, ` +
+    "then run `baton raise-version` on any server, which makes the cluster record machine IDs",
   "witness-needed": () =>
-    "the witness is unreachable, but is needed to tell the servers skipped with --without about the change",
+    "the witness is unreachable. With --without, the change must be recorded in the witness, " +
+    "so that a skipped server finds out about it when it returns",
   "may-return": ({ server }) =>
     `without a witness, ${server} could return with the old configuration and cause a split brain: ` +
     untilHeard([server]),
@@ -179,7 +183,8 @@ const OBSTACLES: Wording<FileObstacles> = {
   },
   "returns-with-old-file": ({ absent, why }) =>
     `${why === "timing" ? "all servers must change their timing settings together" : downText(why)}, ` +
-    `and ${list(absent)} would return with the old configuration: ${startFirst(absent)}`,
+    `but ${list(absent)} ${absent.length === 1 ? "is" : "are"} down and would return with the old configuration: ` +
+    startFirst(absent),
   "no-votes-yet": ({ added, absent, inSight, needed, total }) =>
     `${list(added)} would be new to the cluster, and can't vote before a first contact with ${list(absent)}. ` +
     `Quorum requires ${needed} of ${total} votes and only ${inSight} are reachable, so every group would stop: ` +
@@ -196,15 +201,14 @@ function untilHeard(servers: readonly string[]): string {
 }
 
 function startFirst(servers: readonly string[]): string {
-  const [them, agents] = servers.length === 1 ? ["it", "its agent"] : ["them", "their agents"];
-  return `start ${agents} first, or remove ${them} in a separate change`;
+  return `first start Baton on ${list(servers)}, or remove ${list(servers)} from the cluster in a separate change`;
 }
 
 const REFUSALS: Wording<FileRefusals> = {
   "applying": ({ by }) =>
     `this server is already applying a configuration at the request of ${by}; ` +
     "wait until that has finished, and apply again",
-  "no-majority": () => "this server has no quorum",
+  "no-majority": () => "the server that coordinates the change has no quorum",
   "generations-ended": ({ generation }) =>
     `the configuration generation has reached its maximum (${generation}), so the counter must be corrupt; ` +
     "stop all agents, and remove applied.json from the state directory on each server",

@@ -11,7 +11,7 @@ export function obstacleText({ kind, group = "the group", name, code, message }:
     case "preflight":
       return `would fail to take over ${group}: ${name}${said}`;
     case "vote":
-      return `can't reach ${name}, which provides a vote for quorum${said}`;
+      return `can't reach the witness or tie-breaker "${name}", which counts toward quorum${said}`;
     case "write":
       return `can't write to the witness${said}`;
     case "write-untested":
@@ -28,7 +28,7 @@ export function obstacleRemedy({ kind, group, name }: Obstacle, server: string):
       return `fix ${name} on ${server}: baton check --here on that server shows how, ` +
         "and clears the problem once the check passes";
     case "vote":
-      return `restore access from ${server} to ${name}; to diagnose it, run baton check --here on ${server}`;
+      return `restore access from ${server} to "${name}"; to diagnose it, run baton check --here on ${server}`;
     case "write":
       return `check the space, quota and permissions of the witness, then run on ${server}: baton check --here`;
     case "write-untested":

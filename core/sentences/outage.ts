@@ -59,7 +59,10 @@ function changeText({ group, from, drill, began, resumed }: Titled, to: string):
 }
 
 function outageText({ began, outageMs, from, without }: Titled): string {
-  if (without.length > 0) return `It is online without ${list(without)}, so clients may not be served.`;
+  if (without.length > 0) {
+    return `The group is online, but its resource${without.length === 1 ? "" : "s"} ${list(without)} did not start, ` +
+      "so clients may not be served.";
+  }
   if (from === null) return "";
   if (began === null || outageMs === null) {
     return "The length of the outage is unknown.";
@@ -72,8 +75,6 @@ function outageText({ began, outageMs, from, without }: Titled): string {
   const less = how === "silent" ? `, or less if ${from.server} kept serving while cut off from the cluster` : "";
   const more = cutOffMs === 0
     ? ""
-    : `, or for up to ${
-      exactly(outageMs + cutOffMs)
-    } if ${from.server} was cut off from them as well as from the cluster`;
-  return `${lasted} ${least}${exactly(outageMs)}${less}${more}.`;
+    : ` If clients could not reach ${from.server} either, the outage lasted up to ${exactly(outageMs + cutOffMs)}.`;
+  return `${lasted} ${least}${exactly(outageMs)}${less}.${more}`;
 }

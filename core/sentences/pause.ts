@@ -9,16 +9,19 @@ export const PAUSE_CLAUSES: Wording<PauseWhys> = {
   "resumed": ({ forMs }) => `the group resumed after a pause of ${measured(forMs)}`,
   "pause-expired": ({ limitMs }) => `quorum did not return within ${measured(limitMs)} (maxPause)`,
   "pause-unconfirmed": ({ withinMs }) =>
-    `the reachable voters did not confirm within ${measured(withinMs)} that no other server had taken over`,
-  "pause-failed": ({ failure }) => `the group could not be kept paused ${quoted(failure)}`,
-  "resume-failed": ({ failure }) => `the group could not be resumed ${quoted(failure)}`,
-  "claimed-elsewhere": ({ epoch }) => `another server has requested votes to take over the group (epoch ${epoch})`,
+    `quorum returned, but the cluster did not approve resuming the group within ${measured(withinMs)}`,
+  "pause-failed": ({ failure }) =>
+    `the attempt to suspend the group until quorum returns has failed ${quoted(failure)}`,
+  "resume-failed": ({ failure }) =>
+    `quorum returned, but Baton could not bring the suspended group back into service ${quoted(failure)}`,
+  "claimed-elsewhere": ({ epoch }) => `another server has begun to take over the group (epoch ${epoch})`,
   "cleanup-failed": ({ group, failure }) =>
     `${group} was halted by force (its processes killed or paused), but its stop commands then failed ${
       quoted(failure)
     }`,
   "may-resume": ({ server, leftMs }) =>
-    `${server} might only have paused the group, and has ${measured(leftMs)} left to resume it`,
+    `${server} may have suspended the group's processes when it lost quorum, and gets ${measured(leftMs)} more ` +
+    "to resume them before another server takes over",
 };
 
 /** Returns the sentences of the journal. */
@@ -27,7 +30,8 @@ export function pauseSentences(clause: (why: Why) => string): Wording<PauseHappe
     "paused": ({ group, limitMs }) =>
       `${group} is paused. It resumes if quorum returns within ${measured(limitMs)} and no other server takes it over.`,
     "resumed": ({ group, forMs }) => `${group} has resumed after ${measured(forMs)}: no other server had taken over.`,
-    "pause-ended": ({ group, why }) => `Killing the paused processes of ${group}: ${clause(why)}.`,
+    "pause-ended": ({ group, why }) =>
+      `Killing the processes of ${group}, which Baton was holding suspended after a loss of quorum: ${clause(why)}.`,
     "cleanup-failed": ({ why, inMs }) => `${clause(why)}. Baton tries again in ${measured(inMs)}.`,
   };
 }

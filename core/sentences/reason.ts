@@ -69,21 +69,19 @@ const DRILL_SENTENCES: Wording<DrillHappenings> = {
   "drill-ended": (result) => {
     const { group, by, outageMs, promisedMs, limitMs } = result;
     const passed = outageMs !== null && outageMs <= limitMs;
-    const limit = limitMs < promisedMs ? "--max-outage allows" : "baton check promises";
-    return `The drill of ${group} by ${by} ${passed ? "passed" : "failed"}: ${outageText(result)}; ` +
-      `${limit} an outage of at most ${duration(limitMs)}.`;
+    const limit = limitMs < promisedMs ? "set by --max-outage" : "the worst case that baton check calculates";
+    return `The drill of ${group} by ${by} ${passed ? "passed" : "failed"}: ${outageText(result)}. ` +
+      `To pass, the service must be back within ${duration(limitMs)} (${limit}).`;
   },
   "isolation-ended": ({ me }) => `${me} is no longer isolated from the cluster.`,
 };
 
 function outageText({ probed, outageMs }: DrillResult): string {
   if (outageMs === null) {
-    return probed
-      ? "the probe of the service was still failing when the drill ended"
-      : "the length of the outage is unknown";
+    return probed ? "the service was still not responding when the drill ended" : "Baton could not measure the outage";
   }
   if (outageMs <= 0) return `${probed ? "the probe" : "clients"} saw no outage`;
-  return probed ? `the probe failed for ${exactly(outageMs)}` : `clients were without it for ${exactly(outageMs)}`;
+  return probed ? `the probe failed for ${exactly(outageMs)}` : `the service was down for ${exactly(outageMs)}`;
 }
 
 /** The sentences about mirrored data. */
@@ -105,7 +103,7 @@ const TOKENS: Readonly<Record<Credentials, string>> = {
   operate: "the token `operate`",
   none: "no token",
   wrong: "an invalid token",
-  blocked: "a token that was not checked because the client's address is blocked",
+  blocked: "a token, but from a blocked address",
 };
 
 /** The sentences about requests to the API. */
@@ -114,13 +112,13 @@ const ACCESS_SENTENCES: Wording<
 > = {
   "operation": ({ operation, by, from, token, asked, refused }) => {
     const fields = Object.entries(asked).map(([name, value]) => `${name} ${value}`);
-    const what = `${by} at ${from} requested the operation ${operation}${
+    const what = `${by} at ${from} requested the operation "${operation}"${
       fields.length > 0 ? ` (${fields.join(", ")})` : ""
     }${token === undefined ? "" : ` with ${TOKENS[token]}`}`;
     return refused === null ? `${what}.` : sentence(`${what}, which was refused: ${refused}`);
   },
   "operation-denied": ({ operation, from, token, unrecorded }) =>
-    `A client at ${from} requested the operation ${operation} with ${TOKENS[token]}, and was denied.` +
+    `A client at ${from} requested the operation "${operation}" with ${TOKENS[token]}, and was denied.` +
     (unrecorded === 0 ? "" : ` ${unrecorded} earlier denied requests were not logged.`),
   "tokens-refused": ({ from, count, forMs }) =>
     `${from} sent more than ${count} invalid API tokens within a minute. ` +
@@ -163,20 +161,21 @@ const SENTENCES: Wording<Happenings> = {
   "suspended": ({ forMs }) => `The machine was suspended for ${measured(forMs)}.`,
 
   // Votes.
-  "votes-same": ({ peer }) => `${peer} and this server are configured with the same list of voters again.`,
+  "votes-same": ({ peer }) => `${peer} and the local server are configured with the same quorum members again.`,
   "votes-differ": ({ peer, surplus, missing, counted }) => {
     const differences = [
-      ...(surplus.length > 0 ? [`its list of voters additionally contains ${list(surplus)}`] : []),
-      ...(missing.length > 0 ? [`its list of voters lacks ${list(missing)}`] : []),
-    ].join(", and ");
-    return `${peer} has a different cluster.yaml: ${differences}.` +
-      (counted ? "" : " This server ignores its votes, because the two lists must not differ by more than one voter.");
+      ...(surplus.length > 0 ? [`adds ${list(surplus)}`] : []),
+      ...(missing.length > 0 ? [`omits ${list(missing)}`] : []),
+    ].join(" and ");
+    return `The cluster.yaml of ${peer} lists different quorum members than the local one: it ${differences}.` +
+      (counted ? "" : ` The lists differ by more than one member, so ${peer} does not count toward quorum here.`);
   },
   "peer-late": ({ me, peer, tookMs, detectionMs }) =>
     `${peer} responds slowly (${measured(tookMs)}), so ${me} takes over only after ${measured(detectionMs)} ` +
     "without heartbeats.",
   "times-fit": ({ peer, detectionMs }) =>
-    `The votes of ${peer} count again: its detection time is now ${measured(detectionMs)}.`,
+    `${peer} counts toward quorum again, because its timing settings are now compatible with the local ` +
+    `ones (failure detection time ${measured(detectionMs)}).`,
   "times-too-short": ({ me, peer, detectionMs, neededMs }) =>
     `${peer} has different timing in its cluster.yaml: its detection time is ${measured(detectionMs)}, ` +
     `but ${me} requires at least ${measured(neededMs)}. ${me} ignores the votes of ${peer}.`,
@@ -187,32 +186,36 @@ const SENTENCES: Wording<Happenings> = {
   "witness-reached": ({ again }) => `The witness is reachable${again ? " again" : ""}.`,
   "witness-lost": ({ failure }) => sentence(`The witness is unreachable: ${failureText(failure)}`),
   "disk-slow": ({ me, is, limitMs }) =>
-    `${me} ${predicate(is)} (limit ${measured(limitMs)}). Votes must be written to disk, and are delayed too, ` +
+    `${me} ${predicate(is)} (limit ${measured(limitMs)}). A slow disk delays cluster decisions, ` +
     "so groups are placed on other servers where possible.",
   "disk-well": ({ me, tookMs }) => `The disk of ${me} is healthy again: a write took ${measured(tookMs)}.`,
-  "granted": ({ peer, group, epoch }) => `Granted ${peer} the vote to run ${group} (epoch ${epoch}).`,
+  "granted": ({ peer, group, epoch }) => `The local server voted for ${peer} to run ${group} (epoch ${epoch}).`,
   "refused": ({ peer, group, asked, why }) =>
-    `Refused ${peer} the vote to run ${group} (epoch ${asked}): ${clause(why)}.`,
+    `The local server voted against letting ${peer} run ${group} (epoch ${asked}): ${clause(why)}.`,
   "vote-given": ({ me, to }) =>
-    `${me} is transferring its vote to ${to} before it leaves, ` +
-    "because the remaining servers would otherwise lose quorum.",
+    `${me} is leaving the cluster, and hands its quorum vote over to ${to} until it returns, ` +
+    "so that the remaining servers keep quorum.",
   "vote-given-forgotten": ({ me, to }) =>
-    `${me} has lost its record of transferring its vote to ${to}. It is requesting the vote back, ` +
-    "and can't vote until then.",
-  "vote-given-unconfirmed": ({ me, to }) => `${to} did not confirm that it holds the vote of ${me}.`,
+    `${me} handed its quorum vote over to ${to} when it last left the cluster, but its saved state does not ` +
+    `show this. ${me} does not count toward quorum until ${to} hands the vote back.`,
+  "vote-given-unconfirmed": ({ me, to }) =>
+    `${me} is leaving and tried to hand its quorum vote over to ${to}, but ${to} did not confirm it. ` +
+    "The remaining servers may lose quorum.",
   "vote-kept": ({ me, unheard }) =>
-    `${me} can't transfer its vote, although the other servers need it: it started with no record of its ` +
-    `earlier votes, and must first be in contact with ${list(unheard)}.`,
-  "vote-held": ({ me, votes }) => `${me} now also votes on behalf of ${list(votes)}.`,
+    `The other servers may lose quorum when ${me} leaves. ${me} can't hand its quorum vote over to them, ` +
+    `because it started without saved state and has not been in contact with ${list(unheard)} since.`,
+  "vote-held": ({ me, votes }) =>
+    `${me} now also holds the quorum vote that ${list(votes)} handed over on leaving the cluster, ` +
+    "so that quorum is kept.",
   "vote-not-taken": ({ me, peer, group }) =>
-    `${me} can't accept the vote transfer from ${peer} yet: the two have voted for different servers to run ` +
-    `${group}.`,
+    `${peer} is leaving and wants to hand its quorum vote over to ${me}. ${me} can't accept it yet, ` +
+    `because the two disagree about which server should run ${group}.`,
   "vote-returned": ({ to, peer }) => `${to} ${peer ? "has rejoined and " : ""}holds its own vote again.`,
 
   // Fences.
   "fencing": ({ me, peer, why }) => `${me} is fencing ${peer}: ${clause(why)}.`,
   "fencing-withheld": ({ me, peer, why }) =>
-    `Skipped because of --no-power: ${me} would fence ${peer}: ${clause(why)}.`,
+    `${me} did not fence ${peer}, because of --no-power. Fencing was due because ${clause(why)}.`,
   "fence-confirmed": ({ peer, message }) => sentence(`${peer} is confirmed to be off: ${message}`),
   "terminated": ({ peer, instance }) => `${peer} is confirmed to be off: ${instance} is terminated.`,
   "fence-confirmed-by": ({ peer, by }) =>
@@ -222,7 +225,7 @@ const SENTENCES: Wording<Happenings> = {
   // Groups.
   "swept": ({ group }) => `Startup cleanup is complete: nothing of ${group} is left running here.`,
   "preexisting-found": ({ group, me }) =>
-    `The service of ${group} already runs on ${me}. Baton leaves it untouched until all servers have joined.`,
+    `The service of ${group} already runs on ${me}. Baton leaves it untouched until Baton runs on all servers.`,
   "preexisting-adopted": ({ group, me }) => `${me} adopts the running service of ${group} without a restart.`,
   "preexisting-stopped": ({ group, me }) =>
     `The service of ${group} is stopped on ${me}: it must run on only one server, ` +
@@ -231,9 +234,10 @@ const SENTENCES: Wording<Happenings> = {
     blocked
       ? `Stopping ${group} still fails, and will be retried. ${quoted(failure)}`
       : `Startup cleanup failed to stop the parts of ${group} that a previous agent left running. ${quoted(failure)}`,
-  "claim": ({ me, group, epoch, why }) => `${me} is requesting votes to run ${group} (epoch ${epoch}): ${clause(why)}.`,
+  "claim": ({ me, group, epoch, why }) =>
+    `${me} is asking the cluster to grant it ${group} (epoch ${epoch}): ${clause(why)}.`,
   "claim-lost": ({ group, epoch, why }) =>
-    `The request for votes to run ${group} (epoch ${epoch}) was withdrawn: ${clause(why)}.`,
+    `The local server gave up its attempt to take over ${group} (epoch ${epoch}): ${clause(why)}.`,
   "won": ({ me, group, epoch, why, votes, total }) =>
     `${me} acquired ${group} (epoch ${epoch}): ${clause(why)}; votes: ${list(voters(votes))}, ` +
     `${votes.length} of ${total}.`,
@@ -246,7 +250,8 @@ const SENTENCES: Wording<Happenings> = {
     (next === undefined ? "" : ` Retrying (attempt ${next} of ${tries}).`),
   "left-out": ({ group, resource }) => `${group} continues without the resource ${resource}, which failed to start.`,
   "online": ({ group, tookMs }) => `${group} is online after ${measured(tookMs)}.`,
-  "online-without": ({ group, without }) => `${group} stays online without ${list(without)}.`,
+  "online-without": ({ group, without }) =>
+    `${group} stays online without its resource${without.length === 1 ? "" : "s"} ${list(without)}.`,
   "deactivating": ({ group, again, why }) => sentence(`${again ? "Restarting" : "Stopping"} ${group}: ${clause(why)}`),
   "deactivated": ({ resource }) => `Stopped the resource ${resource}.`,
   "deactivation-failed": ({ resource, failure, again }) =>
@@ -267,7 +272,7 @@ const SENTENCES: Wording<Happenings> = {
   "start-wait": ({ group, wait, withinMs, starts }) => {
     const missing = wait.kind === "starts-after" ? `${wait.group}, which ${comingText(wait.on)}` : clause(wait);
     return `${group} has waited ${measured(withinMs)} for ${missing}. ` +
-      (starts ? "It starts anyway." : "It stays down until you start it.");
+      (starts ? `${group} starts anyway.` : `${group} stays down until you run: baton start ${group}`);
   },
   "stop-wait": ({ group, after }) =>
     `${group} will stop once ${list(after)} ${after.length === 1 ? "is" : "are"} down.`,
@@ -278,14 +283,18 @@ const SENTENCES: Wording<Happenings> = {
   "intents-ended": (facts) => clause({ kind: "intents-ended", ...facts }),
   "removed-from-file": ({ me, generation }) =>
     `According to the witness, ${me} was removed from the cluster in configuration generation ${generation}. ` +
-    "It will not start any group.",
+    `${me} will not start any group.`,
   "stamp-void": ({ generation }) =>
-    `The witness refers to configuration generation ${generation}, which no server has. That generation is ignored.`,
+    `A configuration change (generation ${generation}) was recorded in the witness, but no server has that ` +
+    "configuration. The change is treated as abandoned, and the current configuration stays in effect.",
   "handed-over": ({ group }) =>
-    `${group} no longer runs anywhere under the previous configuration, so its resources may now start elsewhere.`,
+    `No server runs the old definition of ${group} any more, so resources that were moved from ${group} ` +
+    "to other groups may now start.",
   "retimed": ({ group, leaseMs, stopMs }) =>
-    `${group} now uses a lease of ${measured(leaseMs)}, and has ${measured(stopMs)} to stop if the lease expires.`,
-  "not-retimed": ({ group, failure }) => `The new timing can't be applied to ${group} yet: ${failure.message}.`,
+    `New timing settings apply to ${group}: after ${measured(leaseMs)} without confirmation from a majority ` +
+    `(the lease time), the server must stop the group within ${measured(stopMs)}.`,
+  "not-retimed": ({ group, failure }) =>
+    `The changed timing settings of cluster.yaml can't be applied to ${group} yet: ${failure.message}.`,
   "timing-changed": ({ generation }) => `All servers now use the timing of configuration generation ${generation}.`,
   "replacement-waits": ({ peer }) =>
     `A new machine is using the server name ${peer}. It can't vote until the old machine is confirmed to be gone.`,
@@ -296,7 +305,7 @@ const SENTENCES: Wording<Happenings> = {
     `A majority has confirmed that no other server runs ${group}, ` +
     "so self-fencing continues with the normal stop timeouts.",
   "emergency-stop-resumed": ({ group, why }) =>
-    `Emergency stop (self-fencing) of ${group}, because another server is waiting to take it over: ${clause(why)}.`,
+    `Emergency stop (self-fencing) of ${group}: ${clause(why)}, and another server is waiting to take over.`,
   "group-yielded": ({ group, me, is }) => `Stopping ${group} immediately, because ${me} ${predicate(is)}.`,
   "drain-moves": ({ group, drained, to }) =>
     to === null
@@ -311,25 +320,34 @@ const SENTENCES: Wording<Happenings> = {
     sentence(`The agent on ${me} is exiting without a graceful shutdown: ${clause(why)}`),
 
   // Freezes.
-  "freeze-refused": ({ group, why }) => `${group} can't be frozen: ${clause(why)}.`,
+  "freeze-refused": ({ group, why }) =>
+    `The group ${group} can't enter maintenance mode (baton freeze): ${clause(why)}.`,
   "frozen": ({ group, me }) =>
-    `${group} is frozen on ${me}: recovery and failover are disabled, and the agent may be stopped.`,
-  "adopted": ({ group }) => `${group} is frozen and still running; the agent has adopted it.`,
+    `${group} is frozen on ${me}: recovery and failover are disabled, and you can safely stop the agent.`,
+  "adopted": ({ group }) =>
+    `The agent has started and found ${group} running in maintenance mode (frozen), so it leaves the group up.`,
   "adoption-waits": ({ group, resource, failure }) =>
-    `${group} is frozen and is left untouched, but the agent can't determine whether ${resource} is running. ` +
+    `${group} is in maintenance mode (frozen) and is left untouched, but the agent can't determine whether ` +
+    `the resource ${resource} is running. ` +
     quoted(failure),
   "not-adopted": ({ group, failure, thawed }) =>
-    `${group} was frozen here, but is no longer fully running, ` +
-    `so its remaining resources are being stopped. ${quoted(failure)} ` +
-    (thawed ? "It has been thawed, so it will start again." : `It stays down until you run: baton thaw ${group}`),
+    `Part of ${group} went down while the group was in maintenance mode (frozen), ` +
+    `so Baton is stopping the rest. ${quoted(failure)} ` +
+    (thawed
+      ? `Maintenance mode has ended, so ${group} will start again.`
+      : `${group} stays down until you run: baton thaw ${group}`),
   "not-guarded": ({ group, failure }) =>
-    `${group} stays frozen, because its dead man's switch can't be armed. ${quoted(failure)}`,
+    `${group} can't leave maintenance mode (frozen): it first needs the helper process that stops the group if ` +
+    `the agent dies, and that process is not ready. ${quoted(failure)}`,
   "freeze-not-noted": ({ group, message }) =>
-    `The agent can't record which resources of the frozen group ${group} are running (${message}). Do not ` +
-    "change its resources in cluster.yaml until it is thawed: a restarted agent would not detect the change.",
+    `The agent can't save the resource settings of ${group} for maintenance mode (${message}). Do not change ` +
+    "them in cluster.yaml before you run baton thaw: a restarted agent would assume that the running " +
+    "resources already use the new settings.",
   "thawed": ({ group, me }) => `${group} is no longer frozen on ${me}.`,
   "pin-ended": ({ group, peer, by }) =>
-    sentence(`${by} has confirmed that ${peer} is off, so ${group} is no longer frozen there`),
+    sentence(
+      `${by} has confirmed that ${peer} is off, so maintenance mode (baton freeze) no longer ties ${group} to ${peer}`,
+    ),
 
   // Monitors.
   "monitor-forced": ({ monitor, by }) => `${by} forced the monitor ${monitor} to fail until the failure is cleared.`,
@@ -356,7 +374,8 @@ const SENTENCES: Wording<Happenings> = {
   "monitor-unknown": ({ monitor, failure }) => `Monitor ${monitor} could not check its target. ${quoted(failure)}`,
   "monitor-normal": ({ monitor, again }) => `Monitor ${monitor} is normal${again ? " again" : ""}.`,
   "recovery": ({ monitor, taken, first }) =>
-    `Recovery for monitor ${monitor}: ${first ? "running the script that precedes " : ""}${stepText(taken)}.`,
+    `Recovery for monitor ${monitor}: ` +
+    (first ? `running the configured script before the ${STEPS[taken.step]}.` : `${stepText(taken)}.`),
   "recovery-moves": ({ monitor, taken, groups }) =>
     `Recovery for monitor ${monitor}: ${stepText(taken)}, moving ` +
     `${list(groups.map(({ group, to }) => `${group} to ${to}`))}.`,
@@ -368,7 +387,7 @@ const SENTENCES: Wording<Happenings> = {
   "recovery-script-failed": ({ monitor, before, failure }) =>
     `Monitor ${monitor}: the ${scriptText(before)} failed. ${quoted(failure)}`,
   "recovery-shared": ({ monitor, other }) =>
-    `Skipped recovery for monitor ${monitor}: monitor ${other} is already recovering the same target.`,
+    `Skipped recovery for monitor ${monitor}: monitor "${other}" has already triggered a recovery of the same target.`,
   "recovery-unreachable": ({ monitor, skipped }) =>
     skipped === null
       ? `Skipped recovery for monitor ${monitor}: its target is not active on this server.`
@@ -377,9 +396,9 @@ const SENTENCES: Wording<Happenings> = {
     `Skipped the ${STEPS[skipped]} for monitor ${monitor}: the monitor is normal again.`,
   "recovery-suspended": ({ monitor, skipped }) =>
     `Skipped the ${STEPS[skipped]} for monitor ${monitor}: the monitor is suspended.`,
-  "recovery-frozen": ({ monitor, group }) => `Skipped recovery for monitor ${monitor}: ${group} is frozen.`,
-  "failover-skipped": ({ group, why, taken }) =>
-    `Skipped the failover of ${group} (${stepText(taken)}): ${clause(why)}.`,
+  "recovery-frozen": ({ monitor, group }) =>
+    `Skipped recovery for monitor ${monitor}: ${group} is in maintenance mode (frozen).`,
+  "failover-skipped": ({ group, why }) => `Skipped the failover of ${group}: ${clause(why)}.`,
 
   // Final actions.
   "final-action": ({ action, instead, why }) =>
@@ -390,9 +409,10 @@ const SENTENCES: Wording<Happenings> = {
   "final-action-suppressed": ({ action, because, why }) =>
     `Skipped the final action ${action}: ${clause(because)}. It was triggered because ${clause(why)}.`,
   "final-action-withheld": ({ action, why }) =>
-    `Skipped because of --no-power: final action ${action}: ${clause(why)}.`,
+    `The last-resort action "${action}" was skipped because of --no-power. It was triggered because ${clause(why)}.`,
   "power-allowed": () =>
-    "This server is below its maxPowerActions limit again, so final actions may shut it down or reboot it.",
+    "This server is below its maxPowerActions limit again, so Baton may again shut it down or reboot it " +
+    "as a last resort.",
   "no-power": ({ me }) =>
     `${me} runs with --no-power: shutdowns, reboots and fencing are only logged, not carried out. A group ` +
     "that fails to stop here stays up, so a split brain is possible; " +
@@ -424,8 +444,9 @@ const SENTENCES: Wording<Happenings> = {
   ...COPY_SENTENCES,
   ...DROP_IN_SENTENCES,
   "state-folder-lost": ({ dir, message }) =>
-    `The state directory ${dir} is unusable: ${message}. The next time the agent has to save a vote to disk, it ` +
-    "will exit, and its groups will stop here. Move them to another server, and repair the directory.",
+    `The state directory ${dir} is unusable: ${message}. The next time the agent has to save its state ` +
+    "(for example, when a group starts or moves), it will exit, and its groups will stop here. " +
+    "Move them to another server, and repair the directory.",
   "state-folder-back": ({ dir }) => `The state directory ${dir} is usable again.`,
   "history-waits": ({ problem }) =>
     `The history database can't be written: ${historyProblem(problem)}. The agent keeps running, ` +
@@ -460,11 +481,12 @@ const SENTENCES: Wording<Happenings> = {
   "not-prepared": ({ name, failure }) =>
     `Failed to preload the dependencies of ${name} on this server. ${quoted(failure)}`,
   "mirror-failed": ({ name, failure }) =>
-    `The mirror ${name} is not working correctly on this server. ${quoted(failure)}`,
+    `The mirror disk "${name}" is not working correctly on this server. ${quoted(failure)}`,
   "mirror-removed": ({ name }) =>
-    `The mirror ${name} is no longer configured for this server, so it was stopped. Its data is still on the disk.`,
+    `The mirror disk "${name}" is no longer configured for this server, so it was stopped. ` +
+    "Its data is still on the disk.",
   "mirror-not-removed": ({ name, failure }) =>
-    `The mirror ${name} is no longer configured for this server, but is still running. ${quoted(failure)}`,
+    `The mirror disk "${name}" is no longer configured for this server, but is still running. ${quoted(failure)}`,
   "leftovers": ({ group, me, processes }) =>
     `${group} is down on ${me}, but processes that were started for it are still running: ${processes}. ` +
     "If that is not intended, make the stop script stop them.",
@@ -473,7 +495,7 @@ const SENTENCES: Wording<Happenings> = {
   "state-unreadable": ({ message, kept }) => `${message}. The file is saved as ${kept}.`,
   "state-missing": ({ path }) => `The state file ${path} is missing. It may have held this server's most recent votes.`,
   "state-elsewhere": ({ me, path, message }) =>
-    `${path} ${message}. It may be older than the latest vote of ${me}, so the votes saved in it are not trusted.`,
+    `${path} ${message}. The file may be outdated, so the local server (${me}) does not trust the votes saved in it.`,
   "wishes-forgotten": ({ path, names }) =>
     `${path}: the saved operator requests for ${list(names)} are corrupt, so this server ignores them. ` +
     "It will get them from the other servers if they have them.",

@@ -5,9 +5,9 @@ import { list, quoted, type Wording } from "./words.ts";
 /** The sentences about a recovery that is cut short or held back. */
 export const RECOVERY_SENTENCES: Wording<RecoveryHappenings> = {
   "restart-given-up": ({ monitor, afterMs, usualMs }) =>
-    `Monitor ${monitor} still fails ${measured(afterMs)} after the restart, and a standby is ready. The service ` +
-    `normally starts in ${measured(usualMs)}, and shows no progress, so Baton stops waiting. ` +
-    "To wait longer, set activation.timeout.",
+    `Monitor ${monitor} still fails ${measured(afterMs)} after the restart, although the service normally starts ` +
+    `in ${measured(usualMs)}. A standby is ready, so Baton treats the restart as failed and goes on to the next ` +
+    "recovery step, normally a failover. To wait longer, set activation.timeout.",
   "service-kept": ({ monitor, because, failedOn, failure }) =>
     because === "refused"
       ? `Monitor ${monitor} fails because its credentials are rejected or it does not trust the service's ` +

@@ -6,6 +6,6 @@ export const REPAIR_SENTENCES: Wording<RepairHappenings> = {
   "repaired": ({ resource, monitor, failure: { code, message } }) =>
     `${resource} was repaired in place after ${monitor} detected an error. (${code ? `${code} : ` : ""}${message})`,
   "repair-failed": ({ resource, monitor, failure }) =>
-    `${resource} could not be repaired in place, ` +
-    `so the recovery steps of monitor ${monitor} follow: ${failure.message}.`,
+    `${resource} could not be repaired in place (${failure.message}). ` +
+    `Baton continues with the normal recovery of monitor ${monitor}.`,
 };

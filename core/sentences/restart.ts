@@ -3,11 +3,13 @@ import { measured } from "../base/durations.ts";
 import type { RestartHappenings, RestartObstacle, RestartWhys } from "../cluster/reasons/restart.ts";
 import type { Wording } from "./words.ts";
 
+const INSTEAD = "To avoid this, use `baton restart` instead of the service manager";
+
 const OBSTACLES: Readonly<Record<RestartObstacle, string>> = {
-  "earlier-release": "another server runs an earlier release; use baton restart to keep the groups running",
-  "unconfirmed": "no other server or witness agreed in time to delay the failover during the restart",
-  "watchdog":
-    "the watchdog would reset the machine without a running agent; use baton restart to keep the groups running",
+  "earlier-release": "another server runs an older Baton release that would treat the restart as a failure. " + INSTEAD,
+  "unconfirmed":
+    "the agent asked the cluster not to fail them over during the restart, but got no confirmation in time",
+  "watchdog": "while a group runs, the watchdog is armed, and would reset the machine once the agent exits. " + INSTEAD,
   "configuration": "the agent will restart with a different configuration",
 };
 
@@ -22,7 +24,7 @@ export const RESTART_SENTENCES: Wording<RestartHappenings> = {
   "restart-keeps": ({ group, withinMs }) =>
     `${group} keeps running while the agent restarts. If the agent does not return, ` +
     `the group fails over after ${measured(withinMs)}.`,
-  "restart-stops": ({ cause }) => `This restart of the agent stops its groups: ${OBSTACLES[cause]}.`,
+  "restart-stops": ({ cause }) => `The agent must stop its groups before it restarts: ${OBSTACLES[cause]}.`,
   "restart-expired": ({ group, peer }) =>
     `The agent of ${peer} has not confirmed its restart in time, so ${group} may fail over.`,
   "inherited": ({ group }) => `${group} kept running while the agent restarted, and is monitored again.`,

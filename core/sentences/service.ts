@@ -11,8 +11,8 @@ export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
     }.`,
   "service-answers": ({ group, monitor, again, kept }) =>
     kept
-      ? `${group} is considered to be serving again: monitor ${monitor} still fails, ` +
-        `but the fault may be in the check rather than in the service.`
+      ? `Baton now suspects that monitor ${monitor} itself is faulty, rather than the service. ` +
+        `It therefore no longer counts ${group} as down, although the monitor still fails.`
       : again
       ? `${group} is serving again: monitor ${monitor} no longer fails.`
       : `${group} has started responding to the checks of monitor ${monitor}.`,
@@ -23,10 +23,11 @@ export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
     `Baton waits up to ${measured(limitMs)} before it recovers ${resource}: ${work}.`,
   "maintenance-over": ({ resource, outcome, waitedMs }) =>
     ({
-      back: `${resource} is back after ${measured(waitedMs)}, without a recovery.`,
+      back: `${resource} is back after ${measured(waitedMs)}; Baton did not have to intervene.`,
       failed: `Maintenance on ${resource} finished after ${measured(waitedMs)}, but the resource has not come back.`,
       timeout: `${resource} is not back after ${measured(waitedMs)} (maintenanceWait), so failed checks now count.`,
-      dropped: `Baton is no longer waiting for the maintenance on ${resource}.`,
+      dropped: `Baton has stopped waiting for an external restart or upgrade of ${resource} to finish, ` +
+        "because the resource was stopped or paused, or its monitors were suspended.",
     })[outcome],
 };
 

@@ -38,50 +38,58 @@ const CLAUSES: Wording<Whys> = {
   "left-over": ({ group, failure }) => `part of ${group} is still running ${quoted(failure)}`,
   "stop-timeout": ({ group, withinMs }) => `${group} did not stop within ${measured(withinMs)}`,
   "stop-again": ({ failure, again }) => `${clause(failure)}; ${clause(again)}`,
-  "stopped": ({ by }) => `${asker(by)} stopped the group`,
+  "stopped": ({ by }) =>
+    typeof by === "string"
+      ? `${by} stopped the group`
+      : by.kind === "dual-active"
+      ? `the group was stopped after a split brain between ${carriersText(by.carriers)}, and must be started again`
+      : `Baton stopped the group because of ${asker(by)}`,
   "moved": ({ by, to }) => `${asker(by)} moved the group to ${to}`,
   "asked-again": ({ by }) => `${asker(by)} repeated the request`,
   "asked-to-leave": ({ by }) => `${by} requested it`,
   "leaves": ({ server }) => `${server} is leaving the cluster`,
   "monitor-error": ({ monitor, failure, step }) =>
     `monitor ${monitor} is in error ${quoted(failure)}${step === undefined ? "" : `, ${stepText(step)}`}`,
-  "lease-ended": ({ group, why }) => `the lease of ${group} has expired: ${clause(why)}`,
+  "lease-ended": ({ group, why }) =>
+    `the server's permission (lease) to run ${group} has expired, because ${clause(why)}`,
   ...PAUSE_CLAUSES,
   ...RESTART_CLAUSES,
   ...FAILED_STOP_CLAUSES,
-  "switch-fired": () => "the dead man's switch has fired",
+  "switch-fired": () => "a helper process got no keepalive signal from the agent in time, and began to stop the group",
   "stood-still": ({ forMs }) => `this server stalled for ${measured(forMs)}`,
   "suspended": ({ forMs }) => `the machine was suspended for ${measured(forMs)}`,
   "dual-active": ({ carriers }) => `the group was active on two servers (split brain), ${carriersText(carriers)}`,
 
   // The reasons that have to do with a freeze.
   "frozen": ({ group, server }) => `${group} is frozen on ${server}, so no other server may run it`,
-  "adopted": () => "the group is frozen, and the agent has found it running",
-  "not-adopted": ({ failure }) => `the group was frozen, and is no longer fully running ${quoted(failure)}`,
+  "adopted": () => "at that time the agent started, and found the group already running in maintenance mode (frozen)",
+  "not-adopted": ({ failure }) =>
+    `part of the group went down during maintenance mode (frozen), so Baton stops the rest ${quoted(failure)}`,
   "adoption-waits": ({ group, thawed }) =>
     `the agent is checking whether all of ${group} is still running` +
     (thawed ? "; if that can't be determined, it will restart the group" : ""),
   "freeze-waits": ({ group, votes, needed, alone }) =>
-    `the freeze of ${group} must be recorded by ${needed} voters${
-      alone ? ", including one on another machine" : ""
-    }; ` +
+    `${group} enters maintenance mode (baton freeze) once ${needed} quorum members have acknowledged the request` +
+    `${alone ? ", including one on another machine" : ""}; ` +
     `so far: ${votes.length === 0 ? "none" : `${votes.length} (${voters(votes).join(", ")})`}`,
   "thaw-waits": ({ group, missing = [], voteAt }) =>
     voteAt !== undefined
-      ? `${group} stays frozen until ${voteAt} returns, because this server transferred its quorum vote to ${voteAt}`
-      : `${group} stays frozen until a majority confirms its lease and its dead man's switch is armed${
-        missing.length > 0 ? `; there is no confirmation from ${list(missing)}` : ""
-      }`,
+      ? `${group} can't leave maintenance mode (frozen) without quorum, so ${voteAt} must return first: ` +
+        "it holds the quorum vote that the local server handed over when it last left the cluster"
+      : `before ${group} can leave maintenance mode (frozen), a majority must confirm that it may run here, and ` +
+        "the helper process that stops it if the agent dies must be ready" +
+        (missing.length > 0 ? `; there is no confirmation from ${list(missing)}` : ""),
   "pin-ended": ({ group }) =>
-    `${group} was frozen here, but this server has since been reported to the cluster as powered off`,
-  "file-changes": () => "its server is applying a new configuration",
+    `an operator or fencing declared this server powered off while ${group} was in maintenance mode (frozen), ` +
+    "so another server may have taken over the group",
+  "file-changes": () => "the active server is applying a new configuration",
   "not-whole": ({ resources }) => `${list(resources)} ${resources.length === 1 ? "is" : "are"} not up`,
   "unseen": ({ resource }) =>
-    `after a restart, the agent would be unable to determine whether ${resource} is running; ` +
-    `add a monitor with ${resource} as its target`,
+    "the agent may be restarted during maintenance, and could not determine afterwards whether the resource " +
+    `${resource} is still running; add a monitor with that resource as its target`,
   "needs-its-agent": ({ server }) =>
-    `the agent on ${server} must keep running: its watchdog has nowayout set, ` +
-    "or its operating system provides no way to detect a reboot",
+    `maintenance mode allows the agent to be stopped, which is unsafe on ${server}: its watchdog has nowayout ` +
+    "set, or its operating system provides no way to detect a reboot",
 
   // The reasons for which a claim is withdrawn.
   "outvoted": () => "another server has acquired the group in the meantime",
@@ -93,22 +101,22 @@ const CLAUSES: Wording<Whys> = {
   // The reasons for which a server does not claim a group.
   "manual-startup": () => "the group must be started manually (startup: manual)",
   "manual-failover": () => "automatic failover is disabled for the group (failover: manual)",
-  "not-its-server": ({ server }) => `${server} is not one of the group's servers`,
+  "not-its-server": ({ server }) => `${server} is not configured to run the group, so only another server can start it`,
   "server": ({ server, is }) => `${server} ${predicate(is)}`,
   "carried": ({ server, status }) => `${server} holds the group (${status})`,
   "epochs-ended": ({ epoch }) =>
     `the epoch has reached its maximum (${epoch}), so the saved state must be corrupt: stop all agents, ` +
     "and remove the state directory on each server",
   "to-clear": () =>
-    "the server will not start the group, and needs the votes only to verify that no server still runs it " +
-    "under a previous configuration",
+    "this is only a check that no server still runs the group under a previous configuration; " +
+    "the group will not be started",
   "awaits-givers": ({ groups }) =>
-    `${list(groups)} must first be confirmed to be stopped, ` +
-    "because a configuration change may have moved a resource from there to this group",
+    `a configuration change may have moved a resource from ${list(groups)} to this group, ` +
+    `so Baton must first confirm that ${list(groups)} ${groups.length === 1 ? "has" : "have"} stopped`,
   "other-witness": ({ servers }) =>
-    `${list(servers)} may still calculate quorum with the voters of the previous configuration`,
+    `${list(servers)} might still be using the quorum settings of the previous configuration`,
   "witness-later-file": ({ generation }) =>
-    `the witness grants its vote only to servers that have configuration generation ${generation} or later`,
+    `the witness refuses its vote, because the local server does not have configuration generation ${generation} yet`,
   "move-held": ({ group, why }) => `${group} stays where it is, because it could not start again: ${clause(why)}.`,
   "claim-pause": () => "the server is backing off after a failed attempt to acquire the group",
   "comes-before": ({ server, group, for: what, leftMs }) => {
@@ -123,13 +131,15 @@ const CLAUSES: Wording<Whys> = {
   "starts-after": ({ group, on }) => `the group starts after ${group}, which ${comingText(on)}`,
   "awaits-monitors": ({ monitors }) =>
     `the group has started, but the checks of ${list(monitors)} must pass before it is online`,
-  "stops-after": ({ groups }) => `the group is waiting for ${list(groups)} to stop first`,
+  "stops-after": ({ groups }) =>
+    `it can stop only after the ${groups.length === 1 ? "group" : "groups"} ${list(groups)} ` +
+    `${groups.length === 1 ? "has" : "have"} stopped`,
   "starts-at-once": ({ server, limit }) =>
     `${server} starts no more than ${limit === 1 ? "one group" : `${limit} groups`} at a time`,
   "late": ({ server, byMs, leftMs }) =>
     `the agent on ${server} was delayed by ${measured(byMs)}, ${noFurther(server, leftMs)}`,
   "lease-late": ({ server, group, leftMs }) =>
-    `the lease of ${group} on ${server} is being renewed late, ${noFurther(server, leftMs)}`,
+    `${server} is slow to renew its permission (lease) to run ${group}, ${noFurther(server, leftMs)}`,
   "fencing": ({ servers }) => servers.map(fenceWait).join("; "),
   "drains-after": ({ group }) => `${group} is being moved first, and is not online elsewhere yet`,
   "no-other-able": ({ before }) =>
@@ -138,7 +148,10 @@ const CLAUSES: Wording<Whys> = {
       : `no other server can take over the group: ${passedText(before)}`,
 
   // The servers that placement names.
-  "asked-for": ({ by, server }) => `${asker(by)} requested that the group run on ${server}`,
+  "asked-for": ({ by, server }) =>
+    typeof by !== "string" && by.kind === "recovery"
+      ? `the group is failing over because monitor ${by.monitor} failed on ${by.server}`
+      : `${asker(by)} requested that the group run on ${server}`,
   "none-able": ({ before }) => `no server can run the group: ${passedText(before)}`,
   "next": ({ server, before }) => `${server} is the next candidate: ${passedText(before)}`,
   "had-it-last": ({ server }) => `${server} ran the group last`,
@@ -150,23 +163,28 @@ const CLAUSES: Wording<Whys> = {
 
   // The reasons for which votes are missing.
   "too-few-agree": ({ votes, total, needed, third }) =>
-    [`only ${votesText(votes, total)} would be granted, and ${needed} are needed`, ...third.map(clause)].join("; "),
+    [
+      `starting the group requires ${needed} of ${total} votes, but ` +
+      (votes.length === 0 ? "it would get none" : `only ${list(voters(votes))} would vote for it`),
+      ...third.map(clause),
+    ].join("; "),
   "never-confirmed": ({ needed, total }) => `fewer than ${needed} of ${total} votes have confirmed the lease`,
   "last-confirmed": ({ needed, total, agoMs, limitMs, absent }) =>
     [
-      `a majority (${needed} of ${total} votes) last confirmed the lease ${ago(agoMs)} (limit ${measured(limitMs)})`,
+      `a majority (${needed} of ${total} votes) last renewed the lease ${ago(agoMs)} (limit ${measured(limitMs)})`,
       ...absent.map(clause),
     ].join("; "),
-  "holds-itself": ({ holder, epoch }) => `${holder} holds the group itself (epoch ${epoch})`,
+  "holds-itself": ({ holder, epoch }) =>
+    `${holder ?? "the local server"} is still the group's active server (epoch ${epoch})`,
   "may-be-active": ({ holder, epoch, silentMs, ofMs }) =>
-    `${holder} may still be running the group (epoch ${epoch}) until it has been unreachable for ` +
-    `${measured(ofMs)} (${measured(silentMs)} so far)`,
+    `${holder} last ran the group (epoch ${epoch}), and is considered down only after ${measured(ofMs)} ` +
+    `without contact (${measured(silentMs)} so far)`,
   "no-memory": ({ server, unheard }) =>
     `${server} has no record of its earlier votes, and can't vote until it has been in contact with ${list(unheard)}`,
   "vote-forgotten": ({ unheard }) =>
-    `it has no record of its earlier votes, and must first be in contact with ${list(unheard)}`,
+    `it is new or has lost its saved state, so it must first learn the cluster's state from ${list(unheard)}`,
   "vote-given": ({ to }) =>
-    `it transferred its vote to ${to} when it left the cluster, and ${to} has not returned the vote yet`,
+    `it handed its quorum vote over to ${to} on leaving the cluster, and is waiting for ${to} to hand it back`,
   "no-tie-breaker": () => "there is no tie-breaker",
   "tie-breaker-lost": () => "the tie-breaker is unreachable",
   "tie-breaker-reached": ({ agoMs }) =>
@@ -174,36 +192,40 @@ const CLAUSES: Wording<Whys> = {
   "tie-breaker-new": ({ forMs, ofMs }) =>
     `the tie-breaker counts only after it has been reachable for ${measured(ofMs)} (${measured(forMs)} so far)`,
   "tie-breaker-other-times": ({ server }) =>
-    `the tie-breaker can't vote in place of ${server}, whose cluster.yaml has different timing settings`,
+    `the tie-breaker's vote does not count while the cluster.yaml of ${server} has different timing settings`,
   "tie-breaker-not-silent": ({ server, silentMs, ofMs }) =>
-    `the tie-breaker votes in place of ${server} only after ${server} has been unreachable for ` +
+    `the tie-breaker's vote counts only after ${server} has been unreachable for ` +
     `${measured(ofMs)} (${measured(silentMs)} so far)`,
   "tie-breaker-restarted": ({ server, whom }) =>
-    `the tie-breaker can't vote in place of ${server}, which has restarted and receives no heartbeats ` +
-    `from ${whom}`,
+    `the tie-breaker's vote does not count, because ${server} is up: it has restarted, but receives no ` +
+    `heartbeats from ${whom}`,
   "tie-breaker-unclear": ({ server, unclear }) =>
-    `the tie-breaker can't vote in place of ${server}, which is running but whose packets can't be read: ` +
-    unclearText(unclear),
+    `the tie-breaker's vote does not count, because ${server} is up but sends unreadable packets ` +
+    `(${unclearText(unclear)})`,
   "fence-unclear": ({ server, unclear }) =>
-    `${server} is running but its packets can't be read, which is not a reason to fence it: ${unclearText(unclear)}`,
+    `${server} sends unreadable packets (${unclearText(unclear)}). Baton does not fence a server for that, ` +
+    "so the group can't start until this is fixed",
   "no-witness": () => "there is no witness",
   "witness-lost": ({ message }) => `the witness is unreachable: ${message}`,
   "witness-empty": ({ group, unseen, differs }) =>
-    differs
-      ? `the witness has no record of ${group}, and the configuration of ${list(unseen)} has no such group`
-      : `the witness has no record of ${group}, and only a server that can reach all other servers may create ` +
-        `one (missing: ${list(unseen)})`,
-  "witness-forgot": ({ group, agoMs }) => `the witness lost its record of ${group} ${ago(agoMs)}`,
+    `the witness can't vote, because it has no record of which server runs ${group}; ` +
+    (differs
+      ? `that record can't be created until the configuration of ${list(unseen)} contains the group too`
+      : `that record can't be created while ${list(unseen)} ${unseen.length === 1 ? "is" : "are"} unreachable`),
+  "witness-forgot": ({ group, agoMs }) =>
+    `the witness lost its record of which server runs ${group} ${ago(agoMs)}, and withholds its vote until any ` +
+    "previous active server has had time to stop",
   "witness-waits": ({ holder, epoch, silentMs, ofMs }) =>
-    `the witness reserves the group for ${holder} (epoch ${epoch}) until ${measured(ofMs)} have passed without ` +
-    `a renewal (${measured(silentMs)} so far)`,
+    `the witness keeps voting for ${holder} (epoch ${epoch}) until that server has not contacted it for ` +
+    `${measured(ofMs)} (${measured(silentMs)} so far)`,
   "witness-knows": ({ holder, epoch }) => `the witness has granted the group to ${holder} (epoch ${epoch})`,
   "witness-silent": () => "the witness has not confirmed the lease since then",
 
   // The reasons for which another server is stopped.
-  "to-take-over": ({ group }) => `that server must be off before ${group} can fail over`,
-  "carried-and-silent": ({ group }) => `that server was running ${group} and is unreachable`,
-  "might-fence": ({ server, group }) => `that server is unreachable, and might fence ${server} to take over ${group}`,
+  "to-take-over": ({ group }) => `${group} can't fail over until the fencing target is powered off`,
+  "carried-and-silent": ({ group }) => `the fencing target was running ${group} and is unreachable`,
+  "might-fence": ({ server, group }) =>
+    `the fencing target is unreachable, and might itself fence ${server} to take over ${group}`,
   "confirm-by-hand": ({ me, server }) =>
     `${me} runs with --no-power and does not fence ${server}; once you are sure that ${server} is off, run: ` +
     `baton confirm-stopped ${server} --yes`,
@@ -242,14 +264,15 @@ const CLAUSES: Wording<Whys> = {
   "intents-ended": ({ group, version }) => ended(group, version),
   "not-off": ({ server, heardAgoMs }) => `${server} is not off: its last heartbeat arrived ${ago(heardAgoMs)}.`,
   "off-is-not-enough": ({ server }) =>
-    `Confirming that ${server} is off is not enough: this server has no record of its earlier votes, ` +
-    `and ${server} might be the only server that knows them. Start the agent of ${server} once.`,
+    `Confirming that ${server} is off is not enough: the local server has no saved state, and ${server} might be ` +
+    `the only server that knows where the groups may be running. Start the agent of ${server} once.`,
   "vote-is-away": ({ holder }) =>
-    `This confirmation is not enough: this server transferred its vote to ${holder}, ` +
-    `which could come back and use that vote to reach quorum. Start ${holder}, or a new instance with its name.`,
+    `Confirming that ${holder} is off does not restore quorum. ${holder} holds the quorum vote that the local server ` +
+    `handed over when it last left the cluster. To get that vote back, start ${holder}, ` +
+    "or a new instance with its name.",
   "nothing-waits": () =>
-    "Nothing is waiting for this confirmation: cluster.yaml configures no fencing, " +
-    "and no server is sending unreadable packets.",
+    "This confirmation is not needed: no group is waiting for that server to be off, " +
+    "and cluster.yaml configures no fencing.",
   "monitor-not-running": ({ monitor, server }) =>
     `Monitor ${monitor} is not running on ${server}; send the request to the server on which its target is active.`,
   "monitor-not-forced": ({ monitor, server }) => `Monitor ${monitor} has no forced failure on ${server}.`,
@@ -266,24 +289,25 @@ const CLAUSES: Wording<Whys> = {
   "unknown-server": ({ server, servers }) => `There is no server ${server}; the servers are ${servers.join(", ")}.`,
   "requests-ended": ({ of, version }) => ended(of, version),
   "is-frozen": ({ group, server }) =>
-    `${group} is frozen${server === null ? "" : ` on ${server}`}. First run: baton thaw ${group}`,
+    `${group} is in maintenance mode (frozen)${server === null ? "" : ` on ${server}`}. ` +
+    `First run: baton thaw ${group}`,
   "not-frozen": ({ group }) => `${group} is not frozen.`,
   "not-online": ({ group }) => `${group} is not online. Only a group that is online can be frozen.`,
   "not-mirrored": ({ group }) => `The data of ${group} is not mirrored.`,
   "not-to-discard": ({ group, server, servers }) =>
-    `The replica of ${group} on ${server} can't be discarded from this server. ` +
-    `Run the command on ${list(servers)}, which would take over the group.`,
+    `To discard ${server}'s replica of ${group}, run this command on ${list(servers)}, whose replica would be kept.`,
   "is-there": ({ server, unclear }) =>
-    `${server} is running, so it may still be writing data. First fix the reason why its packets can't be ` +
-    `read: ${unclearText(unclear)}.`,
+    `The replica on ${server} can't be discarded: ${server} is up and may still be writing to it. Baton can't check, ` +
+    `because it can't read that server's heartbeats (${unclearText(unclear)}). Fix that first.`,
   "may-still-write": ({ server, why }) =>
-    `${server} may still be writing data, so it is not yet known what would be discarded: ${clause(why)}.`,
+    `The replica on ${server} can't be discarded yet, because it may still be in use: ${clause(why)}.`,
   "not-off-for-certain": ({ server }) =>
     `${server} is unreachable, but may still be running. First power it off, ` +
     `and run baton confirm-stopped ${server}.`,
   "has-all-data": ({ group, server }) =>
     `${server} has the current data of ${group}, so nothing needs to be discarded. Run: baton start ${group}`,
-  "discards-nothing": ({ group, server }) => `${group} is running on ${server}, so nothing needs to be discarded.`,
+  "discards-nothing": ({ group, server }) =>
+    `No replica was discarded: that is needed only when ${group} can't start, and it is already running on ${server}.`,
   "agent-stopping": () => "the agent is stopping",
 };
 
@@ -305,30 +329,33 @@ const CONDITIONS: Wording<Conditions> = {
   "deaf": ({ whom }) => `sends heartbeats, but receives none from ${whom}`,
   "confirms-late": ({ agoMs }) => `responds slowly: the latest heartbeat that it acknowledged was sent ${ago(agoMs)}`,
   "promised": ({ epoch, holder, asked }) =>
-    `has voted for ${holder} to run the group (epoch ${epoch}), and so does not confirm the lease for epoch ${asked}`,
+    `now votes for ${holder} as the group's active server (epoch ${epoch}, previously ${asked})`,
   "old-file": ({ generation }) => `is not running configuration generation ${generation} yet`,
   "removed": ({ generation }) => `was removed from the cluster in configuration generation ${generation}`,
   "makes-way": () => "is applying a new configuration",
   "held-back": ({ why }) => `could not start the group: ${clause(why)}`,
   "has-other-file": ({ group }) => `has a different cluster.yaml that does not contain ${group}`,
   "has-no-vote": ({ why }) =>
-    `has no vote: ${why === null ? "it has transferred its vote to another server" : clause(why)}`,
+    `does not count toward quorum: ${
+      why === null ? "it handed its vote over to another server on leaving the cluster" : clause(why)
+    }`,
   "sees-minority": ({ votes, total, needed }) =>
     `has no quorum: it can reach only ${votesText(votes, total)} and needs ${needed}`,
-  "sweeping": ({ group }) => `has not finished the startup cleanup of ${group}`,
+  "sweeping": ({ group }) => `is still making sure that nothing of ${group} was left running before its agent started`,
   "stuck": ({ why }) => `could not stop the group: ${clause(why)}`,
   "cools-down": ({ forMs }) => `failed to start the group and will not retry for ${measured(forMs)}`,
   "excluded": ({ group, groups, rule }) =>
-    `runs ${list(groups)}, which must not share a server with ${group} (exclusion rule ${rule})`,
+    `runs ${list(groups)}; the exclusion rule "${rule}" forbids running ${group} on the same server`,
   "crowded": ({ groups, rule }) =>
-    `runs ${list(groups)}, which should not share a server with the group (exclusion rule ${rule})`,
+    `runs ${list(groups)}, which the exclusion rule "${rule}" prefers to keep on a separate server`,
   "unwell": ({ monitor }) => `reports an error from the monitor ${monitor}`,
-  "unchecked": ({ monitor }) => `has not passed the monitor ${monitor} yet`,
+  "unchecked": ({ monitor }) => `is waiting for its monitor "${monitor}" to confirm that it is healthy`,
   "drained": ({ by, reason }) => `was drained by ${by}${reason === null ? "" : ` (${reason})`}`,
   "unfit": ({ obstacle }) => obstacleText(obstacle),
   "has-errors": ({ count }) => `has ${count} recorded error${count === 1 ? "" : "s"}`,
   "yields": ({ to }) =>
-    `is yielding to ${to}, whose Baton release can't read its heartbeats; upgrade ${to}, or stop the agent there`,
+    `runs no groups, to avoid a split brain with ${to}: the Baton release on ${to} is too old to read this ` +
+    `release's heartbeats; upgrade ${to}, or stop the agent there`,
   "not-ready": () => "is not ready",
   "copy-unseen": () => "has not checked its mirror replica yet",
   "copy": ({ state }) => COPIES[state],
@@ -346,14 +373,12 @@ const CONDITIONS: Wording<Conditions> = {
     `can't determine whether ${peer} has newer mirror data, because ${peer} has lost its saved state`,
   "copy-forgotten": ({ votes, needed }) =>
     "can't determine whether another server has newer mirror data: " +
-    `${needed} voters must have a saved record of which replica is current, and ` +
-    (votes.length === 0
-      ? "no voter has one"
-      : `only ${list(voters(votes))} ${votes.length === 1 ? "has" : "have"} one`),
+    `${needed} quorum members must know which replica was written last, and ` +
+    (votes.length === 0 ? "none does" : `only ${list(voters(votes))} ${votes.length === 1 ? "does" : "do"}`),
   "disk-waits": ({ forMs }) => `has been waiting ${measured(forMs)} for a disk write`,
   "disk-took": ({ tookMs }) => `took ${measured(tookMs)} for its latest disk write`,
-  "answered-late": ({ byMs }) => `had its heartbeats acknowledged only after ${measured(byMs)}`,
-  "loses-leases": () => "has twice lost a group's lease soon after acquiring it",
+  "answered-late": ({ byMs }) => `is overloaded or has a slow network (heartbeat round trip: ${measured(byMs)})`,
+  "loses-leases": () => "is unstable: twice in a row, it lost quorum soon after taking over a group",
 };
 
 /** Returns the condition of a server as the end of a sentence that starts with the server's name. */
@@ -364,12 +389,11 @@ export function predicate(is: Condition): string {
 const ASKERS: Wording<Askers> = {
   "failback": () => "the failback policy",
   "recovery": ({ monitor, server }) => `the recovery action of monitor ${monitor} on ${server}`,
-  "final-action": ({ server }) => `the final recovery action on ${server}`,
+  "final-action": ({ server }) => `a failure on ${server} that automatic recovery could not fix`,
   "drain": ({ server, by }) => `the drain of ${server} by ${by}`,
   "start-failed": ({ resource, server }) => `the failed start of ${resource} on ${server}`,
-  "start-wait": ({ group, withinMs }) =>
-    `the timeout (${measured(withinMs)}) while waiting for ${group} to come online`,
-  "freeze-refused": ({ server, why }) => `${server}, which could not freeze the group: ${clause(why)}`,
+  "start-wait": ({ group, withinMs }) => `the failure of ${group} to come online within ${measured(withinMs)}`,
+  "freeze-refused": ({ server, why }) => `Baton (${server} refused maintenance mode, because ${clause(why)})`,
   "dual-active": ({ carriers }) => `the detection of a split brain between ${carriersText(carriers)}`,
 };
 
@@ -421,7 +445,7 @@ function ended(of: string, version: number): string {
 }
 
 function noFurther(server: string, leftMs: number): string {
-  return `so ${server} starts no further group until it has caught up, for at most ${measured(leftMs)}`;
+  return `so ${server} waits up to ${measured(leftMs)} before it starts another group`;
 }
 
 /** Returns "1 of 3 votes (server1)". */

@@ -25,13 +25,16 @@ export function foreignHolder(
   group: string,
   servers: readonly string[],
 ): string | undefined {
-  const other = `another cluster named ${cluster} uses this record`;
-  const marked =
-    `${other}: ${cluster}/${group} was written with a different cluster key, or by servers at other addresses`;
-  if (isOwn === undefined) return `either this server is too new to recognize its own cluster's record, or ${marked}`;
+  const other = `the witness record ${cluster}/${group} belongs to another cluster with the same name`;
+  const marked = `${other}: it was written with a different cluster key, or by servers at other addresses`;
+  if (isOwn === undefined) {
+    return `the witness record ${cluster}/${group} may belong to another cluster with the same name: it was written ` +
+      "with a different cluster key, or by servers at other addresses. The local server has not joined the " +
+      "cluster yet, so it can't tell whether this cluster used those settings earlier";
+  }
   if (isOwn !== null) return isOwn ? undefined : marked;
   if (holder === null || released || servers.includes(holder)) return undefined;
-  return `${other}: ${holder}, which holds ${cluster}/${group}, is not one of this cluster's servers (${
+  return `${other}: it names ${holder} as the active server, which is not one of this cluster's servers (${
     servers.join(", ")
   })`;
 }

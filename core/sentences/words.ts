@@ -18,7 +18,7 @@ export function worded<Kinds>(words: Wording<Kinds>, of: { kind: keyof Kinds }):
   try {
     return word?.(of) ?? `"${String(of.kind)}" (unknown to this version of Baton)`;
   } catch {
-    return `"${String(of.kind)}" (with details that this version of Baton can't read)`;
+    return `a message of type "${String(of.kind)}" from another Baton version, which this version can't display`;
   }
 }
 

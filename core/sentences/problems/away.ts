@@ -45,7 +45,7 @@ function firstStartTodo({ me, unheard, orOff, away }: MissingVotes): string[] {
   return [
     ...unclear.map((one) => bringBack(one, me)),
     ...silent.map((server) =>
-      `start the agent on ${server}, or fix the network to it; it has to be reachable only once`
+      `start the agent on ${server}, or fix the network to it; one successful contact is enough`
     ),
     ...(orOff ? silent.map((server) => `if ${server} can't be started now: ${confirmOff(server)}`) : []),
     ...(orOff || silent.length === 0

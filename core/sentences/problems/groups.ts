@@ -40,9 +40,9 @@ export const GROUP_WORDS: Words<Kinds> = {
     if (witnessed !== null) {
       return {
         what: `${votes.me} can't determine whether ${name} is online`,
-        why: `${votes.me} can't reach ${witnessed}, but ${witnessed} has recently contacted the witness. If it ` +
-          `continues to do so, it is still running ${name}, and only the network between the two servers is ` +
-          `broken. Otherwise ${name} fails over automatically.`,
+        why: `${votes.me} can't reach ${witnessed}, but ${witnessed} has recently written to the witness (a vote ` +
+          `stored in S3, DynamoDB or etcd). If these writes continue, ${witnessed} is still running ${name}, and ` +
+          `only the network between the two servers is broken. If they stop, ${name} fails over automatically.`,
         todo: [`check whether ${name} is online on ${witnessed}: run baton status there`],
       };
     }
@@ -63,15 +63,15 @@ export const GROUP_WORDS: Words<Kinds> = {
   },
   "groups-together": ({ server, rule, others, free }, { name }) => ({
     what: `${name} runs on the same server (${server}) as ${list(others)}`,
-    why: `The exclusion rule ${rule} separates these groups when they start, ` +
+    why: `The exclusion rule "${rule}" separates these groups when they start, ` +
       "but Baton does not move a running group to enforce it.",
     todo: [free === null ? `when another server is ready: baton move ${name} SERVER` : `baton move ${name} ${free}`],
   }),
   "service-unmanaged": ({ servers }, { name }) => ({
-    what: `the service of ${name} runs on ${list(servers)}, and Baton does not manage it yet`,
-    why: "It was already running when Baton was installed. When all servers have joined, " +
-      `${servers[0]} adopts it without a restart, and it is stopped on any other server.`,
-    todo: [`on each server that has not joined: baton install --now`],
+    what: `${name} is running on ${list(servers)}, but Baton does not manage it yet`,
+    why: "The service was already running when Baton was installed. Once Baton runs on all servers, it will " +
+      `take control of the service on ${servers[0]} without a restart, and stop it on any other server.`,
+    todo: [`on each server that does not run Baton yet: baton install --now`],
   }),
   "group-stuck": ({ server }, { name }) => ({
     what: `${server} could not stop ${name}`,
@@ -83,7 +83,7 @@ export const GROUP_WORDS: Words<Kinds> = {
   }),
   "group-blocked": ({ server, why, away }, { name }) => ({
     what: `${name} is blocked on ${server}`,
-    why: `A resource that has never started successfully also failed to stop there${why ? `: ${clause(why)}` : ""}. ` +
+    why: `A resource failed to start and then failed to stop there${why ? `: ${clause(why)}` : ""}. ` +
       `Part of it may still be running, so no server may start ${name}.`,
     todo: away ? [bringBack(away, "the other servers"), `if ${server} does not come back, ${confirmOff(server)}`] : [
       `fix the stop script on ${server}, or correct the configuration: baton apply FILE`,
@@ -96,7 +96,7 @@ export const GROUP_WORDS: Words<Kinds> = {
     todo: servers.map((one) => makeReady(one, name, carrier)),
   }),
   "resource-down": ({ server, failure, optional }, { name, group = "its group" }) => ({
-    what: `${group} is online without ${name}`,
+    what: `${group} is online without its resource ${name}`,
     why: `${server} could not start ${name}${failure === null ? "" : ` ${quoted(failure)}`}, or has stopped it.` +
       (optional ? "" : ` Clients of ${group} may not be served.`),
     todo: [`fix the resource (see baton explain ${name} on ${server}), then run: baton start ${group}`],
@@ -155,7 +155,7 @@ function frozenWords(facts: Frozen, group: string): Told {
   if (!confirmed) {
     return {
       what: `${group} is not frozen yet: do not stop the agent of ${server}`,
-      why: `${asked} Too few voters have recorded the freeze, so ${group} may still fail over.`,
+      why: `${asked} A majority has not acknowledged the freeze yet, so ${group} may still fail over.`,
       todo: [...back, `bring back the other servers; to cancel the freeze: baton thaw ${group}`],
     };
   }
@@ -169,7 +169,7 @@ function frozenWords(facts: Frozen, group: string): Told {
   const forgetful = missing.length === 0 ? "" : ` The freeze has not reached ${list(missing)} yet.`;
   return {
     what: `${group} is ${over ? "still " : ""}frozen on ${server}`,
-    why: `${asked} Recovery and failover are disabled, and the agent of ${server} may be stopped.${forgetful}`,
+    why: `${asked} Recovery and failover are disabled, and you can safely stop the agent of ${server}.${forgetful}`,
     todo: over ? [thaw, `to be reminded later: baton freeze ${group} --for 1h`] : [thaw],
   };
 }

@@ -24,10 +24,10 @@ export const MONITOR_WORDS: Words<Kinds> = {
     if (kept) {
       const cause = kept === "refused"
         ? "The check's credentials are rejected, or it does not trust the service's certificate"
-        : "Recovery has not made the check pass";
+        : "The check still fails after recovery and may itself be faulty";
       return {
         what: `the monitor ${name} is in error${there}`,
-        why: `${cause}, so ${group ?? "its group"} stays up without a working check.${said(failure)}`,
+        why: `${cause}, so Baton does not stop ${group ?? "its group"}.${said(failure)}`,
         todo: [`fix the check${kept === "refused" ? "" : " or the service"}: baton explain ${name}${there}`],
       };
     }
@@ -46,15 +46,15 @@ export const MONITOR_WORDS: Words<Kinds> = {
     what: unserved
       ? `${group} is not responding on ${server}`
       : `it is unknown whether ${group} is serving on ${server}`,
-    why: `None of its checks has passed for a long time: the monitor ${name} ` +
-      `${unserved ? "gets no response" : "can't check its target"}. ` +
+    why: `No monitor of ${group} has passed for a long time: the monitor ${name} ` +
+      `${unserved ? "gets no response" : "can't run its test"}. ` +
       `This does not trigger a recovery.${said(failure)}`,
     todo: unserved
       ? [
         `if the service hangs: baton move ${group} SERVER; or baton stop ${group}, then baton start ${group}`,
         `to have Baton recover automatically: add \`onTimeout: recover\` under the \`recovery\` key of ${name}`,
       ]
-      : [`fix the check: baton explain ${name} on ${server}`],
+      : [`fix the monitor; for details, run on ${server}: baton explain ${name}`],
   }),
   "not-listening": ({ server, address, port }, { name, group = "its group" }) => ({
     what: `${group} does not listen on ${address}`,

@@ -123,10 +123,8 @@ export function firstStartWords(votes: MissingVotes, group: string): Told {
   const missing = list(unheard);
   return {
     what: `${group} is waiting for ${missing}`,
-    why: "A server with no record of its earlier votes, such as a new server, can't vote until it has been in " +
-      `contact with every other server once, because ${
-        unheard.length === 1 ? missing : "one of them"
-      } may be running ${group}.`,
+    why: `${unheard.length === 1 ? missing : `One of ${missing}`} may be running ${group}. A server that is new ` +
+      `or has lost its saved state can't rule that out, so the cluster must first make contact with ${missing}.`,
     todo: votesTodo(votes),
   };
 }
@@ -139,9 +137,8 @@ function discardTodo(choices: readonly Discard[], group: string): string[] {
   if (others.length === 0) {
     const { keeps, gives } = first;
     return [
-      `${gives} might have writes that ${keeps} lacks; only if you can't recover them, discard them: ` +
-      `run ${command(gives)}, ` +
-      `first on ${gives} if it is up, then on ${keeps}`,
+      `${gives} might have writes that ${keeps} lacks. As a last resort, discard those writes. Run this command on ` +
+      `${gives} (skip if it is down), then on ${keeps}: ${command(gives)}`,
     ];
   }
   return [
@@ -164,7 +161,7 @@ function onItsWay(
   }
   if (server !== null && checks.length > 0) {
     const results = checks.map(({ monitor, failure }) =>
-      `The start is waiting for the check ${monitor} to pass.${failure ? ` ${quoted(failure)}` : ""}`
+      `The monitor "${monitor}" must pass before the start is complete.${failure ? ` ${quoted(failure)}` : ""}`
     );
     return {
       what: `${group} is starting on ${server}`,
@@ -188,7 +185,8 @@ function onItsWay(
   if (empty) {
     return {
       what: `${group} is down, and is waiting for ${list(empty.unseen)}`,
-      why: `The witness has no record of ${group}, so it can't tell whether another server is active.`,
+      why: `The witness (a vote stored in S3, DynamoDB or etcd) has no record of which server runs ${group}, ` +
+        `so Baton can't rule out that ${group} is running on ${list(empty.unseen)}.`,
       todo: [
         ...away.map((one) => bringBack(one, "the other servers")),
         ...empty.unseen.map((one) => `or ${confirmOff(one)}`),

@@ -20,8 +20,8 @@ export const OWN_WORDS: Words<Kinds> = {
   "state-folder": ({ message }, { name }) => ({
     what: `${name} can't use its state directory`,
     why: sentence(
-      `The next time the agent on ${name} has to save a vote to disk, it will exit, ` +
-        `and its groups will stop there. Cause: ${message}`,
+      `The next time the agent on ${name} has to save its state (for example, when a group starts or moves), ` +
+        `it will exit, and its groups will stop there. Cause: ${message}`,
     ),
     todo: [`move its groups to another server, then repair the directory: baton explain state-folder`],
   }),
@@ -38,7 +38,9 @@ export const OWN_WORDS: Words<Kinds> = {
   "file-differs": ({ is, waits }, { name }) => ({
     what: is === "other" ? `${name} has a different cluster.yaml` : `${name} still runs the previous cluster.yaml`,
     why: sentence(
-      waits ? waitSentence(waits) : "Servers with different configurations may disagree about groups, timing and votes",
+      waits
+        ? waitSentence(waits, name)
+        : "Servers with different configurations may disagree about groups, timing and votes",
     ),
     todo: [
       is === "other"
@@ -62,7 +64,7 @@ export const OWN_WORDS: Words<Kinds> = {
   "history-waits": ({ problem }, { name }) => ({
     what: `${name} can't write its history database`,
     why: sentence(
-      `No group depends on the history, and ${name} will write the records later: ${historyProblem(problem)}`,
+      `Cause: ${historyProblem(problem)}. No group is affected, and ${name} will write the records later`,
     ),
     todo: [
       problem.kind === "other-version"
@@ -100,7 +102,7 @@ function editWords(wait: FileWait, server: string): { what: string; todo: string
 }
 
 /** Returns the wait with a capital, unless it begins with a name or with words from outside. */
-function waitSentence(wait: FileWait): string {
-  const text = fileWaitText(wait);
-  return wait.kind === "comes-before" || wait.kind === "failed" ? text : capital(text);
+function waitSentence(wait: FileWait, server: string): string {
+  const text = fileWaitText(wait, server);
+  return text.startsWith(`${server} `) || wait.kind === "failed" ? text : capital(text);
 }

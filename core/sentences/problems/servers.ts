@@ -110,7 +110,8 @@ export const SERVER_WORDS: Words<Kinds> = {
       `${name} takes over only after ${measured(waitsMs)} without heartbeats.`,
     todo: [
       `find out what is loading the CPU or the network of ${name}`,
-      `if this causes a group to stop: stop the agent on ${name}, or add a witness`,
+      `${me} stops its groups if late acknowledgements cost it quorum; if that happens, stop the agent on ` +
+      `${name}, or add a witness (a vote stored in S3, DynamoDB or etcd), so that quorum does not depend on ${name}`,
     ],
   }),
   "path-down": ({ path, address, silentMs }, { name }) => ({
@@ -155,18 +156,20 @@ export const SERVER_WORDS: Words<Kinds> = {
     why: "Until it has fetched that configuration from another server, " +
       "it will not start any group whose settings have changed.",
     todo: [
-      `start Baton on ${servers.length === 0 ? "a server that has it" : servers.join(" or ")}`,
+      servers.length === 0
+        ? "start Baton on a server that has that configuration"
+        : `start Baton on ${servers.join(" or ")}, which may have that configuration`,
       "or, if that machine will never return: baton apply FILE --gone SERVER",
     ],
   }),
   "not-seen-down": ({ blocks }, { name }) => ({
     what: `${name} may still be running somewhere under a previous configuration`,
     why: blocks
-      ? "A configuration change may have moved its resources to other groups, so those groups can't start yet."
-      : "The cluster's list of servers can't be changed again yet.",
+      ? `Other groups may now contain resources of ${name}, and can't start until ${name} is known to have stopped.`
+      : `Until ${name} is known to have stopped under that configuration, you can't add or remove servers.`,
     todo: [
       "make sure that a majority of the servers run the latest configuration, " +
-      "and stop the group wherever it still runs under the old one",
+      `and stop ${name} on any server that still uses the previous configuration`,
     ],
   }),
   "timing-changes": ({ servers }) => ({
