@@ -106,7 +106,7 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
       ]
       : []),
     ...group.resources.flatMap(({ name, plugin }) =>
-      (plugin.mirrored?.describeTimes(config.timing) ?? []).map((said) => `mirror ${name}: ${said}`)
+      (plugin.mirrored?.describeTimes(config.timing) ?? []).map((said) => `mirror "${name}": ${said}`)
     ),
     ...(others && survivesLoss(config, group)
       ? [

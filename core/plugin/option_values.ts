@@ -38,7 +38,7 @@ export function parseOption(spec: OptionSpec, value: unknown, context: ParseOpti
   const parsed: unknown[] = [];
   for (const [index, entry] of value.entries()) {
     const one = parseScalar({ ...spec, type: element }, entry, context);
-    if (!one.ok) return { ok: false, problem: `value ${index + 1} of the list ${one.problem}` };
+    if (!one.ok) return { ok: false, problem: `list entry ${index + 1} ${one.problem}` };
     parsed.push(one.value);
   }
   return { ok: true, value: parsed };

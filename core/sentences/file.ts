@@ -217,7 +217,8 @@ const REFUSALS: Wording<FileRefusals> = {
   "obstacles": ({ obstacles }) => obstacles.map(obstacleText).join("; "),
   "not-accepted": ({ servers }) =>
     `nothing was changed: ${
-      servers.map(({ server, why }) => `${server}: ${fileRefusalText(why)}`).join("; ") || "the operation was aborted"
+      servers.map(({ server, why }) => `${server} did not accept the change (${fileRefusalText(why)})`).join("; ") ||
+      "the operation was aborted"
     }`,
   "busy": ({ by }) =>
     `${by} is currently applying another configuration; wait until that has finished, and apply again`,

@@ -15,7 +15,7 @@ export function obstacleText({ kind, group = "the group", name, code, message }:
     case "write":
       return `can't write to the witness${said}`;
     case "write-untested":
-      return `can't test writes to the witness${said}`;
+      return `can't verify write access to the witness (a vote stored in S3, DynamoDB or etcd)${said}`;
   }
 }
 

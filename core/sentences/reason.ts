@@ -155,7 +155,8 @@ const SENTENCES: Wording<Happenings> = {
           ? "all its groups are down"
           : `${list(frozen)} ${frozen.length === 1 ? "keeps" : "keep"} running there`
       }.`,
-  "peer-unclear": ({ peer, unclear }) => `${peer} is running, but its packets can't be read. ${quoted(unclear)}`,
+  "peer-unclear": ({ peer, unclear }) =>
+    `Heartbeats can't be exchanged with ${peer}, although it appears to be running. ${quoted(unclear)}`,
   "peer-impossible": ({ peer, me }) =>
     `Rejected a heartbeat from ${peer}: it acknowledges a heartbeat that ${me} has not sent yet.`,
   "suspended": ({ forMs }) => `The machine was suspended for ${measured(forMs)}.`,

@@ -56,7 +56,7 @@ function blindnessClause(resource: string, blindness: Blindness): string {
       return `${blindness.process} runs outside the cgroup of the resource ${resource}, ` +
         "so other processes may have escaped tracking too";
     case "unpausable":
-      return `the resource ${resource} can't be paused (${blindness.why})`;
+      return `Baton can't reliably halt all processes of the resource ${resource} (${blindness.why})`;
     case "login":
       return `processes of the resource ${resource} may have moved into the login session ${blindness.login}, ` +
         "where Baton can't track them; to switch users, use setpriv, which unlike su opens no session";

@@ -221,7 +221,7 @@ export class Drills {
       await this.ports.ask(server, drillQuestion, part, AbortSignal.timeout(withinMs));
     } catch (thrown) {
       if (thrown instanceof Declined) throw thrown;
-      throw new Error(`no response from ${server}: ${(thrown as Error).message}`, { cause: thrown });
+      throw new Error(`${server} did not confirm the request: ${(thrown as Error).message}`, { cause: thrown });
     }
   }
 

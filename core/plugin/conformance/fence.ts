@@ -61,14 +61,18 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
       const wrong = parseOptions(plugin.options, { ...subject.options, nosuchoption: 1 }, { baseDir: "/etc" });
       assert.equal(wrong.problems.length, 1);
     }),
-    one("stop resolves only when the target server is off, and returns evidence", ["isOff"], async (subject, stop) => {
-      await stays(subject);
-      const proof = await stop();
-      assert.ok(await subject.isOff!(), proof);
-      assert.ok(proof.length > 0, "stop must return evidence that the target server is off");
-    }),
     one(
-      "stop confirms a target server that is already off, also when repeated",
+      "stop() returns only once the target server is off, with a text that says how this was confirmed",
+      ["isOff"],
+      async (subject, stop) => {
+        await stays(subject);
+        const proof = await stop();
+        assert.ok(await subject.isOff!(), proof);
+        assert.ok(proof.length > 0, "stop must return evidence that the target server is off");
+      },
+    ),
+    one(
+      "stop() succeeds if the target server is already off, even when called twice",
       ["isOff", "turnOff"],
       async (subject, stop) => {
         await subject.turnOff!();
@@ -78,7 +82,7 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
       },
     ),
     one(
-      "stop fails promptly at its deadline if the target server keeps running",
+      "stop() fails promptly at its deadline if the target server keeps running",
       ["neverStops"],
       async (subject, stop) => {
         await subject.neverStops!();
@@ -88,14 +92,14 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
       },
     ),
     one(
-      "stop throws immediately and stops nothing if its signal is already aborted",
+      "stop() throws immediately and stops nothing if its signal is already aborted",
       ["isOff"],
       async (subject, stop) => {
         await assert.rejects(stop(AbortSignal.abort(new DOMException("the agent is stopping", "AbortError"))));
         await stays(subject);
       },
     ),
-    one("stop throws a Fault with a remedy when it lacks permission", ["forbid"], async (subject, stop) => {
+    one("stop() throws a Fault with a remedy when it lacks permission", ["forbid"], async (subject, stop) => {
       await subject.forbid!();
       await assert.rejects(
         stop(AbortSignal.timeout(5_000)),
