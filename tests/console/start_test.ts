@@ -5,7 +5,7 @@ import { until } from "../e2e/waiting.ts";
 import { assertAccessible, browserTest } from "./browser.ts";
 
 const SERVERS = ["server1", "server2"] as const;
-const WAITING = /waiting for the check app\S* to pass.*replaying <b>WAL/;
+const WAITING = /The monitor "app\S*" must pass before the start is complete.*replaying <b>WAL/;
 
 browserTest("console: every server shows the check that a start waits for, with its message", async (open) => {
   const pair = await Pair.open("", "{ detection: 6s }", (folder) =>

@@ -72,7 +72,7 @@ Deno.test("nginx: README.md, on two servers where it already runs, leads to a fa
       "cd / && setpriv --reuid=1000 --clear-groups --regid=1000 baton status 2>&1; true",
       SLOW_MS,
     );
-    assert.match(asUser, /^web: [^]*runs on b, and Baton does not manage it/);
+    assert.match(asUser, /^web: [^]*is running on b, but Baton does not manage it/);
     assert.equal(await b.run(NGINX), pids[1]);
 
     await install(a);

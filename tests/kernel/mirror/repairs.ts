@@ -56,7 +56,10 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await assert.rejects(create(carrier, "--overwrite"), /is\s+using\s+the\s+mirror/);
     // As a new instance with the retained volume.
     await standby.run("systemctl stop baton && drbdadm down md && rm /var/lib/baton/mirrors/md/created");
-    await assert.rejects(create(standby, "--overwrite"), /cluster\s+can't\s+confirm\s+that\s+the\s+other/);
+    await assert.rejects(
+      create(standby, "--overwrite"),
+      /other\s+server's\s+replica\s+is\s+not\s+confirmed\s+to\s+be\s+current/,
+    );
     await standby.run("systemctl start baton");
     await cluster.recover();
     const id = () =>
