@@ -33,10 +33,10 @@ Deno.test("callbacks: what a timer, a signal or a callback throws is told with i
     await sleep(20);
   });
   assert.deepEqual(said.toSorted(), [
-    'the internal task "a deadline" failed (quote this task name in a bug report): four',
-    'the internal task "a packet" failed (quote this task name in a bug report): one',
-    'the internal task "a timer" failed (quote this task name in a bug report): two',
-    'the internal task "an answer" failed (quote this task name in a bug report): three',
+    'unexpected exception in the callback named "a deadline": four',
+    'unexpected exception in the callback named "a packet": one',
+    'unexpected exception in the callback named "a timer": two',
+    'unexpected exception in the callback named "an answer": three',
   ]);
 });
 
@@ -55,8 +55,8 @@ Deno.test("callbacks: an interval goes on after it has thrown, and all of them c
     clearInterval(interval);
   });
   assert.deepEqual(said, [
-    'the internal task "a look" failed (quote this task name in a bug report): not yet',
-    'the internal task "a look" failed (quote this task name in a bug report): not yet',
+    'unexpected exception in the callback named "a look": not yet',
+    'unexpected exception in the callback named "a look": not yet',
   ]);
   assert.ok(times >= 5);
   assert.equal(late, 0);

@@ -68,7 +68,7 @@ Deno.test("aws-az: each server watches a zone of its own", async () => {
 const refused: readonly (readonly [options: string, problem: RegExp])[] = [
   [`type: aws-vip, ip: 224.0.0.20, vpc: vpc-1, ${ENIS}`, /multicast/],
   [`type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, tables: [main], ${ENIS}`, /must be the id of a route table/],
-  [`type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, assumeRole: [baton-routes], ${ENIS}`, /must be the ARN of a role/],
+  [`type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, assumeRole: [baton-routes], ${ENIS}`, /must be a role ARN/],
   [
     `type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, tables: [rtb-1], assumeRole: ["${ROLE} rtb-1"], ${ENIS}`,
     /rtb-1 is listed more than once/,

@@ -88,8 +88,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
       monitors: "monitors:\n  m: { type: aws-az, zone: z }\n" +
         "  n: { type: aws-az, zone: z, timing: active, recovery: { target: g } }",
     }),
-    "7:30: groups.g.healthy.monitors.2: the monitor n runs only where its recovery target is active, so it can't " +
-    "check a standby; set its `timing` to `always`",
+    '7:30: groups.g.healthy.monitors.2: the monitor "n" has `timing: active`, so it runs only on the active server ' +
+    "and can't check a standby; set `timing: always`",
     "7:33: groups.g.healthy.monitors.3: there is no monitor o; did you mean m?",
   ],
   "a name that is none": [
@@ -108,7 +108,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     "5:22: servers.b.interconnect: 10.0.0.1:7710 is already an address of a; each server needs its own address",
     "6:3: servers.c.interconnect: is missing: the server's IP addresses for heartbeats, in order of preference; " +
     "append :PORT to use a port other than 7710",
-    "7:6: servers.d: value 1 of the list must be a string: put quotes around it (got 5)",
+    "7:6: servers.d: list entry 1 must be a string: put quotes around it (got 5)",
     "8:22: servers.e.interconnect: 70000 is not a valid port; use 1 to 65535",
     "9:22: servers.f.interconnect: other servers can't send heartbeats to 0.0.0.0; use an address such as " +
     "10.0.110.10, or with a port, 10.0.110.10:7710 or [fd00::1]:7710",
@@ -157,34 +157,34 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "a tie-breaker that is asked too rarely": [
     yaml({ quorum: "quorum:\n  nat: { type: ping, targets: [10.0.0.9], interval: 5s }" }),
-    "5:53: quorum.nat.interval: a server that depends on the tie-breaker for quorum would lose its lease: interval 5 " +
-    "s + timeout 1 s + heartbeat interval 1 s must be less than the lease of 5 s; set both interval and timeout to " +
-    "1 s",
+    "5:53: quorum.nat.interval: this check is too slow to keep a server's quorum: its interval (5 s), its timeout " +
+    "(1 s) and one heartbeat (1 s) must add up to less than timing.lease (5 s); set both interval and timeout to 1 s",
   ],
   "a tie-breaker that is asked often enough but for the heartbeat that its answer is counted from": [
     yaml({ quorum: "quorum:\n  nat: { type: ping, targets: [10.0.0.9], interval: 2500ms, timeout: 1500ms }" }),
-    "5:53: quorum.nat.interval: a server that depends on the tie-breaker for quorum would lose its lease: interval " +
-    "2.5 s + timeout 1.5 s + heartbeat interval 1 s must be less than the lease of 5 s; set both interval and " +
-    "timeout to 1 s",
+    "5:53: quorum.nat.interval: this check is too slow to keep a server's quorum: its interval (2.5 s), its timeout " +
+    "(1.5 s) and one heartbeat (1 s) must add up to less than timing.lease (5 s); set both interval and timeout " +
+    "to 1 s",
   ],
   "two witnesses": [
     yaml({ quorum: "quorum:\n  one: { type: store, bucket: b }\n  two: { type: store, bucket: c }" }),
-    "6:3: quorum.two: two is a second witness in addition to one, but a cluster can have only one; remove one of them",
+    '6:3: quorum.two: the entries "one" and "two" each define a witness (a vote stored in S3, DynamoDB or etcd), but ' +
+    "a cluster can have only one; remove one of them",
   ],
   "a witness and a tie-breaker": [
     yaml({ quorum: "quorum:\n  s: { type: store, bucket: b }\n  nat: { type: ping, targets: [10.0.0.9] }" }),
-    "6:3: quorum.nat: s is a witness and nat is a tie-breaker, but a cluster can't have both: both sides of a " +
-    "network partition could get the tie-breaker's vote, so the witness could no longer prevent split brain; keep " +
-    "either the witness or the tie-breakers",
+    '6:3: quorum.nat: the entry "s" is a witness (a vote stored in S3, DynamoDB or etcd) and "nat" is a tie-breaker ' +
+    "(a ping, TCP or HTTP check), but a cluster can't have both: both sides of a network partition could pass the " +
+    "check, which would allow split brain; keep only one of the two kinds",
   ],
   "tie-breakers and a witness": [
     yaml({
       quorum: "quorum:\n  nat: { type: ping, targets: [10.0.0.9] }\n  gw: { type: ping, targets: [10.0.0.8] }\n" +
         "  s: { type: store, bucket: b }",
     }),
-    "7:3: quorum.s: s is a witness and nat is a tie-breaker, but a cluster can't have both: both sides of a network " +
-    "partition could get the tie-breaker's vote, so the witness could no longer prevent split brain; keep either " +
-    "the witness or the tie-breakers",
+    '7:3: quorum.s: the entry "s" is a witness (a vote stored in S3, DynamoDB or etcd) and "nat" is a tie-breaker (a ' +
+    "ping, TCP or HTTP check), but a cluster can't have both: both sides of a network partition could pass the " +
+    "check, which would allow split brain; keep only one of the two kinds",
   ],
   "an interval of a witness": [
     yaml({ quorum: "quorum:\n  s: { type: store, bucket: b, interval: 1s }" }),
@@ -206,13 +206,13 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "tieBreaker without tie-breakers": [
     yaml({ top: "tieBreaker: all", quorum: "" }),
-    "2:1: tieBreaker: applies only to tie-breakers, but the quorum section defines none; remove this key, " +
-    "or add tie-breakers",
+    "2:1: tieBreaker: sets how many of the ping, TCP or HTTP checks in the quorum section must succeed, but that " +
+    "section has no such check; remove this key, or add checks",
   ],
   "tieBreaker with a witness": [
     yaml({ top: "tieBreaker: any", quorum: "quorum: { s: { type: store, bucket: b } }" }),
-    "2:1: tieBreaker: applies only to tie-breakers, but the quorum section defines none; remove this key, " +
-    "or add tie-breakers",
+    "2:1: tieBreaker: sets how many of the ping, TCP or HTTP checks in the quorum section must succeed, but that " +
+    "section has no such check; remove this key, or add checks",
   ],
   "tieBreaker beside a device that can't be read": [
     yaml({ top: "tieBreaker: most", quorum: "quorum: { nat: { type: pong } }" }),
@@ -327,8 +327,9 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     "8:74: groups.g.resources.v1.monitor.deeep: is not a known key; did you mean deep?",
     "8:87: groups.g.resources.v1.monitor.timing: is not a known key; the known keys are interval, timeout, " +
     "retries, successes, startDelay, recovery, ip, settle, deep",
-    "8:113: groups.g.resources.v1.monitor.recovery: a resource's automatic monitor runs only where its recovery " +
-    "target is active; set recovery.target to the group g or one of its resources",
+    "8:113: groups.g.resources.v1.monitor.recovery: the monitor that Baton adds for this resource must recover a " +
+    "group or resource, because it runs only where that is active; set recovery.target to the group g or one of its " +
+    "resources",
   ],
   "recovery targets": [
     monitor(
@@ -367,7 +368,7 @@ Deno.test("config, bad file: the place is where the key or its value is written"
       const [, line, column, keyPath, message] = match ?? [];
       if (
         keyPath === undefined || keyPath.includes(" ") ||
-        /^is missing|^(the|a resource's) automatic monitor/.test(message ?? "")
+        /^is missing|^the (automatic monitor|monitor that Baton adds)/.test(message ?? "")
       ) continue;
       const written = text.split("\n")[Number(line) - 1] ?? "";
       const key = keyPath.split(".").at(-1) ?? "";

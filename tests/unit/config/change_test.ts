@@ -83,7 +83,7 @@ Deno.test("change: what two files at a time can't bear is refused, or needs grou
   await refused(
     /quorum:\n.*\n/,
     "quorum: { s: { type: s3, bucket: my-votes } }\n",
-    /makes 2 such changes \(removes the tie-breaker, adds the witness\)/,
+    /makes 2 changes to the quorum voters \(removes the tie-breaker, adds the witness\)/,
   );
   assert.deepEqual((await change("10.0.110.10 }", "[10.0.110.99, 10.0.110.10] }")).refusals, []);
 

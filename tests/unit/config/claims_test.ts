@@ -254,7 +254,7 @@ Deno.test("claims: a list claims each of its values, and what each server has fo
 
 Deno.test("claims: a drop-in that claims what nobody can compare is refused with the member that is wrong", async () => {
   const wrong: [string, RegExp][] = [
-    [`"ip"`, /claims is "ip": it must be a list/],
+    [`"ip"`, /the property `claims` is "ip": it must be a list/],
     [
       `[{ what: "IP address", options: ["ip"], within: "cluster" }]`,
       /claims\[0\]\.options has "ip", which is not an option: the type has address, disk/,

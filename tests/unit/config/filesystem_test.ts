@@ -35,7 +35,7 @@ Deno.test("filesystem: the time to deactivate must leave some for ending those w
     const [problem, ...others] = await problemsOf(`path: /srv/data, ${more}`);
     assert.match(
       problem ?? "",
-      /data1\.patience: is .* s, and after this wait the resource needs another 5 s to stop, but the deactivation timeout is only/,
+      /data1\.patience: lets the resource's stop wait up to .* s, and the rest of the stop needs 5 s, which together does not fit in the deactivation timeout of/,
     );
     assert.deepEqual(others, []);
   }

@@ -251,7 +251,8 @@ Deno.test("config: a type whose vote is sound is a witness", async () => {
   assert.deepEqual([spec.tieBreaker, spec.witness], [false, true]);
   assert.ok(
     describeTiming(config).includes(
-      'witness "s": one read and one write take at most 2 * timeout 1.25 s = 2.5 s < lease 5 s',
+      `witness "s": fast enough to renew the active server's 5 s lease; one read and one write take at most 2.5 s ` +
+        "(timeout 1.25 s each)",
     ),
   );
 });
@@ -284,12 +285,12 @@ Deno.test("config: a sound file may still be warned about", async () => {
   const warnings = async (count: number, quorum?: string) =>
     (await read(yaml({ servers: server(count), ...(quorum === undefined ? {} : { quorum }) }))).warnings;
   assert.deepEqual(await warnings(2, ""), [
-    "quorum: 2 servers without a tie-breaker or a witness; if one server fails, the other has no quorum and can't " +
-    "take over",
+    "quorum: 2 servers and no extra vote: if one server fails, the other has no quorum and can't take over; add a " +
+    "vote with `baton witness`",
   ]);
   assert.deepEqual(await warnings(4, ""), [
-    "quorum: 4 servers without a tie-breaker or a witness; if 2 servers fail, the other 2 have no quorum and can't " +
-    "take over",
+    "quorum: 4 servers and no extra vote: if 2 servers fail, the other 2 have no quorum and can't take over; add a " +
+    "vote with `baton witness`",
   ]);
   assert.deepEqual(await warnings(3), [
     "quorum: a tie-breaker adds no fault tolerance to an odd number of servers (3); remove it",
@@ -306,8 +307,8 @@ Deno.test("config: a sound file may still be warned about", async () => {
       "individually: { server2: { start: [c] } } } } } }",
   }));
   assert.deepEqual(unused.warnings, [
-    "groups.g.resources.a.individually.server2: has no effect, because what it configures is used only on server1, " +
-    "not on server2",
+    "groups.g.resources.a.individually.server2: these options for server2 have no effect, because the enclosing " +
+    "entry applies only to server1",
   ]);
 });
 
@@ -377,21 +378,25 @@ Deno.test("config: every derived time is printed with its formula", async () => 
     "heartbeat interval: 1 s",
     "lease: 5 s from the last heartbeat that a majority acknowledged",
     "detection: 10 s without heartbeats, then a standby may take over",
-    "self-fencing: lease 5 s + pause (tolerated agent stall) 1 s + stop time 3.97 s = 9.97 s after the last " +
-    "acknowledged heartbeat, then shutdown if a resource is still running",
-    "safety: (lease 5 s + pause (tolerated agent stall) 1 s + stop time 3.97 s) * 1.001 / 0.999 = 9.99 s <= " +
-    "detection 10 s",
-    "lease renewal: interval 1 s * (2 + 2 lost heartbeats) + round trip 50 ms = 4.05 s < lease 5 s",
-    "tie-breaker nat: interval 1 s + timeout 1 s + heartbeat interval 1 s = 3 s < lease 5 s",
+    "self-fencing: a server that loses quorum stops its groups within 9.97 s of its last acknowledged heartbeat " +
+    "(lease 5 s + tolerated agent stall 1 s + time to stop 3.97 s); if a resource does not stop, Baton takes the " +
+    "emergencyStop action (shutdown)",
+    "safety: (lease 5 s + tolerated agent stall 1 s + time to stop 3.97 s) * 1.001 / 0.999 = 9.99 s <= detection 10 s",
+    "lease renewal: even if 2 heartbeats are lost, the active server renews its 5 s lease in time, within 4.05 s (4 " +
+    "heartbeat intervals of 1 s + round trip 50 ms)",
+    'tie-breaker "nat": fast enough to renew the active server\'s 5 s lease; a result takes at most 3 s (check ' +
+    "interval 1 s + timeout 1 s + heartbeat interval 1 s)",
     "stop time 3.97 s: self-fencing gets 2.9 s (remove addresses 372 ms, stop scripts and services 1.7 s, kill 297 " +
     "ms, retry 446 ms), then the shutdown gets 993 ms",
     "self-fencing load: 1 group on server1 with 1 stop command; at 50 ms per command on a busy machine, stopping " +
     "takes 50 ms of the available 1.7 s (enough for 34 commands)",
-    "group g: lease 5 s, self-fencing within 3.97 s, failover possible after 10 s; the group tolerates a loss of " +
-    "quorum for 1.9 s; setting the group's stopTime would reserve time for a graceful stop during self-fencing, " +
-    "and let the group tolerate a loss of quorum for 6.1 s",
-    "group g: if the agent on the active server dies, a standby waits 10 s; to take over as soon as the group is " +
-    "down, it would need a witness or a third server, and `wait: always` must not be set in the fence section",
+    "group g: tolerates a loss of quorum for 1.9 s. Its lease (permission to run) expires 5 s after the last " +
+    "acknowledged heartbeat; the server then has 3.97 s to halt the group. A standby may take over after 10 s " +
+    "without heartbeats. Set the group's stopTime to reserve time for a graceful stop; that also lengthens the " +
+    "lease, so that the group tolerates 6.1 s without quorum",
+    "group g: if the agent on the active server dies, a standby takes over only after 10 s. A faster takeover needs " +
+    "a third server or a witness (a vote stored in S3, DynamoDB or etcd), and is turned off by `wait: always` in the " +
+    "fence section",
     "group g: a start takes at most 60 s * (1 + 5 retries) + 15.5 s between them = 6 min 16 s",
     "group g: a stop takes at most 60 s",
     "group g: clients wait at most 7 min 18 s in a switchover: stop 60 s + voting 2.1 s + start 6 min 16 s",

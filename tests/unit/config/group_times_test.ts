@@ -34,7 +34,7 @@ Deno.test("group times: check prints them, and refuses a wait that no voter woul
   const lines = describeTiming(await read(file(SCRIPT, "stopTime: 20s,"))).join("\n");
   assert.match(
     lines,
-    /group g: lease 8\.29 s, .* after 30\.03 s; the group tolerates a loss of quorum for 6\.1 s; .* get 20 s to stop it gracefully/,
+    /group g: tolerates a loss of quorum for 6\.1 s\. Its lease .* expires 8\.29 s .* take over after 30\.03 s .* gracefully, and gives its stop commands 20 s/,
   );
   assert.match(lines, /if the active server fails: detection 31 s/);
   assert.match((await problemsOf(file(SCRIPT, "stopTime: 595s,"))).join(), /stopTime: .*set stopTime to 588s or less/);
@@ -56,9 +56,12 @@ Deno.test("group times: check promises no early release for what exists only in 
     const resources = [{ ...group.resources[0], plugin: await exampleLoader(type, "resource") }];
     return describeRelease({ ...config, servers, quorum: [] }, { ...group, resources });
   };
-  assert.match(await said("aws-vip"), /takes over as soon as the group is down/);
+  assert.match(await said("aws-vip"), /takes over as soon as a helper process has stopped the group/);
   for (const type of ["aws-eip", "aws-dns", "aws-ebs"]) {
-    assert.match(await said(type), /waits 10 s, .* can't deactivate the resource vip/);
+    assert.match(
+      await said(type),
+      /only after the full detection time of 10 s, .* can't deactivate the resource "vip"/,
+    );
   }
 });
 

@@ -41,14 +41,14 @@ Deno.test("mirrored: the engine knows it, and the monitor runs on both servers a
     ["server1", "server2"],
     0,
   ]);
-  const told = describeTiming(config).filter((line) => line.startsWith("mirror md1: ")).join("\n");
+  const told = describeTiming(config).filter((line) => line.startsWith('mirror "md1": ')).join("\n");
   assert.match(told, /within 3 s \(ping interval 2 s \+ ping timeout 1 s\); the cluster's detection time is 10 s/);
 });
 
 Deno.test("mirrored: a second mirror in a group, and a third server, are refused with the reason", async () => {
   assert.match(
     await problemsOf(file([mirror("md1", 0), mirror("md2", 1)])),
-    /only one mirror disk, and this group already has md1/,
+    /only one mirror disk, and the resource "md1" is already one/,
   );
   assert.match(
     await problemsOf(file([mirror("md1", 0)], "[server1, server2, server3]")),

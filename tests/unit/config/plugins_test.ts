@@ -57,5 +57,5 @@ Deno.test("config, plugins: unknown keys and values are problems with their plac
     /plugins\.a\.allow\.nets: .*did you mean net/,
   );
   assert.match(await problems("plugins: { a: { memory: 5 } }"), /plugins\.a\.memory: must be at least 96/);
-  assert.match(await problems("plugins: { a: { allow: { run: [7] } } }"), /run: value 1 of the list must be a string/);
+  assert.match(await problems("plugins: { a: { allow: { run: [7] } } }"), /run: list entry 1 must be a string/);
 });

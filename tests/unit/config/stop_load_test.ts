@@ -14,10 +14,10 @@ function file(groups: number, timing: string): string {
 
 Deno.test("check counts what one server may have to stop against the stop time, and says which detection time would do", async () => {
   const crowded = await read(file(20, "fast"));
-  const [warning] = crowded.warnings.filter((text) => text.includes("too short"));
+  const [warning] = crowded.warnings.filter((text) => text.includes("may not stop its groups"));
   assert.match(
     warning ?? "none",
-    /^timing: the stop time is too short for self-fencing: 20 groups on server1 with 20 stop commands must stop within 642 ms .* 32 ms per command, .* needs about 50 ms\..*detection: 6s \}/,
+    /^timing: a server that loses quorum may not stop its groups in time: 20 groups on server1 with 20 stop commands must stop within 642 ms\b.* That leaves 32 ms per command, .* needs about 50 ms\..*detection: 6s \}/,
   );
   assert.ok(
     describeTiming(crowded).includes(
@@ -27,19 +27,19 @@ Deno.test("check counts what one server may have to stop against the stop time, 
   );
   // What is asked for is enough.
   assert.deepEqual(
-    (await read(file(20, "{ detection: 6s }"))).warnings.filter((text) => text.includes("too short")),
+    (await read(file(20, "{ detection: 6s }"))).warnings.filter((text) => text.includes("may not stop its groups")),
     [],
   );
-  assert.match((await read(file(20, "{ detection: 5s }"))).warnings.join(), /too short.*detection: 6s/);
+  assert.match((await read(file(20, "{ detection: 5s }"))).warnings.join(), /may not stop its groups.*detection: 6s/);
 });
 
 Deno.test("few groups, or a longer timing, are no news", async () => {
   for (const [groups, timing] of [[12, "fast"], [34, "standard"]] as const) {
     const { warnings } = await read(file(groups, timing));
-    assert.deepEqual(warnings.filter((text) => text.includes("too short")), [], `${groups} at ${timing}`);
+    assert.deepEqual(warnings.filter((text) => text.includes("may not stop its groups")), [], `${groups} at ${timing}`);
   }
   assert.match((await read(file(13, "fast"))).warnings.join(), /13 groups on server1 with 13 stop commands/);
-  assert.match((await read(file(35, "standard"))).warnings.join(), /too short/);
+  assert.match((await read(file(35, "standard"))).warnings.join(), /may not stop its groups/);
 });
 
 Deno.test("the longest detection time is advised where it does, and none where it does not: only more servers help", async () => {
@@ -51,5 +51,8 @@ Deno.test("the longest detection time is advised where it does, and none where i
     return stopLoadWarnings({ ...config, timing: fast, groups: [{ ...group!, resources }] })[0];
   };
   assert.match(advice(2_059)!, /; set timing: \{ detection: 600s \}, or spread the groups over more servers$/);
-  assert.match(advice(2_060)!, /would have the same problem; spread the groups over more servers$/);
+  assert.match(
+    advice(2_060)!,
+    /the same could happen to the server that takes over; spread the groups over more servers$/,
+  );
 });

@@ -40,13 +40,13 @@ Deno.test("watchdog: what can't be sound is refused with the numbers", async () 
     [
       "{ timeout: 5s }",
       "standard",
-      /watchdog\.timeout: the watchdog would reset the machine too late: .* = 10\.522 s exceeds the detection time of 10 s; use a timeout of 2 s to 4 s/,
+      /watchdog\.timeout: the watchdog would reset the machine too late: after up to 10\.522 s \(.*\), while a standby may take over after 10 s; use a timeout of 2 s to 4 s/,
     ],
     ["{ timeout: 4s }", "fast", /the watchdog would reset the machine too late.*; use a timeout of 1 s/],
     [
       "{ timeout: 1s }",
       "standard",
-      /the watchdog could reset a healthy server: keepalive interval 250 ms \+ timing\.pause 1 s = 1\.25 s must be/,
+      /the watchdog could reset a healthy server: keepalives can be 1\.25 s apart \(sent every 250 ms, and timing\.pause lets the agent stall for 1 s\), but the timeout is only/,
     ],
     [
       "{ timeout: 1s }",

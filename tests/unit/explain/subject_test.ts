@@ -120,10 +120,11 @@ Deno.test("a group is explained by its resources, its servers and what an operat
   const { kind, state, failures, why, todo, reasons } = only("web");
   assert.deepEqual([kind, state], [
     "group",
-    `at a location unknown to this server; last seen on server2 at ${localClock(NOW - 13_000)}, epoch 4`,
+    `possibly running on another server (can't be verified); last seen on server2 at ${localClock(NOW - 13_000)}, ` +
+    "epoch 4 (rises each time a server acquires the group)",
   ]);
   assert.deepEqual(failures.map(({ of, code }) => [of, code]), [["app1", 1]]);
-  const since = `On this server, the group has been online-failure since ${localClock(NOW - 5_000)}: Failed to start`;
+  const since = `On server1, the group has been online-failure since ${localClock(NOW - 5_000)}: Failed to start`;
   assert.ok(why[0]!.startsWith(since), why[0]);
   assert.ok(
     why.includes("server1: online-failure; failed to start it and waits 9 s; 1 recorded error"),
@@ -148,7 +149,7 @@ Deno.test("a monitor is explained by its verdict; one that does not run needs no
   assert.ok(why.includes("Recovery so far: local restarts 1, failovers 0."));
   const idle = only("idle1");
   assert.deepEqual([idle.failures, idle.todo], [[], []]);
-  assert.match(idle.why[0]!, /is not running here/);
+  assert.match(idle.why[0]!, /is not running on server1/);
 });
 
 Deno.test("a monitor that an operator has forced is let go by an operator", () => {

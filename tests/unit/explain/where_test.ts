@@ -15,15 +15,15 @@ Deno.test("where: nowhere is only said by who can know it", () => {
   assert.equal(whereIs(group({}), NOW), "not active on any server");
   assert.equal(
     whereIs(group({ known: false, lastKnown: { server: "server2", agoMs: 90_000 } }), NOW),
-    `at a location unknown to this server; last seen on server2 at ${localClock(NOW - 90_000)}`,
+    `possibly running on another server (can't be verified); last seen on server2 at ${localClock(NOW - 90_000)}`,
   );
   const voteRecord = { epoch: 4, holder: "server2", won: true, released: false };
   assert.equal(
     whereIs(group({ known: false, voteRecord }), NOW),
-    "at a location unknown to this server; last acquired by server2",
+    "possibly running on another server (can't be verified); last acquired by server2",
   );
   assert.equal(
     whereIs(group({ known: false, voteRecord: { ...voteRecord, released: true } }), NOW),
-    "at a location unknown to this server",
+    "possibly running on another server (can't be verified)",
   );
 });

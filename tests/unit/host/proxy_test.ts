@@ -15,7 +15,7 @@ async function answered(method: string, answer: unknown, ...args: unknown[]): Pr
 
 Deno.test("proxy: a verdict loses what does not belong to it", async () => {
   const verdict = { status: "error", code: 7, message: "m".repeat(9_000), measurements: { aMs: 1, b: "2" }, more: 1 };
-  const left = " (ignored: b, which is not a finite number)";
+  const left = ' (Baton ignored invalid metrics from this check: "b" is not a finite number)';
   assert.deepEqual(await answered("check", verdict), {
     status: "error",
     code: 7,
@@ -49,7 +49,7 @@ const wrong: [string, unknown, RegExp][] = [
   ["stop", undefined, /must return a string with evidence/],
   ["guard", [["ip", 7]], /must return an array of at most 64 commands/],
   ["guard", [[]], /must return an array of at most 64 commands/],
-  ["kill", "rm", /the kill function of mine must return an array/],
+  ["kill", "rm", /kill\(\) in the plugin mine must return an array/],
   ["read", { version: 1 }, /must return null or a record with version and text/],
   ["write", {}, /must return "conflict" or the new version of the record/],
   ["preflight", [{ status: "ok" }], /a finding without/],

@@ -13,7 +13,7 @@ Deno.test("refused operations: a stranger can't fill the journal, and the next l
   assert.equal(reasons.length, MAX_DENIALS + 1);
   assert.equal(
     sentenceOf(reasons.at(-1)!),
-    "A client at 192.0.2.7 requested the operation move with the token `view`, and was denied. " +
+    'A client at 192.0.2.7 requested the operation "move" with the token `view`, and was denied. ' +
       `${10_000 - MAX_DENIALS} earlier denied requests were not logged.`,
   );
   denials.recordDenial("move", stranger, 3_600_000);

@@ -162,14 +162,14 @@ Deno.test("the journal has who asked for what, from where, and what came of it",
   const headers = { Authorization: `Bearer ${TOKEN}` };
   await answer(new Request("http://localhost/api/v1/operations/move", { method: "POST", headers, body: "[" }));
   assert.deepEqual(reasons.map(sentenceOf), [
-    "ann at 127.0.0.1 requested the operation move (group web, to server2) with this server's local token.",
-    "operator at 127.0.0.1 requested the operation confirm-stopped (server server2) with this server's local token, " +
-    "which was refused: Nothing is waiting for this confirmation: " +
-    "cluster.yaml configures no fencing, and no server is sending unreadable packets.",
-    "operator at 127.0.0.1 requested the operation apply (file of 1000 characters, without a,b) with this server's " +
-    "local token, which was refused: server2: no.",
-    "A client at 127.0.0.1 requested the operation move with no token, and was denied.",
-    "operator at 127.0.0.1 requested the operation move with this server's local token, which was refused: the " +
+    'ann at 127.0.0.1 requested the operation "move" (group web, to server2) with this server\'s local token.',
+    'operator at 127.0.0.1 requested the operation "confirm-stopped" (server server2) with this server\'s local ' +
+    "token, which was refused: This confirmation is not needed: no group is waiting for that server to be off, and " +
+    "cluster.yaml configures no fencing.",
+    'operator at 127.0.0.1 requested the operation "apply" (file of 1000 characters, without a,b) with this ' +
+    "server's local token, which was refused: server2: no.",
+    'A client at 127.0.0.1 requested the operation "move" with no token, and was denied.',
+    'operator at 127.0.0.1 requested the operation "move" with this server\'s local token, which was refused: the ' +
     "request body is not valid UTF-8 JSON.",
   ]);
   assert.equal(reasons[0]!.group, "web");

@@ -73,7 +73,7 @@ const bad: [OptionSpec, unknown, string][] = [
   [
     spec("addresses"),
     ["10.0.0.1", "x"],
-    'value 2 of the list is not an IP address such as 10.1.0.20 or fd00::20 (got "x")',
+    'list entry 2 is not an IP address such as 10.1.0.20 or fd00::20 (got "x")',
   ],
   [spec("string", { oneOf: ["a", "b"] }), "c", 'must be one of a, b (got "c")'],
   [

@@ -27,14 +27,20 @@ Deno.test("sound verdict: numbers that are none and numbers without a name are r
   };
   const { status, message, measurements: kept } = said({ status: "error", code: 5, message: "is down", measurements });
   assert.deepEqual([status, kept], ["error", { okMs: 3 }]);
-  assert.match(message, /^is down \(ignored: loadPercent, which is not a finite number, aMs, which .*, bMs, which /);
+  assert.match(
+    message,
+    /^is down \(Baton ignored invalid metrics from this check: "loadPercent" is not a finite number, "aMs" is not .*, "bMs" is not /,
+  );
   assert.match(
     said({ status: "normal", message: "ok", measurements: { "": 1 } }).message,
-    /^ok \(ignored: a measurement with an empty or overlong name/,
+    /^ok \(Baton ignored invalid metrics from this check: a name is empty or too long/,
   );
   const many = Object.fromEntries(Array.from({ length: 50 }, (_, index) => [`n${index}`, index]));
   const { measurements: first = {}, message: told } = said({ status: "normal", message: "ok", measurements: many });
-  assert.deepEqual([Object.keys(first).length, told], [32, "ok (ignored: all measurements after the first 32)"]);
+  assert.deepEqual([Object.keys(first).length, told], [
+    32,
+    "ok (Baton ignored invalid metrics from this check: only 32 are allowed)",
+  ]);
 });
 
 Deno.test("sound verdict: a symptom is one word, and any other is left out", () => {

@@ -85,7 +85,7 @@ Deno.test("a server that is down is told as that, and not as silent paths", () =
 Deno.test("a server whose heartbeats come and which can't be asked is told as that, with what to let through", () => {
   const found = bad("it can't be reached over TCP at 10.0.0.1, port 7710: nobody answers");
   assert.deepEqual(found.map(({ status, subject, code }) => [status, subject, code]), [["warning", "server1", 41]]);
-  assert.match(found[0]!.message, /heartbeats arrive, but .* port 7710: nobody answers/);
+  assert.match(found[0]!.message, /heartbeats from server1 arrive, but .* port 7710: nobody answers/);
   assert.match(found[0]!.remedy, /allow TCP/);
 });
 

@@ -40,12 +40,12 @@ const cases: [UnitProperties, RegExp][] = [
   [{ RuntimeMaxUSec: "1d" }, /^RuntimeMaxSec=1d: .*RuntimeMaxSec=infinity/],
   [
     { RestartPreventExitStatus: "" },
-    /^Restart=always: when a recovery stops the agent on purpose \(final action stop-service, exit status 3.*restart loop; set RestartPreventExitStatus=3 in/,
+    /^Restart=always: when the agent exits deliberately after a failure \(finalAction: stop-service, exit status 3.*restart loop; set RestartPreventExitStatus=3 in/,
   ],
   [{ RestartPreventExitStatus: "1 33", Restart: "on-failure" }, /^Restart=on-failure: .*RestartPreventExitStatus=3/],
   [
     { User: "baton" },
-    /^User=baton: without root, the dead man's switch \(the process that stops the groups if the agent dies\) can't leave the agent's cgroup/,
+    /^User=baton: without root, the dead man's switch \(a helper process that stops the groups if the agent dies\) can't leave the agent's cgroup/,
   ],
 ];
 for (const [properties, said] of cases) {

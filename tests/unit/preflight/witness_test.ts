@@ -50,7 +50,10 @@ Deno.test("preflight of a witness: a record that a stranger holds is another clu
   assert.deepEqual(await recordFindings({ config, readRecord }, "g", context(true)), [], "there is no record yet");
   const [found] = await look(heldBy("east1"));
   assert.deepEqual([found?.status, found?.code, found?.subject], ["error", 44, "votes"]);
-  assert.match(found!.message, /^another cluster named web uses this record: east1, /);
+  assert.match(
+    found!.message,
+    /^the witness record web\/g belongs to another cluster with the same name: it names east1 as the active server, /,
+  );
   for (const text of [heldBy("server2"), heldBy("east1", true)]) {
     assert.deepEqual(await look(text), [], text);
   }

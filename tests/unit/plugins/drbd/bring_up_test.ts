@@ -42,7 +42,7 @@ Deno.test("drbd: a partition in use is not exchanged", async () => {
   const server = new Played();
   server.becomes({ role: "Primary" });
   server.does["drbdadm --dry-run adjust md"] = () => ({ stdout: "drbdsetup detach 0\ndrbdsetup attach 0 /dev/vdc\n" });
-  await assert.rejects(bringUp(server.context()), /the partition of the mirror md can't be changed/);
+  await assert.rejects(bringUp(server.context()), /the mirror "md" can't be moved to another disk partition/);
   assert.deepEqual(server.did, []);
 });
 
