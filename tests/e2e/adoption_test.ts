@@ -22,7 +22,7 @@ for (const [running, keeper] of [[["server2"], "server2"], [["server1", "server2
         assert.ok(await noteInstallation({ stateDir: `${pair.folder}/${server}/state`, groups: [{ name: "orders" }] }));
       }
       pair.start("server2");
-      await says("server2", /runs on server2, and Baton does not manage it/);
+      await says("server2", /orders is running on server2, but Baton does not manage it/);
       assert.equal(Deno.readTextFileSync(file("server2")), "running");
       pair.start("server1");
       await says("server1", new RegExp(`orders +online +${keeper}`));

@@ -51,7 +51,7 @@ Deno.test("apply: a server that can't start with the new file goes on with the f
     assert.match(
       said,
       new RegExp(
-        `a newer configuration replaced this one: all servers now have generation 2, applied by server2, which can't start with generation 1: .*:${port}`,
+        `a newer configuration replaced this one: all servers now have generation 2, applied by server2 as a rollback, after generation 1 failed there: .*:${port}`,
       ),
     );
     const after = await cluster.answer(server1);
@@ -107,7 +107,7 @@ Deno.test("apply: a server that could not remember the file refuses it while eve
     assert.equal(refused.status, 1, refused.text);
     assert.match(
       refused.text,
-      /nothing was changed: server2: can't write .*applied\.json\.next in the state directory/,
+      /nothing was changed: server2 did not accept the change \(can't write .*applied\.json\.next in the state directory/,
     );
     assert.equal((await cluster.answer(server1)).file.generation, 0);
     await Deno.remove(obstacle, { recursive: true });

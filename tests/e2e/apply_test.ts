@@ -91,7 +91,7 @@ Deno.test("apply: what one server refuses, and what is not sound in a running cl
     const odd = `${cluster.file()}  well1: { type: well, recovery: { target: LocalServer } }\n`;
     const refused = await cluster.apply(server1, odd, "--allow-restart");
     assert.equal(refused.status, 1, refused.text);
-    assert.match(refused.text, /nothing was changed: server3: .*cluster\.yaml:.*well/);
+    assert.match(refused.text, /nothing was changed: server3 did not accept the change \(.*cluster\.yaml:.*well/);
 
     const two = cluster.file().replace("  server3:", "  server5:").replaceAll(
       /server3: \{ (start|eni)/g,
@@ -101,7 +101,7 @@ Deno.test("apply: what one server refuses, and what is not sound in a running cl
     assert.equal(votes.status, 1, votes.text);
     assert.match(
       votes.text,
-      /only one voter \(.*\) can be added or removed at a time.*makes 2 such changes \(removes server3, adds server5\)/,
+      /makes 2 changes to the quorum voters \(removes server3, adds server5\)\. Add or remove only one voter at a time/,
     );
 
     assert.deepEqual(await startedAt(cluster), before);
@@ -176,7 +176,7 @@ export default { kind: "monitor", description: "Well.", options: {},
     assert.equal(status, 0, said);
     assert.match(
       said.replaceAll(/\s+/g, " "),
-      /All servers have configuration generation 1, except server3 \(the server can't be reached over TCP at .*: no process is listening on that port\), which/,
+      /All servers have configuration generation 1, except server3 \(server3 can't be reached over TCP at .*: no process is listening on that port\)\. Any server that is behind will fetch/,
     );
     await cluster.allRun(text, ["server2"]);
     await until(
@@ -187,7 +187,7 @@ export default { kind: "monitor", description: "Well.", options: {},
     const shown = await server1!.baton("status", "--url", server1!.statusUrl);
     assert.match(
       shown.text,
-      /^WARNING: server1 still runs the previous cluster\.yaml.*\n +server3 must restart first/m,
+      /^WARNING: server1 still runs the previous cluster\.yaml.*\n +The servers switch to the new configuration one at a time; server3\s+comes\s+before\s+server1/m,
     );
 
     assert.equal(await Deno.readTextFile(join(server3!.folder, "cluster.yaml")), cluster.file());

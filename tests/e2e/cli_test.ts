@@ -47,12 +47,15 @@ Deno.test("baton check prints the derived times and says what the tie-breaker is
   assert.equal(status, 0);
   assert.match(out, /^ok .*vip\.yaml: 2\s+servers,\s+1\s+group,\s+2\s+resources,\s+4\s+monitors/);
   assert.match(out, /safety: .*(?:\n {2}.*)?<=\s+detection\s+10 s/);
-  assert.match(out, /weak vote/);
-  assert.match(out, /replace the tie-breaker with a witness:\n {2}baton witness -c \S+guide-vip\.yaml\n$/);
+  assert.match(out, /The tie-breaker does not prevent split brain/);
+  assert.match(
+    out,
+    /replace the tie-breaker \(a ping, TCP or HTTP check\)\s+with a witness \(a vote stored in S3, DynamoDB or etcd\):\n {2}baton witness -c \S+guide-vip\.yaml\n$/,
+  );
   const sound = await baton(["check", VIP.replace("guide-", "")]);
   assert.equal(sound.status, 0);
   assert.match(sound.out, /The witness prevents split brain: only one side of a partition gets its vote/);
-  assert.doesNotMatch(sound.out, /weak vote|baton witness/);
+  assert.doesNotMatch(sound.out, /does not prevent split brain|can get the tie-breaker's vote|baton witness/);
 });
 
 Deno.test("check, apply and run say the file's warnings with its lines, check right under its first line", async () => {
@@ -79,7 +82,7 @@ groups:
     assert.equal(status, 0, err);
     const lines = out.replaceAll(/\n {2}(?=\S)/g, " ").split("\n");
     assert.match(lines[0]!, /^ok /);
-    assert.ok(lines[1]!.startsWith(`warning: ${path}:4: quorum: 2 servers without`), out);
+    assert.ok(lines[1]!.startsWith(`warning: ${path}:4: quorum: 2 servers and no extra vote`), out);
     assert.ok(lines[2]!.startsWith(`warning: ${path}:11: groups.g.resources.app`), out);
     assert.ok(lines[3]!.startsWith(`warning: ${path}:8: groups.g: app can't be paused`), out);
     assert.ok(!lines.slice(4).some((line) => line.startsWith("warning")), out);
@@ -176,7 +179,10 @@ Deno.test("baton simulate ends with 0, 1 or 2: it is survived, it is not, it can
   ]);
   assert.deepEqual([crash.status, cut.status, wrong.status], [0, 1, 2], crash.err + cut.err);
   assert.match(crash.out, /split brain: never/);
-  assert.match(cut.out, /split brain: for \d+ ms \(both sides got the tie-breaker's vote\)/);
+  assert.match(
+    cut.out.replaceAll(/\s+/g, " "),
+    /split brain: for \d+ ms \(both sides had quorum, because both passed the tie-breaker's ping, TCP or HTTP check\)/,
+  );
   assert.match(wrong.err, /there is no server server9/);
 });
 

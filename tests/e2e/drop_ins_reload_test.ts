@@ -67,7 +67,7 @@ const bad: [string, string, RegExp][] = [
   [
     "that is of another kind",
     file("'new'").replace('"monitor"', '"quorum"'),
-    /is a quorum, but it is used as a monitor/,
+    /is a quorum plugin, but is used as a monitor plugin/,
   ],
 ];
 

@@ -233,9 +233,9 @@ const refusals: [string, string, RegExp][] = [
   [
     "another contract",
     FINE.replace("kind:", "api: 2, kind:"),
-    /api is 2, but this Baton release supports only version 1 of the plugin API/,
+    /the property `api` is 2, but this Baton release supports only version 1 of the plugin API/,
   ],
-  ["a wrong kind", FINE.replace('"monitor"', '"quorum"'), /bad is a quorum, but it is used as a monitor/],
+  ["a wrong kind", FINE.replace('"monitor"', '"quorum"'), /"bad" is a quorum plugin, but is used as a monitor plugin/],
   ["an import that fails", 'import "./nowhere.js";\n' + FINE, /bad\.ts.*could not be loaded: .*nowhere\.js/],
   ["a file that throws", "throw new Error('no way');", /bad\.ts:1:7 could not be loaded: no way/],
   ["a file that ends the program", "Deno.exit(0);", /bad\.ts:1:6 could not be loaded: it called exit|called exit\(0\)/],

@@ -121,7 +121,11 @@ story(
     await Deno.remove(join(standby.folder, "state/committed.json"));
     await site.write(site.file({ group: "shop" }), [standby]);
     standby.start();
-    await site.all("it says why", ({ view }) => /has no such group/.test(view.groups[0].waiting?.text), [standby]);
+    await site.all(
+      "it says why",
+      ({ view }) => /until the configuration of \S+ contains the group too/.test(view.groups[0].waiting?.text),
+      [standby],
+    );
     assert.deepEqual([site.active, site.starts], [active, 1]);
   },
 );

@@ -108,7 +108,8 @@ Deno.test("init: the guide's own vote is a choice, and check ends with the comma
     assert.match(text, /^ {4}recovery: \{ target: LocalServer, finalAction: shutdown \}$/m);
     const weak = await baton(["check", "cluster.yaml"]);
     const [, command] =
-      /replace the tie-breaker with a witness:\n {2}baton (witness -c \S+)\nTimes exclude .*\n$/.exec(weak.out) ??
+      /replace the tie-breaker \(a ping, TCP or HTTP check\)\s+with a witness \(a vote stored in S3, DynamoDB or etcd\):\n {2}baton (witness -c \S+)\nTimes exclude .*\n$/
+        .exec(weak.out) ??
         assert.fail(weak.out);
     const made = await baton(command!.split(" "));
     assert.equal(made.status, 0, made.err);
@@ -148,7 +149,7 @@ Deno.test("init: the guide's EIP cluster, with names of one's own, and what the 
     const lines = (await Deno.readTextFile(join(folder, "alone.yaml"))).split("\n");
     const servers = lines.findIndex((line) => line.startsWith("servers:")) + 1;
     assert.ok(servers > 0);
-    assert.match(alone.err, new RegExp(`^warning: alone\\.yaml:${servers}: quorum: 2 servers without`, "m"));
+    assert.match(alone.err, new RegExp(`^warning: alone\\.yaml:${servers}: quorum: 2 servers and no extra vote`, "m"));
   });
 });
 
@@ -188,7 +189,7 @@ Deno.test({
         "Servers, as instance names",
         "Failure detection time",
         "Interconnect (heartbeat) addresses of the servers",
-        "Additional vote for quorum: s3",
+        "Additional vote for quorum. Enter s3",
         "S3 bucket for the witness",
         "a bucket name must have 3 to 63",
         "S3 bucket for the witness",

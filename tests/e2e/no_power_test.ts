@@ -88,7 +88,10 @@ Deno.test("--no-power: a fence that is only said stops nobody and confirms nothi
     await carriesFirst(one, [two]);
     cluster.isolate(one);
     await until("server2 says it", async () => ((await withheldBy(two))?.length ?? 0) > 0);
-    assert.match((await withheldBy(two))![0]!, /^Skipped because of --no-power: server2 would fence server1: /);
+    assert.match(
+      (await withheldBy(two))![0]!,
+      /^server2 did not fence server1, because of --no-power\. Fencing was due because /,
+    );
     await new Promise((resolve) => setTimeout(resolve, WATCHED_MS));
     const group = (await answerOf(two)).view.groups[0]!;
     assert.equal(group.status, "offline");

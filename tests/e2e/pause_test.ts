@@ -121,7 +121,10 @@ Deno.test("a dead man's switch that was stopped fires beside its agent, and the 
     await new Promise((resolve) => setTimeout(resolve, leaseMs + 2 * pauseMs));
     Deno.kill(pid, "SIGCONT");
     await until("it serves under a later epoch", async () => await epochOf() > epoch && !!cluster.observer.answering());
-    assert.match((await server1.baton("journal")).text.replaceAll(/\s+/g, " "), /switch fired although the agent/);
+    assert.match(
+      (await server1.baton("journal")).text.replaceAll(/\s+/g, " "),
+      /the helper process that stops the group if the agent dies has done so, although the agent/,
+    );
     assert.equal(cluster.observer.overlaps, 0);
   } finally {
     await cluster.close();

@@ -43,7 +43,10 @@ Deno.test("service work: both servers tell of the wait, and a resource is suspen
 
     assert.match(await operate("suspend", "db-check"), /includes\s+dbw/);
     assert.match(await operate("suspend", "db", "--on", active), /includes\s+db.*\s+and\s+db/);
-    assert.match(await operate("resume", "dbw"), /dbw stays suspended as long as db-check is suspended/);
+    assert.match(
+      (await operate("resume", "dbw")).replaceAll(/\s+/g, " "),
+      /dbw stays suspended, because it is suspended together with monitor db-check;/,
+    );
     await set(active, "stopped");
     assert.doesNotMatch((await pair.ask(active, "status", "--json")).text, /detected an error/);
     assert.match(await operate("resume", "orders"), /orders is monitored again/);

@@ -70,7 +70,7 @@ Deno.test("baton witness: who has a sound vote, needs none, or writes in braces 
     };
     await refused(
       WEAK.replace("type: ping, addresses: [10.0.0.9]", "type: s3, bucket: votes"),
-      /already has a witness: nat, of the type s3/,
+      /already has a witness \(the quorum entry "nat", of type s3\)/,
       1,
     );
     await refused(
@@ -83,7 +83,7 @@ Deno.test("baton witness: who has a sound vote, needs none, or writes in braces 
       "groups: { g: { resources: { s: { type: service, service: x } } } } }\n";
     await refused(
       braces,
-      /is not block-style YAML \(one key per line\).*with: quorum: witness: \{ type: s3, bucket: votes \}/,
+      /is not block-style YAML \(one key per line\).*set the key quorum to \{ witness: \{ type: s3, bucket: votes \} \}/,
       1,
       "--bucket",
       "votes",
