@@ -67,7 +67,7 @@ finds("a fence that has the instances interchanged", {
   "error",
   5,
   "fence of server1",
-  /this server is the instance i-00000000000000003, but the option `instance` for server2 is i-00000000000000001/,
+  /server2 runs on the instance i-00000000000000003, but the option `instance` for server2 is i-00000000000000001/,
 ]);
 
 finds("an availability zone that is impaired", {
@@ -78,7 +78,7 @@ finds("an availability zone that is impaired", {
 
 finds("an access key in place of a role", {
   env: { AWS_ACCESS_KEY_ID: "AKIAIOSFODNN7EXAMPLE", AWS_SECRET_ACCESS_KEY: "secret" },
-}, ["warning", 46, "credentials", /a long-term access key is in use \(…MPLE\).*attach an IAM role/]);
+}, ["warning", 46, "credentials", /a long-term access key is in use \(key ID ending in MPLE\).*attach an IAM role/]);
 
 Deno.test("preflight of an Elastic IP finds that there are no credentials", () =>
   onBench("eip", { env: { AWS_EC2_METADATA_DISABLED: "true" } }, async ({ run }) => {

@@ -227,7 +227,7 @@ Deno.test("an agent on a machine that was made from the image of another has no 
     assert.doesNotMatch(await said("i-0aaaaaaaa"), /with no saved record of earlier votes/);
     assert.match(
       await said("i-0bbbbbbbb"),
-      /was written on instance i-0aaaaaaaa, but this is i-0bbbbbbbb.* with no saved record of earlier votes/,
+      /was written on instance i-0aaaaaaaa, but the local instance is i-0bbbbbbbb.* with no saved record of earlier votes/,
     );
   }));
 
@@ -302,7 +302,7 @@ Deno.test("when a power action is an hour old the agent that runs may take one a
     const { agent } = await startAgent(dir, "server1", yamlOf(dir, freePorts(1), "maxPowerActions: 1"));
     const told = () =>
       agent.view().reasons.filter(({ text }) =>
-        /limit again, so final actions may shut it down or reboot it/.test(text)
+        /limit again, so Baton may again shut it down or reboot it as a last resort/.test(text)
       );
     await eventually("it is told", () => told().length === 1);
     agent.request({ op: "leave", by: "test" });

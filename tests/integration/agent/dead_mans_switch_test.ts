@@ -223,7 +223,7 @@ timerTest("a stop time that is too short for the stop commands is refused with t
   const guard = new GroupSwitch(group(...many), contexts, () => ({ pauseMs: 150, stopMs: 597 }));
   await assert.rejects(
     guard.arm(signal),
-    /would have only 28 ms for each of 9 stop commands \(self-fencing may take 597 ms; the switch gets 447 ms of that, including 257 ms for stop commands/,
+    /would have only 257 ms for 9 stop commands, or 28 ms each/,
   );
   assert.equal(os.armed, 0);
   contexts.close();

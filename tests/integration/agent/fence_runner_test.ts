@@ -189,7 +189,7 @@ timerTest("fences: nobody, itself, and no fence at all are answered no", async (
     await fences.fenceServer("server1", 1);
     await fences.fenceServer("nobody", 2);
     assert.deepEqual(answers.map(({ stopped }) => stopped), [false, false]);
-    assert.match(answers[0]!.message, /server1 is not a peer of this server/);
+    assert.match(answers[0]!.message, /server1 is not one of the other servers in the local cluster\.yaml/);
   });
   await withFences(undefined, async ({ fences, answers }) => {
     fences.start();

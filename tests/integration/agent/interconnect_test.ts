@@ -262,7 +262,7 @@ Deno.test("questions go beside the heartbeats, at the same addresses; who answer
   try {
     assert.equal(await two.wire.ask("server1", question, "hello", AbortSignal.timeout(60_000)), "hello");
     const asked = one.wire.ask("server2", question, "hello", AbortSignal.timeout(60_000));
-    await assert.rejects(asked, /does not support the request "echo"/);
+    await assert.rejects(asked, /does not support requests of type "echo"/);
   } finally {
     await one.wire.close();
     await two.wire.close();

@@ -38,7 +38,7 @@ Deno.test("power reasons: that of a switch is read as far as it was written, bes
     await Deno.writeTextFile(files.reasonFileOf("later"), "format 2\naction reboot\n");
     await Deno.writeTextFile(join(dir, "power.reason"), "{");
     assert.deepEqual(await reported(dir), [
-      "The dead man's switch ordered a shutdown of server1 at 1970-01-01T00:01:00.000Z: the agent was dead or hung, and " +
+      "Baton's helper process ordered a shutdown of server1 at 1970-01-01T00:01:00.000Z: the agent was dead or hung, and " +
       "a/b did not stop in time (db: ctl exited with status 7: lock held; ip: its stop command had not finished).",
     ]);
     assert.equal([...Deno.readDirSync(dir)].length, 2);

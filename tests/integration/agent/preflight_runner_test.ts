@@ -72,7 +72,7 @@ Deno.test("an operator asks one agent about all servers: what would fail there i
       const found = await one.agent.api.preflight(true);
       assert.equal(found.own?.server, "server1");
       assert.deepEqual(found.own.findings.filter(({ status, code }) => status !== "ok" && code !== 43), []);
-      const clock = found.own.findings.find(({ message }) => message.startsWith("the server's clock"));
+      const clock = found.own.findings.find(({ message }) => message.startsWith("the clock of server2"));
       assert.equal(clock?.status, "ok");
       assert.ok(
         found.own.findings.some(({ subject, message }) => subject === "server2 -> server1" && / is up$/.test(message)),

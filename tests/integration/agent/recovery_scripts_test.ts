@@ -106,7 +106,7 @@ Deno.test("recovery scripts: an emergency stop of their group ends them, also on
     for (const answer of answers) {
       assert.match(
         answer.type === "script-done" ? answer.failure?.message ?? "" : "",
-        /aborted by the self-fencing of another/,
+        /aborted by the emergency stop of group another/,
       );
     }
     await eventually("both are gone", () => gone(pids));

@@ -126,12 +126,15 @@ Deno.test("a second server of a name is told of, with its address, and tells its
     });
     const [told] = two.unclear;
     assert.deepEqual([told!.server, told!.cause], ["server1", "name"]);
-    assert.match(told!.message, /a second machine, at 127\.0\.0\.3:\d+, claims to be server1/);
+    assert.match(
+      told!.message,
+      /packets in the name of server1 come from 127\.0\.0\.3:\d+ and are ignored, .*; a second machine may be using that name/,
+    );
     const [tells] = second.unclear;
     assert.deepEqual([tells!.server, tells!.cause], ["server2", "name"]);
     assert.match(
       tells!.message,
-      /server1 sends from 127\.0\.0\.3:\d+, but cluster\.yaml on server2 lists a different address for server1/,
+      /server2 rejects packets from server1, because they come from 127\.0\.0\.3:\d+ and its cluster\.yaml lists another address for server1/,
     );
     assert.deepEqual(tells!.echo, { incarnation: "the second", sentMs: 7 }, "it repeats what was sent: a proof");
     assert.ok(two.heard.every(({ incarnation }) => incarnation === "server1-1"), "nothing of the second is taken in");

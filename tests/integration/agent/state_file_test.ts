@@ -247,7 +247,7 @@ Deno.test({
       const held = assert.rejects(first.save(stateOf(2)), /Invalid argument/);
       void first.close();
       await assert.rejects(StateFile.open(dir, OWNER), /another agent is running with the state directory/);
-      await assert.rejects(first.save(stateOf(3)), /the agent has already closed it/);
+      await assert.rejects(first.save(stateOf(3)), /was requested after the agent had stopped using it/);
       assert.match(await Deno.readTextFile(next), /"epoch":2/);
       await held;
       await first.close();
@@ -284,7 +284,10 @@ Deno.test("a state that came here with an image, a snapshot or a replaced volume
     ];
     for (const facts of same) assert.equal((await recallOn(facts)).remembers, true, JSON.stringify(facts));
     const others: [MachineFacts, RegExp][] = [
-      [{ ...old, instance: "i-0bbbbbbbb" }, /was written on instance i-0aaaaaaaa, but this is i-0bbbbbbbb/],
+      [
+        { ...old, instance: "i-0bbbbbbbb" },
+        /was written on instance i-0aaaaaaaa, but the local instance is i-0bbbbbbbb/,
+      ],
       [{ uuid: "u2", installation: "m1", volumes: ["v1"] }, /on another machine \(the hypervisor UUID differs\)/],
       [{ installation: "m2" }, /on another machine \(the machine-id differs\)/],
       [{ ...old, volumes: ["v3"] }, /on a different volume \(the serial number differs\)/],

@@ -51,7 +51,7 @@ Deno.test("the state of another version is refused with both versions, and nothi
     await anew();
     await rewrite(second, (state) => state.pins = { g: { server1: { number: 1, boot: "b", until: 7 } } });
     await refused(
-      /another version of Baton: this version can't read its content \(pins\.g\.server1: .* not recognize until/,
+      /another version of Baton: this version can't read its content \(unknown field "pins\.g\.server1\.until"/,
     );
     await anew();
     await rewrite(second, (state) => state.intents = { g: { version: 3, run: true, by: "Zoë", until: { ms: 7 } } });

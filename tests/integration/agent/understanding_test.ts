@@ -62,7 +62,7 @@ Deno.test("two servers with two keys and a tie-breaker: nobody carries, both say
       await sleep(100);
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
     }
-    assert.match(groupOf(one).waiting?.text ?? "", /must first be in contact with server2/);
+    assert.match(groupOf(one).waiting?.text ?? "", /must first learn the cluster's state from server2/);
     assert.match(toldBy(one), /find out why the packets from server2 can't be read: baton explain server2/);
     assert.ok(one.agent.view().reasons.some(({ code, text }) => code === "peer-unclear" && /\(151 : /.test(text)));
     assert.match(one.agent.view().view.servers[1]!.unclear!.message, /127\.0\.0\.1/);
@@ -87,7 +87,7 @@ Deno.test("a path that loses large packets, and a tie-breaker: nobody carries, b
       await sleep(100);
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
     }
-    assert.match(groupOf(one).waiting?.text ?? "", /must first be in contact with server2/);
+    assert.match(groupOf(one).waiting?.text ?? "", /must first learn the cluster's state from server2/);
     assert.match(toldBy(one), /find out why the packets from server2 can't be read: baton explain server2/);
     most = Infinity;
     await eventually("server1 carries", () => groupOf(one).status === "online");

@@ -211,7 +211,7 @@ timerTest(
         if (outcome.kind !== "unreached") return;
         assert.match(
           outcome.message,
-          /^\(44 : another cluster named cluster uses this record: east1, .*cluster\/g.*\)$/,
+          /^\(44 : the witness record cluster\/g belongs to another cluster with the same name: it names east1 as the active server, .*\)$/,
         );
       });
     }
@@ -239,7 +239,7 @@ timerTest("a drop-in that gives nonsense is unreached", async () => {
       assert.ok(outcome.kind === "unreached");
       assert.match(
         outcome.message,
-        /the witness plugin fake did not return the new version after writing the record cluster\/g/,
+        /the witness plugin fake wrote the record cluster\/g, but did not return the record's new version ID/,
       );
     });
   }

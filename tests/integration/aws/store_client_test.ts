@@ -169,7 +169,10 @@ Deno.test("DynamoDB: conflict, absence and faults", async () => {
   await answering(foreign, async ({ dynamo, signal }) => {
     const fault = await faultOf(dynamo.get("k", signal));
     assert.equal(fault.uncertain, false);
-    assert.match(fault.message, /k in the table votes lacks the string attribute version or record/);
+    assert.match(
+      fault.message,
+      /k in the table "votes" is not a valid witness record: it needs the string attributes "version" and "record"/,
+    );
   });
   const faults: [string, number, boolean, RegExp][] = [
     ["ResourceNotFoundException", 400, false, /correct the table votes/],
@@ -225,7 +228,7 @@ Deno.test("DynamoDB: an item is a record only with its version and its text", as
   await answering(() => Response.json({ Item: items.shift() }), async ({ dynamo, signal }) => {
     assert.deepEqual(await dynamo.get("key", signal), { version: "1", text: "text" });
     while (items.length > 0) {
-      assert.match((await faultOf(dynamo.get("key", signal))).message, /lacks the string attribute/);
+      assert.match((await faultOf(dynamo.get("key", signal))).message, /it needs the string attributes/);
     }
   });
 });

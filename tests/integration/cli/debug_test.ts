@@ -61,7 +61,7 @@ groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
     );
     const none = await baton("debug", "state", "nothing", "-c", config);
     assert.equal(none.status, 2);
-    assert.match(none.err, /the agent's state has no part nothing; its parts are adoption, blocks, claims, /);
+    assert.match(none.err, /unknown part "nothing" of the agent's state; valid parts: adoption, blocks, claims, /);
     await Deno.writeTextFile(`${folder}/operator.token`, "wrong");
     const denied = await baton("debug", "state", "-c", config);
     assert.equal(denied.status, 1);

@@ -144,7 +144,10 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
         const left = pids.filter(runs);
         for (const pid of left) Deno.kill(-pid, "SIGKILL");
         assert.deepEqual([code, left], [1, []], `the exit status, and programs that still run; ${said}`);
-        assert.match(said, /failover1 is still moving to server2, and will not be moved back/);
+        assert.match(
+          said,
+          /failover1 is still moving to server2; the automatic move back after 30 s of outage \(--max-outage\) is cancelled/,
+        );
       }
       assert.ok(!asked.some((path) => path.endsWith("/move")));
     } finally {

@@ -70,7 +70,15 @@ Deno.test("check: its lines fit, for many files", async () => {
   });
   assert.deepEqual(wide, []);
   assert.ok(count > 30);
-  for (const word of ["warning:", "watchdog", "Fence script", "weak vote", "The witness prevents split brain"]) {
+  for (
+    const word of [
+      "warning:",
+      "watchdog",
+      "Fence script",
+      "The tie-breaker does not prevent split brain",
+      "The witness prevents split brain",
+    ]
+  ) {
     assert.ok(said.includes(word), `${word} occurs, so its line was looked at`);
   }
 });

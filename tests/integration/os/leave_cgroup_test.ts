@@ -61,7 +61,7 @@ for (const mount of ["cgroup2", "cgroup"]) {
       // Nobody moves it: so it is written, looked at, and not believed.
       const why = await leaveCgroup(PID, machine.parts);
       assert.equal(await machine.procs("/"), String(PID));
-      assert.match(why ?? "", /the switch's process stayed in the agent's cgroup/);
+      assert.match(why ?? "", /the helper process stayed in the agent's cgroup/);
       assert.equal(await Deno.readTextFile(join(machine.parts.proc!, String(PID), "oom_score_adj")), "-1000");
     }));
 }
@@ -125,7 +125,7 @@ Deno.test("nothing helps: all that was tried is said", () =>
     const why = await leaveCgroup(PID, { ...machine.parts, systemd: machine.root, run });
     assert.match(
       why ?? "",
-      /cgroup: the switch's process stayed in the agent's cgroup; .*deadmans-switch: .*; systemd: Call failed: Interactive/,
+      /cgroup: the helper process stayed in the agent's cgroup; .*deadmans-switch: .*; systemd: Call failed: Interactive/,
     );
     // Nobody is asked for a password.
     const other = await leaveCgroup(PID, { ...machine.parts, systemd: machine.root, run: () => assert.fail(), uid: 7 });

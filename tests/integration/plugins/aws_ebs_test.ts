@@ -283,7 +283,7 @@ Deno.test("aws-ebs ends a pause when somebody asks for the volume, or EC2 can't 
   await (await context.ec2()).releaseVolume({ volumeId, instanceId }, { signal: never });
   assert.match(
     await resource.obstruction!(context) ?? "",
-    /EC2 was asked to detach vol-\w+ from i-\w+, and its attachment state is now (busy|detaching)/,
+    /vol-\w+ is being detached from i-\w+, or already has been \(attachment state "(busy|detaching)"\)/,
   );
   bench.hang("DescribeVolumes");
   await assert.rejects(resource.obstruction!(context));

@@ -216,7 +216,7 @@ test("the own instance is checked against the metadata service, and two servers 
   const swapped = await faultOf(stop(bench, { instance: bench.target.id, other: bench.own.id }));
   assert.match(
     swapped.message,
-    new RegExp(`is the instance ${bench.own.id}, but the option \`instance\` for ${FENCER} is ${bench.target.id}`),
+    new RegExp(`runs on the instance ${bench.own.id}, but the option \`instance\` for ${FENCER} is ${bench.target.id}`),
   );
   assert.match((await faultOf(stop(bench, { other: bench.own.id }))).message, /are configured with the same instance/);
   await assert.rejects(ready(bench, { other: bench.own.id }), /are configured with the same instance/);

@@ -246,7 +246,7 @@ Deno.test("http: what the file can't mean is said", () => {
   assert.match(problems({ url: "https://me:secret@device/" })[0]!, /contains a user name or password/);
   assert.ok(!problems({ url: "https://me:secret@device/" })[0]!.includes("secret@"));
   assert.match(problems({ url: "http://device/", caFile: "/ca.pem" })[0]!, /has no effect with an http URL/);
-  assert.match(monitorHttp.validate!({ ...base, contains: "x" })[0]!, /set method to GET/);
+  assert.match(monitorHttp.validate!({ ...base, contains: "x" })[0]!, /set `method` to GET/);
   for (const url of ["device", "ftp://device/", "https://", "//device/"]) {
     assert.equal(parseOptions(quorumHttp.options, { url }, { baseDir: "/" }).problems.length, 1, url);
   }

@@ -38,10 +38,14 @@ Deno.test("preflight of an OCF agent: what does not run yet is well, what it ref
     assert.equal(program!.status, "ok");
     return `${validated!.status}: ${validated!.message}`;
   };
-  for (const well of [0, 7]) assert.match(await said(well), /^ok: \S*Door accepts its parameters$/);
+  for (const well of [0, 7]) assert.match(await said(well), /^ok: the OCF agent \S*Door accepts its parameters$/);
   // 137: the kernel without memory has ended it.
   for (const unclear of [3, 127, 137]) {
-    assert.match(await said(unclear), /^(?:warning|unknown): \S*Door can't check its parameters: /, `${unclear}`);
+    assert.match(
+      await said(unclear),
+      /^(?:warning|unknown): the OCF agent \S*Door can't check its parameters: /,
+      `${unclear}`,
+    );
   }
   for (const refused of [2, 5, 6]) assert.match(await said(refused), /^error: /);
 });

@@ -105,7 +105,7 @@ Deno.test("windrbd: writes that wait go on only when they can reach neither disk
   }
   held();
   delete one.server.does[DETACH];
-  await assert.rejects(one.leave(true), /can't be detached from the mirror/);
+  await assert.rejects(one.leave(true), /a forced detach of the local disk from DRBD had no effect/);
   assert.deepEqual([one.server.did, one.marks()], [[DETACH], []]);
 });
 

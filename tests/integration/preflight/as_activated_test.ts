@@ -108,7 +108,7 @@ Deno.test("preflight of an Elastic IP finds that the standby's own one would be 
       "error",
       47,
       "awseip1",
-      /203\.0\.113\.9 \(eipalloc-0000000e\); eipalloc-1234abcd will replace it when the group starts here, and Baton will not associate the original Elastic IP again; associate one of the two/,
+      /will lose its own Elastic IP 203\.0\.113\.9 \(eipalloc-0000000e\) when the group starts here, and Baton will not restore it\. The group's Elastic IP \(eipalloc-1234abcd\) uses the same private address, [\d.]+ on eni-\w+; associate one of the two/,
     ])));
 
 Deno.test("preflight of an Elastic IP tries the very association that is wanted, with its private address", async () => {

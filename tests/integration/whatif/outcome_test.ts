@@ -74,7 +74,7 @@ Deno.test("two carriers end when they hear each other, and nobody serves after t
   const group = outcome.groups[0]!;
   assertNear(group.two?.untilMs ?? NaN, 10_000, 13_000, "the end");
   assert.equal(group.down, true);
-  assert.match(group.decides, /the detection of a split brain between/);
+  assert.match(group.decides, /the group was stopped after a split brain between/);
   assert.ok(failed(outcome));
 });
 

@@ -19,7 +19,7 @@ Deno.test("a second file waits for groups that are down as long as a server is b
     const next = fileWith(2, "timing: relaxed");
     await assert.rejects(
       servers[0]!.coordinator.apply(request(next), soon()),
-      /nothing was changed: server2: .* the timing settings can change only .*`baton stop g`.*server3: .* the timing settings can change only/,
+      /nothing was changed: server2 did not accept the change \(.* the timing settings can change only .*`baton stop g`.*server3 did not accept the change \(.* the timing settings can change only/,
     );
     for (const { path } of servers) assert.equal(await Deno.readTextFile(path), fileWith(1, "timing: relaxed"));
     for (const server of servers) server.groups = [{ name: "g", carrier: null, intent: { ...intent, run: false } }];
@@ -33,7 +33,7 @@ Deno.test("a second file needs --allow-restart where a carrier has yet to start 
     await assert.rejects(
       servers[0]!.coordinator.apply(request(next), soon()),
       // server3 has to start again as well, and carries nothing.
-      /^ApplyRefused: nothing was changed: server2: agents on active servers must restart .*g on server2.*--allow-restart$/,
+      /^ApplyRefused: nothing was changed: server2 did not accept the change \(agents on active servers must restart .*g on server2.*--allow-restart\)$/,
     );
     assert.equal((await servers[0]!.coordinator.apply(request(next, true), soon())).reach, "live");
   }));
@@ -55,6 +55,6 @@ Deno.test("a group that only the servers ahead know is stopped before a file wit
     one!.groups = [{ name: "h", carrier: "server1", intent }];
     await assert.rejects(
       two!.coordinator.apply(request(fileWith(2)), soon()),
-      /nothing was changed: server1: a group must be stopped before it is removed: first run `baton stop h`/,
+      /nothing was changed: server1 did not accept the change \(a group must be stopped before it is removed: first run `baton stop h`/,
     );
   }));

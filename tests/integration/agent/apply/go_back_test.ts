@@ -86,7 +86,7 @@ Deno.test("go back: the file before is given to all, as it was, and with who cou
       dropIns: {},
       without: [],
       mayMove: true,
-      by: "server1, which can't start with generation 1: the port is taken",
+      by: "server1 as a rollback, after generation 1 failed there: the port is taken",
       back: true,
     });
   }));
@@ -96,7 +96,7 @@ Deno.test("go back: waits for a server that has the new file and is not heard, a
     await eventually("that it waits", () => applying.view.waits !== null);
     assert.match(
       applying.view.waits!.text,
-      /^the agent can't start here with the new configuration \(the port is taken\); .* once server2 is reachable$/,
+      /^the new configuration failed on the server \(the port is taken\); .* once server2 is reachable$/,
     );
     assert.deepEqual(asked, []);
     heard();

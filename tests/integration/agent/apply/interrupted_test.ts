@@ -52,7 +52,10 @@ Deno.test("a server that restarts during an apply keeps the prepared file for it
     const applied = await prepare(three);
     await three.restart();
     await assert.rejects(three.coordinator.apply(request(3, { dryRun: true }), soon()), /server1 .*appl/);
-    await assert.rejects(two.coordinator.apply(request(3), soon()), /server3: server1 .*appl/);
+    await assert.rejects(
+      two.coordinator.apply(request(3), soon()),
+      /server3 did not accept the change \(server1 .*appl/,
+    );
     await three.applying.commit(applied);
     assert.equal(await Deno.readTextFile(three.path), fileWith(2));
   }));

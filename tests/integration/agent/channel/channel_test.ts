@@ -30,23 +30,29 @@ Deno.test("channel: who answers knows who asks; its refusal is told; what it doe
     assert.equal(await one.ask("server2", echo, "hello", soon()), "hello, server1");
     await assert.rejects(one.ask("server2", echo, "", soon()), { message: "there is nothing to say" });
     const unknown: Question<null, null> = { name: "dance", asked: done, answered: done };
-    await assert.rejects(one.ask("server2", unknown, null, soon()), /does not support the request "dance"/);
+    await assert.rejects(
+      one.ask("server2", unknown, null, soon()),
+      /the Baton version on server2 does not support requests of type "dance"/,
+    );
     const asked = { ...echo, asked: z.number() } as unknown as Question<number, string>;
     await assert.rejects(
       one.ask("server2", asked, 1, soon()),
-      /(?<!response to )the request "echo" has an unexpected format: the servers run different versions/,
+      /the servers run different versions of Baton, so the request \(type "echo"\) can't be parsed/,
     );
     const answered = { ...echo, answered: z.number() } as unknown as Question<string, number>;
     await assert.rejects(
       one.ask("server2", answered, "x", soon()),
-      /the response to the request "echo" has an unexpected format: the servers run different versions/,
+      /the servers run different versions of Baton, so the response \(request type "echo"\) can't be parsed/,
     );
-    await assert.rejects(one.ask("server3", echo, "x", soon()), /server3 is not a peer of this server/);
+    await assert.rejects(
+      one.ask("server3", echo, "x", soon()),
+      /server3 is not one of the other servers in server1's cluster\.yaml/,
+    );
   }));
 
 Deno.test("channel: another key is named as such, at both ends, and nothing is asked", () =>
   pair([handler(echo, () => assert.fail("it was asked"))], async (one, _two, _at, refused) => {
-    await assert.rejects(one.ask("server2", echo, "x", soon()), /rejects this server's cluster key/);
+    await assert.rejects(one.ask("server2", echo, "x", soon()), /rejects the local server's cluster key/);
     assert.deepEqual(refused, [{ kind: "traffic-refused", what: "question", why: { kind: "no-key" } }]);
   }, { one: { keys: new KeyRing([OTHER_KEY]) } }));
 
@@ -54,12 +60,12 @@ Deno.test("channel: a question of another cluster, or of a server that is not in
   const refuse = [handler(echo, () => assert.fail("it was asked"))];
   await pair(
     refuse,
-    (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /rejects this server's cluster key/),
+    (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /rejects the local server's cluster key/),
     {
       one: { cluster: "d" },
     },
   );
-  await pair(refuse, (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /does not list this server/), {
+  await pair(refuse, (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /does not list the local server/), {
     one: { me: "server9" },
   });
 });
@@ -136,7 +142,7 @@ Deno.test("channel: who can't be reached is not waited for longer than the signa
     await assert.rejects(
       one.ask("server2", echo, "x", AbortSignal.timeout(700)),
       new RegExp(
-        `the server can't be reached over TCP at 127\\.0\\.0\\.1, port ${dead.port}: no process is listening on that port`,
+        `server2 can't be reached over TCP at 127\\.0\\.0\\.1, port ${dead.port}: no process is listening on that port`,
       ),
     );
     const caller = new AbortController();
