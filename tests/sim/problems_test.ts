@@ -21,7 +21,8 @@ const files = [...Deno.readDirSync(here)].map(({ name }) => name).filter((name) 
 const LOOK_MS = 100;
 
 /** Words that no sentence may contain. */
-const NONSENSE = /undefined|null|NaN|Infinity|\[object|: $|\(\)| {2}|\.\.|this version of Baton|nobody/;
+const NONSENSE =
+  /undefined|null|NaN|Infinity|\[object|: $|\(\)| {2}|\.\.|this version of Baton|this version can't display|nobody/;
 
 const told = (view: View): ToldProblem[] => problemsOf({ view }).map(tellProblem);
 

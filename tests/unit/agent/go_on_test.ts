@@ -96,7 +96,7 @@ Deno.test("go on: a group that came up while the file was read keeps its options
   const next = await read(yaml({ monitors: MONITORS, groups: `groups: { ${group("g", "other")} }` }));
   assert.deepEqual((await goesOn(next)).did, ["changed", "group g changed", "file"]);
   assert.deepEqual((await goesOn(next, { down: () => [] })).did, [
-    "group g has started on server1 in the meantime",
+    "the change requires group g to be stopped on server1, but the group has just started there",
   ]);
 });
 
@@ -117,7 +117,7 @@ Deno.test("go on: tie-breakers that were tried for a file that is not taken are 
   } as unknown as ReconfigureParts;
   await assert.rejects(
     reconfigure(await file("a", "10.0.0.9"), next, parts),
-    /group g has started on server1 in the meantime/,
+    /the change requires group g to be stopped on server1, but the group has just started there/,
   );
   assert.deepEqual(did, ["dropped"]);
 });

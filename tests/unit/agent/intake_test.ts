@@ -56,6 +56,6 @@ Deno.test("intake: a packet whose taker throws is told as uncaught, a socket tha
   }
   assert.deepEqual(lengths, [1, 3, 4]);
   assert.deepEqual(said, [
-    'the internal task "a packet of the interconnect" failed (quote this task name in a bug report): bad',
+    'unexpected exception in the callback named "a packet of the interconnect": bad',
   ]);
 });

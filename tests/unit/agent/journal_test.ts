@@ -11,7 +11,7 @@ async function linesOf(path: string): Promise<Record<string, unknown>[]> {
   return text.trimEnd().split("\n").map((line) => JSON.parse(line));
 }
 
-const textOf = (at: number) => `g stays online without r${at}.`;
+const textOf = (at: number) => `g stays online without its resource r${at}.`;
 const reasons = (from: number, to: number) =>
   Array.from(
     { length: to - from },
@@ -166,7 +166,7 @@ Deno.test("a history that fails keeps no line from the journal, and is reported 
       assert.equal(reported.length, 1);
       assert.match(
         reported[0]!,
-        /the internal task "the history" failed \(quote this task name in a bug report\): no such record/,
+        /unexpected exception in the callback named "the history": no such record/,
       );
     } finally {
       globalThis.removeEventListener("error", listener);

@@ -70,7 +70,7 @@ Deno.test("operations: an operator names the server, which may refuse or not exi
   silent.add("server2");
   await assert.rejects(
     at("server1").carryOut(drain, "server2"),
-    /^Error: no response from server2: nobody listens there$/,
+    /^Error: server2 did not confirm the request: nobody listens there$/,
   );
 });
 

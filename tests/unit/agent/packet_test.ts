@@ -78,12 +78,12 @@ Deno.test("of what this version does not know, a wish or a fact is left out, and
   const pins = { server1: { number: 1, boot: "b", until: 7 } };
   assert.match(
     sent({ g: { ...group, pins } }) as string,
-    /not a valid heartbeat for this version of Baton \(group 1: pins/,
+    /not a valid heartbeat for this version of Baton \(group 1: unknown field "pins/,
   );
   const voteRecord = { ...group.voteRecord, until: 7 };
   assert.match(
     sent({ g: { ...group, voteRecord } }) as string,
-    /not a valid heartbeat for this version of Baton .*does not recognize until/,
+    /not a valid heartbeat for this version of Baton .*unknown field "voteRecord\.until"/,
   );
 });
 

@@ -85,7 +85,10 @@ Deno.test("drill: the report has the phases, what was measured, the promise, and
   const long = told({ maxOutageMs: 2_000 }, { movedBack: true });
   assert.match(long, /The drill ended early: after 2 s, web was moved back to server1\./);
   assert.match(long, /failed: --max-outage allows an outage of at most 2 s\. The actual outage was 3\.00 s\.$/);
-  assert.match(told({ how: "agent", maxOutageMs: 2_000 }), /--max-outage can't cut this kind of drill short\. failed/);
+  assert.match(
+    told({ how: "agent", maxOutageMs: 2_000 }),
+    /The drill was not ended at the --max-outage limit, because killing an agent or powering off a server can't be undone\. failed/,
+  );
   assert.match(
     told({ how: "isolation" }, { shortened: true }),
     /The isolation was lifted early because of --max-outage\./,

@@ -15,7 +15,7 @@ Deno.test("install: it says whether a running service is adopted, restarted or m
   );
   assert.match(
     note(["postgresql"], false),
-    /can't take control of the service without a restart.*stops main on every server/,
+    /must restart postgresql to take control.*stops group main on every server/,
   );
   assert.match(note([], false, {}), /If the application of group main is already running here/);
   assert.equal(note([], false), "");

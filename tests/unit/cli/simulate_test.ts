@@ -33,7 +33,10 @@ Deno.test("a crash that is survived ends with 0, a link cut that both survive wi
   assert.match(crash.text, /^ {2}split brain: never$/m);
   const cut = await simulate(["--cut", "server1,server2"]);
   assert.equal(cut.status, 1);
-  assert.match(cut.text, /split brain: for \d+ ms \(both sides got the tie-breaker's vote\)/);
+  assert.match(
+    cut.text,
+    /split brain: for \d+ ms \(both sides had quorum, because\s+both\s+passed\s+the\s+tie-breaker's\s+ping,\s+TCP\s+or\s+HTTP\s+check\)/,
+  );
   assert.match(
     cut.text,
     /^advice:\s+.*vip\.yaml:\d+:\s+quorum:\s[^]*with\s+a\s+witness:\s+no\s+outage,\s+no\s+split\s+brain/m,

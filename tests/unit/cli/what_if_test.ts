@@ -39,7 +39,10 @@ Deno.test("what if: a group that stays down, or has two carriers, is critical", 
   assert.equal(lost.chosen!.story!.to, null);
   assert.equal(ask("witness", "crash:server1,crash:server2").groups[0]!.after, "no server");
   const [twice] = ask("tie-breaker", "cut:server1:server2").groups;
-  assert.match(`${twice!.verdict} ${twice!.two}`, /^critical .*both sides got the tie-breaker's vote/);
+  assert.match(
+    `${twice!.verdict} ${twice!.two}`,
+    /^critical .*both sides had quorum, because both passed the tie-breaker's ping, TCP or HTTP check/,
+  );
 });
 
 Deno.test("what if: the endpoint refuses unknown faults, and a second simulation beside the first", async () => {

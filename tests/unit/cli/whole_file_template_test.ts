@@ -56,5 +56,5 @@ Deno.test("stack: an endpoint gets one subnet of each zone, and a fourth zone is
     "servers: { c: { interconnect: 10.0.3.10 }, d: { interconnect: 10.0.4.10 },",
   )
     .replace("resources:", "servers: [a, b]\n    resources:");
-  await assert.rejects(stackOf(four), /would need a fourth Availability Zone/);
+  await assert.rejects(stackOf(four), /would need a fourth zone/);
 });

@@ -45,7 +45,8 @@ Deno.test("wish: done when the group is where it was wanted", () => {
     fate(viewOf({ intent: stopped, known: false, lastKnown: { server: "server2", agoMs: 5_000 } }), { op: "stop" }),
     {
       is: "in progress",
-      text: `at a location unknown to this server; last seen on server2 at ${localClock(NOW - 5_000)}; it is so`,
+      text: "possibly running on another server (can't be verified); " +
+        `last seen on server2 at ${localClock(NOW - 5_000)}; it is so`,
     },
     "a server in a minority does not know that it is down",
   );
@@ -58,12 +59,12 @@ Deno.test("wish: one that was replaced is over at once", () => {
   const elsewhere = viewOf({ intent: { version: 4, run: true, to: "server1", by: "bob" } });
   assert.deepEqual(fate(elsewhere, { op: "move", to: "server2" }), {
     is: "over",
-    text: "bob has requested in the meantime that web move to server1",
+    text: "a later request by bob replaced this one: move web to server1",
     final: true,
   });
   assert.match(
     fate(viewOf({}), { op: "move", to: "server2" }).text,
-    /alice has requested in the meantime that web start on any server/,
+    /a later request by alice replaced this one: start web on a server that Baton chooses/,
   );
   assert.match(fate(viewOf({}), { op: "stop" }).text, /alice has started web in the meantime/);
   assert.deepEqual(fate({ groups: [] } as unknown as ToldView, { op: "stop" }).is, "over");

@@ -227,7 +227,10 @@ Deno.test("what another monitor does for the same target is not disturbed, and c
   state.shared = "tcpw2";
   judge("error");
   assert.deepEqual([done, run.escalation.state.reactivations], [[], 0]);
-  assert.match(said(), /Skipped recovery for monitor tcpw1: monitor tcpw2 is already recovering the same target/);
+  assert.match(
+    said(),
+    /Skipped recovery for monitor tcpw1: monitor "tcpw2" has already triggered a recovery of the same target/,
+  );
   delete state.shared;
   judge("error");
   assert.deepEqual(done, ["reactivate"]);

@@ -51,7 +51,7 @@ Deno.test("nobody carries when nobody can, and every server's excuse is told", (
     candidate("server2", { ready: false, why: { kind: "has-no-vote", why: null } }),
   ]);
   assert.equal(server, undefined);
-  assert.match(clause(why), /server1 has left the cluster gracefully, and server2 has no vote/);
+  assert.match(clause(why), /server1 has left the cluster gracefully, and server2 does not count toward quorum/);
 });
 
 Deno.test("a slow server is named after one that is not, unless that one has more errors; one that hangs after any", () => {

@@ -32,7 +32,7 @@ Deno.test("story: each pause is an outage that ends with its resume", () => {
 Deno.test("story: a pause that ends with a kill counts from the pause", () => {
   const { story, phases } = after(...outage("60s"));
   assert.equal(story.resumed, undefined);
-  assert.match(phases, /Killing the paused processes of db.*maxPause[^]*started app1/);
+  assert.match(phases, /Killing the processes of db, which Baton was holding suspended.*maxPause[^]*started app1/);
 });
 
 Deno.test("story: a takeover from a paused server is a failover", () => {

@@ -146,8 +146,8 @@ Deno.test("story: a drill has the result that was measured, and not that of a la
   assert.equal(measured.outageMs, 210);
   assert.equal(
     sentenceOf(measured),
-    "The drill of failover1 by ann passed: the probe failed for 0.21 s; baton check promises an " +
-      "outage of at most 60 s.",
+    "The drill of failover1 by ann passed: the probe failed for 0.21 s. To pass, the service must be back " +
+      "within 60 s (the worst case that baton check calculates).",
   );
 
   recorder.reason(info({ kind: "drill", ...part, carrier: "server2", forMs: null }));
@@ -250,7 +250,7 @@ Deno.test("story: a carrier that is cut off stops by itself; its own history sho
   // Nobody knows whether clients could reach it meanwhile. Both figures are told.
   assert.match(
     storyTitle(whole),
-    /without it for 2\.0\d s, or for up to 3\.\d\d s if server1 was cut off from them as well as from the cluster\.$/,
+    /without it for 2\.0\d s\. If clients could not reach server1 either, the outage lasted up to 3\.\d\d s\.$/,
   );
   assert.ok(Math.abs(whole.outageMs! + whole.began!.cutOffMs - known.outageMs!) < 5);
 });
@@ -261,7 +261,8 @@ Deno.test("story: a group that came online without its service serves nobody", (
   cluster.play("start all", "run 15s", "fail activation server2 app1 9 times", "move failover1 server2", "run 5s");
   assert.equal(
     storyTitle(storyOf(cluster)),
-    "failover1 moved from server1 to server2. It is online without app1, so clients may not be served.",
+    "failover1 moved from server1 to server2. The group is online, but its resource app1 did not start, " +
+      "so clients may not be served.",
   );
 });
 

@@ -71,10 +71,14 @@ const CASES: Record<ProblemKind, Case> = {
       seen.view.groups.unshift(db);
     },
   ],
-  "service-unmanaged": ["notice", /runs on server2, and Baton does not manage it yet[^]*without a restart/, (seen) => {
-    group(seen).preexisting = ["server2"];
-  }],
-  "resource-down": ["critical", /failover1 is online without \w+1/, (seen) => {
+  "service-unmanaged": [
+    "notice",
+    /is running on server2, but Baton does not manage it yet[^]*without a restart/,
+    (seen) => {
+      group(seen).preexisting = ["server2"];
+    },
+  ],
+  "resource-down": ["critical", /failover1 is online without its resource \w+1/, (seen) => {
     group(seen).resources.at(-1)!.status = "online-failure";
   }],
   "witness-read-only": ["warning", /accepts no writes from server2.*\(5 : full\).*do not stop any server/s, (seen) => {
@@ -116,9 +120,13 @@ const CASES: Record<ProblemKind, Case> = {
   "disk-slow": ["warning", /the disk of server1 is slow\nserver1 took 3\.0 s/, (seen) => {
     seen.view.disk.slow = { kind: "disk-took", tookMs: 3_000 };
   }],
-  "server-late": ["warning", /server2 is slow\nserver2 had its heartbeats acknowledged only after 2\.0 s/, (seen) => {
-    group(seen).servers[1]!.why = { kind: "answered-late", byMs: 2_000 };
-  }],
+  "server-late": [
+    "warning",
+    /server2 is slow\nserver2 is overloaded or has a slow network \(heartbeat round trip: 2\.0 s\)/,
+    (seen) => {
+      group(seen).servers[1]!.why = { kind: "answered-late", byMs: 2_000 };
+    },
+  ],
   "answers-late": [
     "warning",
     /server2 responds slowly\nIt takes 2\.0 s to acknowledge heartbeats.*after 4\.2 s/,
@@ -221,7 +229,7 @@ const CASES: Record<ProblemKind, Case> = {
   }],
   "not-seen-down": [
     "warning",
-    /old may still be running[^]*A configuration change may have moved its resources to other groups, so those groups can't start yet/,
+    /old may still be running[^]*Other groups may now contain resources of old, and can't start until old is known to have stopped/,
     (seen) => {
       seen.view.files = { ...NO_CHANGE, uncleared: ["old"], givers: ["old"] };
     },
@@ -287,7 +295,7 @@ Deno.test("problems: a server that has forgotten all waits for the others, or un
   const [file] = TWO;
   const view = viewAfter(file!, "group failover1", "start server1", "run 5s");
   assert.deepEqual(tellProblem(problemsOf({ ...healthy(), view })[0]!).todo, [
-    "start the agent on server2, or fix the network to it; it has to be reachable only once",
+    "start the agent on server2, or fix the network to it; one successful contact is enough",
     "if server2 can't be started now: make sure that server2 is off, then run: baton confirm-stopped server2 --yes",
   ]);
 });
@@ -308,7 +316,7 @@ Deno.test("problems: a group is not called down while the witness hears its carr
   const view = viewAfter(...file, "start all", "run 10s", "cut server1 server2", "run 20s");
   const told = tellProblem(problemsOf({ ...healthy(), view })[0]!);
   assert.equal(told.what, "server1 can't determine whether failover1 is online");
-  assert.match(told.why, /server2 has recently contacted the witness.*it is still running failover1/);
+  assert.match(told.why, /server2 has recently written to the witness.*server2 is still running failover1/);
   assert.equal(view.groups[0]!.known, false);
 });
 

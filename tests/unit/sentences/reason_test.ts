@@ -17,8 +17,8 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
   ],
   [
     { kind: "state-elsewhere", me: "server1", path: "/s/state.json", message: "was written on another machine" },
-    "/s/state.json was written on another machine. It may be older than the latest vote of server1, so the votes " +
-    "saved in it are not trusted.",
+    "/s/state.json was written on another machine. The file may be outdated, so the local server (server1) does " +
+    "not trust the votes saved in it.",
   ],
   [
     { kind: "watchdog-unused", without: "group", message: "watchdog: /dev/watchdog can't be opened" },

@@ -36,7 +36,7 @@ const LASTING: Partial<Change> = { timing: true };
 Deno.test("left out: a server that is dead would come back with the old timing or witness, so these wait for it", async () => {
   assert.match(
     await applied({ change: LASTING }) ?? "",
-    /^all servers must change their timing settings together, and server3 would return with the old configuration: start its agent first/,
+    /^all servers must change their timing settings together, but server3 is down and would return with the old configuration: first start Baton on server3/,
   );
 });
 

@@ -41,5 +41,5 @@ Deno.test("coordinator: no file is applied while a group is frozen, because its 
     request,
     AbortSignal.timeout(5_000),
   );
-  await assert.rejects(applied, /^ApplyRefused: web is frozen: first run `baton thaw web`$/);
+  await assert.rejects(applied, /^ApplyRefused: web is in maintenance mode \(frozen\): first run `baton thaw web`$/);
 });
