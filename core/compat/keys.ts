@@ -22,6 +22,8 @@ export function presentKey(above: readonly string[], key: string): string {
 export function oldKeyWarnings(writtenAs: (path: readonly string[]) => string | undefined): string[] {
   return [...KEYS].flatMap(([old, key]) => {
     const path = [...old.split(".").slice(0, -1), key];
-    return writtenAs(path) === old ? [`${path.join(".")}: is the new name of ${old}, which still works`] : [];
+    return writtenAs(path) === old
+      ? [`${path.join(".")}: your configuration uses ${old}, the old name of this key. The old name still works`]
+      : [];
   });
 }

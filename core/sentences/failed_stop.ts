@@ -13,7 +13,8 @@ export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
     `${group} is blocked on ${server}, because a resource failed to stop there. Run baton status for the next steps.`,
   "not-blocked": ({ group }) => `${group} is not blocked.`,
   "block-unconfirmed": ({ group }) =>
-    `${group} can't be unblocked yet, because a majority of the cluster must first learn of its failed stop. ` +
+    `${group} failed to stop, and is therefore blocked from starting. You can't lift the block until a majority ` +
+    "of the servers have recorded the failure. " +
     `Start the other servers, or fix the stop command and run: baton stop ${group}`,
 };
 

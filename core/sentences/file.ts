@@ -16,6 +16,7 @@ import type {
   TakenUp,
 } from "../cluster/reasons/file.ts";
 import { duration } from "../base/durations.ts";
+import { WITNESS_STORE } from "./witness.ts";
 import { list, worded, type Wording } from "./words.ts";
 
 const DOWN: Readonly<Record<DownWhy, string>> = {
@@ -23,8 +24,10 @@ const DOWN: Readonly<Record<DownWhy, string>> = {
   timing: "while a server runs Baton 0.1.0, the timing settings can change only when no group is active, " +
     "because a mix of old and new settings could cause a split brain",
   "no-witness": "a server that still counts the vote of the removed witness could reach quorum by itself",
-  regrouped: "the change may move a resource from one group to another",
-  witness: "with two witnesses at the same time, each could vote for a different server",
+  regrouped: "the change removes a resource from one group and adds what may be the same resource to another, " +
+    "and a resource must not run twice",
+  witness: "the change replaces the witness (a vote stored in S3, DynamoDB or etcd), " +
+    "and the two witnesses, old and new, could vote for different servers",
 };
 
 /** Returns why groups must be down before a file counts. */
@@ -58,21 +61,21 @@ const waits = (me: string): Wording<FileWaits> => ({
     `${me} is waiting for the other servers to stop ${list(groups)}`,
   "leaver-carries": ({ server }) => `a group is still running on ${server}, which the new configuration removes`,
   "newcomers": ({ servers }) =>
-    `${me} can't switch to the new configuration yet, because its groups would lose quorum without ` +
-    `${list(servers)}: start Baton on ${list(servers)}`,
+    `the new configuration adds ${list(servers)}, which ${me} can't reach yet. If ${me} switched to it now, ` +
+    `running groups would lose quorum. Start Baton on ${list(servers)}`,
   "restarts": () => "the agent is restarting",
   "fetches": ({ server, generation }) => `the agent is fetching configuration generation ${generation} from ${server}`,
   "changed-by-hand": ({ path, message }) =>
     message === undefined
-      ? `${path} was edited, and the cluster runs the committed configuration until you run \`baton reload\``
-      : `the edited cluster.yaml can't be used, so the agent runs the committed configuration: ${message}`,
+      ? `${path} was edited, but the cluster keeps using the previous configuration until you run \`baton reload\``
+      : `the edited cluster.yaml can't be used, so the agent keeps using the previous configuration: ${message}`,
   "presented": ({ path, servers, message }) =>
     `${path} was edited before the agent started, but the agent keeps using the previous configuration ${
       message !== undefined
         ? `because the change was refused: ${message}`
         : servers.length > 0
         ? `until ${list(servers)} ${servers.length === 1 ? "starts" : "start"} with the same edited file`
-        : "until all servers have committed the change"
+        : "until all servers have accepted the change"
     }`,
   "drop-ins-unusable": ({ message }) =>
     `a drop-in plugin can't be used, so the agent keeps the last applied version of the plugin: ${message}`,
@@ -116,15 +119,19 @@ function rollbackText(rollback: Rollback, me: string): string {
 /** Returns the differences that a running agent has taken up. */
 export function takenUpText({ monitors, options, rules, added, tieBreakers, witness, more = [] }: TakenUp): string {
   const parts = [
-    ...monitors.length === 0 ? [] : [`changed checks or recovery rules of ${monitors.join(", ")}`],
-    ...options.length === 0 ? [] : [`changed resource options of ${options.join(", ")}`],
-    ...rules.length === 0 ? [] : [`changed rules of ${rules.join(", ")}`],
-    ...added.length === 0 ? [] : [`added the group${added.length === 1 ? "" : "s"} ${added.join(", ")}`],
-    ...tieBreakers ? ["changed tie-breakers"] : [],
-    ...witness ? ["changed the witness's name or timeout"] : [],
-    ...more.map((what) => what === "removed groups" ? what : `changed ${what === "times" ? "timing" : what}`),
+    ...monitors.length === 0 ? [] : [`updated the checks or recovery rules of ${named("monitor", monitors)}`],
+    ...options.length === 0 ? [] : [`updated the resource options of ${named("group", options)}`],
+    ...rules.length === 0 ? [] : [`updated the rules of ${named("group", rules)}`],
+    ...added.length === 0 ? [] : [`added ${named("group", added)}`],
+    ...tieBreakers ? ["updated the tie-breakers"] : [],
+    ...witness ? ["updated the witness's name or timeout"] : [],
+    ...more.map((what) => what === "removed groups" ? what : `updated the ${what === "times" ? "timing" : what}`),
   ];
-  return parts.join(", ") || "no changes were needed";
+  return parts.map((part) => `it ${part}`).join("; ") || "no changes were needed";
+}
+
+function named(kind: string, names: readonly string[]): string {
+  return `the ${kind}${names.length === 1 ? "" : "s"} ${list(names)}`;
 }
 
 const OBSTACLES: Wording<FileObstacles> = {
@@ -155,15 +162,17 @@ const OBSTACLES: Wording<FileObstacles> = {
     `the mirror disk of ${group} has no valid replica on any server, so its resources can't move to other ` +
     "groups. First recover the mirror disk, as `baton status` describes",
   "machine-unknown": ({ server }) =>
-    `the old machine of ${server} may still be running, and the cluster has no machine ID to tell it from its ` +
-    `replacement. If the old machine will never return, add --gone ${server}. Otherwise start Baton on it, ` +
-    "then run `baton raise-version` on any server, which makes the cluster record machine IDs",
+    `the change replaces ${server} with a new machine, but the old machine may still be running. The cluster has ` +
+    "not recorded machine IDs, so it can't tell the two apart. " +
+    `If the old machine will never return, add --gone ${server}. Otherwise start Baton on the old machine, ` +
+    "then run `baton raise-version` on any server to record the IDs",
   "witness-needed": () =>
-    "the witness is unreachable. With --without, the change must be recorded in the witness, " +
-    "so that a skipped server finds out about it when it returns",
+    `${WITNESS_STORE} is unreachable. Baton must record the change there, ` +
+    "so that the servers that you skip (--without) learn of the change when they return",
   "may-return": ({ server }) =>
-    `without a witness, ${server} could return with the old configuration and cause a split brain: ` +
-    untilHeard([server]),
+    `${server} is down, and could cause a split brain if it returns with the old configuration. The cluster has ` +
+    "no witness (a vote stored in S3, DynamoDB or etcd) to prevent that. " +
+    `Start Baton on ${server}, or add --gone ${server} if that machine will never return`,
   "still-runs": ({ server }) =>
     `the new configuration removes ${server}, but its agent is still running: stop that agent first`,
   "takes-data": ({ group, leave, stay }) => {
@@ -173,8 +182,8 @@ const OBSTACLES: Wording<FileObstacles> = {
       : `If the data on ${lost} is permanently lost, ` +
         `run \`baton mirror recover ${group} --discard ${lost} --yes\` on ` +
         `${keeper}, and apply the configuration once ${group} is online there`;
-    return `${list(leave)} may have the only current replica of ${group}: ` +
-      `first move ${group} to a server that stays in the configuration. ${last}`;
+    return `the change removes ${list(leave)} from the servers of ${group}, and no remaining server is known to have ` +
+      `a current replica of the group's data. First move ${group} to a server that stays. ${last}`;
   },
   "has-to-move": ({ groups, restart }) => {
     const what = restart ? "agents on active servers must restart" : "changed groups must move";
@@ -186,8 +195,9 @@ const OBSTACLES: Wording<FileObstacles> = {
     `but ${list(absent)} ${absent.length === 1 ? "is" : "are"} down and would return with the old configuration: ` +
     startFirst(absent),
   "no-votes-yet": ({ added, absent, inSight, needed, total }) =>
-    `${list(added)} would be new to the cluster, and can't vote before a first contact with ${list(absent)}. ` +
-    `Quorum requires ${needed} of ${total} votes and only ${inSight} are reachable, so every group would stop: ` +
+    `the change adds ${list(added)} while ${list(absent)} ${absent.length === 1 ? "is" : "are"} down. ` +
+    `A new server can't vote until it has asked ${list(absent)} which groups are running there. ` +
+    `Only ${inSight} of ${total} votes would be available, and quorum requires ${needed}, so every group would stop: ` +
     startFirst(absent),
 };
 
@@ -208,7 +218,7 @@ const REFUSALS: Wording<FileRefusals> = {
   "applying": ({ by }) =>
     `this server is already applying a configuration at the request of ${by}; ` +
     "wait until that has finished, and apply again",
-  "no-majority": () => "the server that coordinates the change has no quorum",
+  "no-majority": () => "this server has no quorum, so it can't change the configuration",
   "generations-ended": ({ generation }) =>
     `the configuration generation has reached its maximum (${generation}), so the counter must be corrupt; ` +
     "stop all agents, and remove applied.json from the state directory on each server",
@@ -226,8 +236,8 @@ const REFUSALS: Wording<FileRefusals> = {
   "not-stamped": ({ overtaken }) =>
     "nothing was changed: " +
     (overtaken
-      ? "the witness has recorded a configuration change from another server"
-      : "the witness did not record the change in time"),
+      ? "another server started a different configuration change first"
+      : `Baton must first record the change in ${WITNESS_STORE}, and that write did not finish in time`),
   "not-in-place": ({ message }) =>
     `nothing was changed: the configuration can't be committed on this server: ${message}`,
   "undecided": ({ message }) =>

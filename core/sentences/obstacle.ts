@@ -7,15 +7,15 @@ export function obstacleText({ kind, group = "the group", name, code, message }:
   const said = message === undefined ? "" : code === undefined ? `: ${message}` : ` ${quoted({ code, message })}`;
   switch (kind) {
     case "start":
-      return `failed its last start of ${group}: ${name}${said}`;
+      return `failed its last start of ${group} because of "${name}"${said}`;
     case "preflight":
-      return `would fail to take over ${group}: ${name}${said}`;
+      return `would fail to take over ${group}, because the readiness check of "${name}" failed${said}`;
     case "vote":
-      return `can't reach the witness or tie-breaker "${name}", which counts toward quorum${said}`;
+      return `can't reach the quorum device "${name}"${said}`;
     case "write":
       return `can't write to the witness${said}`;
     case "write-untested":
-      return `can't verify write access to the witness (a vote stored in S3, DynamoDB or etcd)${said}`;
+      return `can't verify write access to the witness's data store${said}`;
   }
 }
 

@@ -75,6 +75,7 @@ function outageText({ began, outageMs, from, without }: Titled): string {
   const less = how === "silent" ? `, or less if ${from.server} kept serving while cut off from the cluster` : "";
   const more = cutOffMs === 0
     ? ""
-    : ` If clients could not reach ${from.server} either, the outage lasted up to ${exactly(outageMs + cutOffMs)}.`;
+    : ` Before that, ${from.server} was already cut off from the cluster. If it was also cut off from clients, ` +
+      `the outage lasted up to ${exactly(outageMs + cutOffMs)}.`;
   return `${lasted} ${least}${exactly(outageMs)}${less}.${more}`;
 }

@@ -26,6 +26,6 @@ export const RESTART_SENTENCES: Wording<RestartHappenings> = {
     `the group fails over after ${measured(withinMs)}.`,
   "restart-stops": ({ cause }) => `The agent must stop its groups before it restarts: ${OBSTACLES[cause]}.`,
   "restart-expired": ({ group, peer }) =>
-    `The agent of ${peer} has not confirmed its restart in time, so ${group} may fail over.`,
+    `The agent of ${peer} began a planned restart and has not reported back in time, so ${group} may fail over.`,
   "inherited": ({ group }) => `${group} kept running while the agent restarted, and is monitored again.`,
 };

@@ -17,15 +17,18 @@ export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
       ? `${group} is serving again: monitor ${monitor} no longer fails.`
       : `${group} has started responding to the checks of monitor ${monitor}.`,
   "stray": ({ group, resource, me, is }) =>
-    `${resource} is running on ${me}, although ${group} is offline there. ` +
+    `The resource "${resource}" is running on ${me}, although its group ${group} is offline there. ` +
     `To fix this, ${strayRemedy(resource, me, is ?? null)}.`,
   "maintenance-wait": ({ resource, work, limitMs }) =>
-    `Baton waits up to ${measured(limitMs)} before it recovers ${resource}: ${work}.`,
+    `The resource "${resource}" seems to be restarting or upgrading outside Baton's control (${work}). ` +
+    `Baton waits up to ${measured(limitMs)} for that to finish before it starts recovery.`,
   "maintenance-over": ({ resource, outcome, waitedMs }) =>
     ({
-      back: `${resource} is back after ${measured(waitedMs)}; Baton did not have to intervene.`,
-      failed: `Maintenance on ${resource} finished after ${measured(waitedMs)}, but the resource has not come back.`,
-      timeout: `${resource} is not back after ${measured(waitedMs)} (maintenanceWait), so failed checks now count.`,
+      back: `The resource "${resource}" is running again after ${measured(waitedMs)}; Baton did not have to intervene.`,
+      failed: `An external restart or upgrade of the resource "${resource}" finished after ${measured(waitedMs)}, ` +
+        "but the resource has not come back.",
+      timeout: `Baton has waited ${measured(waitedMs)} (maintenanceWait) for an external restart or upgrade of the ` +
+        `resource "${resource}" to finish. From now on, failed checks trigger recovery again.`,
       dropped: `Baton has stopped waiting for an external restart or upgrade of ${resource} to finish, ` +
         "because the resource was stopped or paused, or its monitors were suspended.",
     })[outcome],

@@ -4,10 +4,13 @@
  * @module
  */
 
+/** The witness, in sentences about writes to it. */
+export const WITNESS_STORE = "the witness (the quorum store in S3, DynamoDB or etcd)";
+
 /** Only an operator knows which of the two cases it is. */
 export const FOREIGN_REMEDY =
-  "use a different name or prefix for each cluster; if the record belongs to former servers of this " +
-  "cluster, make sure that they are off, and delete the record";
+  "give each cluster its own name or prefix; if the record is left over from an earlier setup, " +
+  "make sure that the old servers are off, and delete the record";
 
 /** A record, and whether its mark is that of this cluster: undefined if that is not known here, null without a mark. */
 export interface MarkedRecord {
@@ -28,9 +31,9 @@ export function foreignHolder(
   const other = `the witness record ${cluster}/${group} belongs to another cluster with the same name`;
   const marked = `${other}: it was written with a different cluster key, or by servers at other addresses`;
   if (isOwn === undefined) {
-    return `the witness record ${cluster}/${group} may belong to another cluster with the same name: it was written ` +
-      "with a different cluster key, or by servers at other addresses. The local server has not joined the " +
-      "cluster yet, so it can't tell whether this cluster used those settings earlier";
+    return `the witness record ${cluster}/${group} was written with a different cluster key, or by servers at other ` +
+      "addresses. It may belong to another cluster with the same name, or to an earlier setup of this cluster. " +
+      "The local server can't tell which until it has joined the cluster";
   }
   if (isOwn !== null) return isOwn ? undefined : marked;
   if (holder === null || released || servers.includes(holder)) return undefined;

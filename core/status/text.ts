@@ -199,7 +199,7 @@ function monitorRow(
     state(status, style),
     {
       text: [failing, value].filter((part) => part !== "").join("; ") ||
-        (status === "offline" ? "runs on another server, or has not passed a check yet" : ""),
+        (status === "offline" ? "no check result on this server" : ""),
     },
   ];
 }

@@ -210,7 +210,7 @@ class StopRun {
   #freeze(): string | undefined {
     const { resources } = this.request;
     const unpausable = resources.find((resource) => !isPausable(resource));
-    if (unpausable) return `the resource ${unpausable.name} does not support pausing`;
+    if (unpausable) return `the resource "${unpausable.name}" can't be suspended`;
     for (const resource of [...resources.filter(hasProcesses), ...resources.filter(isLocalAddress)]) {
       const refusal = this.port.fence(resource.name, hasProcesses(resource) ? "freeze" : "remove");
       if (refusal !== undefined) return `${resource.name}: ${refusal}`;
@@ -223,11 +223,11 @@ class StopRun {
   /** Returns why the pause has to end. */
   *#hold(): Phase<string> {
     const unconfirmed = yield* this.#failureOf(this.#beginBy({ do: "confirm-freeze" }, this.#times.confirmUntilMs));
-    if (unconfirmed) return `Baton could not verify that its processes were suspended: ${unconfirmed.message}`;
+    if (unconfirmed) return `Baton could not verify that the processes were suspended: ${unconfirmed.message}`;
     this.port.report({ kind: "paused" });
     const failure = yield* this.#failureOf(this.#begin({ do: "hold" }, Infinity));
     this.#times = timesOf(this.request, this.port.nowMs());
-    return failure?.message ?? "the suspension of its processes ended unexpectedly";
+    return failure?.message ?? "the suspension ended unexpectedly";
   }
 
   *removeAddresses(): Phase {

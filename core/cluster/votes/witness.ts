@@ -530,7 +530,7 @@ export class Witness {
   }
 
   #lost(): Why {
-    return { kind: "witness-lost", message: this.state.reached ? "its last response is too old" : this.state.message };
+    return { kind: "witness-lost", message: this.state.reached ? "it has not responded recently" : this.state.message };
   }
 
   #told(reached: boolean, message: string, failure: Said = { message }): void {

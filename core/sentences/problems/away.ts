@@ -29,7 +29,9 @@ export function votesTodo(votes: MissingVotes): string[] {
     ...unconfirmed.map((server) =>
       `make sure that packets from ${me} reach ${server}, which sends heartbeats but acknowledges none`
     ),
-    ...without.map((server) => `find out why ${server} has no vote: run baton status there`),
+    ...without.map((server) =>
+      `${server} is reachable, but can't vote at the moment; to see why, run baton status there`
+    ),
     ...(tieBreaker === null ? [] : [`restore access to the tie-breaker: ${tieBreaker}`]),
     ...(witness === null ? [] : [`restore access to the witness: ${witness}`]),
     ...fenceable.map(confirmOff),
@@ -129,7 +131,11 @@ export const MAINTENANCE_WORDS: Words<Kinds> = {
     what: `${by} has suspended the monitor ${name}${inBrackets(reason)}`,
     why: `Failures of its target go undetected. ${
       leftMs === null ? "It stays suspended until you resume it." : `It resumes in ${measured(leftMs)}.`
-    }${unheard.length === 0 ? "" : ` It may still run on ${list(unheard)}, where the request has not arrived yet.`}`,
+    }${
+      unheard.length === 0
+        ? ""
+        : ` The monitor may still be active on ${list(unheard)}, which the suspension has not reached yet.`
+    }`,
     todo: [`when the maintenance is done: baton resume ${name}`],
   }),
 };

@@ -3,6 +3,7 @@ import { measured } from "../../base/durations.ts";
 import type { Frozen } from "../../problems/problem.ts";
 import { strayRemedy } from "../service.ts";
 import { asker, clause } from "../why.ts";
+import { WITNESS_STORE } from "../witness.ts";
 import { list, quoted } from "../words.ts";
 import { bringBack, confirmOff, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import { firstStartWords, outageWords } from "./outage.ts";
@@ -40,8 +41,8 @@ export const GROUP_WORDS: Words<Kinds> = {
     if (witnessed !== null) {
       return {
         what: `${votes.me} can't determine whether ${name} is online`,
-        why: `${votes.me} can't reach ${witnessed}, but ${witnessed} has recently written to the witness (a vote ` +
-          `stored in S3, DynamoDB or etcd). If these writes continue, ${witnessed} is still running ${name}, and ` +
+        why: `${votes.me} can't reach ${witnessed}, but ${witnessed} has recently written to ${WITNESS_STORE}. ` +
+          `If these writes continue, ${witnessed} is still running ${name}, and ` +
           `only the network between the two servers is broken. If they stop, ${name} fails over automatically.`,
         todo: [`check whether ${name} is online on ${witnessed}: run baton status there`],
       };
@@ -82,27 +83,28 @@ export const GROUP_WORDS: Words<Kinds> = {
     ],
   }),
   "group-blocked": ({ server, why, away }, { name }) => ({
-    what: `${name} is blocked on ${server}`,
+    what: `${name} is blocked by a failed stop on ${server}`,
     why: `A resource failed to start and then failed to stop there${why ? `: ${clause(why)}` : ""}. ` +
       `Part of it may still be running, so no server may start ${name}.`,
     todo: away ? [bringBack(away, "the other servers"), `if ${server} does not come back, ${confirmOff(server)}`] : [
       `fix the stop script on ${server}, or correct the configuration: baton apply FILE`,
-      `if you are sure that nothing of ${name} runs on ${server}: baton unblock ${name} --yes`,
+      `if you are sure that all resources of ${name} have stopped on ${server}, allow the group to start again: ` +
+      `baton unblock ${name} --yes`,
     ],
   }),
   "no-reserve": ({ carrier, servers }, { name }) => ({
     what: `${name} has no eligible standby`,
-    why: `If ${carrier} fails, no other server can take over ${name}: ${servers.map(unreadyText).join("; ")}.`,
+    why: `If ${carrier} fails, no other server can take over ${name}. ${servers.map(unreadyText).join("; ")}.`,
     todo: servers.map((one) => makeReady(one, name, carrier)),
   }),
   "resource-down": ({ server, failure, optional }, { name, group = "its group" }) => ({
-    what: `${group} is online without its resource ${name}`,
+    what: `${group} is online, but its resource "${name}" is not running`,
     why: `${server} could not start ${name}${failure === null ? "" : ` ${quoted(failure)}`}, or has stopped it.` +
       (optional ? "" : ` Clients of ${group} may not be served.`),
     todo: [`fix the resource (see baton explain ${name} on ${server}), then run: baton start ${group}`],
   }),
   "resource-stray": ({ server, is }, { name, group = "its group" }) => ({
-    what: `${name} is running on ${server}, which is not the active server for ${group}`,
+    what: `the resource "${name}" is running on ${server}, which is not the active server for ${group}`,
     why: "Baton did not start it there, and will not stop it. It may serve clients or write data at the same time " +
       "as the active server.",
     todo: [strayRemedy(name, server, is)],
@@ -130,23 +132,24 @@ function frozenWords(facts: Frozen, group: string): Told {
   const end = leftMs === null
     ? ""
     : over
-    ? ` The freeze should have ended ${measured(-leftMs)} ago.`
-    : ` The freeze should end in ${measured(leftMs)}.`;
-  const asked = `${by} requested the freeze${reason === null ? "" : ` (${reason})`}.${end}`;
+    ? ` The maintenance should have ended ${measured(-leftMs)} ago.`
+    : ` The maintenance should end in ${measured(leftMs)}.`;
+  const asked = `${by} requested maintenance mode${reason === null ? "" : ` (${reason})`}.${end}`;
   const thaw = `when the maintenance is over: baton thaw ${group}`;
   const back = away === null ? [] : [bringBack(away, "the other servers")];
   const off = away === null ? [] : [`if ${away.server} does not come back, ${confirmOff(away.server)}`];
   if (server === null) {
     return {
-      what: `${group} is not frozen yet`,
+      what: `${group} is not in maintenance mode (frozen) yet`,
       why: `${asked} The active server has not responded yet.`,
-      todo: [`wait a moment; to cancel the freeze: baton thaw ${group}`],
+      todo: [`wait a moment; to cancel the request: baton thaw ${group}`],
     };
   }
   if (ending) {
     return {
-      what: `${group} is still frozen on ${server}`,
-      why: `${by} has requested a thaw, but only the agent of ${server} can end the freeze.`,
+      what: `${group} is still in maintenance mode (frozen) on ${server}`,
+      why: `${by} has asked to end maintenance mode. The agent of ${server} must confirm that request, ` +
+        "and no confirmation has arrived yet.",
       todo: away === null
         ? [`wait a moment; if this persists: baton explain ${group} on ${server}`]
         : [...back, ...off],
@@ -154,22 +157,23 @@ function frozenWords(facts: Frozen, group: string): Told {
   }
   if (!confirmed) {
     return {
-      what: `${group} is not frozen yet: do not stop the agent of ${server}`,
-      why: `${asked} A majority has not acknowledged the freeze yet, so ${group} may still fail over.`,
-      todo: [...back, `bring back the other servers; to cancel the freeze: baton thaw ${group}`],
+      what: `${group} is not in maintenance mode (frozen) yet: do not stop the agent of ${server}`,
+      why: `${asked} A majority has not acknowledged the request yet, so ${group} may still fail over.`,
+      todo: [...back, `bring back the other servers; to cancel the request: baton thaw ${group}`],
     };
   }
   if (away !== null) {
     return {
-      what: `${group} is frozen on ${server}, whose agent is unreachable`,
+      what: `${group} is in maintenance mode (frozen) on ${server}, whose agent is unreachable`,
       why: `${asked} Clients are still served if ${server} itself is up. No other server will take over ${group}.`,
       todo: [...back, thaw, ...off],
     };
   }
-  const forgetful = missing.length === 0 ? "" : ` The freeze has not reached ${list(missing)} yet.`;
+  const forgetful = missing.length === 0 ? "" : ` The request has not reached ${list(missing)} yet.`;
   return {
-    what: `${group} is ${over ? "still " : ""}frozen on ${server}`,
-    why: `${asked} Recovery and failover are disabled, and you can safely stop the agent of ${server}.${forgetful}`,
+    what: `${group} is ${over ? "still " : ""}in maintenance mode (frozen) on ${server}`,
+    why: `${asked} In this mode, recovery and failover are disabled, ` +
+      `and ${group} keeps running even if the agent of ${server} is stopped.${forgetful}`,
     todo: over ? [thaw, `to be reminded later: baton freeze ${group} --for 1h`] : [thaw],
   };
 }

@@ -60,7 +60,7 @@ export const MONITOR_WORDS: Words<Kinds> = {
     what: `${group} does not listen on ${address}`,
     why: `The monitor ${name} can connect to port ${port} on the loopback address of ${server}, ` +
       `but clients can't connect to ${address}. ` +
-      "A service can't bind an address that is added after it starts.",
+      `The service may be bound to other addresses only, or may have started before ${address} was added.`,
     todo: [
       `on every server, make the service listen on ${address.includes(":") ? "::" : "0.0.0.0"} ` +
       `(PostgreSQL: listen_addresses = '*'), then restart it on ${server}`,
@@ -87,7 +87,7 @@ export const MONITOR_WORDS: Words<Kinds> = {
     todo: [
       monitor === null
         ? `when ${to} is fixed: baton reset ${name}`
-        : `if it keeps failing: baton explain ${monitor} on ${to}`,
+        : `if the monitor "${monitor}" keeps failing, run on ${to}: baton explain ${monitor}`,
     ],
   }),
   "recovery-loop": ({ times }, { name }) => ({

@@ -77,9 +77,9 @@ export function outageWords(cause: Outage, group: string): Told {
     case "frozen":
       return {
         what,
-        why:
-          `It was frozen on ${cause.server}, and is no longer running there. No server starts it until it is thawed.`,
-        todo: [`baton thaw ${group}`],
+        why: `${group} was put in maintenance mode (frozen) on ${cause.server}, and is no longer running there. ` +
+          "No server will start the group until you end maintenance mode.",
+        todo: [`end maintenance mode: baton thaw ${group}`],
       };
     case "starts-after":
       return {
@@ -155,7 +155,7 @@ function onItsWay(
   if (server !== null && status === "offline-failure") {
     return {
       what: `${group} is down`,
-      why: `${server} could not stop the whole group, so it will not start automatically.`,
+      why: `Part of ${group} failed to stop on ${server}, so Baton will not start the group automatically.`,
       todo: [`find out what is still running: baton explain ${group} on ${server}`],
     };
   }

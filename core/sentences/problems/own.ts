@@ -71,7 +71,7 @@ export const OWN_WORDS: Words<Kinds> = {
         ? "run the Baton version that wrote the history file, or move that file away so that a new one is created"
         : problem.kind === "no-thread"
         ? "check the agent's thread and memory limits; if they are not the cause, reinstall Baton"
-        : "check the disk of the state directory with df: votes are stored there too",
+        : "check with df whether the disk of the state directory is full; the agent saves cluster state there too",
     ],
   }),
   "drop-in-outdated": ({ why }, { name }) => ({
@@ -93,7 +93,7 @@ function editWords(wait: FileWait, server: string): { what: string; todo: string
         };
     case "presented":
       return {
-        what: `the edited cluster.yaml of ${server} is not committed yet`,
+        what: `the edited cluster.yaml of ${server} has not been applied to the cluster yet`,
         todo: [`restart Baton with the same cluster.yaml on all servers, or run on ${server}: baton reload`],
       };
     case "drop-ins-unusable":

@@ -59,7 +59,8 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "witness-untested": ({ servers, obstacle }) => ({
     what: `writes to the witness are not tested on ${list(servers)}`,
-    why: sentence(`A full or read-only store would go unnoticed: ${servers[0]} ${obstacleText(obstacle)}`),
+    why: `${sentence(`${servers[0]} ${obstacleText(obstacle)}`)} If that store (S3, DynamoDB or etcd) became full or ` +
+      "read-only, Baton would not notice until a failover needed the witness's vote.",
     todo: [obstacleRemedy(obstacle, list(servers))],
   }),
   "fence-failed": ({ said }, { name }) => ({
@@ -106,12 +107,12 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "answers-late": ({ me, tookMs, waitsMs }, { name }) => ({
     what: `${name} responds slowly`,
-    why: `It takes ${measured(tookMs)} to acknowledge heartbeats from ${me}. If ${me} fails, ` +
-      `${name} takes over only after ${measured(waitsMs)} without heartbeats.`,
+    why: `${name} takes ${measured(tookMs)} to acknowledge heartbeats from ${me}. Baton extends the heartbeat ` +
+      `timeout to allow for such delays. If ${me} fails, ${name} now waits ${measured(waitsMs)} before it takes over.`,
     todo: [
       `find out what is loading the CPU or the network of ${name}`,
-      `${me} stops its groups if late acknowledgements cost it quorum; if that happens, stop the agent on ` +
-      `${name}, or add a witness (a vote stored in S3, DynamoDB or etcd), so that quorum does not depend on ${name}`,
+      `if the slow responses make ${me} lose quorum, add a witness (a vote stored in S3, DynamoDB or etcd), ` +
+      `or stop the agent on ${name}, so that the tie-breaker (a ping, TCP or HTTP check) supplies the missing vote`,
     ],
   }),
   "path-down": ({ path, address, silentMs }, { name }) => ({
@@ -121,7 +122,7 @@ export const SERVER_WORDS: Words<Kinds> = {
     todo: [`fix that network, or allow UDP on it in both directions: baton explain 41`],
   }),
   "clocks-differ": ({ message }, { name }) => ({
-    what: `the clocks of ${name} and this server differ`,
+    what: `the clock of ${name} is out of sync with the local clock`,
     why: sentence(message[0]!.toUpperCase() + message.slice(1)),
     todo: ["synchronize both servers with NTP: baton explain 40"],
   }),
@@ -159,13 +160,14 @@ export const SERVER_WORDS: Words<Kinds> = {
       servers.length === 0
         ? "start Baton on a server that has that configuration"
         : `start Baton on ${servers.join(" or ")}, which may have that configuration`,
-      "or, if that machine will never return: baton apply FILE --gone SERVER",
+      "or, if the server that has that configuration will never return: baton apply FILE --gone SERVER",
     ],
   }),
   "not-seen-down": ({ blocks }, { name }) => ({
     what: `${name} may still be running somewhere under a previous configuration`,
     why: blocks
-      ? `Other groups may now contain resources of ${name}, and can't start until ${name} is known to have stopped.`
+      ? `The new configuration seems to reassign resources of ${name} to other groups. ` +
+        `Those groups can't start until ${name} is known to have stopped.`
       : `Until ${name} is known to have stopped under that configuration, you can't add or remove servers.`,
     todo: [
       "make sure that a majority of the servers run the latest configuration, " +
@@ -182,9 +184,8 @@ export const SERVER_WORDS: Words<Kinds> = {
     why: "It can't vote until the old machine is confirmed to be gone, " +
       "because the old machine may only be cut off and still running a group.",
     todo: [
-      `when the old machine is permanently off: baton confirm-stopped ${name} --yes${
-        asks ? "" : ", on another server"
-      }`,
+      `when the old machine is permanently off${asks ? "" : `, run on any server except ${name}`}: ` +
+      `baton confirm-stopped ${name} --yes`,
     ],
   }),
   "no-power": (_, { name }) => ({
