@@ -26,10 +26,9 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
       "Check that the other server and its agent are running, and that UDP port 7710 is allowed in both directions.",
   },
   "peer-late": {
-    meaning: "Another server is reachable, but acknowledges heartbeats too slowly for its vote to count towards " +
-      "quorum: its CPU is overloaded, or the network is slow. The active server keeps quorum through a tie-breaker " +
-      "(a ping, TCP or HTTP check) that counts as one vote. Both servers could pass that check at once, so to " +
-      "prevent split brain the slow server now waits longer before it takes over.",
+    meaning: "Another server is reachable, but answers heartbeats too slowly to count towards quorum. Its CPU is " +
+      "overloaded, or the network is slow. The active server keeps quorum with the vote of a tie-breaker (a ping, " +
+      "TCP or HTTP check). To prevent split brain, a failover to the slow server now takes longer.",
     todo: "Find out what is loading the slow server's CPU or network. A slow server delays failover only if quorum " +
       "relies on a ping, TCP or HTTP check (a tie-breaker). To avoid the delay, use a witness (a vote stored in S3, " +
       "DynamoDB or etcd) instead.",
@@ -41,8 +40,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "`baton status` shows the cause. If the server is off, run `baton confirm-stopped SERVER --yes`.",
   },
   "peer-left": {
-    meaning: "Another server has left the cluster gracefully. If the remaining servers would have lost quorum " +
-      "without it, it has handed its vote over to one of them, which casts that vote in addition to its own.",
+    meaning: "Another server has left the cluster gracefully. If its vote was needed for quorum, the departing " +
+      "server gave a proxy vote to a remaining server.",
   },
   "peer-died": {
     meaning: "The agent on another server has died. That server's dead man's switch (a helper process that outlives " +
@@ -76,7 +75,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "tie-breaker-lost": {
     meaning: "The tie-breaker (a ping, TCP or HTTP check that counts as one quorum vote) is unreachable, so its vote " +
       "will be missing if a server fails.",
-    todo: "Fix the tie-breaker or the connection to it now, before a server fails.",
+    todo: "Find out why the ping, TCP or HTTP check under `quorum` in cluster.yaml can't reach its target. Fix this " +
+      "now, because a failover may need that check's vote for quorum.",
   },
   "witness-reached": { meaning: "The witness is reachable." },
   "witness-lost": {
@@ -84,13 +84,15 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "Restore the connection to the witness store now, before a server fails.",
   },
   "disk-slow": {
-    meaning: "This server's disk is slow: storing a vote takes more than a quarter of the lease duration " +
-      "(`timing.lease`). The server's groups stay online, but it responds slowly to vote requests, so Baton prefers " +
-      "other servers for a failover.",
+    meaning: "This server's disk is slow: saving the cluster state takes more than a quarter of the lease duration " +
+      "(`timing.lease`). The server's groups stay online, but it responds slowly to vote requests, so Baton " +
+      "prefers other servers for a failover.",
     todo: "Find out what is loading the disk (run `iostat -x 1`; on EC2, check the volume's burst balance), or set " +
       "`state` in cluster.yaml to a directory on another disk.",
   },
-  "disk-well": { meaning: "This server's disk is no longer slow: votes are written in time again." },
+  "disk-well": {
+    meaning: "This server's disk is no longer slow: the agent can save its cluster state at normal speed again.",
+  },
   "fencing": { meaning: "Another server is unreachable, and this server is fencing it (powering it off)." },
   "fence-confirmed": {
     meaning: "Another server is confirmed to be off.",
@@ -108,8 +110,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "Fix the fencing setup now, because a failover may have to wait for fencing to succeed.",
   },
   "state-folder": {
-    meaning: "The state directory, which holds this server's votes, is missing, full or not writable. This event is " +
-      "also logged when the directory is usable again.",
+    meaning: "The directory in which the agent saves its cluster state is missing, full or not writable. This event " +
+      "is also logged when the directory is usable again.",
     todo: "Move the groups to another server. Then find the cause with `df` and `ls -ld`, free some space or restore " +
       "the directory, and restart the agent.",
   },
@@ -315,16 +317,16 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "failback": { meaning: "The group is failing back to a preferred server." },
   "leaving": { meaning: "This server's agent is shutting down gracefully." },
   "vote-given": {
-    meaning: "A server that is shutting down has handed its quorum vote over to a remaining server. That server " +
-      "casts the vote in addition to its own, so that the shutdown does not cost the cluster its quorum.",
+    meaning: "A server that is shutting down has given a proxy vote to a remaining server. The remaining server now " +
+      "votes for both, so that the cluster keeps quorum.",
   },
   "vote-held": {
-    meaning: "Another server has shut down gracefully and handed its quorum vote over to the local server. The local " +
-      "server casts that vote in addition to its own, so that the shutdown does not cost the cluster its quorum.",
+    meaning: "Another server has shut down gracefully and has given the local server a proxy vote. The local server " +
+      "now votes for both, so that the cluster keeps quorum.",
   },
   "vote-returned": {
-    meaning: "A server has rejoined the cluster and casts its own quorum vote again. While it was shut down, another " +
-      "server cast that vote on its behalf, so that the cluster kept quorum.",
+    meaning: "A server has rejoined the cluster and votes for itself again. This ends the proxy vote that it gave " +
+      "to another server at shutdown to preserve quorum.",
   },
   "broken": {
     meaning: "The agent has hit an internal error, caused by a bug in Baton or by a problem with the machine. The " +

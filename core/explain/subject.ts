@@ -82,8 +82,9 @@ function explainServer(view: AgentView, server: ServerView): Explanation {
         : []),
       ...(votes.length > 1
         ? [
-          `${name} holds ${votes.length} quorum votes (those of ${votes.join(", ")}), because a server that shuts ` +
-          "down gracefully hands its vote over so that the remaining servers keep quorum.",
+          `${name} has ${votes.length} quorum votes, because it holds a proxy vote for ` +
+          `${votes.filter((vote) => vote !== name).join(" and for ")}. A server gives a proxy vote when it shuts ` +
+          "down gracefully, so that the cluster keeps quorum.",
         ]
         : []),
       ...(carries.length > 0 ? [`${name} is the active server for ${carries.join(", ")}.`] : []),
@@ -97,7 +98,10 @@ function explainServer(view: AgentView, server: ServerView): Explanation {
       ...problemTodo(view, ({ subject }) => subject.kind === "server" && subject.name === name),
       ...todoOf(failures, []),
       ...(unclear
-        ? [`if you are sure that ${name} is off despite the packets from it: baton confirm-stopped ${name} --yes`]
+        ? [
+          `unreadable packets arrive from the address of ${name}, but another machine may be sending them. If you ` +
+          `have verified that ${name} is off, run: baton confirm-stopped ${name} --yes`,
+        ]
         : []),
     ],
   };

@@ -169,7 +169,8 @@ votes must record the freeze first.`,
   "thaw": operation({
     id: "thawGroup",
     summary: "end a freeze and re-enable recovery and failover",
-    description: "The agent must be running on the server on which the group is frozen.",
+    description: "Takes the group out of maintenance mode (a freeze). The agent must be running on the server that " +
+      "ran the group when maintenance mode began.",
     fields: { group },
     dryRun: true,
     request: ({ group }, by) => ({ op: "thaw", group, by }),
@@ -231,13 +232,15 @@ start, stop or move the group.`,
     summary: "discard the writes that exist only on one server's replica",
     description: "Use this when a group with mirrored data can't start because the server given in `server` might " +
       "have newer data. Any writes that exist only on that server are lost. Send the request to the server whose " +
-      "data you want to keep, which may then start the group once from its own replica.",
+      "data you want to keep. The receiving server may then start the group from its own replica. This permission " +
+      "is valid for one start only.",
     fields: { group, server: server("the server whose writes are discarded") },
     dryRun: false,
     request: ({ group, server }, by) => ({ op: "discard", group, server, by }),
     journal: {
       "operator-discards": ({ group, by, peer, me }) =>
-        `${by} discards any writes to ${group} that exist only on ${peer}, so that ${me} can run the group.`,
+        `${by} has allowed ${me} to run group ${group} from its own replica. Any mirrored data that exists only on ` +
+        `${peer} will be discarded.`,
     },
   }),
 
@@ -441,7 +444,7 @@ Baton waits for this confirmation in these cases (see \`baton status\`):
 
   "unblock": operation({
     id: "unblockGroup",
-    summary: "confirm that a blocked group has completely stopped",
+    summary: "declare a group stopped, after Baton failed to stop it",
     description: "Verify first that no part of the group is running on the server where it is blocked. Anything " +
       "that is still running may become active on two servers at once.",
     fields: { group },
@@ -466,7 +469,7 @@ command. The group then starts again, unless you have stopped it.`,
     },
     journal: {
       "operator-unblocks": ({ group, by }) =>
-        `${by} confirms that nothing of ${group} is still running on this server.`,
+        `${by} has declared that group ${group} is completely stopped on this server.`,
     },
   }),
 

@@ -50,7 +50,7 @@ export const NO_AGENT: CodeEntry = {
     {
       what: "The agent listens on a different address, because it was started with --status or with another " +
         "configuration file.",
-      check: "the first line of the agent's log shows the address",
+      check: 'look for "status at" in the agent\'s log; that line shows the address on which the agent listens',
       remedy: "specify the agent's configuration file with -c, or its address with --url",
     },
     {

@@ -106,8 +106,9 @@ export const FILE_TIMES: CodeEntry = {
         "other values",
     },
     {
-      what: "The interval or timeout of a tie-breaker, a witness or the watchdog is too long compared with the lease " +
-        "(how long a server may keep running a group without renewed votes).",
+      what: "The interval or timeout of a quorum check (ping, TCP, HTTP, S3, DynamoDB or etcd) or of the watchdog " +
+        "is too long for the lease. The lease is how long a server may keep running a group after it last " +
+        "confirmed that it has quorum.",
       check: "the error message shows both durations, and a value that would be valid",
       remedy: "shorten the interval or timeout that the error message names, or increase the failure detection time " +
         "(`timing.detection`)",

@@ -47,7 +47,8 @@ export const WAY_OUT: CodeEntry = {
     {
       what: "The route to the NAT is in the blackhole state.",
       check: "look at the 0.0.0.0/0 route in the route table of this server's subnet",
-      remedy: "start the NAT, or point the route at a running NAT",
+      remedy: "restore this server's route to the AWS API: start the NAT instance that the subnet's default route " +
+        "(0.0.0.0/0) points to, or point that route at a working NAT instance or gateway",
     },
   ],
   commands: ["baton check"],

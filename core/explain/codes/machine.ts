@@ -71,9 +71,9 @@ export const PROGRAM: CodeEntry = {
 export const INTERNAL: CodeEntry = {
   code: 99,
   title: "something that Baton needs on this machine is missing or broken",
-  meaning: "A system program, file, privilege or device that Baton needs is missing or broken. In the EXPRESSCLUSTER " +
-    "guide, this code means that Python or the AWS CLI is missing. Baton needs neither; it needs `ip` (iproute2), " +
-    "`ping` and, for the `service` type, `systemctl`.",
+  meaning: "A system program, file, privilege or device that Baton needs is missing or broken. Baton needs `ip` " +
+    "(iproute2), `ping` and, for resources of type `service`, `systemctl`. Unlike NEC EXPRESSCLUSTER, Baton does " +
+    "not need Python or the AWS CLI.",
   from: ["every"],
   causes: [
     MISSING,
@@ -122,7 +122,8 @@ export const INTERNAL: CodeEntry = {
     {
       what: "The agent runs with --no-power, so it does not shut down, reboot or fence any machine.",
       symptoms: ["no-power"],
-      check: "`baton status` shows whether the agent runs with --no-power",
+      check: "`baton status` shows whether shutdowns, reboots and fencing are disabled by the agent's --no-power " +
+        "option",
       remedy: "restart the agent without --no-power when you have finished evaluating Baton",
     },
     {

@@ -42,9 +42,9 @@ export const UNCLEAR: CodeEntry = {
       what: "Another machine is spoofing packets with the address of a server that is down.",
       check: "if the server is powered off but `tcpdump -ni any udp port 7710` still shows packets from its address, " +
         "another machine is sending them",
-      remedy: "block the spoofed packets: in the security group, open the interconnect port only to the cluster's " +
-        "servers. Then confirm that the server whose address was spoofed is powered off: `baton confirm-stopped " +
-        "SERVER --yes`",
+      remedy: "spoofed packets can make a server that is down look alive. To block them, open the interconnect port " +
+        "in the security group only to the cluster's servers. Then check that the real server is down, and report " +
+        "that to Baton with `baton confirm-stopped SERVER --yes`",
     },
   ],
   commands: ["baton status", "baton check --all", "baton explain SERVER", "baton confirm-stopped SERVER --yes"],

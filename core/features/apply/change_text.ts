@@ -30,13 +30,14 @@ export function describeChange(before: ClusterConfig, after: ClusterConfig): str
     ...named("Added servers (copy cluster.yaml and the cluster key to them, then start their agents)", change.added),
     ...named("Removed servers (their groups move away and their agents exit)", change.gone),
     ...named(
-      "Replaced servers (the new machine gets its vote once the old one is confirmed to be off)",
+      "Replaced servers (a replacement counts towards quorum only after the old machine is confirmed to be off)",
       change.replaced,
     ),
     ...(change.givers.length > 0
       ? [
-        `The change might move a resource from group ${change.givers.join(", ")} ` +
-        `to group ${change.heirs.join(", ")}, so the old group must stop before the new one can start.`,
+        `The change removes a resource from group ${change.givers.join(", ")} and adds one to group ` +
+        `${change.heirs.join(", ")}. The two might be the same resource, so ${change.givers.join(", ")} must ` +
+        `stop before ${change.heirs.join(", ")} can start.`,
       ]
       : []),
     ...(change.timing ? ["The new timing settings take effect while the groups keep running."] : []),

@@ -289,9 +289,8 @@ function printRehearsal(options: Options, { stops, raisesVersion }: ApplyOutcome
   printStep(
     options,
     `The change can be applied now. ${
-      named === ""
-        ? "No group stops."
-        : `It moves or restarts these groups once (or stops them, if it removes them): ${named}.`
+      named === "" ? "No group stops." : `These groups will stop: ${named}. ` +
+        "Each starts again, on the same or another server, unless the change removes it."
     }`,
   );
   if (raisesVersion) printStep(options, raiseText(raisesVersion));

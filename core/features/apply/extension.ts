@@ -36,7 +36,7 @@ export async function extend(host: ExtensionHost): Promise<Extension> {
       const peers = [parts.config, next].flatMap((one) => [...interconnectOf(one, server).peers]);
       host.interconnect()?.setPeers(new Map(peers));
     },
-    retire: (by) => host.leave(`baton apply (${by}), which removed ${server} from the configuration,`, "retired"),
+    retire: (by) => host.leave(`a configuration change that removes ${server} (baton apply by ${by})`, "retired"),
     view: () => engine.view(),
     record: host.journal.record,
     ask: host.ask,

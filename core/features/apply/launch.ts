@@ -139,7 +139,10 @@ class Starts<Result> {
       return await this.#attempt(startup, { ...more, source: { text } });
     } catch (thrown) {
       if (this.isOver || !(thrown instanceof ConfigError) || Object.keys(dropIns).length === 0) throw thrown;
-      printToStderr(`error: ${thrown.message}\nStarting with the last applied versions of the plugin files instead.`);
+      printToStderr(
+        `error: ${thrown.message}\nA changed or missing plugin file may have caused this error. ` +
+          "The agent is retrying with its saved copies of the last applied plugin files.",
+      );
     }
     const { path, dropInsDir: dir } = this.store;
     await this.store.unpack(dropIns);

@@ -171,7 +171,7 @@ export class Applying {
   }
 
   get view(): FileView {
-    const waits = this.#waits && { ...this.#waits, text: fileWaitText(this.#waits) };
+    const waits = this.#waits && { ...this.#waits, text: fileWaitText(this.#waits, this.host.server) };
     return { ...this.news, by: this.versions.applied.by, waits, others: this.board.all() };
   }
 
@@ -272,7 +272,7 @@ export class Applying {
     if (applied.generation <= versions.applied.generation) {
       if (isSame(versions.version.applied)) return;
       throw new Error(
-        `this change is outdated: ${this.host.server} already has configuration generation ` +
+        `${this.host.server} skipped this change, because it already has configuration generation ` +
           `${versions.applied.generation}`,
       );
     }
@@ -346,7 +346,12 @@ export class Applying {
     const { groups, leaving } = this.host.view();
     if (leaving) throw new Error(`the agent on ${this.host.server} is stopping`);
     const group = groups.find(({ frozen }) => frozen?.server === this.host.server)?.name;
-    if (group !== undefined) throw new Error(`${group} is frozen on ${this.host.server}: run baton thaw ${group}`);
+    if (group !== undefined) {
+      throw new Error(
+        `group ${group} is in maintenance mode (frozen) on ${this.host.server}; to end maintenance mode, ` +
+          `run baton thaw ${group}`,
+      );
+    }
   }
 
   /** Commits a prepared file that counts, because its coordinator may be gone. */

@@ -61,8 +61,8 @@ const apply = route({
     ),
     ifChangedSince: z.optional(
       z.int().check(z.describe(
-        "the configuration generation on which your edit is based. If set, the request is refused if the cluster " +
-          "is at another generation, and does nothing if all servers already have the submitted configuration",
+        "the configuration generation on which your edit is based. If the cluster is at a different generation, the " +
+          "request is refused. Otherwise, the configuration is applied, unless all servers already have it",
       )),
     ),
   },

@@ -40,7 +40,8 @@ export function rowsInParameters(layout: Layout, tables: number): Section {
   return { comment: ROWS_COMMENT, entries: Object.assign({}, ...entries) };
 }
 
-const NAT_COMMENT = "NAT instances at the ping targets in cluster.yaml, through which the servers reach the EC2 API";
+const NAT_COMMENT = `NAT instances, through which the servers reach the EC2 API.
+The IP addresses of these instances are the ping targets in cluster.yaml.`;
 const ROWS_COMMENT =
   `The route for each virtual IP points to the first server until Baton starts. From then on Baton manages it, so
 never change these routes through CloudFormation while the cluster is running.`;

@@ -76,8 +76,8 @@ export const ENDPOINT_CONDITION: Section["entries"] = {
 };
 
 const BUCKET_COMMENT =
-  `The witness: a bucket with one small object per group. It is retained when the stack is deleted, because without
-its witness the cluster would lose quorum at the next server failure.`;
+  `This S3 bucket is the cluster's witness: it counts as one quorum vote, and records which server may run each group.
+The bucket is retained when the stack is deleted. Without it, the next server failure would cause a loss of quorum.`;
 
 /** Returns the bucket of the witness: private, only accessible by TLS, and kept when the stack is deleted. */
 export function bucketSection(bucket: string): Section {

@@ -14,8 +14,8 @@ const BEGUN = z.object({
   isolationMs: z.nullable(ms("how long the active server is isolated; null if it is not")),
   shortened: z.boolean().check(
     z.describe(
-      "true: the request's `maxMs` is so short that the drill might end the network isolation of the active " +
-        "server before the failover is complete",
+      "An isolation drill disconnects the active server to force a failover. True if the request's time limit " +
+        "(`maxMs`) shortens the disconnection, so the server might reconnect before the failover is complete.",
     ),
   ),
 }).check(z.meta({ id: "Drill", description: "The drill has started or, in a dry run, could start." }));

@@ -71,7 +71,8 @@ export const why = route({
       z.string().check(
         z.regex(/^\d{1,15}$/),
         z.describe(
-          "a time in milliseconds since 1970; selects the start, move or outage at that time, or the latest before it",
+          "a time in milliseconds since 1970. The response describes the group's start, move or outage that was in " +
+            "progress at that time. If there was none, it describes the most recent one before that time",
         ),
       ),
     ),

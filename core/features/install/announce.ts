@@ -19,8 +19,9 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
     const restart =
       `When all servers have joined, Baton stops group ${name} on every server, and then starts it on one.`;
     if (services.length > 0) {
-      return `${running} Baton must restart ${list(services)} to take control, because the service belongs to group ` +
-        `${name}, whose other resources (such as storage or scripts) must be started by Baton. ${restart}`;
+      return `${running} Baton will restart ${list(services)} along with the rest of group ${name}. Baton can't ` +
+        "take over this group while it runs, because the group also has resources such as storage or scripts. " +
+        restart;
     }
     const isUnseen = resources.some(({ address, plugin }) => !address && plugin.check === undefined);
     return isUnseen

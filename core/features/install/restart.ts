@@ -119,7 +119,8 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
     );
     const thaw = left.length === 0
       ? ""
-      : ` Maintenance mode (no failover) may still be on for ${list(left)}; to turn it off, run baton thaw.`;
+      : ` Before you do, run baton thaw: baton restart may have left ${list(left)} in maintenance mode (frozen), ` +
+        "which prevents a move to another server.";
     throw failure(
       thrown,
       "Nothing was restarted. To restart the agent anyway and let its groups move to another server, stop and " +

@@ -124,7 +124,12 @@ class Announced extends Error {}
 /** Says what will be done. Throws a {@linkcode UsageError} with these words without `--yes`. */
 function announce(will: string, options: Options): void {
   if (options.boolean("dry-run")) throw new Announced(will);
-  if (!options.boolean("yes")) throw new UsageError(`${will} To proceed, repeat the command with --yes`);
+  if (!options.boolean("yes")) {
+    throw new UsageError(
+      "nothing was done, because confirmation is required. Review the following, and then repeat the command " +
+        `with --yes. ${will}`,
+    );
+  }
   printToStderr(folded(will));
 }
 

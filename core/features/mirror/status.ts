@@ -108,6 +108,7 @@ export function sideText({ server, changedKiB, alone }: Side): string {
     ? `${server} did not report how much data it has changed.`
     : `${server} has changed ${changedKiB} KiB since the replicas were last in sync.`;
   return alone === null
-    ? `${changed} Baton has no record of when, or whether, ${server} began to write without replication.`
-    : `${changed} It began to write without replication at ${localTime(alone.sinceMs)} (epoch ${alone.epoch}).`;
+    ? `${changed} It is not known whether ${server} ran the group while replication was down.`
+    : `${changed} It began to write without replication at ${localTime(alone.sinceMs)} ` +
+      `(the group's ownership epoch was ${alone.epoch}).`;
 }

@@ -70,7 +70,7 @@ async function sendTest(receiver: ReceiverConfig, { cluster, aws }: ClusterConfi
     kind: "test",
     severity: "notice",
     subject: { kind: "cluster", name: cluster },
-    what: `this is a test of the receiver ${about}`,
+    what: `this is a test notification for the receiver "${about}"`,
     why: "An operator ran baton notify test. Nothing is wrong.",
     todo: [],
     since,

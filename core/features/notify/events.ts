@@ -115,7 +115,7 @@ function finalAction({ action, server, text, time }: JournalLine & { kind: "fina
     severity: "critical",
     subject: { kind: "server", name: server },
     what: `${server} ${end.does} as the last recovery step after a failure`,
-    why: `${text} Its groups are down unless another server takes them over.`,
+    why: `${text} The groups that ran on ${server} are down unless another server takes them over.`,
     todo: [
       "check where the groups are: run baton status on another server",
       `fix the cause on ${server}, and ${end.back}`,

@@ -48,7 +48,9 @@ export async function tryOut(bench: PluginBench, options: Record<string, unknown
         const record = await plugin.read(bench.context(options, signal), "baton-plugin-test");
         return {
           status: "normal",
-          message: record === null ? "the witness is readable; it has no test record" : `version ${record.version}`,
+          message: record === null
+            ? "the witness store is readable (the key that was read does not exist, which is normal)"
+            : `version ${record.version}`,
         };
       });
     case "fence":

@@ -91,9 +91,9 @@ function silenceFinding(news: PeerNews, server: string, why: string): Finding {
 function unclearFindings(news: PeerNews, server: string): Finding[] {
   const why = news.unclear.get(server);
   if (why === undefined) return [];
-  const remedy = `until this is fixed, the quorum vote of ${server} does not count. If quorum relies on a ` +
-    `tie-breaker (a ping, TCP or HTTP check), ${server} may still have quorum too, so no other server takes over ` +
-    "its groups";
+  const remedy = `fix this soon: ${server} does not count towards quorum while its packets can't be used. If quorum ` +
+    `relies on a tie-breaker (a ping, TCP or HTTP check), the groups on ${server} also can't fail over, because ` +
+    "they might still be running there";
   return [broken(server, FAULT_CODES.unclear, `packets arrive from ${server} but can't be used: ${why}`, remedy)];
 }
 

@@ -236,8 +236,8 @@ export async function recordFindings(
       FAULT_CODES.requestFailed,
       `this Baton version can't read the witness record ${key} (${read.problem}), so no server would get the ` +
         `witness's vote to run ${group}`,
-      "use the version of Baton that wrote the record; if another program wrote it, stop all agents and delete " +
-        "the record",
+      "Baton stores each group's owner as a record in S3, DynamoDB or etcd. If another version of Baton wrote this " +
+        "record, use that version. If another program wrote it, stop all agents and delete the record",
     )];
   }
   const isOwn = read.mark === undefined ? null : isOwnMark?.(read.mark);

@@ -64,7 +64,8 @@ function historyFindings(stateDir: string, version: string): Finding[] {
   try {
     const strange = strangeVersionIn(stateDir);
     if (strange === undefined) return [];
-    const remedy = "this version of Baton would record no history until you move the file elsewhere";
+    const remedy = "rename or move this history file, so that this version of Baton can create a new one. Until " +
+      "then, this version can't record any history";
     return [doubtful(subject, FAULT_CODES.stateFolder, strange, remedy)];
   } catch (thrown) {
     return unread(subject, thrown, version);

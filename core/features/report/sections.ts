@@ -124,7 +124,7 @@ function foreignText(status: Status): string {
   try {
     return statusText(status);
   } catch {
-    return `That server runs Baton ${status.version}, whose status has a different format. See the JSON below.`;
+    return `${status.server} runs Baton ${status.version}, which uses a different status format. See the JSON below.`;
   }
 }
 

@@ -36,7 +36,7 @@ export function awsTrials(): { trials: Record<string, Trial>; close(): void } {
   /** A role may be meant for other types, so a denial is a result and no failure. */
   const dryRuns: Trial = async ({ signal }) => {
     const [own] = await readInterfaces(imds, signal);
-    if (own === undefined) throw new Error("this machine has no EC2 network interface");
+    if (own === undefined) throw new Error("the test failed, because this machine has no EC2 network interface");
     const tables = await ec2.tables(own.vpcId, { signal });
     const answers = await Promise.all(tables.map(async ({ id: tableId, routes }) => {
       const destination = routes.find((route) => route.destination.endsWith("/32"))?.destination;

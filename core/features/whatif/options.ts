@@ -108,7 +108,8 @@ function faultsOf(option: string, value: string, config: ClusterConfig): Fault[]
     case "third-vote":
       if (config.quorum.length === 0 && !config.witness) {
         throw new UsageError(
-          "--third-vote: cluster.yaml has no quorum section, so there is no external quorum voter to lose",
+          "--third-vote simulates an unreachable quorum witness or tie-breaker, but cluster.yaml defines neither " +
+            "(it has no quorum section)",
         );
       }
       return [value === "all" ? { kind: "tie-breaker" } : { kind: "tie-breaker", servers: [server(value)] }];
@@ -172,7 +173,9 @@ function monitorOf(value: string, config: ClusterConfig, server: (name: string) 
   const on = server(where.slice(at + 1));
   const runsOn = config.monitors.find(({ name }) => name === monitor)?.servers;
   if (runsOn && !runsOn.includes(on)) {
-    throw new UsageError(`--monitor ${value}: ${monitor} does not run on ${on}, only on ${runsOn.join(", ")}`);
+    throw new UsageError(
+      `--monitor ${value}: the monitor "${monitor}" does not run on ${on}, only on ${runsOn.join(", ")}`,
+    );
   }
   return { kind: "monitor", monitor, server: on, status };
 }

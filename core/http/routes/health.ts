@@ -69,7 +69,9 @@ const ACTIVE_BODY = z.object({
   active: z.boolean(),
   group: z.optional(text("the name of the group")),
   server: z.optional(text("the responding server")),
-  carrier: z.optional(z.nullable(text("the server on which the group is running, starting or stopping"))),
+  carrier: z.optional(z.nullable(text(
+    "the group's active server (the server on which the group is running, starting or stopping)",
+  ))),
 }).check(z.meta({ id: "Active", description: "Callers without read access receive only the `active` field." }));
 
 const active = route({

@@ -45,7 +45,8 @@ const summary = route({
   path: "/api/v1/summary",
   right: "view",
   summary: "a summary of the cluster's health, groups and problems",
-  description: "`/api/v1/problems` adds the cause and the next steps for each problem.",
+  description: "Returns a short overview of the cluster's health, groups and problems. For the cause of each " +
+    "problem and the steps to fix it, use `/api/v1/problems`.",
   answers: { 200: json("The summary.", shape<Brief>("Summary")) },
   async handle({ agent, version }) {
     const { briefOf } = await import("../../status/brief.ts");
@@ -112,7 +113,7 @@ const problems = route({
   path: "/api/v1/problems",
   right: "view",
   summary: "all current problems, with their causes and next steps",
-  description: "The most urgent problem comes first. Commands, health checks and metrics read the same list.",
+  description: "Returns the cluster's current problems, the most urgent first.",
   answers: {
     200: json(
       "The list of problems.",

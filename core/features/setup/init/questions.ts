@@ -60,8 +60,8 @@ export async function askPlan(prompter: Prompter, survey: Survey, show: (text: s
     : { allocation: await askAllocation(prompter, survey, show) };
   const finalAction = quorum.type !== "ping" ? "none" : await prompter.ask({
     option: "final-action",
-    text: "Action when a server loses connectivity beyond its subnet: none, stop-service (stop the Baton " +
-      "agent), shutdown, reboot",
+    text: "Action when a server can't ping any of the configured addresses outside its subnet: none, stop-service " +
+      "(stop the Baton agent), shutdown, reboot",
     suggestion: "shutdown",
     problem: (answer) =>
       ["none", "stop-service", "shutdown", "reboot"].includes(answer)

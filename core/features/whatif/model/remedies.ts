@@ -21,13 +21,16 @@ export function withSpec(question: Question, change: Partial<ClusterSpec>): Ques
 
 /** Replaces a further vote by a sound one. */
 export function witness(question: Question): Remedy {
-  return { label: "with a witness", question: withSpec(question, { tieBreaker: false, witness: true }) };
+  return {
+    label: "with a witness (a vote stored in S3, DynamoDB or etcd)",
+    question: withSpec(question, { tieBreaker: false, witness: true }),
+  };
 }
 
 /** Adds a weak vote. */
 export function tieBreaker(question: Question): Remedy {
   return {
-    label: "with a ping, TCP or HTTP check as a tie-breaker (risk: both sides of a partition might pass it)",
+    label: "with a tie-breaker (a ping, TCP or HTTP check, which both sides of a partition might pass)",
     question: withSpec(question, { tieBreaker: true }),
   };
 }
@@ -42,7 +45,9 @@ export function anotherServer(question: Question): Remedy {
   const groups = spec.groups.map((group, index) => group.mirrored ? group : grown.groups[index]!);
   const more = spec.servers.length === 2 ? "with a third server" : "with one more server";
   return {
-    label: spec.tieBreaker || spec.witness ? `${more} instead of the external quorum voter` : more,
+    label: spec.tieBreaker || spec.witness
+      ? `${more} instead of the quorum ${spec.witness ? "witness" : "tie-breaker"}`
+      : more,
     question: { ...question, spec: { ...grown, groups, tieBreaker: false, witness: false } },
   };
 }

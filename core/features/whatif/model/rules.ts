@@ -76,8 +76,10 @@ const noMajority: Rule = (question, _outcome, group) => {
   return {
     ...QUORUM,
     text: alone
-      ? `with ${spec.servers.length} servers and no external quorum voter, half of them are not enough for quorum`
-      : "the external quorum voter was unavailable when its vote was needed",
+      ? `only the ${spec.servers.length} servers vote, so quorum is lost when half of them are unreachable`
+      : `the ${
+        spec.witness ? "witness (a vote stored in S3, DynamoDB or etcd)" : "tie-breaker (a ping, TCP or HTTP check)"
+      } was unreachable when its vote was needed for quorum`,
     remedies: [
       ...(spec.witness ? [] : [remedies.witness(question)]),
       ...(alone ? [remedies.tieBreaker(question)] : []),
@@ -200,7 +202,7 @@ const unwell: Rule = (question, _outcome, group) => {
   if (!group.down || monitor === undefined || !healthy) return undefined;
   return {
     ...keyOf(group, "healthy"),
-    text: `the monitor ${monitor} is failing on every remaining server`,
+    text: `the monitor "${monitor}" is failing on every remaining server`,
     remedies: [
       remedies.group(question, group.group, "with `otherwise: any`", { healthy: { ...healthy, otherwise: "any" } }),
     ],
