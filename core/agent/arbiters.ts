@@ -58,7 +58,7 @@ export class Arbiters {
         answer(startedMs, reached, message) {
           // An answer to a question from that time would not have come.
           const cut = isolation.since(startedMs);
-          const said = cut ? "a failover drill has cut this server off from the cluster" : message;
+          const said = cut ? "a failover drill has cut the local server off from the cluster" : message;
           handle({ type: "tie-breaker", startedMs, reached: reached && !cut, message: said });
         },
         record,

@@ -110,7 +110,7 @@ export function exposedAs(
   if (uid !== 0 && uid !== self.uid) {
     const owner = self.uid === 0 ? "root" : String(self.uid);
     const remedy = path === accountRow(uid)?.[5] || /^\/home\/[^/]+$/.test(path)
-      ? "move the file out of that home directory, for example to /etc/baton; " +
+      ? "move Baton's files (configuration, key, plugins) out of that home directory, for example to /etc/baton; " +
         "`baton install --now` does that for cluster.yaml"
       : `run \`chown ${isSymlink ? "-h " : ""}${owner} ${path}\``;
     return { message: `${shown}: ${MEANS}`, remedy };

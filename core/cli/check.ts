@@ -159,7 +159,8 @@ function describeVote({ quorum, tieBreaker, witness, fence }: ClusterConfig): st
   return [
     ...together,
     fence !== undefined
-      ? "Both sides of a partition can get the tie-breaker's vote, so every failover waits for fencing."
+      ? "Every failover waits for fencing, by design. The tie-breaker (a ping, TCP or HTTP check) can't prevent " +
+        "split brain, because both sides of a partition may reach it."
       : "The tie-breaker does not prevent split brain: if both sides of a partition can reach it, both may run a " +
         "group until they reconnect.",
   ];
@@ -172,6 +173,7 @@ function describeFence(config: ClusterConfig): string[] {
   return [
     waitsForFence(config)
       ? `Fence ${fence.type}: a standby takes over only after the fence confirms that the unreachable server is off.`
-      : `Fence ${fence.type}: quorum alone makes a failover safe, so a standby does not wait for the fence.`,
+      : `Fence ${fence.type}: in this cluster, a standby takes over without waiting for the fence, because only ` +
+        "one side of a partition can have quorum.",
   ];
 }

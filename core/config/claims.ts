@@ -129,8 +129,9 @@ function textOf(
 function twice({ claim, shown, server, resource }: Claimed, owner: Claimed): string {
   const where = resource.group === owner.resource.group ? "the same group" : `the group ${owner.resource.group}`;
   const scope = claim.within === "cluster" ? "" : ` on ${server}`;
-  return `the ${claim.what} ${shown}${scope} already belongs to ${owner.resource.name} of ${where} (line ` +
-    `${owner.place.line}); two resources can't share it: use a different value for each, or remove one resource`;
+  return `the ${claim.what} ${shown}${scope} already belongs to the resource "${owner.resource.name}" in ` +
+    `${where} (line ${owner.place.line}); two resources can't share it: use a different value for each, or remove ` +
+    "one resource";
 }
 
 function interconnectProblem(ip: string, server: string): string {

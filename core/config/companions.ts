@@ -82,7 +82,7 @@ function hasCompanion({ config, monitorAt }: ReadResource, context: FileContext)
     if (monitorAt !== undefined) {
       context.problems.add(
         monitorAt.keyPlace,
-        `the type ${config.type} has no automatic monitor; remove this key, or define a monitor ` +
+        `Baton adds no monitor for resources of type "${config.type}"; remove this key, or define a monitor ` +
           `under the key \`monitors\``,
         FAULT_CODES.fileSense,
       );
@@ -111,8 +111,8 @@ async function readCompanion(
   if (serversOfTarget(recovery.target, groups) === undefined) {
     context.problems.add(
       (section?.written.get("recovery") ?? resource.typeAt).place,
-      "the monitor that Baton adds for this resource must recover a group or resource, because it runs only where " +
-        `that is active; set recovery.target to the group ${config.group} or one of its resources`,
+      "the target must be a group or resource, because this monitor runs only on the server where the target " +
+        `is active; set recovery.target to the group ${config.group} or one of its resources`,
       FAULT_CODES.fileSense,
     );
   }
@@ -170,7 +170,8 @@ async function askEach(
       const said = error instanceof Error ? error.message : String(error);
       context.problems.add(
         resource.typeAt.place,
-        `the type ${config.type} failed to define its automatic monitor (plugin function \`companion\`): ${said}`,
+        `the plugin "${config.type}" failed in its function \`companion\`, which defines the monitor for this ` +
+          `resource: ${said}`,
         FAULT_CODES.fileType,
       );
       return undefined;
@@ -184,8 +185,8 @@ async function askEach(
   const [type, ...others] = types;
   if (type === undefined) return undefined;
   if (others.length > 0) {
-    const message = `the automatic monitor of a resource must have the same type on all servers, but the plugin ` +
-      `${config.type} chose different types: ` +
+    const message = `the plugin "${config.type}" defines the monitor for this resource in its function ` +
+      "`companion`. That function must return the same monitor type for all servers, but returned: " +
       [...types].join(", ");
     context.problems.add(resource.typeAt.place, message, FAULT_CODES.fileType);
     return undefined;

@@ -39,8 +39,8 @@ export function describeTiming(config: ClusterConfig): string[] {
     `self-fencing: a server that loses quorum stops its groups within ${duration(leaseMs + pauseMs + stopMs)} of ` +
     `its last acknowledged heartbeat (${holder}); if a resource does not stop, Baton takes the emergencyStop ` +
     `action (${config.emergencyStop})`,
-    `safety: (${holder}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} = ${duration(safeDetectionMs(config.timing))} <= ` +
-    `detection ${duration(detectionMs)}`,
+    `safety: (${holder}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} (margin for clock drift) = ` +
+    `${duration(safeDetectionMs(config.timing))} <= detection ${duration(detectionMs)}`,
     `lease renewal: even if ${LOST_HEARTBEATS} heartbeats are lost, the active server renews its ` +
     `${duration(leaseMs)} lease in time, within ${duration(worstConfirmationMs(config.timing))} ` +
     `(${2 + LOST_HEARTBEATS} heartbeat intervals of ${duration(intervalMs)} + round trip ${duration(ROUND_TRIP_MS)})`,
@@ -74,14 +74,13 @@ function describeEmergencyStop({ timing: { stopMs }, emergencyStop: action }: Cl
   const wholeMs = emergencyStopMs(Math.floor(stopMs * EMERGENCY_STOP_SHARE), action);
   const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(wholeMs);
   const rest = action === "stop-service"
-    ? `the agent gets ${noMore(endMs(stopMs))} to exit, and a helper process gets ` +
+    ? `the agent gets ${noMore(endMs(stopMs))} to exit, and a separate helper process gets ` +
       `${noMore(switchMs(stopMs, action))} to stop what is still running`
     : `the ${action} gets ${noMore(powerMs(stopMs))}`;
-  return `stop time ${duration(stopMs)}: self-fencing gets ${noMore(wholeMs)} (remove addresses ${
-    noMore(addressesMs)
-  }, ` +
-    `stop scripts and services ${noMore(stopsMs)}, kill ${noMore(killMs)}, retry ` +
-    `${noMore(againMs)}), then ${rest}`;
+  return `stop time: a server has ${duration(stopMs)} to stop its groups after its lease expires. The agent may ` +
+    `use ${noMore(wholeMs)} of that: ${noMore(addressesMs)} to remove IP addresses, ${noMore(stopsMs)} to run stop ` +
+    `commands, ${noMore(killMs)} to kill processes, and ${noMore(againMs)} to retry the stop commands. If a ` +
+    `resource has not stopped by then, ${rest}`;
 }
 
 function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {

@@ -43,16 +43,17 @@ function onCrash(group: GroupConfig, own: readonly MonitorConfig[]): string {
   }));
   // Any of them may be the only one that notices the failure, so the slowest one is the honest answer.
   const [slowest] = bounds.sort((a, b) => b.hang.totalMs - a.hang.totalMs);
-  if (slowest === undefined) return "not detected by this group's monitors; add a check";
+  if (slowest === undefined) return "not detected by this group's monitors; add a monitor for the service";
   const { monitor, crash, hang } = slowest;
   const canFailOver = group.servers.length > 1 && group.failover === "auto" && monitor.recovery.maxFailovers > 0;
   const restarts = crash.restarts === 1 ? "a restart" : `up to ${crash.restarts} restarts`;
   if (monitor.adaptive && canFailOver) {
-    const within = `failover within ${noLess(crash.totalMs)} (${noLess(hang.totalMs)} if the service hangs)`;
-    return crash.restarts > 0 ? `${restarts}, then ${within}` : within;
+    const within = `failover within ${noLess(crash.totalMs)} of the crash ` +
+      `(${noLess(hang.totalMs)} if the service hangs)`;
+    return crash.restarts > 0 ? `${restarts}; if that fails, ${within}` : within;
   }
   const steps = [...crash.restarts > 0 ? [restarts] : [], ...canFailOver ? ["failover"] : []];
-  const action = steps.length > 0 ? steps.join(", then ") : "no restart and no failover";
+  const action = steps.length > 0 ? steps.join("; if that fails, ") : "no restart and no failover";
   return `detected within ${noLess(crash.errorMs)} by ${monitor.name}; ${action}`;
 }
 

@@ -23,7 +23,8 @@ export const STOP_TIME_SHAPE = {
   min: 100,
   max: MAX_DETECTION_MS,
   description: "time that the group's stop commands get for a graceful stop after a loss of quorum; a failover of " +
-    "this group from an unreachable server waits that much longer; default: a share of timing.stop",
+    "this group from an unreachable server waits that much longer. If not set, the group gets no extra time, and " +
+    "is paused, killed or stopped within timing.stop",
 } as const;
 
 export const MAX_PAUSE_SHAPE = {
@@ -83,9 +84,12 @@ export function stopTimeWarnings(config: ClusterConfig, isWindows = Deno.build.o
     const machine = config.emergencyStop === "stop-service"
       ? ""
       : ", and reboot or shut down the server if the stop takes too long";
-    return `groups.${name}: ${namesOf(unpausable)} can't be paused (suspended until quorum returns), so after a ` +
-      `loss of quorum Baton may kill the service${machine}. Set the group's stopTime to the time that a graceful ` +
-      "stop needs, for example stopTime: 30s";
+    const named = `resource${unpausable.length === 1 ? "" : "s"} ${
+      unpausable.map((one) => `"${one.name}"`).join(", ")
+    }`;
+    return `groups.${name}: Baton normally pauses a group while its server has no quorum, but can't pause the ` +
+      `${named}. Baton may kill the service instead${machine}. To allow a graceful stop, set the group's stopTime ` +
+      "to the time that the stop needs, for example stopTime: 30s";
   });
 }
 
@@ -130,20 +134,25 @@ export function checkStopTimes(
 export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): string {
   const times = groupTiming(config, group);
   const { leaseMs, stopMs, detectionMs, stopTimeMs, killsFirst } = times;
-  const stops = stopTimeMs > 0
-    ? `Baton halts the group gracefully, and gives its stop commands ${duration(stopTimeMs)}`
+  const [halt, more] = stopTimeMs > 0
+    ? [`stop the group gracefully, including ${duration(stopTimeMs)} for the stop commands`, ""]
     : group.maxPauseMs !== undefined && Deno.build.os !== "windows"
-    ? `Baton halts the group by pausing its processes for up to ${duration(group.maxPauseMs)}, and resumes them ` +
-      "if quorum returns (a systemd unit that runs a container or a kernel service can't be paused, and needs a " +
-      "stopTime)"
+    ? [
+      "pause the group's processes",
+      `. A paused group resumes if quorum returns within ${duration(group.maxPauseMs)}. Baton can't pause a ` +
+      "systemd unit that runs a container or a kernel service; set stopTime for a group with such a unit",
+    ]
     : killsFirst
-    ? "Baton halts the group by killing its processes; set stopTime for a graceful stop. If a systemd unit of the " +
-      "group only starts a container, the group uses the cluster-wide times, not these"
-    : `Set the group's stopTime to reserve time for a graceful stop${gain(config, times)}`;
-  return `group ${group.name}: tolerates a loss of quorum for ${noMore(blipMs(times))}. Its lease (permission to ` +
-    `run) expires ${duration(leaseMs)} after the last acknowledged heartbeat; the server then has ` +
-    `${duration(stopMs)} to halt the group. A standby may take over after ${duration(detectionMs)} without ` +
-    `heartbeats. ${stops}`;
+    ? [
+      "kill the group's processes",
+      ". For a graceful stop, set stopTime. Baton can't kill a container that a systemd unit starts, so a group " +
+      "with such a unit gets a shorter lease and more time to stop",
+    ]
+    : ["stop the group", `. To allow more time for a graceful stop, set the group's stopTime${gain(config, times)}`];
+  return `group ${group.name}: if its server loses quorum, the group runs until its lease (permission to run) ` +
+    `expires, ${duration(leaseMs)} after the last acknowledged heartbeat. The server then has ${duration(stopMs)} ` +
+    `to ${halt}. A standby may take over ${duration(detectionMs)} after that heartbeat. Renewing the lease takes ` +
+    `time, so the group is only sure to keep running if quorum returns within ${noMore(blipMs(times))}${more}`;
 }
 
 /** Returns the line about the wait after the death of a carrier's agent; undefined if no other server would follow. */
@@ -151,17 +160,21 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   if (group.servers.length < 2 || !survivesLoss(config, group)) return undefined;
   const head = `group ${group.name}: if the agent on the active server dies, a standby`;
   const wait = duration(groupTiming(config, group).detectionMs);
-  if (group.mirrored) return `${head} takes over only after ${wait}, because the group's data is mirrored`;
+  if (group.mirrored) {
+    return `${head} takes over only after ${wait}. The group's data is mirrored, and the mirror needs that long to ` +
+      "declare the other server lost";
+  }
   if (!isReleasedBySwitch(clusterPart(config), group)) {
-    return `${head} takes over only after ${wait}. A faster takeover needs a third server or a witness (a vote ` +
-      "stored in S3, DynamoDB or etcd), and is turned off by `wait: always` in the fence section";
+    return `${head} takes over only after ${wait}. This cluster does not meet all three conditions for a faster ` +
+      "takeover: (1) at least three servers, or a witness (a vote stored in S3, DynamoDB or etcd); (2) no " +
+      "tie-breaker (a ping, TCP or HTTP check); (3) no `wait: always` in the fence section";
   }
   const cloud = having(group.resources, ({ needsAgent }) => needsAgent)[0] ??
     group.resources.find(({ plugin }) => isDropIn(plugin));
   if (cloud) {
-    return `${head} takes over only after the full detection time of ${wait}, because the helper process that ` +
-      `stops the group for a dead agent can't ${isDropIn(cloud.plugin) ? "verify the stop of" : "deactivate"} the ` +
-      `resource "${cloud.name}"`;
+    return `${head} takes over only after ${wait}. For a faster takeover, a helper process would have to stop ` +
+      `the group without the agent. But only the agent can ` +
+      `${isDropIn(cloud.plugin) ? "verify the stop of" : "deactivate"} the resource "${cloud.name}"`;
   }
   const programs = namesOf(
     having(group.resources, (one) => (one.programs || one.fencedBy === "processes") && !one.probed),
@@ -176,7 +189,7 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
 function gain(config: ClusterConfig, now: Timing): string {
   const then = groupTiming(config, { stopTimeMs: 1 });
   return then.leaseMs > now.leaseMs
-    ? `; that also lengthens the lease, so that the group tolerates ${noMore(blipMs(then))} without quorum`
+    ? `. Any stopTime also lengthens the lease, so that the group runs for ${noMore(blipMs(then))} without quorum`
     : "";
 }
 

@@ -33,7 +33,9 @@ const KEYS = {
 
 const SECTION: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "separate lastServer settings (act or keep) for a failed monitor, a failed start and a failed stop",
+  description: "whether Baton may take a final action (such as a reboot) on the last server that can run the " +
+    "groups, set separately for a failed monitor, a failed start and a failed stop. act: yes; keep: no, only " +
+    "report the failure",
   keys: KEYS,
 };
 

@@ -98,7 +98,8 @@ const MONITOR: SectionShape<typeof KEYS> = {
 export const MONITORS_SHAPE = {
   form: "table",
   description:
-    "monitors (periodic health checks), by name; the checks and automatic monitors of resources need no entry here",
+    "additional monitors (periodic health checks), each under a name of your choice. Do not list a resource's " +
+    "`check` key here, or the monitors that Baton adds by itself",
   of: MONITOR,
 } as const satisfies TableShape;
 

@@ -134,8 +134,8 @@ function readIndividually(request: PerServerRequest, context: FileContext): Map<
       else if (request.commonKeys.includes(entry.key)) {
         context.problems.add(
           entry.place,
-          "must be the same on all servers; only the options of the type can be set per server, " +
-            "under the key `individually`",
+          "must be the same on all servers; move this key out of `individually`, which accepts only " +
+            "type-specific options",
         );
       } else unknownKey(entry, Object.keys(request.specs), context);
     }

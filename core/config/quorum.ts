@@ -29,8 +29,8 @@ const KEYS = {
     min: 50,
     max: 60_000,
     description:
-      "how often to run a tie-breaker (a ping, TCP or HTTP check); default: the heartbeat interval, or less if " +
-      "the check's plugin has a shorter default",
+      "time between two checks of a tie-breaker (a ping, TCP or HTTP check); default: the heartbeat interval, " +
+      "or less for some types of check",
   },
   timeout: {
     type: "duration",
@@ -53,9 +53,9 @@ const VOTE: SectionShape<typeof KEYS> = {
 
 export const QUORUM_SHAPE = {
   form: "table",
-  description: "one extra quorum vote, from a witness (a vote stored in S3, DynamoDB or etcd) or from " +
-    "tie-breakers (ping, TCP or HTTP checks), by name. In a network partition, only one side can get a witness's " +
-    "vote, but every side that reaches the tie-breakers gets theirs",
+  description: "adds one quorum vote to those of the servers. Each entry has a name of your choice, and is a " +
+    "witness (a vote stored in S3, DynamoDB or etcd) or a tie-breaker (a ping, TCP or HTTP check). In a network " +
+    "partition, a witness votes for only one side, but a tie-breaker counts for every side that can reach it",
   of: VOTE,
 } as const satisfies TableShape;
 
@@ -205,7 +205,10 @@ export function voteWarnings(servers: number, { quorum: tieBreakers, witness }: 
     const after = half === 1
       ? "one server fails, the other has no quorum and can't take over"
       : `${half} servers fail, the other ${half} have no quorum and can't take over`;
-    return [`quorum: ${servers} servers and no extra vote: if ${after}; add a vote with \`baton witness\``];
+    return [
+      `quorum: only the ${servers} servers vote, so if ${after}; run \`baton witness\` to add a witness (a vote ` +
+      "stored in S3, DynamoDB or etcd)",
+    ];
   }
   if (servers % 2 === 1 && tieBreakers.length > 0) {
     return [`quorum: a tie-breaker adds no fault tolerance to an odd number of servers (${servers}); remove it`];

@@ -117,14 +117,16 @@ const KEYS = {
     type: "integer",
     min: 0,
     max: 99,
-    description: "number of local restarts of the recovery target before a failover; default: up to 3 (0 for " +
-      "LocalServer), but no restart if the resource's check has not passed since the resource was started",
+    description: "how many times Baton restarts the group or resource on the same server before a failover. " +
+      "Default: up to 3, or 0 if `target` is LocalServer (the server itself). With the default, Baton restarts " +
+      "only a service that has passed its check since it last started",
   },
   failovers: {
     type: "integer",
     min: 0,
     max: 99,
-    description: "number of failovers before the final action; default: 1 (0 for LocalServer)",
+    description: "how many failovers Baton tries before it gives up and takes the action set in `finalAction`. " +
+      "Default: 1, or 0 if `target` is LocalServer (the server itself)",
   },
   before: BEFORE_SHAPE,
   ...RECOVERY_KEYS,
@@ -132,7 +134,7 @@ const KEYS = {
 
 export const RECOVERY_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "what to do when the monitor fails; by default, a resource's check or automatic monitor restarts the " +
+  description: "what to do when the monitor fails; by default, a monitor that belongs to a resource restarts that " +
     "resource and then fails over, and any other monitor only reports the failure",
   keys: KEYS,
 };
@@ -262,7 +264,7 @@ function readTarget(
     : `did you mean ${meant}?`;
   const wrong = taken === undefined
     ? `there is no group or resource ${text}`
-    : `${text} is not a group or resource, but the ${taken.kind} in line ${taken.place.line}`;
+    : `"${text}" is the name of the ${taken.kind} in line ${taken.place.line}, not of a group or resource`;
   context.problems.add(at.place, `${wrong}; ${right}`, FAULT_CODES.fileName);
   return undefined;
 }

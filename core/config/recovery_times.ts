@@ -52,9 +52,9 @@ export function describeRecovery(monitor: MonitorConfig, groups: readonly GroupC
   const bound = `monitor ${name}: a service whose checks time out fails over within ${noLess(totalMs)} ` +
     `(${parts.join(" + ")}); one whose checks fail immediately, within ${noLess(promptMs)}. Both times exclude the ` +
     "service's stop and start commands";
-  const longer = `monitor ${name}: failover can take up to ${noLess(fullMs)} if the service is slow to start, has ` +
-    "never been timed, or still appears to be starting. After a local restart, Baton normally gives the service " +
-    `${RESTART_BUDGET.factor} times its usual start time (at least ${duration(RESTART_BUDGET.leastMs)}) to pass the ` +
-    "check";
+  const longer = `monitor ${name}: if the service is slow to start, failover can take up to ${noLess(fullMs)}, ` +
+    "because Baton first restarts the service locally and waits for the check to pass. Baton normally waits " +
+    `${RESTART_BUDGET.factor} times the service's usual start time (at least ${duration(RESTART_BUDGET.leastMs)}). ` +
+    "It waits longer if it has not yet measured a start, or if the service still appears to be starting";
   return fullMs > totalMs ? [bound, longer] : [bound];
 }

@@ -118,7 +118,7 @@ export const COMPANION: SectionShape<typeof COMMON_MONITOR_KEYS> = {
 export const COMPANION_SHAPE = {
   form: "word-or-section",
   description: `${COMPANION.description}; false disables that monitor`,
-  word: { type: "boolean", description: "false disables the resource's automatic monitor" },
+  word: { type: "boolean", description: "false disables the monitor that Baton adds for this resource" },
   section: COMPANION,
 } as const satisfies WordOrSectionShape;
 
@@ -263,8 +263,8 @@ function checkDeactivationTime(
     const [server, { [name]: waitMs }] = late;
     context.problems.add(
       optionPlace(at, name, server),
-      `lets the resource's stop wait up to ${duration(Number(waitMs))}, and the rest of the stop needs ` +
-        `${duration(restMs)}, which together does not fit in the deactivation timeout of ` +
+      `this option adds up to ${duration(Number(waitMs))} to the time needed to stop the resource, and the other ` +
+        `steps take ${duration(restMs)}. The total must be less than the deactivation timeout of ` +
         `${duration(deactivateTimeoutMs)}; lower this value, or raise deactivation: { timeout }`,
       FAULT_CODES.fileTimes,
     );

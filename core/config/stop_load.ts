@@ -44,9 +44,9 @@ export function describeStopLoad(config: ClusterConfig): string[] {
   if (load === undefined) return [];
   const haveMs = stopsMsOf(config, config.timing.stopMs);
   return [
-    `self-fencing load: ${said(load)}; at ${duration(STOP_COMMAND_MS)} per command on a busy machine, stopping ` +
-    `takes ${duration(load.commands * STOP_COMMAND_MS)} of the available ${noMore(haveMs)} ` +
-    `(enough for ${Math.floor(haveMs / STOP_COMMAND_MS)} commands)`,
+    `stop commands after a loss of quorum: ${load.server} may have to run ${said(load)}. That takes ` +
+    `${duration(load.commands * STOP_COMMAND_MS)} on a busy machine (${duration(STOP_COMMAND_MS)} each). The stop ` +
+    `time (timing.stop) leaves ${noMore(haveMs)} for them, enough for ${Math.floor(haveMs / STOP_COMMAND_MS)} commands`,
   ];
 }
 
@@ -62,17 +62,16 @@ export function stopLoadWarnings(config: ClusterConfig): string[] {
     ? "spread the groups over more servers"
     : `set timing: { detection: ${Math.ceil(detectionMs / 1_000)}s }, or spread the groups over more servers`;
   return [
-    `timing: a server that loses quorum may not stop its groups in time: ${said(load)} must stop within ` +
-    `${noMore(haveMs)}. That leaves ${noMore(haveMs / load.commands)} per command, but a busy machine needs about ` +
-    `${duration(STOP_COMMAND_MS)}. A late stop triggers the emergencyStop action (${config.emergencyStop}), and the ` +
-    `same could happen to the server that takes over; ${remedy}`,
+    `timing: if ${load.server} loses quorum, it might not stop its groups in time. It may have to run ` +
+    `${said(load)} within ${noMore(haveMs)} after its lease (permission to run) expires. That leaves ` +
+    `${noMore(haveMs / load.commands)} per command, but a busy machine needs about ${duration(STOP_COMMAND_MS)}. ` +
+    `If the groups stop too late, Baton takes the emergencyStop action (${config.emergencyStop}). The server that ` +
+    `takes over would have just as many groups to stop. To fix this, ${remedy}`,
   ];
 }
 
-function said({ server, groups, commands }: StopLoad): string {
-  return `${groups} group${groups === 1 ? "" : "s"} on ${server} with ${commands} stop command${
-    commands === 1 ? "" : "s"
-  }`;
+function said({ groups, commands }: StopLoad): string {
+  return `${commands} stop command${commands === 1 ? "" : "s"} for ${groups} group${groups === 1 ? "" : "s"}`;
 }
 
 /** Returns the time that all stop scripts and services have together in an emergency stop, in milliseconds. */

@@ -47,8 +47,8 @@ const KEYS = {
     type: "duration",
     min: 100,
     max: MAX_DETECTION_MS,
-    description: "time allowed for self-fencing (stopping a server's groups after its lease has expired), including " +
-      "the emergencyStop action",
+    description: "time that a server has to stop its groups after its lease (permission to run) expires. Part of " +
+      "this time is reserved for a last resort, such as a shutdown, in case a group does not stop (see emergencyStop)",
   },
 } as const satisfies ShapeKeys;
 

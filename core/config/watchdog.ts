@@ -121,7 +121,7 @@ function safetyMs(timing: Timing, timeoutMs: number): number {
 
 function safety(timing: Timing, timeoutMs: number): string {
   return `(lease ${duration(timing.leaseMs)} + watchdog timeout ${duration(timeoutMs)} + keepalive interval ` +
-    `${duration(feedEveryMs(timing, timeoutMs))}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT}`;
+    `${duration(feedEveryMs(timing, timeoutMs))}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} (margin for clock drift)`;
 }
 
 /** Returns the timeouts that satisfy both inequalities, if there are any. */

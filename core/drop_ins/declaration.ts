@@ -74,22 +74,24 @@ export function hasOwnRules({ functions, options }: Declaration): boolean {
 export function incompatibility(before: Declaration, now: Declaration): string | undefined {
   for (const member of ["kind", "vote", "address", "claims"] as const) {
     if (show(before[member]) !== show(now[member])) {
-      return `${member} is ${show(now[member])} instead of ${show(before[member])}`;
+      return `the property \`${member}\` is now ${show(now[member])} instead of ${show(before[member])}`;
     }
   }
   const changed = [...before.functions, ...now.functions]
     .find((name) => before.functions.includes(name) !== now.functions.includes(name));
   if (changed !== undefined) {
-    return now.functions.includes(changed) ? `it has a new function ${changed}` : `its function ${changed} was removed`;
+    return now.functions.includes(changed)
+      ? `the function \`${changed}\` was added`
+      : `the function \`${changed}\` was removed`;
   }
   for (const [name, spec] of Object.entries(before.options)) {
     const other = now.options[name];
-    if (other === undefined) return `its option ${name} was removed`;
-    if (rules(spec) !== rules(other)) return `its option ${name} is declared differently`;
+    if (other === undefined) return `the option \`${name}\` was removed`;
+    if (rules(spec) !== rules(other)) return `the declaration of the option \`${name}\` has changed`;
   }
   const demanded = Object.entries(now.options)
     .find(([name, { required }]) => required && !Object.hasOwn(before.options, name));
-  return demanded && `it has a new required option ${demanded[0]}`;
+  return demanded && `the required option \`${demanded[0]}\` was added`;
 }
 
 /** Returns everything of an option except its description, as text: equal for equal rules. */

@@ -121,7 +121,7 @@ export class DropIns {
     const host = await this.#startFor(dropIn, cell);
     try {
       const { declaration } = await host.load({ type, kind: "any", file, baseDir: dirname(file) }, this.#within());
-      const message = `the plugin ${type} can't be called: it was loaded only to read its description and options`;
+      const message = `the plugin "${type}" can't be called: it was loaded only to read its description and options`;
       return proxyOf(type, declaration, () => Promise.reject(new Error(message)));
     } finally {
       // Otherwise, inspecting a folder would leave as many processes as there are files.

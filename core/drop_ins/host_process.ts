@@ -166,7 +166,7 @@ export class HostProcess {
       const abort = () => {
         this.#send({ t: "abort", id, failure: failureOf(signal.reason) });
         grace = later("the abort grace period of a drop-in", ABORT_GRACE_MS, () => {
-          const reason = `the function ${method} did not return after it was aborted`;
+          const reason = `Baton aborted a call to the function \`${method}\`, but the call did not return`;
           reject(lateError(type, reason, signal.reason));
           if (this.listener.shared()) {
             grace = later("the abort grace period of a shared drop-in process", SHARED_GRACE_MS, () => giveUp(reason));
@@ -174,7 +174,7 @@ export class HostProcess {
         });
       };
       const giveUp = (reason: string) => {
-        if (!pending.heard) return this.fall(`${reason}, and its process is stuck`);
+        if (!pending.heard) return this.fall(`${reason}, and the plugin's process is stuck`);
         lost(reason);
         this.listener.overran(type, reason);
       };
@@ -272,7 +272,7 @@ export class HostProcess {
         this.#send({
           t: "reply",
           id: message.id,
-          failure: failureOf("the response is too large to pass to the drop-in plugin"),
+          failure: failureOf("the agent's response to a request from the drop-in plugin is too large to deliver"),
         });
       } else tooLong();
     } else if (problem === "unread") this.fall("it stopped reading messages from the agent");

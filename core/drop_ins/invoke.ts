@@ -41,7 +41,7 @@ export async function invoke(
 ): Promise<unknown> {
   if (method === "validate") return await brokenRules(plugin, args[0] as Record<string, unknown>);
   const own = (plugin as unknown as Record<string, PluginFunction>)[method];
-  if (typeof own !== "function") throw new Error(`the drop-in plugin has no function ${method}`);
+  if (typeof own !== "function") throw new Error(`the drop-in plugin does not define the function \`${method}\``);
   if (facts === undefined) return await own.call(plugin, ...args);
   const call = () => own.call(plugin, withPreviewNames(contextOf(facts, method, machine, signal, ask, log)), ...args);
   return await (plugin.kind === "quorum" || plugin.kind === "fence" ? withLastGoodAddresses(call) : call());

@@ -84,11 +84,13 @@ export function proxyOf(type: string, declaration: Declaration, call: CallDropIn
 }
 
 function findings(type: string, value: unknown): Finding[] {
-  if (!Array.isArray(value)) throw new TypeError(`the preflight function of ${type} must return an array of findings`);
+  if (!Array.isArray(value)) {
+    throw new TypeError(`preflight() in the plugin "${type}" must return an array of findings`);
+  }
   return value.slice(0, MAX_COMMANDS).map((each) => {
     const { status, code, symptom, subject, message, remedy } = fields(each);
     if (typeof message !== "string" || !["ok", "warning", "error", "unknown"].includes(status as string)) {
-      throw new TypeError(`the preflight function of ${type} returned a finding without a valid status and message`);
+      throw new TypeError(`preflight() in the plugin "${type}" returned a finding without a valid status and message`);
     }
     return {
       status: status as Finding["status"],
@@ -108,7 +110,7 @@ function commandLines(type: string, method: string, value: unknown): GuardComman
     );
   if (!sound) {
     throw new TypeError(
-      `${method}() in the plugin ${type} must return an array of at most ${MAX_COMMANDS} commands, ` +
+      `${method}() in the plugin "${type}" must return an array of at most ${MAX_COMMANDS} commands, ` +
         "each an array of strings",
     );
   }
@@ -118,7 +120,7 @@ function commandLines(type: string, method: string, value: unknown): GuardComman
 /** Returns the evidence of a fence that the target is off; the agent refuses an empty one. */
 function proof(type: string, value: unknown): string {
   if (typeof value !== "string") {
-    throw new TypeError(`the stop function of ${type} must return a string with evidence that the server is off`);
+    throw new TypeError(`stop() in the plugin "${type}" must return a string with evidence that the server is off`);
   }
   return plainText(value, MAX_MESSAGE);
 }
@@ -127,7 +129,7 @@ function record(type: string, value: unknown): WitnessRecordText | null {
   if (value === null) return null;
   const { version, text } = fields(value);
   if (typeof version !== "string" || typeof text !== "string") {
-    throw new TypeError(`the read function of ${type} must return null or a record with version and text`);
+    throw new TypeError(`read() in the plugin "${type}" must return null or a record with version and text`);
   }
   return { version, text };
 }
@@ -136,20 +138,22 @@ function written(type: string, value: unknown): { version: string } | "conflict"
   if (value === "conflict") return value;
   const { version } = fields(value);
   if (typeof version !== "string") {
-    throw new TypeError(`the write function of ${type} must return "conflict" or the new version of the record`);
+    throw new TypeError(`write() in the plugin "${type}" must return "conflict" or the new version of the record`);
   }
   return { version };
 }
 
 function sentences(type: string, value: unknown): string[] {
-  if (!Array.isArray(value)) throw new TypeError(`validate() in the plugin ${type} must return an array of strings`);
+  if (!Array.isArray(value)) throw new TypeError(`validate() in the plugin "${type}" must return an array of strings`);
   return value.slice(0, 32).map((each) => plainText(String(each), MAX_MESSAGE));
 }
 
 function companion(type: string, value: unknown): CompanionMonitor {
   const { type: monitor, options } = fields(value);
   if (typeof monitor !== "string") {
-    throw new TypeError(`companion() in the plugin ${type} must return an object whose \`type\` names a monitor type`);
+    throw new TypeError(
+      `companion() in the plugin "${type}" must return an object whose \`type\` names a monitor type`,
+    );
   }
   return { type: monitor, options: fields(options) };
 }

@@ -157,7 +157,7 @@ function parseAddress(spec: OptionSpec, value: string): ParsedOption {
   const [bare = "", prefix] = value.split("/", 2);
   const ip = canonicalIp(bare);
   if (ip === undefined) return wrong(spec, value, "is not an IP address such as 10.1.0.20 or fd00::20");
-  if (prefix !== undefined) return problem(`must be an address without a prefix length: ${ip}`);
+  if (prefix !== undefined) return problem(`must be an address without a prefix length; write ${ip} instead`);
   return ok(ip);
 }
 

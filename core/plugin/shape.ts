@@ -119,8 +119,9 @@ function voteProblem(plugin: Record<string, unknown>): string | undefined {
     }
   }
   const strange = others.find((name) => plugin[name] !== undefined);
-  return strange === undefined ? undefined : `the property \`${strange}\` is not allowed in a quorum plugin that ` +
-    `${plugin.vote === "weak" ? "only checks reachability" : "stores votes"} (\`vote: "${plugin.vote}"\`)`;
+  return strange === undefined ? undefined : `the plugin declares \`vote: "${plugin.vote}"\`, which means that ` +
+    `it ${plugin.vote === "weak" ? "only checks reachability" : "stores votes"}. Such a plugin must not have the ` +
+    `property \`${strange}\``;
 }
 
 function optionsProblem(options: unknown): string | undefined {
@@ -142,8 +143,8 @@ function optionsProblem(options: unknown): string | undefined {
       if (!sound) return `${at}.pattern must have \`test\` (a regular expression) and \`expected\` (its description)`;
     }
     if (spec.distinct !== undefined && typeof spec.distinct !== "boolean" && typeof spec.distinct !== "string") {
-      return `${at}.distinct is ${show(spec.distinct)}: it must be true (each server needs its own value), false, or ` +
-        'a string that means true and names the value in messages, such as "network interface"';
+      return `${at}.distinct is ${show(spec.distinct)}: it must be true (each server needs its own value) or false. ` +
+        'In place of true, you can give a label for error messages, such as "network interface"';
     }
     if (spec.oneOf !== undefined && !Array.isArray(spec.oneOf)) return `${at}.oneOf must be a list of values`;
     for (const limit of ["min", "max", "deactivationRestMs"] as const) {
@@ -163,19 +164,20 @@ function claimsProblem(claims: unknown, options: unknown): string | undefined {
       return `${at} is ${show(claim)}: it must be an object with the keys \`what\`, \`options\` and \`within\``;
     }
     if (typeof claim.what !== "string" || claim.what === "") {
-      return `${at}.what is ${show(claim.what)}: it must name what two resources can't share, such as "IP address"`;
+      return `\`${at}.what\` is ${show(claim.what)}: it must be a label for the thing that two resources can't ` +
+        'share, such as "IP address"';
     }
     if (!Array.isArray(claim.options) || claim.options.length === 0) {
-      return `${at}.options is ${show(claim.options)}: it must list the options whose values two resources can't ` +
-        "share, such as an IP address";
+      return `\`${at}.options\` is ${show(claim.options)}: it must list at least one option name, such as "ip". ` +
+        "Baton then rejects two resources that have the same values for the listed options";
     }
     const strange = claim.options.find((name) => typeof name !== "string" || !Object.hasOwn(options as object, name));
     if (strange !== undefined) {
-      return `${at}.options has ${show(strange)}, which is not an option: the type has ` +
-        `${Object.keys(options as object).join(", ")}`;
+      return `\`${at}.options\` contains ${show(strange)}, but the plugin has no such option. Its options are: ` +
+        Object.keys(options as object).map(show).join(", ");
     }
     if (claim.within !== "cluster" && claim.within !== "server") {
-      return `${at}.within is ${show(claim.within)}: it must be "cluster" or "server"`;
+      return `\`${at}.within\` is ${show(claim.within)}: it must be "cluster" or "server"`;
     }
   }
   return undefined;
@@ -189,8 +191,8 @@ function defaultsProblem(defaults: unknown): string | undefined {
       ? value === "always" || value === "active"
       : typeof value === "number" && Number.isInteger(value) && value >= 0;
     if (!sound) {
-      return `defaults.${name} is ${show(value)}: times (in milliseconds) and counts must be non-negative ` +
-        'integers, and timing must be "always" or "active"';
+      return `\`defaults.${name}\` is ${show(value)}: it must be ` +
+        (name === "timing" ? '"always" or "active"' : "a non-negative integer (times are in milliseconds)");
     }
   }
   return undefined;

@@ -107,7 +107,7 @@ const MAX_TOLD = 3;
 export function soundVerdict(type: string, value: unknown): Verdict {
   const { status, code, symptom, stopped, message, measurements } = fields(value);
   if (typeof message !== "string" || !["normal", "warning", "error", "unknown"].includes(status as string)) {
-    throw new TypeError(`${type} did not return a result with a valid status and a message`);
+    throw new TypeError(`the result that "${type}" returned must have a valid status and a message`);
   }
   const { sound, refused } = sifted(fields(measurements));
   const why = refused.length === 0

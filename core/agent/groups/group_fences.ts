@@ -85,7 +85,7 @@ export class GroupFences {
 
   #remove(ip: string): string | undefined {
     const dropped = this.os.dropAddress?.(ip);
-    if (!dropped) return "Baton can't remove an IP address instantly on this operating system";
+    if (!dropped) return "the IP address must be removed at once, which Baton can't do on this operating system";
     // A second pause may begin before the first was resumed.
     if (dropped.nics.length > 0) this.#dropped.set(ip, dropped);
     return undefined;
@@ -101,7 +101,7 @@ export class GroupFences {
    * addresses: during the pause, the neighbors' requests for them went unanswered.
    */
   resume(): (signal: AbortSignal) => Promise<void> {
-    if (this.#wasKilled) throw new Error("Baton had already killed the group's processes");
+    if (this.#wasKilled) throw new Error("Baton had already begun to kill the group's processes");
     const dropped = [...this.#dropped];
     for (const [, address] of dropped) address.restore();
     for (const fence of this.#frozen) fence.thaw();

@@ -167,7 +167,7 @@ async function see(resource: ResourceConfig, parts: InspectionParts): Promise<Fa
     if (!bad && silent) {
       if (++unknown === UNKNOWNS) reportUnseen(resource.name, failureOf(silent));
       if (unknown >= UNKNOWNS && thawed()) {
-        return failureOf(silent, `${resource.name}: can't determine whether the resource is running: `);
+        return failureOf(silent, `the resource "${resource.name}" counts as down, because its state is unknown: `);
       }
     }
     if (!await elapsed(AGAIN_MS, signal)) signal.throwIfAborted();
@@ -192,7 +192,8 @@ function looks(resource: ResourceConfig, { config, contexts, signal }: Inspectio
       status: "unknown",
       code: FAULT_CODES.internal,
       symptom: "baton-failed",
-      message: "no monitor on this server has this resource as its recovery.target",
+      message: "only a monitor can check this resource, but no monitor on this server names the resource in " +
+        "recovery.target",
     }]);
   }
   return Promise.all(

@@ -228,7 +228,7 @@ export class GroupStops {
     const { group, context, contexts: { os }, mark, switchHasFired, hasRecoveryScripts } = this.parts;
     const left = mark && hasRecoveryScripts() ? await bounded(signal, SEARCH_MS, (own) => os.marked(mark, own), 0) : [];
     if (left.length > 0) {
-      return `processes started by a recovery script run outside the group's services and can't be paused: ${
+      return `a recovery script left processes outside the group's services, and Baton can't pause them: ${
         named(left)
       }`;
     }
@@ -239,7 +239,7 @@ export class GroupStops {
         if (why !== undefined) return `${resource.name}: ${why}`;
       }
     }
-    return "a helper process that enforces the lease has already begun to stop the group";
+    return "a helper process, Baton's safeguard against a hung agent, has already begun to stop the group";
   }
 
   #resource(name: string): ResourceConfig {

@@ -304,7 +304,9 @@ export class Interconnect {
   /** Asks another server over the channel; see {@linkcode Channel.ask}. */
   readonly ask: Ask = (...question) =>
     this.settings.isolated?.()
-      ? Promise.reject(new Error("a failover drill has cut this server off from the cluster"))
+      ? Promise.reject(
+        new Error(`a failover drill has cut the local server (${this.settings.me}) off from the cluster`),
+      )
       : this.#channel?.ask(...question) ?? Promise.reject(new Error("the interconnect is not open"));
 
   /** Keeps a connection to another server; see {@linkcode Channel.hold}. */

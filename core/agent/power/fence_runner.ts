@@ -191,7 +191,7 @@ export class FenceRunner {
       );
       // A drop-in in plain JavaScript that forgets to wait succeeds at once, and returns no proof.
       if (typeof proof !== "string" || proof === "") {
-        throw internal("plugin-failed", `the fence ${fence.type} returned no evidence that ${server} is off`);
+        throw internal("plugin-failed", `the fence plugin "${fence.type}" returned no evidence that ${server} is off`);
       }
       return { server, request, stopped: true, message: proof };
     } catch (thrown) {

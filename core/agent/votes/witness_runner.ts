@@ -167,7 +167,7 @@ export class WitnessRunner {
     // This also holds for a command that still waits when the agent stops: nobody would own a write after that.
     if (signal.aborted) return { kind: "unreached", message: "the agent is stopping" };
     if (this.isolated()) {
-      return { kind: "unreached", message: "a failover drill has cut this server off from the cluster" };
+      return { kind: "unreached", message: "a failover drill has cut the local server off from the cluster" };
     }
     try {
       return await bounded(

@@ -84,8 +84,8 @@ function replacement({ name, intent: { run, to, by } }: ToldGroup, wish: Placing
   if (run !== (wish.op !== "stop")) return `${by} has ${run ? "started" : "stopped"} ${name} in the meantime`;
   if (wish.op !== "move" || to === wish.to) return undefined;
   return to === undefined
-    ? `a later request by ${by} replaced this one: start ${name} on a server that Baton chooses`
-    : `a later request by ${by} replaced this one: move ${name} to ${to}`;
+    ? `your request was superseded, because ${by} has since asked Baton to start ${name} on any server`
+    : `your request was superseded, because ${by} has since asked Baton to move ${name} to ${to}`;
 }
 
 /** Returns what keeps a group from starting until an operator does something else. */

@@ -53,7 +53,7 @@ function withheld({ noPower }: Status, style: Style): string[] {
     `${style.bad("Power actions: DISABLED (--no-power)")}: shutdowns, reboots and fencing are only logged; a group ` +
     "that fails to stop here keeps running, so it may be active on two servers (docs/safety.md)",
     ...latest,
-    ...(latest.length === 0 ? ["  no power action has been suppressed so far"] : []),
+    ...(latest.length === 0 ? ["  so far, Baton has not had to skip a shutdown, a reboot or fencing"] : []),
     "",
   ];
 }
@@ -75,8 +75,8 @@ function votes({ view: { votes, tieBreaker, disk }, tieBreakers, witness }: Stat
 function renderDisk({ lastMs, slow }: ToldView["disk"], style: Style): string[] {
   if (slow !== null) {
     return [
-      `Disk: ${style.warn(`this server ${slow.text}`)}: this delays its quorum votes, so groups are placed ` +
-      "on other servers where possible",
+      `Disk: ${style.warn(`this server ${slow.text}`)}. A group can start here only after a write to this ` +
+      "disk, so Baton prefers other servers",
     ];
   }
   return lastMs === null
@@ -87,7 +87,7 @@ function renderDisk({ lastMs, slow }: ToldView["disk"], style: Style): string[] 
 function renderWitness({ name, type, reached, message, latencyMs }: WitnessState, style: Style): string {
   const state = reached ? style.good("reachable") : style.warn(reached === null ? "not contacted yet" : "unreachable");
   const said = reached ? `responded in ${measured(latencyMs ?? 0)}` : message;
-  const detail = reached === null ? `${name}, ${type}` : `${name}, ${type}: ${said}`;
+  const detail = reached === null ? `name "${name}", type ${type}` : `name "${name}", type ${type}: ${said}`;
   return `Witness: ${state} (${detail}); only one side of a partition can get its vote`;
 }
 
@@ -97,12 +97,15 @@ function renderTieBreaker({ name, reached, message }: TieBreakerState, style: St
 }
 
 /** During a change of the key: the servers that do not have the new one yet. */
-function keys({ keys }: Status, style: Style): string[] {
+function keys({ keys, server }: Status, style: Style): string[] {
   if (!keys || (keys.accepted === 1 && keys.waiting.length === 0)) return [];
   const who = keys.waiting.length === 0
     ? style.good("all online servers have the new key: run baton key --retire")
     : style.warn(`the new key is missing on ${keys.waiting.join(", ")}: copy the key file there`);
-  return ["", `Cluster keys: ${keys.accepted} accepted by this server; ${who}`];
+  return [
+    "",
+    `Cluster keys: ${server} currently accepts ${keys.accepted} key${keys.accepted === 1 ? "" : "s"}; ${who}`,
+  ];
 }
 
 /** Shows whether all servers have, and run, the same file. Empty when no file was ever applied and all are equal. */

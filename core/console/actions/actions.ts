@@ -76,8 +76,9 @@ function mirrorActions({ group }: MonitorSummary, { server: me, groups, servers 
     ...(groups.find(({ name }) => name === group)?.candidates ?? []).map((discard) =>
       action(
         `Discard the writes that only ${discard} has`,
-        `Data that exists only on ${discard} will be lost. Run this action on both servers: first in the console of ` +
-          `${discard}, if it is up, then in the other server's console.`,
+        `Data that exists only on ${discard} will be lost. If ${discard} is up, run this action in its ` +
+          "console first. In either case, run it in the other server's console, to confirm that the other server " +
+          "has the data to keep.",
         // A server that loses and runs has taken the snapshot itself.
         {
           discard,

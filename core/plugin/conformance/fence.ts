@@ -99,14 +99,18 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
         await stays(subject);
       },
     ),
-    one("stop() throws a Fault with a remedy when it lacks permission", ["forbid"], async (subject, stop) => {
-      await subject.forbid!();
-      await assert.rejects(
-        stop(AbortSignal.timeout(5_000)),
-        (error) => error instanceof Fault && error.code > 0 && error.remedy.length > 0,
-      );
-      await stays(subject);
-    }),
+    one(
+      "stop() throws an error (class Fault) that suggests a fix when it lacks permission",
+      ["forbid"],
+      async (subject, stop) => {
+        await subject.forbid!();
+        await assert.rejects(
+          stop(AbortSignal.timeout(5_000)),
+          (error) => error instanceof Fault && error.code > 0 && error.remedy.length > 0,
+        );
+        await stays(subject);
+      },
+    ),
     one("ready() returns normal on repeated calls; ready() and prepare() stop no server", [], async (subject) => {
       await plugin.prepare?.(contextOf(subject));
       for (let round = 0; round < 2; round++) {
