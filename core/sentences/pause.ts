@@ -10,8 +10,7 @@ export const PAUSE_CLAUSES: Wording<PauseWhys> = {
   "pause-expired": ({ limitMs }) => `quorum did not return within ${measured(limitMs)} (maxPause)`,
   "pause-unconfirmed": ({ withinMs }) =>
     `quorum returned, but the cluster did not approve resuming the group within ${measured(withinMs)}`,
-  "pause-failed": ({ failure }) =>
-    `the attempt to suspend the group until quorum returns has failed ${quoted(failure)}`,
+  "pause-failed": ({ failure }) => `the group could not be kept paused while quorum was lost ${quoted(failure)}`,
   "resume-failed": ({ failure }) =>
     `quorum returned, but Baton could not bring the suspended group back into service ${quoted(failure)}`,
   "claimed-elsewhere": ({ epoch }) => `another server has begun to take over the group (epoch ${epoch})`,
@@ -31,7 +30,8 @@ export function pauseSentences(clause: (why: Why) => string): Wording<PauseHappe
       `${group} is paused. It resumes if quorum returns within ${measured(limitMs)} and no other server takes it over.`,
     "resumed": ({ group, forMs }) => `${group} has resumed after ${measured(forMs)}: no other server had taken over.`,
     "pause-ended": ({ group, why }) =>
-      `Killing the processes of ${group}, which Baton was holding suspended after a loss of quorum: ${clause(why)}.`,
+      `After the loss of quorum, Baton meant to pause ${group} and resume it later, but is now killing its ` +
+      `processes. Reason: ${clause(why)}.`,
     "cleanup-failed": ({ why, inMs }) => `${clause(why)}. Baton tries again in ${measured(inMs)}.`,
   };
 }

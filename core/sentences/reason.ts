@@ -18,8 +18,8 @@ import { REPAIR_SENTENCES } from "./repair.ts";
 import { RECOVERY_SENTENCES } from "./recovery.ts";
 import { SERVICE_SENTENCES } from "./service.ts";
 import { SWITCH_SENTENCES } from "./switch.ts";
-import { carriersText, clause, comingText, predicate, STEPS, stepText, voters } from "./why.ts";
-import { capital, list, quoted, sentence, worded, type Wording } from "./words.ts";
+import { carriersText, clause, comingText, fenceClause, predicate, STEPS, stepText, voters } from "./why.ts";
+import { capital, inSentences, list, quoted, sentence, worded, type Wording } from "./words.ts";
 import { RESTART_SENTENCES } from "./restart.ts";
 
 /** The sentences about receivers of notifications. */
@@ -39,15 +39,17 @@ type Kinds = "drop-in-killed" | "drop-ins-killed" | "drop-in-apart" | "drop-in-r
 /** The sentences about the processes of drop-ins. */
 const DROP_IN_SENTENCES: Wording<Pick<Happenings, Kinds>> = {
   "drop-in-killed": ({ dropIn, message }) =>
-    sentence(`The process of the drop-in plugin ${dropIn} was killed: ${message}`),
+    sentence(`The process of the drop-in plugin "${dropIn}" was killed: ${message}`),
   "drop-ins-killed": ({ count, suspects, message }) =>
-    `The process shared by ${count} drop-in plugins was killed: ${message}. One of the plugins ` +
-    `${few(suspects)} is the cause, so each of them now runs in its own process.`,
+    `The process shared by ${count} drop-in plugins was killed: ${message}. The suspected plugins are ` +
+    `${few(suspects.map((name) => `"${name}"`))}. Baton splits them between two processes to find the faulty one.`,
   "drop-in-apart": ({ dropIn, message }) =>
-    sentence(`The drop-in plugin ${dropIn} now runs in its own process: ${message}`),
-  "drop-in-renewed": ({ dropIn }) => `The new version of the drop-in plugin ${dropIn} is in use now.`,
+    sentence(`The drop-in plugin "${dropIn}" now runs in its own process: ${message}`),
+  "drop-in-renewed": ({ dropIn }) => `The new version of the drop-in plugin "${dropIn}" is in use now.`,
   "drop-in-outdated": ({ dropIn, message }) =>
-    sentence(`The new version of the drop-in plugin ${dropIn} can't be used, and the old one stays in use: ${message}`),
+    sentence(
+      `The new version of the drop-in plugin "${dropIn}" can't be used, and the old one stays in use: ${message}`,
+    ),
 };
 
 function few(names: readonly string[]): string {
@@ -93,8 +95,8 @@ const COPY_SENTENCES: Wording<
       ? `From now on, only the replica on ${current[0]} has the current data of ${group}.`
       : `The replicas on ${list(current)} have the current data of ${group}.`,
   "goes-on-without": ({ group, without, votes }) =>
-    `${group} continues writing without the replica on ${list(without)}; ` +
-    `${list(voters(votes))} ${votes.length === 1 ? "has" : "have"} recorded that replica as outdated.`,
+    `Writes to the mirrored data of ${group} continue without the replica on ${list(without)}. ` +
+    `That replica is now marked as outdated (quorum votes: ${list(voters(votes))}).`,
 };
 
 const TOKENS: Readonly<Record<Credentials, string>> = {
@@ -103,7 +105,7 @@ const TOKENS: Readonly<Record<Credentials, string>> = {
   operate: "the token `operate`",
   none: "no token",
   wrong: "an invalid token",
-  blocked: "a token, but from a blocked address",
+  blocked: "a token that was not checked (the address is blocked for sending too many invalid tokens)",
 };
 
 /** The sentences about requests to the API. */
@@ -172,8 +174,8 @@ const SENTENCES: Wording<Happenings> = {
       (counted ? "" : ` The lists differ by more than one member, so ${peer} does not count toward quorum here.`);
   },
   "peer-late": ({ me, peer, tookMs, detectionMs }) =>
-    `${peer} responds slowly (${measured(tookMs)}), so ${me} takes over only after ${measured(detectionMs)} ` +
-    "without heartbeats.",
+    `${peer} responds slowly (${measured(tookMs)}). To avoid a needless failover, ${me} will consider ${peer} ` +
+    `down only after ${measured(detectionMs)} without heartbeats.`,
   "times-fit": ({ peer, detectionMs }) =>
     `${peer} counts toward quorum again, because its timing settings are now compatible with the local ` +
     `ones (failure detection time ${measured(detectionMs)}).`,
@@ -192,31 +194,33 @@ const SENTENCES: Wording<Happenings> = {
   "disk-well": ({ me, tookMs }) => `The disk of ${me} is healthy again: a write took ${measured(tookMs)}.`,
   "granted": ({ peer, group, epoch }) => `The local server voted for ${peer} to run ${group} (epoch ${epoch}).`,
   "refused": ({ peer, group, asked, why }) =>
-    `The local server voted against letting ${peer} run ${group} (epoch ${asked}): ${clause(why)}.`,
+    why.kind === "no-memory"
+      ? `${why.server} abstained when ${peer} requested votes to run ${group} (epoch ${asked}): ${clause(why)}.`
+      : `The local server voted against letting ${peer} run ${group} (epoch ${asked}): ${clause(why)}.`,
   "vote-given": ({ me, to }) =>
-    `${me} is leaving the cluster, and hands its quorum vote over to ${to} until it returns, ` +
-    "so that the remaining servers keep quorum.",
+    `${me} is leaving the cluster, and gives ${to} a proxy vote so that the remaining servers keep quorum. ` +
+    `${to} votes on behalf of ${me} until ${me} returns.`,
   "vote-given-forgotten": ({ me, to }) =>
-    `${me} handed its quorum vote over to ${to} when it last left the cluster, but its saved state does not ` +
-    `show this. ${me} does not count toward quorum until ${to} hands the vote back.`,
+    `${me} gave ${to} a proxy vote before it last left the cluster, but has no saved record of doing so. ` +
+    `${me} does not count toward quorum until ${to} gives up the proxy vote.`,
   "vote-given-unconfirmed": ({ me, to }) =>
-    `${me} is leaving and tried to hand its quorum vote over to ${to}, but ${to} did not confirm it. ` +
+    `${me} is leaving the cluster and offered ${to} a proxy vote, but ${to} did not confirm it. ` +
     "The remaining servers may lose quorum.",
   "vote-kept": ({ me, unheard }) =>
-    `The other servers may lose quorum when ${me} leaves. ${me} can't hand its quorum vote over to them, ` +
-    `because it started without saved state and has not been in contact with ${list(unheard)} since.`,
+    `The other servers may lose quorum when ${me} leaves, because ${me} can't give them a proxy vote. ` +
+    `${me} started without saved state, and has not been in contact with ${list(unheard)} since.`,
   "vote-held": ({ me, votes }) =>
-    `${me} now also holds the quorum vote that ${list(votes)} handed over on leaving the cluster, ` +
-    "so that quorum is kept.",
+    `${me} now holds a proxy vote for ${list(votes)}, which left the cluster. This preserves quorum.`,
   "vote-not-taken": ({ me, peer, group }) =>
-    `${peer} is leaving and wants to hand its quorum vote over to ${me}. ${me} can't accept it yet, ` +
+    `${peer} is leaving the cluster and offers ${me} a proxy vote. ${me} can't accept it yet, ` +
     `because the two disagree about which server should run ${group}.`,
-  "vote-returned": ({ to, peer }) => `${to} ${peer ? "has rejoined and " : ""}holds its own vote again.`,
+  "vote-returned": ({ to, peer }) =>
+    `${to} ${peer ? "has rejoined and " : ""}casts its own vote again; the proxy vote has ended.`,
 
   // Fences.
-  "fencing": ({ me, peer, why }) => `${me} is fencing ${peer}: ${clause(why)}.`,
+  "fencing": ({ me, peer, why }) => `${me} is fencing ${peer}: ${fenceClause(why, peer)}.`,
   "fencing-withheld": ({ me, peer, why }) =>
-    `${me} did not fence ${peer}, because of --no-power. Fencing was due because ${clause(why)}.`,
+    `${me} needs to fence ${peer}: ${fenceClause(why, peer)}. Fencing was skipped because of --no-power.`,
   "fence-confirmed": ({ peer, message }) => sentence(`${peer} is confirmed to be off: ${message}`),
   "terminated": ({ peer, instance }) => `${peer} is confirmed to be off: ${instance} is terminated.`,
   "fence-confirmed-by": ({ peer, by }) =>
@@ -226,25 +230,29 @@ const SENTENCES: Wording<Happenings> = {
   // Groups.
   "swept": ({ group }) => `Startup cleanup is complete: nothing of ${group} is left running here.`,
   "preexisting-found": ({ group, me }) =>
-    `The service of ${group} already runs on ${me}. Baton leaves it untouched until Baton runs on all servers.`,
-  "preexisting-adopted": ({ group, me }) => `${me} adopts the running service of ${group} without a restart.`,
+    `The application in the group ${group} was started outside Baton, and is running on ${me}. Baton leaves it ` +
+    "untouched until the agents of all servers are up and can agree on where it should run.",
+  "preexisting-adopted": ({ group, me }) =>
+    `${me} adopts the running application in the group ${group} without a restart.`,
   "preexisting-stopped": ({ group, me }) =>
-    `The service of ${group} is stopped on ${me}: it must run on only one server, ` +
-    "and Baton has chosen another server.",
+    `Baton is stopping the application in the group ${group} on ${me}. The application must run on only one ` +
+    "server, and Baton has chosen another server.",
   "sweep-failed": ({ group, failure, blocked }) =>
     blocked
       ? `Stopping ${group} still fails, and will be retried. ${quoted(failure)}`
       : `Startup cleanup failed to stop the parts of ${group} that a previous agent left running. ${quoted(failure)}`,
   "claim": ({ me, group, epoch, why }) =>
-    `${me} is asking the cluster to grant it ${group} (epoch ${epoch}): ${clause(why)}.`,
+    `${me} has called an election (epoch ${epoch}) to become the active server of the group ${group}. ` +
+    `Reason: ${clause(why)}.`,
   "claim-lost": ({ group, epoch, why }) =>
-    `The local server gave up its attempt to take over ${group} (epoch ${epoch}): ${clause(why)}.`,
+    `${why.kind === "steps-aside" ? why.server : "The local server"} gave up its attempt to take over ${group} ` +
+    `(epoch ${epoch}): ${clause(why)}.`,
   "won": ({ me, group, epoch, why, votes, total }) =>
     `${me} acquired ${group} (epoch ${epoch}): ${clause(why)}; votes: ${list(voters(votes))}, ` +
     `${votes.length} of ${total}.`,
   "epoch-raised": ({ me, group, epoch, peer }) =>
-    `${me} keeps running ${group}, and raises its epoch (election term) to ${epoch}, ` +
-    `because ${peer} has recorded a conflicting epoch.`,
+    `${me} keeps running ${group}, and raises the group's epoch (election term) to ${epoch}. ` +
+    `This supersedes an obsolete election that ${peer} still had on record.`,
   "activated": ({ resource }) => `Started the resource ${resource}.`,
   "activation-failed": ({ resource, failure, next, tries }) =>
     `Failed to start the resource ${resource}. ${quoted(failure)}` +
@@ -262,18 +270,23 @@ const SENTENCES: Wording<Happenings> = {
     `${pauses ? "Pausing" : "Emergency stop (self-fencing) of"} ${group}: ${clause(why)}.`,
   ...pauseSentences(clause),
   ...RESTART_SENTENCES,
-  "emergency-stopped": ({ group }) => `Self-fencing is complete: all resources of ${group} are stopped.`,
+  "emergency-stopped": ({ group }) => `The emergency stop is complete: all resources of ${group} are stopped.`,
   "emergency-stop-failed": ({ group, why, again }) =>
-    `Self-fencing of ${group} failed: ${clause(why)}${again === undefined ? "" : `; ${clause(again)}`}.`,
+    inSentences([
+      `The emergency stop of the group ${group} failed: ${clause(why)}`,
+      ...again === undefined ? [] : [clause(again)],
+    ]) + ".",
   "emergency-stop-withheld": ({ group, why, again }) =>
-    `Self-fencing of ${group} failed: ${clause(why)}; ${clause(again)}.`,
+    inSentences([`The emergency stop of the group ${group} failed: ${clause(why)}`, clause(again)]) + ".",
   "dual-active": ({ group, carriers, stops }) =>
     `Split brain: ${group} is active on two servers, ${carriersText(carriers)}. ` +
     `${stops === null ? "Both are" : `${stops} is`} stopping it.`,
   "start-wait": ({ group, wait, withinMs, starts }) => {
     const missing = wait.kind === "starts-after" ? `${wait.group}, which ${comingText(wait.on)}` : clause(wait);
-    return `${group} has waited ${measured(withinMs)} for ${missing}. ` +
-      (starts ? `${group} starts anyway.` : `${group} stays down until you run: baton start ${group}`);
+    return starts
+      ? `${group} has waited ${measured(withinMs)} for ${missing}. ${group} starts anyway.`
+      : `${group} has given up after waiting ${measured(withinMs)} for ${missing}. ` +
+        `${group} will not start automatically. Fix the cause, then run: baton start ${group}`;
   },
   "stop-wait": ({ group, after }) =>
     `${group} will stop once ${list(after)} ${after.length === 1 ? "is" : "are"} down.`,
@@ -286,8 +299,8 @@ const SENTENCES: Wording<Happenings> = {
     `According to the witness, ${me} was removed from the cluster in configuration generation ${generation}. ` +
     `${me} will not start any group.`,
   "stamp-void": ({ generation }) =>
-    `A configuration change (generation ${generation}) was recorded in the witness, but no server has that ` +
-    "configuration. The change is treated as abandoned, and the current configuration stays in effect.",
+    `A configuration change (generation ${generation}) was started, but no server has the new configuration. ` +
+    "Baton treats the change as abandoned, and keeps the current configuration.",
   "handed-over": ({ group }) =>
     `No server runs the old definition of ${group} any more, so resources that were moved from ${group} ` +
     "to other groups may now start.",
@@ -303,10 +316,10 @@ const SENTENCES: Wording<Happenings> = {
   "version-raised": ({ version, by }) =>
     `${by} raised the cluster version to ${version}: servers can no longer be downgraded to an earlier release.`,
   "emergency-stop-relaxed": ({ group }) =>
-    `A majority has confirmed that no other server runs ${group}, ` +
-    "so self-fencing continues with the normal stop timeouts.",
+    `The emergency stop of ${group} is no longer urgent: a majority has confirmed that no other server runs the ` +
+    "group. Baton finishes stopping the group with the normal stop timeouts.",
   "emergency-stop-resumed": ({ group, why }) =>
-    `Emergency stop (self-fencing) of ${group}: ${clause(why)}, and another server is waiting to take over.`,
+    `Emergency stop (self-fencing) of ${group}: ${clause(why)}. Another server is waiting to take over.`,
   "group-yielded": ({ group, me, is }) => `Stopping ${group} immediately, because ${me} ${predicate(is)}.`,
   "drain-moves": ({ group, drained, to }) =>
     to === null
@@ -332,27 +345,29 @@ const SENTENCES: Wording<Happenings> = {
     `the resource ${resource} is running. ` +
     quoted(failure),
   "not-adopted": ({ group, failure, thawed }) =>
-    `Part of ${group} went down while the group was in maintenance mode (frozen), ` +
-    `so Baton is stopping the rest. ${quoted(failure)} ` +
-    (thawed
-      ? `Maintenance mode has ended, so ${group} will start again.`
-      : `${group} stays down until you run: baton thaw ${group}`),
+    thawed
+      ? `Maintenance mode (baton freeze) has ended for the group ${group}, but the group is only partly running. ` +
+        `${quoted(failure)} Baton is stopping the remaining resources, and will then start the group again.`
+      : `The agent restarted during maintenance mode (frozen), and found the group ${group} only partly running. ` +
+        `${quoted(failure)} Baton is stopping the remaining resources. ` +
+        `${group} stays down until you run: baton thaw ${group}`,
   "not-guarded": ({ group, failure }) =>
-    `${group} can't leave maintenance mode (frozen): it first needs the helper process that stops the group if ` +
-    `the agent dies, and that process is not ready. ${quoted(failure)}`,
+    `${group} can't leave maintenance mode (frozen) yet, because a required helper process is not ready. ` +
+    quoted(failure),
   "freeze-not-noted": ({ group, message }) =>
     `The agent can't save the resource settings of ${group} for maintenance mode (${message}). Do not change ` +
     "them in cluster.yaml before you run baton thaw: a restarted agent would assume that the running " +
     "resources already use the new settings.",
   "thawed": ({ group, me }) => `${group} is no longer frozen on ${me}.`,
   "pin-ended": ({ group, peer, by }) =>
-    sentence(
-      `${by} has confirmed that ${peer} is off, so maintenance mode (baton freeze) no longer ties ${group} to ${peer}`,
-    ),
+    `${by} has confirmed that ${peer} is off, so another server may now take over ${group}. ` +
+    `Until now, maintenance mode (baton freeze) prevented a failover from ${peer}.`,
 
   // Monitors.
-  "monitor-forced": ({ monitor, by }) => `${by} forced the monitor ${monitor} to fail until the failure is cleared.`,
-  "monitor-released": ({ monitor, by }) => `${by} cleared the forced failure of the monitor ${monitor}.`,
+  "monitor-forced": ({ monitor, by }) =>
+    `${by} injected a test failure into the monitor ${monitor}. The monitor fails until the test failure is cleared.`,
+  "monitor-released": ({ monitor, by }) =>
+    `${by} cleared the test failure that was injected into the monitor ${monitor}.`,
   "monitor-suspended": ({ monitor, by, reason, forMs }) =>
     `${by} suspended the monitor ${monitor}${forMs === null ? "" : ` for ${measured(forMs)}`}${because(reason)}.`,
   "monitor-resumed": ({ monitor, by }) =>
@@ -404,13 +419,15 @@ const SENTENCES: Wording<Happenings> = {
   // Final actions.
   "final-action": ({ action, instead, why }) =>
     instead === undefined
-      ? `Taking the final action ${action}: ${clause(why)}.`
-      : `Taking the final action ${action} instead of ${instead}, ` +
-        `because no other server is known to be able to take over: ${clause(why)}.`,
+      ? `Taking the final recovery action "${action}": ${clause(why)}.`
+      : `Taking the final recovery action "${action}": ${
+        clause(why)
+      }. The configured action "${instead}" is not used, ` +
+        "because no other server is known to be able to take over.",
   "final-action-suppressed": ({ action, because, why }) =>
-    `Skipped the final action ${action}: ${clause(because)}. It was triggered because ${clause(why)}.`,
+    `Baton skipped the final action "${action}", although ${clause(why)}. Reason for skipping: ${clause(because)}.`,
   "final-action-withheld": ({ action, why }) =>
-    `The last-resort action "${action}" was skipped because of --no-power. It was triggered because ${clause(why)}.`,
+    `Baton skipped the final action "${action}" because of --no-power, although ${clause(why)}.`,
   "power-allowed": () =>
     "This server is below its maxPowerActions limit again, so Baton may again shut it down or reboot it " +
     "as a last resort.",
@@ -452,7 +469,7 @@ const SENTENCES: Wording<Happenings> = {
   "history-waits": ({ problem }) =>
     `The history database can't be written: ${historyProblem(problem)}. The agent keeps running, ` +
     "and will write the records later.",
-  "history-back": () => "The history database is being written again.",
+  "history-back": () => "Writes to the history database have resumed.",
   "history-damaged": ({ path }) =>
     `The history database was corrupt. It was moved to ${path}, and a new one was created; ` +
     "the other servers still have their own history.",
@@ -477,10 +494,10 @@ const SENTENCES: Wording<Happenings> = {
   "file-warning": ({ path, message }) => sentence(`${path}: ${message}`),
   "file-not-taken-up": ({ why }) => sentence(`The new cluster.yaml can't be applied: ${fileWaitText(why)}`),
   "file-rejected": ({ digest, why, before }) =>
-    `The agent can't start here with configuration ${short(digest)}: ${startFailureText(why)}. ` +
-    `It is running the previous configuration, from ${before}.`,
+    `Configuration ${short(digest)} failed on this server: ${startFailureText(why)}. ` +
+    `The agent has fallen back to the previous configuration, from ${before}.`,
   "not-prepared": ({ name, failure }) =>
-    `Failed to preload the dependencies of ${name} on this server. ${quoted(failure)}`,
+    `Failed to initialize the plugin for "${name}" ahead of its first use on this server. ${quoted(failure)}`,
   "mirror-failed": ({ name, failure }) =>
     `The mirror disk "${name}" is not working correctly on this server. ${quoted(failure)}`,
   "mirror-removed": ({ name }) =>
@@ -494,7 +511,9 @@ const SENTENCES: Wording<Happenings> = {
 
   // The memory of the agent before.
   "state-unreadable": ({ message, kept }) => `${message}. The file is saved as ${kept}.`,
-  "state-missing": ({ path }) => `The state file ${path} is missing. It may have held this server's most recent votes.`,
+  "state-missing": ({ path }) =>
+    `The state file ${path} is missing, so this server may have forgotten how it voted in recent elections. ` +
+    "To avoid voting twice, it must catch up with the other servers before it votes again.",
   "state-elsewhere": ({ me, path, message }) =>
     `${path} ${message}. The file may be outdated, so the local server (${me}) does not trust the votes saved in it.`,
   "wishes-forgotten": ({ path, names }) =>

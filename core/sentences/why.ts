@@ -21,8 +21,11 @@ import { ago, measured } from "../base/durations.ts";
 import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";
 import { obstacleRemedy, obstacleText } from "./obstacle.ts";
 import { PAUSE_CLAUSES } from "./pause.ts";
-import { list, quoted, worded, type Wording } from "./words.ts";
+import { inSentences, list, quoted, worded, type Wording } from "./words.ts";
 import { RESTART_CLAUSES } from "./restart.ts";
+
+const TIE_BREAKER = "the tie-breaker (a ping, TCP or HTTP check)";
+const WITNESS = "the witness (a vote stored in S3, DynamoDB or etcd)";
 
 const CLAUSES: Wording<Whys> = {
   // The reasons for which a group is where it is, or leaves.
@@ -42,20 +45,26 @@ const CLAUSES: Wording<Whys> = {
     typeof by === "string"
       ? `${by} stopped the group`
       : by.kind === "dual-active"
-      ? `the group was stopped after a split brain between ${carriersText(by.carriers)}, and must be started again`
-      : `Baton stopped the group because of ${asker(by)}`,
+      ? `the group was stopped after a split brain between ${list(by.carriers.map(({ server }) => server))}, ` +
+        "and stays down until an operator starts it"
+      : `the group must stay down because of ${asker(by)}`,
   "moved": ({ by, to }) => `${asker(by)} moved the group to ${to}`,
   "asked-again": ({ by }) => `${asker(by)} repeated the request`,
-  "asked-to-leave": ({ by }) => `${by} requested it`,
+  "asked-to-leave": ({ by }) => `the agent's exit was requested by ${by.replace(/,$/, "")}`,
   "leaves": ({ server }) => `${server} is leaving the cluster`,
   "monitor-error": ({ monitor, failure, step }) =>
-    `monitor ${monitor} is in error ${quoted(failure)}${step === undefined ? "" : `, ${stepText(step)}`}`,
+    `monitor ${monitor} is in error ${quoted(failure)}` +
+    (step === undefined
+      ? ""
+      : step.step === "finalAction"
+      ? `, and recovery has reached its last step ("${step.action}")`
+      : `, ${stepText(step)}`),
   "lease-ended": ({ group, why }) =>
     `the server's permission (lease) to run ${group} has expired, because ${clause(why)}`,
   ...PAUSE_CLAUSES,
   ...RESTART_CLAUSES,
   ...FAILED_STOP_CLAUSES,
-  "switch-fired": () => "a helper process got no keepalive signal from the agent in time, and began to stop the group",
+  "switch-fired": () => "the agent appeared to hang, so Baton's failsafe (a helper process) forced the group to stop",
   "stood-still": ({ forMs }) => `this server stalled for ${measured(forMs)}`,
   "suspended": ({ forMs }) => `the machine was suspended for ${measured(forMs)}`,
   "dual-active": ({ carriers }) => `the group was active on two servers (split brain), ${carriersText(carriers)}`,
@@ -64,24 +73,25 @@ const CLAUSES: Wording<Whys> = {
   "frozen": ({ group, server }) => `${group} is frozen on ${server}, so no other server may run it`,
   "adopted": () => "at that time the agent started, and found the group already running in maintenance mode (frozen)",
   "not-adopted": ({ failure }) =>
-    `part of the group went down during maintenance mode (frozen), so Baton stops the rest ${quoted(failure)}`,
+    "the agent restarted during maintenance mode (frozen), and found the group only partly running " +
+    `${quoted(failure)}. Baton stops such a group completely`,
   "adoption-waits": ({ group, thawed }) =>
-    `the agent is checking whether all of ${group} is still running` +
-    (thawed ? "; if that can't be determined, it will restart the group" : ""),
+    `the agent is checking whether every resource of the group ${group} is still running` +
+    (thawed ? ". If the check is inconclusive, the agent will restart the group" : ""),
   "freeze-waits": ({ group, votes, needed, alone }) =>
     `${group} enters maintenance mode (baton freeze) once ${needed} quorum members have acknowledged the request` +
     `${alone ? ", including one on another machine" : ""}; ` +
     `so far: ${votes.length === 0 ? "none" : `${votes.length} (${voters(votes).join(", ")})`}`,
   "thaw-waits": ({ group, missing = [], voteAt }) =>
     voteAt !== undefined
-      ? `${group} can't leave maintenance mode (frozen) without quorum, so ${voteAt} must return first: ` +
-        "it holds the quorum vote that the local server handed over when it last left the cluster"
-      : `before ${group} can leave maintenance mode (frozen), a majority must confirm that it may run here, and ` +
-        "the helper process that stops it if the agent dies must be ready" +
-        (missing.length > 0 ? `; there is no confirmation from ${list(missing)}` : ""),
+      ? `${group} can't leave maintenance mode (frozen) without quorum. ${voteAt} must return first, ` +
+        `because ${voteAt} still holds a proxy vote for the local server`
+      : `${group} can't leave maintenance mode (frozen) until a majority confirms the group's active server` +
+        (missing.length > 0 ? ` (no confirmation yet from ${list(missing)})` : "") +
+        ". The helper process that stops the group after an agent crash must also be ready",
   "pin-ended": ({ group }) =>
-    `an operator or fencing declared this server powered off while ${group} was in maintenance mode (frozen), ` +
-    "so another server may have taken over the group",
+    "while this server was unreachable, an operator or fencing reported it as powered off. That report allows " +
+    `another server to take over ${group} even in maintenance mode (frozen), so the group must not run here`,
   "file-changes": () => "the active server is applying a new configuration",
   "not-whole": ({ resources }) => `${list(resources)} ${resources.length === 1 ? "is" : "are"} not up`,
   "unseen": ({ resource }) =>
@@ -101,15 +111,16 @@ const CLAUSES: Wording<Whys> = {
   // The reasons for which a server does not claim a group.
   "manual-startup": () => "the group must be started manually (startup: manual)",
   "manual-failover": () => "automatic failover is disabled for the group (failover: manual)",
-  "not-its-server": ({ server }) => `${server} is not configured to run the group, so only another server can start it`,
-  "server": ({ server, is }) => `${server} ${predicate(is)}`,
-  "carried": ({ server, status }) => `${server} holds the group (${status})`,
+  "not-its-server": ({ server }) =>
+    `one of the servers in the group's server list must start the group (${server} is not in that list)`,
+  "server": ({ server, is }) =>
+    `${server} ${predicate(is.kind === "promised" && is.holder === server ? { ...is, holder: "itself" } : is)}`,
+  "carried": ({ server, status }) => `${server} is the group's active server (group status: ${status})`,
   "epochs-ended": ({ epoch }) =>
     `the epoch has reached its maximum (${epoch}), so the saved state must be corrupt: stop all agents, ` +
     "and remove the state directory on each server",
   "to-clear": () =>
-    "this is only a check that no server still runs the group under a previous configuration; " +
-    "the group will not be started",
+    "Baton is making sure that no server still runs the group after a configuration change, and will not start it",
   "awaits-givers": ({ groups }) =>
     `a configuration change may have moved a resource from ${list(groups)} to this group, ` +
     `so Baton must first confirm that ${list(groups)} ${groups.length === 1 ? "has" : "have"} stopped`,
@@ -124,7 +135,7 @@ const CLAUSES: Wording<Whys> = {
       { "to-be-heard": "become reachable", "to-hear": `learn about ${group}`, "to-get-ready": "become ready" }[what];
     return `${server} is preferred for the group, and has ${measured(leftMs)} left to ${todo}`;
   },
-  "runs-already": ({ server }) => `the group's service is already running on ${server}`,
+  "runs-already": ({ server }) => `the group's application was started outside Baton, and is running on ${server}`,
   "preexisting-elsewhere": ({ server }) =>
     `${server} must first adopt or stop the service that ran there before Baton was installed`,
   "comes-before-soon": ({ server }) => `${server} is preferred for the group, and may be ready shortly`,
@@ -137,9 +148,12 @@ const CLAUSES: Wording<Whys> = {
   "starts-at-once": ({ server, limit }) =>
     `${server} starts no more than ${limit === 1 ? "one group" : `${limit} groups`} at a time`,
   "late": ({ server, byMs, leftMs }) =>
-    `the agent on ${server} was delayed by ${measured(byMs)}, ${noFurther(server, leftMs)}`,
+    `${server} may be overloaded, because its agent recently stalled for ${measured(byMs)}. ${
+      noFurther(server, leftMs)
+    }`,
   "lease-late": ({ server, group, leftMs }) =>
-    `${server} is slow to renew its permission (lease) to run ${group}, ${noFurther(server, leftMs)}`,
+    `${server} may be overloaded, because it is slow to renew its lease on another group (${group}). ` +
+    noFurther(server, leftMs),
   "fencing": ({ servers }) => servers.map(fenceWait).join("; "),
   "drains-after": ({ group }) => `${group} is being moved first, and is not online elsewhere yet`,
   "no-other-able": ({ before }) =>
@@ -153,27 +167,28 @@ const CLAUSES: Wording<Whys> = {
       ? `the group is failing over because monitor ${by.monitor} failed on ${by.server}`
       : `${asker(by)} requested that the group run on ${server}`,
   "none-able": ({ before }) => `no server can run the group: ${passedText(before)}`,
-  "next": ({ server, before }) => `${server} is the next candidate: ${passedText(before)}`,
+  "next": ({ server, before }) => `${server} is the next candidate, because ${passedText(before)}`,
   "had-it-last": ({ server }) => `${server} ran the group last`,
   "first": ({ server }) => `${server} is first in the group's server list`,
-  "never-carried": () => "no server has run the group yet",
+  "never-carried": () => "Baton has not run the group on any server yet",
   "carried-before": ({ server, epoch }) => `the group previously ran on ${server} (epoch ${epoch})`,
   "not-carried": () => "no server is running the group",
   "released": ({ server, epoch }) => `${server} has released the group (epoch ${epoch})`,
 
   // The reasons for which votes are missing.
   "too-few-agree": ({ votes, total, needed, third }) =>
-    [
-      `starting the group requires ${needed} of ${total} votes, but ` +
-      (votes.length === 0 ? "it would get none" : `only ${list(voters(votes))} would vote for it`),
+    inSentences([
+      `the group needs ${needed} of ${total} quorum votes to start, but has ` +
+      (votes.length === 0 ? "none" : `only the vote${votes.length === 1 ? "" : "s"} of ${list(voters(votes))}`),
       ...third.map(clause),
-    ].join("; "),
+    ]),
   "never-confirmed": ({ needed, total }) => `fewer than ${needed} of ${total} votes have confirmed the lease`,
   "last-confirmed": ({ needed, total, agoMs, limitMs, absent }) =>
-    [
-      `a majority (${needed} of ${total} votes) last renewed the lease ${ago(agoMs)} (limit ${measured(limitMs)})`,
+    inSentences([
+      `no majority (${needed} of ${total} votes) has renewed the lease in the last ${measured(agoMs)} ` +
+      `(limit ${measured(limitMs)})`,
       ...absent.map(clause),
-    ].join("; "),
+    ]),
   "holds-itself": ({ holder, epoch }) =>
     `${holder ?? "the local server"} is still the group's active server (epoch ${epoch})`,
   "may-be-active": ({ holder, epoch, silentMs, ofMs }) =>
@@ -184,48 +199,47 @@ const CLAUSES: Wording<Whys> = {
   "vote-forgotten": ({ unheard }) =>
     `it is new or has lost its saved state, so it must first learn the cluster's state from ${list(unheard)}`,
   "vote-given": ({ to }) =>
-    `it handed its quorum vote over to ${to} on leaving the cluster, and is waiting for ${to} to hand it back`,
+    `it gave ${to} a proxy vote during an earlier absence, and ${to} has not given up the proxy vote yet`,
   "no-tie-breaker": () => "there is no tie-breaker",
   "tie-breaker-lost": () => "the tie-breaker is unreachable",
   "tie-breaker-reached": ({ agoMs }) =>
     `the tie-breaker ${agoMs === null ? "has never responded" : `last responded ${ago(agoMs)}`}`,
   "tie-breaker-new": ({ forMs, ofMs }) =>
-    `the tie-breaker counts only after it has been reachable for ${measured(ofMs)} (${measured(forMs)} so far)`,
+    `${TIE_BREAKER} adds a vote only after it has been reachable for ${measured(ofMs)} ` +
+    `(${measured(forMs)} so far)`,
   "tie-breaker-other-times": ({ server }) =>
     `the tie-breaker's vote does not count while the cluster.yaml of ${server} has different timing settings`,
   "tie-breaker-not-silent": ({ server, silentMs, ofMs }) =>
-    `the tie-breaker's vote counts only after ${server} has been unreachable for ` +
+    `${TIE_BREAKER} stands in for ${server} only after ${server} has been unreachable for ` +
     `${measured(ofMs)} (${measured(silentMs)} so far)`,
   "tie-breaker-restarted": ({ server, whom }) =>
-    `the tie-breaker's vote does not count, because ${server} is up: it has restarted, but receives no ` +
-    `heartbeats from ${whom}`,
+    `${TIE_BREAKER} only stands in for a server that is down, and ${server} is up. ` +
+    `${server} has restarted, but receives no heartbeats from ${whom}`,
   "tie-breaker-unclear": ({ server, unclear }) =>
-    `the tie-breaker's vote does not count, because ${server} is up but sends unreadable packets ` +
-    `(${unclearText(unclear)})`,
+    `${TIE_BREAKER} only stands in for a server that is down, and ${server} is up. ` +
+    `The vote of ${server} is missing because its packets can't be read (${unclearText(unclear)})`,
   "fence-unclear": ({ server, unclear }) =>
     `${server} sends unreadable packets (${unclearText(unclear)}). Baton does not fence a server for that, ` +
     "so the group can't start until this is fixed",
   "no-witness": () => "there is no witness",
   "witness-lost": ({ message }) => `the witness is unreachable: ${message}`,
   "witness-empty": ({ group, unseen, differs }) =>
-    `the witness can't vote, because it has no record of which server runs ${group}; ` +
+    `${WITNESS} is not initialized for this group. To initialize it, ` +
     (differs
-      ? `that record can't be created until the configuration of ${list(unseen)} contains the group too`
-      : `that record can't be created while ${list(unseen)} ${unseen.length === 1 ? "is" : "are"} unreachable`),
+      ? `Baton needs ${group} to be in the configuration of ${list(unseen)} too`
+      : `Baton needs ${list(unseen)} to be reachable`),
   "witness-forgot": ({ group, agoMs }) =>
-    `the witness lost its record of which server runs ${group} ${ago(agoMs)}, and withholds its vote until any ` +
-    "previous active server has had time to stop",
+    `${WITNESS} lost its data for ${group} ${ago(agoMs)}. ` +
+    "The witness votes again once any previous active server has had time to stop the group",
   "witness-waits": ({ holder, epoch, silentMs, ofMs }) =>
-    `the witness keeps voting for ${holder} (epoch ${epoch}) until that server has not contacted it for ` +
-    `${measured(ofMs)} (${measured(silentMs)} so far)`,
-  "witness-knows": ({ holder, epoch }) => `the witness has granted the group to ${holder} (epoch ${epoch})`,
-  "witness-silent": () => "the witness has not confirmed the lease since then",
+    `${WITNESS} still votes for ${holder}, from an earlier election (epoch ${epoch}). ` +
+    `That vote expires after ${measured(ofMs)} without contact from ${holder} (${measured(silentMs)} so far)`,
+  "witness-knows": ({ holder, epoch }) =>
+    `the witness now votes for ${holder ?? "no server"} as the active server (election epoch ${epoch})`,
+  "witness-silent": () => "the witness has not renewed the lease either",
 
   // The reasons for which another server is stopped.
-  "to-take-over": ({ group }) => `${group} can't fail over until the fencing target is powered off`,
-  "carried-and-silent": ({ group }) => `the fencing target was running ${group} and is unreachable`,
-  "might-fence": ({ server, group }) =>
-    `the fencing target is unreachable, and might itself fence ${server} to take over ${group}`,
+  ...fenceClauses("the server to be fenced"),
   "confirm-by-hand": ({ me, server }) =>
     `${me} runs with --no-power and does not fence ${server}; once you are sure that ${server} is off, run: ` +
     `baton confirm-stopped ${server} --yes`,
@@ -239,13 +253,13 @@ const CLAUSES: Wording<Whys> = {
     `${clause(why)}, and the key \`lastServer.${cause}\` is set to \`keep\`, ` +
     "which skips the action on the last available server",
   "power-limit": ({ server, times, limit }) =>
-    `final actions have shut down or rebooted ${server} ${times} times within an hour, and the limit is ${limit}`,
+    `${server} has already been shut down or rebooted by Baton ${times} times within an hour (limit ${limit})`,
   "still-confirmed": () =>
-    "a majority has since confirmed that no other server runs the group, " +
-    "so the machine stays on and the stop is retried",
+    "the machine stays on and Baton retries the stop, " +
+    "because a majority has confirmed that no other server runs the group",
   "power-withheld": ({ action, group }) =>
-    `the final action ${action} is skipped because of --no-power, ` +
-    `so ${group} may be active both here and on another server; the stop is retried`,
+    `the final action "${action}" is skipped because of --no-power, ` +
+    `so ${group} may be active both here and on another server. Baton retries the stop`,
   "no-other-target": () => "no other server could take over the group",
 
   // The reasons for which a request is refused. They are whole sentences, for the person who asked.
@@ -264,18 +278,20 @@ const CLAUSES: Wording<Whys> = {
   "intents-ended": ({ group, version }) => ended(group, version),
   "not-off": ({ server, heardAgoMs }) => `${server} is not off: its last heartbeat arrived ${ago(heardAgoMs)}.`,
   "off-is-not-enough": ({ server }) =>
-    `Confirming that ${server} is off is not enough: the local server has no saved state, and ${server} might be ` +
-    `the only server that knows where the groups may be running. Start the agent of ${server} once.`,
+    `Confirming that ${server} is off will not let the groups start. The server that received this command has ` +
+    `no saved cluster state, and ${server} may have the only copy. Start the agent of ${server} once, ` +
+    "so that it can share that state.",
   "vote-is-away": ({ holder }) =>
-    `Confirming that ${holder} is off does not restore quorum. ${holder} holds the quorum vote that the local server ` +
-    `handed over when it last left the cluster. To get that vote back, start ${holder}, ` +
-    "or a new instance with its name.",
+    `Confirming that ${holder} is off does not restore quorum, because ${holder} still holds a proxy vote for the ` +
+    `server that received this command. To end the proxy vote, start ${holder}, ` +
+    `or join a replacement instance to the cluster under the name ${holder}.`,
   "nothing-waits": () =>
-    "This confirmation is not needed: no group is waiting for that server to be off, " +
+    "You do not need to run baton confirm-stopped: no group is waiting for the specified server to be powered off, " +
     "and cluster.yaml configures no fencing.",
   "monitor-not-running": ({ monitor, server }) =>
     `Monitor ${monitor} is not running on ${server}; send the request to the server on which its target is active.`,
-  "monitor-not-forced": ({ monitor, server }) => `Monitor ${monitor} has no forced failure on ${server}.`,
+  "monitor-not-forced": ({ monitor, server }) =>
+    `There is nothing to clear: no test failure is injected into the monitor ${monitor} on ${server}.`,
   "monitor-suspended": ({ monitor, by }) =>
     `Monitor ${monitor} was suspended by ${by}. First run: baton resume ${monitor}`,
   "version-held-back": ({ version, old, unheard }) =>
@@ -297,8 +313,8 @@ const CLAUSES: Wording<Whys> = {
   "not-to-discard": ({ group, server, servers }) =>
     `To discard ${server}'s replica of ${group}, run this command on ${list(servers)}, whose replica would be kept.`,
   "is-there": ({ server, unclear }) =>
-    `The replica on ${server} can't be discarded: ${server} is up and may still be writing to it. Baton can't check, ` +
-    `because it can't read that server's heartbeats (${unclearText(unclear)}). Fix that first.`,
+    `The replica on ${server} can't be discarded, because ${server} may still be writing to it. ` +
+    `${server} sends heartbeats, but Baton can't read them (${unclearText(unclear)}). Fix the heartbeats first.`,
   "may-still-write": ({ server, why }) =>
     `The replica on ${server} can't be discarded yet, because it may still be in use: ${clause(why)}.`,
   "not-off-for-certain": ({ server }) =>
@@ -307,7 +323,8 @@ const CLAUSES: Wording<Whys> = {
   "has-all-data": ({ group, server }) =>
     `${server} has the current data of ${group}, so nothing needs to be discarded. Run: baton start ${group}`,
   "discards-nothing": ({ group, server }) =>
-    `No replica was discarded: that is needed only when ${group} can't start, and it is already running on ${server}.`,
+    `No replica was discarded, because ${group} is already running on ${server}. ` +
+    "Discarding a replica is needed only when a group can't start.",
   "agent-stopping": () => "the agent is stopping",
 };
 
@@ -329,7 +346,7 @@ const CONDITIONS: Wording<Conditions> = {
   "deaf": ({ whom }) => `sends heartbeats, but receives none from ${whom}`,
   "confirms-late": ({ agoMs }) => `responds slowly: the latest heartbeat that it acknowledged was sent ${ago(agoMs)}`,
   "promised": ({ epoch, holder, asked }) =>
-    `now votes for ${holder} as the group's active server (epoch ${epoch}, previously ${asked})`,
+    `now regards ${holder} as the group's active server (election epoch ${epoch}, previously ${asked})`,
   "old-file": ({ generation }) => `is not running configuration generation ${generation} yet`,
   "removed": ({ generation }) => `was removed from the cluster in configuration generation ${generation}`,
   "makes-way": () => "is applying a new configuration",
@@ -337,25 +354,26 @@ const CONDITIONS: Wording<Conditions> = {
   "has-other-file": ({ group }) => `has a different cluster.yaml that does not contain ${group}`,
   "has-no-vote": ({ why }) =>
     `does not count toward quorum: ${
-      why === null ? "it handed its vote over to another server on leaving the cluster" : clause(why)
+      why === null ? "it gave another server a proxy vote when it left the cluster" : clause(why)
     }`,
   "sees-minority": ({ votes, total, needed }) =>
     `has no quorum: it can reach only ${votesText(votes, total)} and needs ${needed}`,
-  "sweeping": ({ group }) => `is still making sure that nothing of ${group} was left running before its agent started`,
+  "sweeping": ({ group }) =>
+    `is still checking that nothing of ${group} is left running from before the last agent start`,
   "stuck": ({ why }) => `could not stop the group: ${clause(why)}`,
   "cools-down": ({ forMs }) => `failed to start the group and will not retry for ${measured(forMs)}`,
   "excluded": ({ group, groups, rule }) =>
     `runs ${list(groups)}; the exclusion rule "${rule}" forbids running ${group} on the same server`,
   "crowded": ({ groups, rule }) =>
-    `runs ${list(groups)}, which the exclusion rule "${rule}" prefers to keep on a separate server`,
+    `runs ${list(groups)}, and the exclusion rule "${rule}" prefers not to add this group to the same server`,
   "unwell": ({ monitor }) => `reports an error from the monitor ${monitor}`,
-  "unchecked": ({ monitor }) => `is waiting for its monitor "${monitor}" to confirm that it is healthy`,
+  "unchecked": ({ monitor }) => `has not passed the checks of its monitor "${monitor}" yet`,
   "drained": ({ by, reason }) => `was drained by ${by}${reason === null ? "" : ` (${reason})`}`,
   "unfit": ({ obstacle }) => obstacleText(obstacle),
   "has-errors": ({ count }) => `has ${count} recorded error${count === 1 ? "" : "s"}`,
   "yields": ({ to }) =>
-    `runs no groups, to avoid a split brain with ${to}: the Baton release on ${to} is too old to read this ` +
-    `release's heartbeats; upgrade ${to}, or stop the agent there`,
+    `would risk a split brain with ${to} by running any group. The Baton release on ${to} is too old to read this ` +
+    `release's heartbeats. Upgrade ${to}, or stop the agent there`,
   "not-ready": () => "is not ready",
   "copy-unseen": () => "has not checked its mirror replica yet",
   "copy": ({ state }) => COPIES[state],
@@ -372,13 +390,13 @@ const CONDITIONS: Wording<Conditions> = {
   "copy-unremembered": ({ peer }) =>
     `can't determine whether ${peer} has newer mirror data, because ${peer} has lost its saved state`,
   "copy-forgotten": ({ votes, needed }) =>
-    "can't determine whether another server has newer mirror data: " +
-    `${needed} quorum members must know which replica was written last, and ` +
-    (votes.length === 0 ? "none does" : `only ${list(voters(votes))} ${votes.length === 1 ? "does" : "do"}`),
+    "can't rule out that another server has newer mirror data. " +
+    `That check needs the saved state of ${needed} quorum members, but ` +
+    (votes.length === 0 ? "none is available" : `only that of ${list(voters(votes))} is available`),
   "disk-waits": ({ forMs }) => `has been waiting ${measured(forMs)} for a disk write`,
   "disk-took": ({ tookMs }) => `took ${measured(tookMs)} for its latest disk write`,
   "answered-late": ({ byMs }) => `is overloaded or has a slow network (heartbeat round trip: ${measured(byMs)})`,
-  "loses-leases": () => "is unstable: twice in a row, it lost quorum soon after taking over a group",
+  "loses-leases": () => "has twice in a row lost quorum soon after taking over a group",
 };
 
 /** Returns the condition of a server as the end of a sentence that starts with the server's name. */
@@ -391,8 +409,9 @@ const ASKERS: Wording<Askers> = {
   "recovery": ({ monitor, server }) => `the recovery action of monitor ${monitor} on ${server}`,
   "final-action": ({ server }) => `a failure on ${server} that automatic recovery could not fix`,
   "drain": ({ server, by }) => `the drain of ${server} by ${by}`,
-  "start-failed": ({ resource, server }) => `the failed start of ${resource} on ${server}`,
-  "start-wait": ({ group, withinMs }) => `the failure of ${group} to come online within ${measured(withinMs)}`,
+  "start-failed": ({ resource, server }) => `a failed start of the resource "${resource}" on ${server}`,
+  "start-wait": ({ group, withinMs }) =>
+    `a timeout (the group ${group} must start first, but was not online within ${measured(withinMs)})`,
   "freeze-refused": ({ server, why }) => `Baton (${server} refused maintenance mode, because ${clause(why)})`,
   "dual-active": ({ carriers }) => `the detection of a split brain between ${carriersText(carriers)}`,
 };
@@ -418,7 +437,7 @@ export const STEPS: Readonly<Record<Step["step"], string>> = {
 /** Returns "failover 1 of 2", "final action reboot". */
 export function stepText(step: Step): string {
   return step.step === "finalAction"
-    ? `${STEPS.finalAction} ${step.action}`
+    ? `${STEPS.finalAction} "${step.action}"`
     : `${STEPS[step.step]} ${step.number} of ${step.of}`;
 }
 
@@ -430,6 +449,20 @@ export function unclearText(unclear: Unclear): string {
 /** Returns the text of a reason, without its full stop. */
 export function clause(why: Why): string {
   return worded(CLAUSES, why);
+}
+
+/** Returns the text of a reason for fencing `target`, without its full stop. */
+export function fenceClause(why: Why, target: string): string {
+  return worded<Whys>({ ...CLAUSES, ...fenceClauses(target) }, why);
+}
+
+function fenceClauses(target: string): Wording<Pick<Whys, "to-take-over" | "carried-and-silent" | "might-fence">> {
+  return {
+    "to-take-over": ({ group }) => `${group} can't fail over until ${target} is powered off`,
+    "carried-and-silent": ({ group }) => `${target} was running ${group} and is unreachable`,
+    "might-fence": ({ server, group }) =>
+      `${target} is unreachable, and might itself fence ${server} to take over ${group}`,
+  };
 }
 
 /** Describes a group that another one starts after; `on` is the server that it is on its way to. */
@@ -445,7 +478,7 @@ function ended(of: string, version: number): string {
 }
 
 function noFurther(server: string, leftMs: number): string {
-  return `so ${server} waits up to ${measured(leftMs)} before it starts another group`;
+  return `To limit the load, ${server} postpones the start of this group by up to ${measured(leftMs)}`;
 }
 
 /** Returns "1 of 3 votes (server1)". */

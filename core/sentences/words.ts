@@ -18,7 +18,7 @@ export function worded<Kinds>(words: Wording<Kinds>, of: { kind: keyof Kinds }):
   try {
     return word?.(of) ?? `"${String(of.kind)}" (unknown to this version of Baton)`;
   } catch {
-    return `a message of type "${String(of.kind)}" from another Baton version, which this version can't display`;
+    return `details unavailable (this Baton version can't display another version's "${String(of.kind)}" message)`;
   }
 }
 
@@ -33,6 +33,11 @@ export function sentence(text: string): string {
 /** Returns `text` with a capital at its start. */
 export function capital(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1);
+}
+
+/** Joins clauses as sentences, without the last full stop. A name at the start of a clause keeps its case. */
+export function inSentences(clauses: readonly string[]): string {
+  return clauses.map((text, index) => index > 0 && /^(the|there) /.test(text) ? capital(text) : text).join(". ");
 }
 
 /** Returns "a, b and c". */
