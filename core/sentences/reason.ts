@@ -463,8 +463,8 @@ const SENTENCES: Wording<Happenings> = {
   ...DROP_IN_SENTENCES,
   "state-folder-lost": ({ dir, message }) =>
     `The state directory ${dir} is unusable: ${message}. The next time the agent has to save its state ` +
-    "(for example, when a group starts or moves), it will exit, and its groups will stop here. " +
-    "Move them to another server, and repair the directory.",
+    "(for example, when a group starts or moves), the agent will exit. The groups on this server will then be " +
+    "stopped. Move the groups to another server, and repair the directory.",
   "state-folder-back": ({ dir }) => `The state directory ${dir} is usable again.`,
   "history-waits": ({ problem }) =>
     `The history database can't be written: ${historyProblem(problem)}. The agent keeps running, ` +
@@ -515,7 +515,8 @@ const SENTENCES: Wording<Happenings> = {
     `The state file ${path} is missing, so this server may have forgotten how it voted in recent elections. ` +
     "To avoid voting twice, it must catch up with the other servers before it votes again.",
   "state-elsewhere": ({ me, path, message }) =>
-    `${path} ${message}. The file may be outdated, so the local server (${me}) does not trust the votes saved in it.`,
+    `${path} ${message}. The file records how the local server (${me}) last voted in each group's election. ` +
+    "That record may be outdated, so Baton does not rely on it.",
   "wishes-forgotten": ({ path, names }) =>
     `${path}: the saved operator requests for ${list(names)} are corrupt, so this server ignores them. ` +
     "It will get them from the other servers if they have them.",
