@@ -41,7 +41,10 @@ const nagios: MonitorPlugin<{ command: [string, ...string[]] }> = {
 
   validate: ({ command: [program] }) =>
     isRelativePath(program)
-      ? [`command begins with the relative path ${program}; use an absolute path, or the name of a program in PATH`]
+      ? [
+        `the option \`command\` begins with the relative path ${program}; ` +
+        "use an absolute path, or the name of a program in PATH",
+      ]
       : [],
 
   async check({ options: { command }, signal, exec }) {

@@ -147,8 +147,12 @@ function defaultEndpoint(): string {
   if (mode === "IPv6") return ENDPOINT_IPV6;
   throw new Fault(
     FAULT_CODES.requestFailed,
-    `AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE is ${mode}, so the address of the metadata service is unknown`,
-    { symptom: "metadata-silent", uncertain: true, remedy: "set it to IPv4 or IPv6 (case-sensitive)" },
+    `the environment variable AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE has the invalid value "${mode}"`,
+    {
+      symptom: "metadata-silent",
+      uncertain: true,
+      remedy: 'the value is case-sensitive, and must be "IPv4" or "IPv6"',
+    },
   );
 }
 

@@ -37,12 +37,13 @@ export function requireLease(call: AwsCall, leaseRemainingMs: (() => number) | u
   // Written so that NaN is refused too.
   if (leftMs >= MIN_LEASE_MS) return leftMs;
   const left = leftMs > 0
-    ? `this server's lease on the group expires in ${measured(leftMs)}`
+    ? `this server's lease on the group expires in ${measured(leftMs)}, and a request needs at least ` +
+      duration(MIN_LEASE_MS)
     : "this server has no lease on the group";
   throw new Fault(
     FAULT_CODES.requestFailed,
-    `${call.action} of ${call.subject} was not sent: ${left}, and a request that arrives after a failover could ` +
-      `undo the new active server's changes (at least ${duration(MIN_LEASE_MS)} of the lease must remain)`,
+    `${call.action} of ${call.subject} was not sent: ${left}. If sent, the request might arrive after a failover ` +
+      "and undo the new active server's changes",
     {
       symptom: "no-lease",
       uncertain: true,

@@ -147,7 +147,7 @@ export class SwitchRun {
       fence: (name, how) =>
         how === "kill" && this.#killed.has(name)
           ? undefined
-          : "the dead man's switch can stop this resource only by running its stop or kill commands",
+          : "Baton's helper process can stop this resource only by running its stop or kill commands",
       run: (step, { timeoutMs }, done) => {
         const finish = async () =>
           done(await this.#step(step, timeoutMs).catch(() => false) ? undefined : { message: step.do });
@@ -189,7 +189,7 @@ export class SwitchRun {
         }
         return true;
       default:
-        throw new Error(`the dead man's switch does not support the step ${step.do}`);
+        throw new Error(`Baton's helper process does not support the step ${step.do}`);
     }
   }
 

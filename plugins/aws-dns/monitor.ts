@@ -16,6 +16,7 @@ import {
   dnsPermissions,
   type DnsRecordOptions,
   dnsRecordProblems,
+  recordLabel,
   recordsOf,
   says,
   wantedRecord,
@@ -76,14 +77,14 @@ const awsDns: MonitorPlugin<AwsDnsMonitorOptions> = {
 export default awsDns;
 
 function zoneVerdict(found: FoundRecord | null, wanted: DnsRecord, zone: string): Verdict {
-  const record = `${wanted.type} ${wanted.name}`;
+  const record = `${recordLabel(wanted)} in the hosted zone ${zone}`;
   if (found === null || !says(found, wanted)) {
     const seen = found === null ? "is missing" : `is ${found.policy ?? found.values.join(", ")}`;
     return {
       status: "error",
       code: FAULT_CODES.recordChanged,
       symptom: "record-changed",
-      message: `${record} in ${zone} ${seen}, but should be ${wanted.values[0]}; check whether another cluster uses ` +
+      message: `${record} ${seen}, but should be ${wanted.values[0]}; check whether another cluster uses ` +
         "the record",
     };
   }
@@ -92,10 +93,10 @@ function zoneVerdict(found: FoundRecord | null, wanted: DnsRecord, zone: string)
       status: "warning",
       code: FAULT_CODES.recordChanged,
       symptom: "record-changed",
-      message: `${record} in ${zone} has a TTL of ${found.ttlSeconds} s instead of ${wanted.ttlSeconds} s`,
+      message: `${record} has a TTL of ${found.ttlSeconds} s instead of ${wanted.ttlSeconds} s`,
     };
   }
-  return normal(`${record} in ${zone} is ${wanted.values[0]}`);
+  return normal(`${record} is ${wanted.values[0]}`);
 }
 
 async function resolved(context: PluginContext<AwsDnsMonitorOptions>, wanted: DnsRecord): Promise<Verdict> {
@@ -112,17 +113,17 @@ async function resolved(context: PluginContext<AwsDnsMonitorOptions>, wanted: Dn
     const answers = await Deno.resolveDns(wanted.name, wanted.type, { ...settings, signal });
     if (answers.some((answer) => canonical(wanted.type, answer) === wanted.values[0])) {
       return normal(
-        `${wanted.type} ${wanted.name} is ${wanted.values[0]}, both in the hosted zone and according to ${asked}`,
+        `${recordLabel(wanted)} is ${wanted.values[0]}, both in the hosted zone and according to ${asked}`,
       );
     }
     return different(
-      `${asked} returns ${answers.join(", ") || "nothing"} for ${wanted.type} ${wanted.name} instead of ` +
+      `${asked} returns ${answers.join(", ") || "nothing"} for ${recordLabel(wanted)} instead of ` +
         `${wanted.values[0]}`,
     );
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof Deno.errors.NotFound) {
-      return different(`${asked} finds no ${wanted.type} record for ${wanted.name}`);
+      return different(`${asked} can't find ${recordLabel(wanted)}`);
     }
     return unknownVerdict(error);
   }

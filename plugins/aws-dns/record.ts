@@ -66,19 +66,26 @@ export function dnsRecordProblems({ record, value, ttl }: DnsRecordOptions): str
   const ip = canonicalIp(value);
   const problems: string[] = [];
   if (record === "A" && (ip === undefined || ip.includes(":"))) {
-    problems.push(`value is ${value}: an A record needs an IPv4 address`);
+    problems.push(`the option \`value\` must be an IPv4 address for a record of type A, but is ${value}`);
   }
-  if (record === "AAAA" && !ip?.includes(":")) problems.push(`value is ${value}: an AAAA record needs an IPv6 address`);
+  if (record === "AAAA" && !ip?.includes(":")) {
+    problems.push(`the option \`value\` must be an IPv6 address for a record of type AAAA, but is ${value}`);
+  }
   if (record === "CNAME" && (ip !== undefined || !HOST_NAME.test(value))) {
-    problems.push(`value is ${value}: a CNAME record needs a host name`);
+    problems.push(`the option \`value\` must be a host name for a record of type CNAME, but is ${value}`);
   }
-  if (ttl % 1_000 !== 0) problems.push(`ttl is ${ttl} ms, but must be a whole number of seconds`);
+  if (ttl % 1_000 !== 0) problems.push(`the option \`ttl\` is ${ttl} ms, but must be a whole number of seconds`);
   return problems;
 }
 
 /** Returns the record that the options describe, in the spelling for comparisons. */
 export function wantedRecord({ name, record, value, ttl }: DnsRecordOptions): DnsRecord {
   return { name: absolute(name), type: record, ttlSeconds: ttl / 1_000, values: [canonical(record, value)] };
+}
+
+/** Returns the name of a record for messages. */
+export function recordLabel({ name, type }: DnsRecord): string {
+  return `the DNS record ${name.replace(/\.$/, "")} (type ${type})`;
 }
 
 /** Returns true when a record has the wanted value. Its TTL may differ. */

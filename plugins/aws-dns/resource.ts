@@ -17,6 +17,7 @@ import {
   dnsPermissions,
   type DnsRecordOptions,
   dnsRecordProblems,
+  recordLabel,
   recordsOf,
   says,
   wantedRecord,
@@ -78,12 +79,12 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
       const own = [...context.everywhere.values()].map(wantedRecord);
       if (found === null || own.some((each) => says(found, each))) {
         const said = found === null ? "does not exist yet" : `is ${found.values.join(", ")}`;
-        return [fine(context.name, `${wanted.type} ${wanted.name} ${said}`)];
+        return [fine(context.name, `${recordLabel(wanted)} ${said}`)];
       }
       return [doubtful(
         context.name,
         FAULT_CODES.foreign,
-        `${wanted.type} ${wanted.name} is ${found.values.join(", ")}, which is not the value configured for any ` +
+        `${recordLabel(wanted)} is ${found.values.join(", ")}, which is not the value configured for any ` +
           "server of this cluster",
         "check whether something else uses the name; the next activation overwrites the record",
       )];
@@ -106,7 +107,7 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
     const wanted = wantedRecord(options);
     if (reason === "stop") {
       return await persist(
-        `the deletion of ${wanted.type} ${wanted.name}`,
+        `the deletion of ${recordLabel(wanted)}`,
         context,
         () => takeAway(context, wanted, signal),
       );
@@ -116,7 +117,7 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
     } catch (error) {
       signal.throwIfAborted();
       const said = error instanceof Error ? error.message : String(error);
-      log.warn(`${wanted.type} ${wanted.name} could not be deleted: ${said}`);
+      log.warn(`${recordLabel(wanted)} could not be deleted: ${said}`);
     }
   },
 
@@ -133,16 +134,16 @@ async function writeRecord(context: PluginContext<AwsDnsOptions>): Promise<strin
   const wanted = wantedRecord(options);
   const records = recordsOf(context);
   // Each attempt first reads the record, so that a change whose answer was lost is not made twice.
-  return await persist(`the update of ${wanted.type} ${wanted.name}`, context, async () => {
+  return await persist(`the update of ${recordLabel(wanted)}`, context, async () => {
     const found = await records.find(wanted.name, wanted.type, signal);
     refusePolicy(found, wanted.name);
     if (found !== null && says(found, wanted) && found.ttlSeconds === wanted.ttlSeconds) {
-      log.info(`${wanted.type} ${wanted.name} is already ${wanted.values[0]}`);
+      log.info(`${recordLabel(wanted)} is already ${wanted.values[0]}`);
       return undefined;
     }
     const id = await records.upsert(wanted, context);
     log.info(
-      `${wanted.type} ${wanted.name} is now ${wanted.values[0]}; previously it ` +
+      `${recordLabel(wanted)} is now ${wanted.values[0]}; previously it ` +
         `${found === null ? "did not exist" : `was ${found.values.join(", ")}`}`,
     );
     return id;
@@ -166,7 +167,11 @@ async function awaitSync(context: ActivateContext<AwsDnsOptions>, records: Route
       for (let look = 0; look < MAX_LOOKS; look++) {
         await pause(Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(look, 8)), both);
         try {
-          if (await records.isInSync(id, both)) return log.info(`all name servers of ${options.zone} have the record`);
+          if (await records.isInSync(id, both)) {
+            return log.info(
+              `the DNS record ${options.name} has reached all name servers of the hosted zone ${options.zone}`,
+            );
+          }
         } catch (error) {
           // The record is written. A throttled or lost question is no reason to give it up.
           if (both.aborted || !(error instanceof Fault && error.uncertain)) throw error;
@@ -178,8 +183,8 @@ async function awaitSync(context: ActivateContext<AwsDnsOptions>, records: Route
     const overdue = error instanceof Fault ? error.uncertain : true;
     if (!overdue) throw error;
     log.warn(
-      `Route 53 did not confirm within ${duration(options.sync)} that all name servers of ${options.zone} ` +
-        "have the record",
+      `Route 53 did not confirm within ${duration(options.sync)} that the DNS record ${options.name} has reached ` +
+        `all name servers of the hosted zone ${options.zone}`,
     );
   }
 }
@@ -194,13 +199,12 @@ async function takeAway(
   const found = await records.find(wanted.name, wanted.type, signal);
   if (found === null || !says(found, wanted)) {
     return context.log.info(
-      `${wanted.type} ${wanted.name} does not point to this server (${wanted.values[0]}), so the record is not deleted`,
+      `${recordLabel(wanted)} does not point to this server (${wanted.values[0]}), so Baton does not delete it`,
     );
   }
   // With the values and the TTL that were read, because Route 53 deletes only an exactly matching record.
   const { policy: _, ...record } = found;
   const gone = await records.remove(record, signal);
-  context.log.info(
-    `${wanted.type} ${wanted.name} ${gone ? "was deleted" : "has changed in the meantime, so it is not deleted"}`,
-  );
+  const outcome = gone ? "was deleted" : "was not deleted, because it changed after Baton had read it";
+  context.log.info(`${recordLabel(wanted)} ${outcome}`);
 }

@@ -103,12 +103,13 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
       async (signal) => await (await context.ec2()).volume(volume, { signal }),
     );
     if (multiAttach) {
-      return `${volume} has Multi-Attach enabled, so EC2 does not prevent a second instance from writing to it`;
+      return `${volume} has Multi-Attach enabled, so another server could be writing to the volume when the ` +
+        "suspended processes resume";
     }
     const state = attachments.find(({ instanceId }) => instanceId === instance)?.state ?? "detached";
     return state === "attached"
       ? undefined
-      : `${volume} is being detached from ${instance}, or already has been (attachment state "${state}")`;
+      : `the attachment of ${volume} to ${instance} is in the state "${state}", so the group can't safely resume`;
   },
 
   preflight: (context) => ebsPreflight(context, true),

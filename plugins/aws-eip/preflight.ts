@@ -123,7 +123,7 @@ async function publicFinding(context: PreflightContext<AwsEipOptions>, eni: Insp
   if (eni.allocationId === options.allocation) {
     return fine(
       name,
-      `${eni.id} reaches the EC2 API through the Elastic IP; to test access without the Elastic IP, ` +
+      `the EC2 API is reachable from ${eni.id} through the Elastic IP; to also test access without the Elastic IP, ` +
         "repeat this check while this server is a standby",
     );
   }

@@ -35,7 +35,7 @@ const bgp: MonitorPlugin<AnnouncementOptions> = {
       if (peers.length === sessions.length) {
         const unwatched = await unwatchedPeers(context);
         if (unwatched.length === 0) {
-          const announced = `${ip} is announced to ${peers.join(", ")}`;
+          const announced = `${ip} is announced over BGP to ${peers.join(", ")}`;
           if (routeServer === undefined) return normal(announced);
           const installed = await installedRoute(context, routeServer);
           return { ...installed, message: `${announced}; ${installed.message}` };
@@ -78,7 +78,7 @@ export async function installedRoute(context: PluginContext<{ ip: string }>, id:
   const verdict = await withDeadline(signal, ASK_MS, (within) => ec2.learntRoutes(query, { signal: within }))
     .then(
       (routes) => verdictOf(id, ip, routes, own),
-      (thrown) => normal(`${id} could not be read: ${unknownVerdict(thrown).message}`),
+      (thrown) => normal(`the VPC Route Server ${id} could not be read: ${unknownVerdict(thrown).message}`),
     );
   signal.throwIfAborted();
   // A route that is just being installed is looked at again soon.
@@ -93,11 +93,14 @@ function verdictOf(id: string, ip: string, routes: readonly LearntRoute[], own: 
     symptom: "route-server",
     message: plainText(message, 400),
   });
+  const server = `the VPC Route Server ${id}`;
   const chosen = routes.find(({ isChosen }) => isChosen);
-  if (!chosen) return warning(`${id} has no route for ${ip} yet`);
-  if (!own.includes(chosen.nextHop)) return warning(`${id} routes ${ip} to ${chosen.nextHop}, not to this server`);
+  if (!chosen) return warning(`${server} has no route for ${ip} yet`);
+  if (!own.includes(chosen.nextHop)) return warning(`${server} routes ${ip} to ${chosen.nextHop}, not to this server`);
   const [rejected] = chosen.rejected;
-  if (rejected) return warning(`${rejected.tableId} has rejected the route for ${ip} from ${id}: ${rejected.why}`);
-  if (chosen.installed.length === 0) return warning(`${id} has not installed the route for ${ip} in any route table`);
-  return normal(`${id} has installed the route in ${chosen.installed.join(", ")}`);
+  if (rejected) return warning(`${rejected.tableId} has rejected the route for ${ip} from ${server}: ${rejected.why}`);
+  if (chosen.installed.length === 0) {
+    return warning(`${server} has not installed the route for ${ip} in any route table`);
+  }
+  return normal(`${server} has installed the route in ${chosen.installed.join(", ")}`);
 }

@@ -35,7 +35,7 @@ const bgp: ResourcePlugin<BgpOptions> = {
     // The address comes first, because BIRD is usually ready since `prepare`.
     await os.addAddress(LOOPBACK, ip, signal);
     await configure(context);
-    log.info(`${ip} is announced to ${(await announced(context)).join(", ")}`);
+    log.info(`${ip} is announced over BGP to ${(await announced(context)).join(", ")}`);
   },
 
   deactivate: removeLocalAddress,

@@ -47,10 +47,11 @@ export function execProblems({ command: [program = ""], with: own = {}, ...lists
   const problems: string[] = statusProblems(lists);
   if (isRelativePath(program)) {
     problems.push(
-      `command begins with the relative path ${program}; use an absolute path, or the name of a program in PATH`,
+      `the option \`command\` begins with the relative path ${program}; ` +
+        "use an absolute path, or the name of a program in PATH",
     );
   }
-  return [...problems, ...variableProblems(Object.keys(own)).map((problem) => `with: ${problem}`)];
+  return [...problems, ...variableProblems(Object.keys(own)).map((problem) => `under the key \`with\`, ${problem}`)];
 }
 
 /** Returns the environment of the program. */

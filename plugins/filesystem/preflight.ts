@@ -42,7 +42,9 @@ async function deviceFinding(context: PreflightContext<MountedOptions>): Promise
     }
     return fine(
       name,
-      block === null ? `${device} is not a local block device` : `${device} is the block device ${block.name}`,
+      block === null
+        ? `no disk check is needed for ${device}, which is not a local block device`
+        : `${device} is the block device ${block.name}`,
     );
   } catch (thrown) {
     signal.throwIfAborted();

@@ -144,8 +144,8 @@ export const EBS_OPTIONS: OptionSpecs = {
     type: "string",
     default: "/dev/sdf",
     description:
-      "device name for the EC2 attachment, different for each volume of a server; on Nitro instances the disk " +
-      "appears under another name",
+      "device name under which EC2 attaches the volume; two volumes on one server must not use the same name; " +
+      "on Nitro instances the operating system shows the disk under an NVMe name instead",
     pattern: { test: /^(?:\/dev\/(?:sd|xvd)[b-z][a-z0-9]?|xvd[b-z][a-z]?)$/, expected: "a name such as /dev/sdf" },
   },
 };

@@ -16,6 +16,6 @@ export function variableProblems(names: readonly string[]): string[] {
     const other = names.find((one) => optionVariable(one) === variable);
     return other === name
       ? []
-      : [`${other} and ${name} map to the same environment variable ${variable}; rename one of them`];
+      : [`the options "${other}" and "${name}" map to the same environment variable ${variable}; rename one of them`];
   });
 }

@@ -25,8 +25,8 @@ export async function witnessPreflight<Options>(
     return [broken(
       name,
       FAULT_CODES.conditions,
-      "the witness store does not enforce conditional writes, so both sides of a network partition could win its " +
-        `vote: ${message}`,
+      `the witness store failed a test of conditional writes: ${message}. Without reliable conditional writes, ` +
+        "both sides of a network partition could count the witness toward their quorum",
       "use a store that supports conditional writes: Amazon S3, DynamoDB, or etcd 3.4 or later",
     )];
   } catch (thrown) {
@@ -62,7 +62,7 @@ export async function probeConditions<Options>(
 ): Promise<ConditionsVerdict> {
   const broken = (message: string): ConditionsVerdict => ({ honoured: false, message });
   const first = await plugin.write(context, key, null, "first");
-  if (first === "conflict") return broken("the store refused to create a new record");
+  if (first === "conflict") return broken("the store reported a write conflict for a record that did not exist yet");
   if (await plugin.write(context, key, null, "second") !== "conflict") {
     return broken("the store overwrote an existing record with a create-only write");
   }
@@ -70,7 +70,9 @@ export async function probeConditions<Options>(
   if (second === "conflict") {
     return broken("the store rejected a conditional write that specified the record's current version");
   }
-  if (second.version === first.version) return broken("a record kept its version after it was replaced");
+  if (second.version === first.version) {
+    return broken("an update did not change the record's version, so the store can't detect conflicting writes");
+  }
   if (await plugin.write(context, key, first.version, "fourth") !== "conflict") {
     return broken("the store accepted a write that was conditional on an outdated version");
   }

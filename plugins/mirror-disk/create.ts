@@ -71,7 +71,7 @@ export async function joinCopies(context: Context): Promise<void> {
       : `has the disk states ${state.disk}/${state.peer.disk} and the connection state ${state.peer.connection}`;
     throw new Fault(
       FAULT_CODES.mirror,
-      `the mirror "${name}" can't be initialized: it needs a new, empty replica on both servers, but it ${now}`,
+      `the mirror "${name}" can't be initialized, because it ${now}. Both servers need a new, empty replica`,
       {
         symptom: "mirror-down",
         remedy: "create the replica on both servers first, and check that the mirror's port is open between them",

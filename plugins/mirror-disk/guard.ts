@@ -30,8 +30,8 @@ export async function guard(context: MirrorContext, consent: Consent): Promise<s
     ...sentences,
     consent.keepData
       ? "The file system is kept, and is copied in full to the other server."
-      : "The replica is synchronized from the other server. If that server's replica is also new, Baton instead " +
-        `creates an empty file system (${context.options.fileSystem}) on the mirror.`,
+      : "The new replica is synchronized from the other server. If the other server has no usable data either, " +
+        `Baton instead creates an empty file system (${context.options.fileSystem}) on the mirror.`,
   ].join(" ");
 }
 
@@ -61,7 +61,9 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
   }
   const losses = lost.map((one) => `ALL DATA ON ${described(one)} WILL BE LOST.`);
   return [
-    `Makes ${consent.keepData ? described(data) : data.path} on this server a replica of the mirror.`,
+    consent.keepData
+      ? `Baton will use ${described(data)} on this server as the source of the new mirror.`
+      : `Baton will create a replica of the mirror on this server's ${data.path}.`,
     ...losses,
   ];
 }
@@ -70,8 +72,8 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
 async function guardCopy({ data, metadata }: Disks, { keepData, overwrite, otherHasAll }: Consent): Promise<void> {
   const has = `${described(data)} already contains a mirror ` +
     `replica${metadata?.version ? `, in the format of DRBD ${metadata.version}` : ""}`;
-  const milder = "to use the existing replica, start the agent with the DRBD version that created it. If the disk " +
-    "had failed, run baton mirror recover instead";
+  const milder = "to keep using the existing replica, make sure that the installed DRBD version matches the " +
+    "replica's format, and start the agent. To reattach the replica after a disk failure, run baton mirror recover";
   if (keepData) refuse(has, milder);
   if (!await otherHasAll?.()) {
     refuse(

@@ -85,13 +85,13 @@ function saidOf(state: MirrorState): [MirrorStatus, string] {
     return ["abnormal", `the other server ${why}, so writes are not replicated`];
   }
   if (peer.disk !== "UpToDate") {
-    return ["abnormal", `the other server's replica is ${peer.disk}, so writes are not replicated`];
+    return ["abnormal", `the other server's replica is in the DRBD state ${peer.disk}, so writes are not replicated`];
   }
   if (peer.differingKiB > 0) {
     return [
       "abnormal",
-      `DRBD has found ${peer.differingKiB} KiB that differ between the replicas, so the group can't fail over until ` +
-      "you run baton mirror recover",
+      `${peer.differingKiB} KiB differ between the replicas, although DRBD marks both as up to date; ` +
+      "the group can't fail over until you run baton mirror recover",
     ];
   }
   return ["normal", "both replicas are in sync"];

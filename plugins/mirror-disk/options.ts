@@ -217,7 +217,10 @@ function volumeProblems(options: VolumeOptions): string[] {
   if (fileSystem !== "ntfs" && fileSystem !== "refs") problems.push("on Windows, fileSystem must be ntfs or refs");
   if (mountOptions !== "defaults") problems.push("mountOptions is not supported on Windows; remove it");
   if (mountPoint !== dataPartition && mountPoint.startsWith(dataPartition)) {
-    problems.push(`mountPoint can't be a directory on dataPartition; set it to ${dataPartition} or to another drive`);
+    problems.push(
+      `mountPoint can't be a directory on the data partition (${dataPartition}); ` +
+        `set mountPoint to ${dataPartition} itself, to another drive letter, or to a directory on another drive`,
+    );
   }
   return problems;
 }

@@ -99,8 +99,8 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
     for (const each of context.mirror?.servers ?? []) {
       if (each.addresses[options.interconnect - 1] !== undefined) continue;
       wrong(
-        `the mirror is configured to replicate over each server's interconnect address number ` +
-          `${options.interconnect}, but ${each.name} has fewer addresses`,
+        `the mirror's option \`interconnect\` is ${options.interconnect}, so each server must list at least ` +
+          `${options.interconnect} IP addresses, but ${each.name} lists only ${each.addresses.length}`,
         "correct the option `interconnect`, or add another address for that server under the key `servers`",
       );
     }
@@ -121,17 +121,16 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
 
 /** Takes the data from this server. The mirror goes on, so that this copy gets the writes of the next carrier. */
 export async function takeDown(context: DeactivateContext<MirrorDiskOptions>): Promise<void> {
-  const { name, options, reason, exec, log } = context;
+  const { name, reason, exec, log } = context;
   const system = systemOf(context);
   const { status, stderr } = await exec(system.wayOut(context, reason));
   if (status === 0) return log.info(`the mirror "${name}" is no longer in use on this server`);
-  const devices = volumesIn(options).map(({ device }) => device);
   throw new Fault(
     FAULT_CODES.mirror,
-    `the DRBD device ${devices.join(" or ")} is still in use: ${stderr.trim().split("\n").at(-1) ?? ""}`,
+    `Baton could not release the mirror "${name}": ${stderr.trim().split("\n").at(-1) ?? ""}`,
     {
       symptom: "command-failed",
-      remedy: `find the processes that use the device: ${system.findUsers(context)}`,
+      remedy: `to find the processes that use the mirror, ${system.findUsers(context)}`,
     },
   );
 }

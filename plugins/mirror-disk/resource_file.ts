@@ -92,8 +92,8 @@ function hostPart(each: MirrorServer, index: number, parts: ResourceFileParts): 
   const address = each.addresses[interconnect - 1];
   if (address === undefined) {
     throw new RangeError(
-      `the mirror is configured to replicate over each server's address number ${interconnect} ` +
-        `(option \`interconnect\`), but ${each.name} has fewer addresses`,
+      `the mirror's option \`interconnect\` is ${interconnect}, so each server must list at least ` +
+        `${interconnect} IP addresses in cluster.yaml, but ${each.name} lists only ${each.addresses.length}`,
     );
   }
   const shown = address.includes(":") ? `ipv6 [${address}]:${port}` : `${address}:${port}`;

@@ -33,8 +33,8 @@ export const MIRROR_TASKS: Readonly<
   create: {
     async will(context, consent) {
       if (await makesCopy(context, consent)) return await guard(context, consent);
-      return "This server already has a replica, which is kept. If both replicas are new, Baton creates an " +
-        `empty file system (${context.options.fileSystem}) on the mirror.`;
+      return "Baton keeps this server's existing replica. Baton creates an empty file system " +
+        `(${context.options.fileSystem}) on the mirror only if neither server's replica holds usable data.`;
     },
     async run(context, consent = {}) {
       if (await makesCopy(context, consent)) {
@@ -125,14 +125,14 @@ export async function discard(context: Context, victim: string): Promise<string>
     if (await isTurnedAway(context)) {
       throw new Fault(
         FAULT_CODES.mirror,
-        `DRBD refuses to connect to the replica on ${victim}, so that replica can't be resynchronized`,
+        `DRBD refuses to connect to the replica on ${victim}, so the data on ${victim} can't be discarded and replaced`,
         {
           symptom: "two-histories",
           remedy:
             `run the same command on ${victim} first. If you have already done so, the replicas contain unrelated ` +
-            `data, for example after an old snapshot was restored. In that case, ` +
-            `baton mirror create --overwrite on ${victim} DESTROYS the ` +
-            `replica on ${victim} and resynchronizes it from ${context.server}`,
+            `data, for example after an old snapshot was restored. In that case, run ` +
+            `baton mirror create --overwrite on ${victim}. That command DESTROYS the replica on ${victim}, ` +
+            `then copies all data from ${context.server} to ${victim}`,
         },
       );
     }
@@ -206,8 +206,8 @@ async function refuseHalfCopy(context: Context): Promise<void> {
     if (!metadata?.isUsed && data.signatures.length === 0) continue;
     throw new Fault(FAULT_CODES.mirror, `no file system was created: ${data.path} contains data or a partial replica`, {
       symptom: "has-data",
-      remedy: "reattach the volume that has the complete replica, or restore a backup; use --keep-data to keep an " +
-        "intact file system",
+      remedy: "if the partition holds an intact file system that you want to keep, repeat the command with " +
+        "--keep-data. Otherwise, reattach the volume that has the complete replica, or restore a backup",
     });
   }
 }

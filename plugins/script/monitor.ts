@@ -40,9 +40,10 @@ const script: MonitorPlugin<ScriptOptions> = {
   preflight: async ({ name, options: { command } }) => [await programFinding(name, "command", command)],
 
   validate: ({ command: [program = ""], ...lists }) => [
-    ...(!isRelativePath(program)
-      ? []
-      : [`command begins with the relative path ${program}; use an absolute path, or the name of a program in PATH`]),
+    ...(!isRelativePath(program) ? [] : [
+      `the option \`command\` begins with the relative path ${program}; ` +
+      "use an absolute path, or the name of a program in PATH",
+    ]),
     ...statusProblems(lists),
   ],
 

@@ -66,7 +66,10 @@ export default script;
 
 function programProblems(option: string, [program = ""]: readonly string[]): string[] {
   if (!isRelativePath(program)) return [];
-  return [`${option} begins with the relative path ${program}; use an absolute path, or the name of a program in PATH`];
+  return [
+    `the option \`${option}\` begins with the relative path ${program}; ` +
+    "use an absolute path, or the name of a program in PATH",
+  ];
 }
 
 async function runScript(

@@ -64,18 +64,18 @@ export async function leaveCgroup(pid: number, parts: CgroupParts = {}): Promise
         if (target !== place.mount) await Deno.mkdir(target).catch(() => {});
         const failure = await write(join(target, "cgroup.procs"), String(pid));
         if (failure === undefined && await out()) return true;
-        failures.push(`${target}: ${failure ?? "the helper process stayed in the agent's cgroup"}`);
+        failures.push(`a move to ${target} ${failure === undefined ? "had no effect" : `failed: ${failure}`}`);
       }
       return false;
     }),
   );
   if (!left.includes(false) || await hasEnded(proc, pid)) return undefined;
   if ((parts.uid ?? Deno.uid()) !== 0) {
-    failures.push("the agent is not root, so it can't ask systemd to move the dead man's switch to a separate cgroup");
+    failures.push("a move through systemd requires root");
   } else if (await Deno.stat(systemd).then(() => true, () => false)) {
     const failure = await askSystemd(pid, await unitOf(proc), parts);
     if (failure === undefined && await movedSoon(pid, proc)) return undefined;
-    failures.push(`systemd: ${failure ?? "the helper process is still in the agent's cgroup"}`);
+    failures.push(`a move through systemd ${failure === undefined ? "had no effect" : `failed: ${failure}`}`);
   }
   // A group that was soon down again needs its switch no more.
   return await hasEnded(proc, pid) ? undefined : failures.join("; ");

@@ -166,10 +166,10 @@ export class UnitFence implements ServiceFence {
         const [now, main] = [freezer.processesOf(cgroup), Number(MainPID)];
         if (before.size === 0 && now.length === 0) continue;
         if (now.length === 0 || (before.has(main) && !now.includes(main))) {
-          return `the main process of ${Id} has exited`;
+          return `the main process of ${Id} has exited, so the service can no longer be resumed`;
         }
         if (!freezer.isFrozen(cgroup) || !freezer.isSecured(cgroup)) {
-          return `another program unfroze the cgroup of ${Id}`;
+          return `another program unfroze the cgroup of ${Id}, so the service could run without quorum`;
         }
         if (now.some((pid) => !before.has(pid))) return `a new process was started in ${Id} while the unit was paused`;
       }

@@ -47,7 +47,9 @@ export function kernelHas(file: "cgroup.freeze" | "cgroup.kill"): boolean {
 
 /** Returns why the cgroups of a family don't fence it; undefined if they do. */
 export async function whyUnfenceable(family: readonly Unit[], isStarting: boolean): Promise<string | undefined> {
-  if (!kernelHas("cgroup.freeze")) return "pausing a service requires root, cgroup v2 and Linux 5.2 or later";
+  if (!kernelHas("cgroup.freeze")) {
+    return "Baton needs root, cgroup v2 and Linux 5.2 or later to freeze a service's processes";
+  }
   for (const { Id, Accept } of family) {
     if (!/\.(?:service|target|socket|timer|path)$/.test(Id)) return `${Id} is not a service`;
     if (Accept === "yes") return `${Id} starts a new unit for each connection`;

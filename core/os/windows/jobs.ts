@@ -38,8 +38,9 @@ export class Job implements Disposable {
     // Its owner could end and limit what runs in it.
     kernel32().CloseHandle(handle);
     if (typeof of !== "number") {
+      const account = handle === 0n ? owner : `the untrusted account ${owner}`;
       throw new Error(
-        `Baton can't use the Windows job object baton-${of}, because an untrusted account owns it (${owner}); ` +
+        `Baton can't use the Windows job object baton-${of}, because ${account} owns it; ` +
           "stop the process that created the job object",
       );
     }

@@ -130,7 +130,12 @@ async function createSuspended(
   // It leaves the job of this process, if that job allows it.
   const exists = await create(CREATE_BREAKAWAY_FROM_JOB) || await create(0);
   api.DeleteProcThreadAttributeList(list);
-  if (!exists) throw new Error(`Windows can't run ${file}${cwd ? ` in ${cwd}` : ""}; start it manually to see why`);
+  if (!exists) {
+    throw new Error(
+      `Windows can't run ${file}${cwd ? ` (working directory ${cwd})` : ""}; ` +
+        "start the program manually to see why",
+    );
+  }
   return made;
 }
 

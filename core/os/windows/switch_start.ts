@@ -26,8 +26,8 @@ import { spawn } from "./spawn.ts";
 
 /** The time for each answer of a switch, in milliseconds. A virus scanner reads a new executable first. */
 const ANSWER_MS = 30_000;
-const TIED = "the agent's Windows job object does not allow child processes to leave it; run the agent as the " +
-  "service that `baton install` creates";
+const TIED = "the agent's Windows job object does not allow child processes to break away; on Windows, run the " +
+  "agent as the service that `baton install` creates";
 
 /** The pipes to a switch. */
 interface Pipes {
@@ -92,7 +92,7 @@ async function answer<T>({ pipe, output }: Pipes, awaited: Promise<T>): Promise<
     void Promise.allSettled([pipe.write(new TextEncoder().encode(LINES.disarm())), pipe.close(), output.cancel()]);
     throw new Fault(
       FAULT_CODES.internal,
-      "the dead man's switch (a helper process that stops the group if the agent dies or hangs) did not start",
+      "the helper process that stops the group if the agent dies did not start",
       {
         symptom: "safeguard-failed",
         remedy: `check that this server can start ${program ?? "new processes"} (memory, virus scanner, AppLocker)`,

@@ -63,7 +63,7 @@ export const LINUX: DrbdSystem = {
   wayOut: (context, reason) => wayOut([context.name, context.options, homeOf(context)], reason),
   killUsers: (context) => [killUsers([context.name, context.options, homeOf(context)])],
   findUsers: ({ options }) =>
-    `fuser -vm ${volumesIn(options).map(({ device }) => device).join(" ")}; also check that multipathd ignores ` +
+    `run fuser -vm ${volumesIn(options).map(({ device }) => device).join(" ")}; also check that multipathd ignores ` +
     "DRBD's devices",
   lacks,
   otherUsers: async (context) => [...await otherUsers(context), ...await doubts(context)],

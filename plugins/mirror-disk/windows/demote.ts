@@ -47,7 +47,7 @@ export async function leave(mirror: Mirror, plan: LeavingPlan): Promise<void> {
   let state = await readState(mirror);
   for (; state?.role === "Primary"; state = await readState(mirror)) {
     const overMs = performance.now() - startedMs - plan.patienceMs;
-    if (overMs > REST_MS) throw new Error(`it could not be demoted to secondary (${refusal})`);
+    if (overMs > REST_MS) throw new Error(`DRBD could not switch to the secondary role (${refusal})`);
     const held = state.suspended.length > 0;
     // DRBD may not have noticed yet that the other server is lost. An orderly stop waits for a slow disk.
     if (held ? plan.emergency || overMs >= 0 : plan.emergency && overMs >= 0 && demoting && !gaveUp) {
@@ -109,7 +109,7 @@ async function giveUp(mirror: Mirror, { minor, more = [], closingMs }: LeavingPl
   }
   if (!CLOSING.includes(disk) && disk !== "Diskless") {
     await Deno.remove(join(folder, LEAVING_FILE)).catch(() => {});
-    throw new Error(`a forced detach of the local disk from DRBD had no effect (its state is still ${disk})`);
+    throw new Error(`DRBD did not detach the local disk even when forced (disk state ${disk})`);
   }
   await exec(["drbdadm", "disconnect", "--force", name]);
   for (const minor of minors) await exec(["drbdsetup", "resume-io", minor]);

@@ -83,8 +83,7 @@ export const WINDOWS: DrbdSystem = {
   },
   // An unmount closes what is open.
   killUsers: () => [],
-  findUsers: ({ options }) =>
-    `in Windows Resource Monitor, search the open handles for its mount point, ${options.mountPoint}`,
+  findUsers: ({ options }) => `search the open handles for "${options.mountPoint}" in Windows Resource Monitor`,
   lacks,
   otherUsers: (context) => Promise.resolve(doubts(context)),
 };
