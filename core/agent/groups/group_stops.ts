@@ -236,7 +236,7 @@ export class GroupStops {
       for (const resource of group().resources.filter(({ plugin }) => plugin.obstruction)) {
         const ask = (own: AbortSignal) => resource.plugin.obstruction!(context(resource, own));
         const why = await bounded(signal, CHECK_MS, ask, 0).catch(messageOf);
-        if (why !== undefined) return `${resource.name}: ${why}`;
+        if (why !== undefined) return `resource "${resource.name}": ${why}`;
       }
     }
     return "a helper process, Baton's safeguard against a hung agent, has already begun to stop the group";

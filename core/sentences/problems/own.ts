@@ -21,7 +21,7 @@ export const OWN_WORDS: Words<Kinds> = {
     what: `${name} can't use its state directory`,
     why: sentence(
       `The next time the agent on ${name} has to save its state (for example, when a group starts or moves), ` +
-        `it will exit, and its groups will stop there. Cause: ${message}`,
+        `the agent will exit. The groups on ${name} will then be stopped. Cause: ${message}`,
     ),
     todo: [`move its groups to another server, then repair the directory: baton explain state-folder`],
   }),
