@@ -75,7 +75,7 @@ Deno.test("ownership: the advice for a file in a user's home is to move it, and 
   const info = { uid: 4242, gid: 4242, mode: 0o40755, isDirectory: true, isSymlink: false };
   assert.match(
     adviceFor(exposedAs("/home/admin", info, ROOT)!),
-    /move the file out of that home directory.* \/etc\/baton/,
+    /move Baton's files \(configuration, key, plugins\) out of that home directory.* \/etc\/baton/,
   );
   assert.match(adviceFor(exposedAs("/srv/baton", info, ROOT)!), /run `chown root \/srv\/baton`/);
 });

@@ -10,8 +10,8 @@ Deno.test("preview: an old key is read as the new one, and a warning in its line
   assert.deepEqual([old.emergencyStop, old.timing.leaseMs], ["reboot", 4_500]);
   assert.deepEqual({ ...old, warnings: [], digest: "" }, { ...today, digest: "" });
   assert.deepEqual(warningLines("f", text, old.warnings), [
-    "f:2: emergencyStop: is the new name of selfFence, which still works",
-    "f:3: timing.lease: is the new name of timing.permit, which still works",
+    "f:2: emergencyStop: your configuration uses selfFence, the old name of this key. The old name still works",
+    "f:3: timing.lease: your configuration uses timing.permit, the old name of this key. The old name still works",
   ]);
 });
 

@@ -76,7 +76,10 @@ const refused: readonly (readonly [options: string, problem: RegExp])[] = [
   [`type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, sourceDestCheck: "off", ${ENIS}`, /must be one of warn, disable/],
   [`type: aws-eip, allocation: eipalloc-1, privateIp: "fd00::1", ${ENIS}`, /needs an IPv4 address/],
   [`type: aws-secondary-ip, ip: 127.0.0.5, ${ENIS}`, /loopback/],
-  ["type: aws-dns, zone: Z1, name: db.example.com, value: db2", /an A record needs an IPv4 address/],
+  [
+    "type: aws-dns, zone: Z1, name: db.example.com, value: db2",
+    /the option `value` must be an IPv4 address for a record of type A, but is db2/,
+  ],
   ["type: aws-dns, zone: example.com, name: db.example.com, value: 10.0.0.1", /must be the id of a hosted zone/],
   ["type: aws-dns, zone: Z1, name: db.example.com, value: 10.0.0.1, ttl: 1.5s", /a whole number of seconds/],
   ["type: floating-ip, ip: fe80::1", /link-local/],

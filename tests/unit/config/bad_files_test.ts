@@ -276,7 +276,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "a VIP with a prefix": [
     group("v1: { type: aws-vip, ip: 10.1.0.20/24, vpc: v, eni: eni-1 }"),
-    "8:32: groups.g.resources.v1.ip: must be an address without a prefix length: 10.1.0.20",
+    "8:32: groups.g.resources.v1.ip: must be an address without a prefix length; write 10.1.0.20 instead",
   ],
   "an option that is missing": [
     group(`v1: { ${VIP} }`),
@@ -293,8 +293,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     ),
     "8:79: groups.g.resources.v1.individually.sever2: there is no server sever2; did you mean server2?",
     "8:114: groups.g.resources.v1.individually.server2.enni: is not a known key; did you mean eni?",
-    "8:127: groups.g.resources.v1.individually.server2.type: must be the same on all servers; only the options of " +
-    "the type can be set per server, under the key `individually`",
+    "8:127: groups.g.resources.v1.individually.server2.type: must be the same on all servers; move this key out of " +
+    "`individually`, which accepts only type-specific options",
     "8:141: groups.g.resources.v1.individually.server2.eni: must be a string: put quotes around it (got 4)",
   ],
   "the plugin's own rules": [
@@ -319,17 +319,16 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "a companion that is none": [
     group(`a: { ${SCRIPT}, monitor: { interval: 5s } }`),
-    "8:49: groups.g.resources.a.monitor: the type script has no automatic monitor; remove this key, or define a " +
-    "monitor under the key `monitors`",
+    '8:49: groups.g.resources.a.monitor: Baton adds no monitor for resources of type "script"; remove this key, or ' +
+    "define a monitor under the key `monitors`",
   ],
   "companion settings": [
     group(`v1: { ${VIP}, eni: eni-1, monitor: { deeep: true, timing: always, recovery: { target: LocalServer } } }`),
     "8:74: groups.g.resources.v1.monitor.deeep: is not a known key; did you mean deep?",
     "8:87: groups.g.resources.v1.monitor.timing: is not a known key; the known keys are interval, timeout, " +
     "retries, successes, startDelay, recovery, ip, settle, deep",
-    "8:113: groups.g.resources.v1.monitor.recovery: the monitor that Baton adds for this resource must recover a " +
-    "group or resource, because it runs only where that is active; set recovery.target to the group g or one of its " +
-    "resources",
+    "8:113: groups.g.resources.v1.monitor.recovery: the target must be a group or resource, because this monitor " +
+    "runs only on the server where the target is active; set recovery.target to the group g or one of its resources",
   ],
   "recovery targets": [
     monitor(
@@ -337,8 +336,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
         "  n: { type: aws-az, zone: z, recovery: { target: nat } }",
     ),
     "7:51: monitors.m.recovery.target: there is no group or resource ap; did you mean app?",
-    "8:51: monitors.n.recovery.target: nat is not a group or resource, but the tie-breaker in line 4; use " +
-    "`LocalServer`, `all groups`, or the name of a group or resource",
+    '8:51: monitors.n.recovery.target: "nat" is the name of the tie-breaker in line 4, not of a group or resource; ' +
+    "use `LocalServer`, `all groups`, or the name of a group or resource",
   ],
   "recovery of the server itself": [
     monitor("m: { type: aws-az, zone: z, recovery: { failovers: 1, finalAction: stop-group } }"),
@@ -368,7 +367,9 @@ Deno.test("config, bad file: the place is where the key or its value is written"
       const [, line, column, keyPath, message] = match ?? [];
       if (
         keyPath === undefined || keyPath.includes(" ") ||
-        /^is missing|^the (automatic monitor|monitor that Baton adds)/.test(message ?? "")
+        /^is missing|^the (automatic monitor|target must be a group or resource, because this monitor)/.test(
+          message ?? "",
+        )
       ) continue;
       const written = text.split("\n")[Number(line) - 1] ?? "";
       const key = keyPath.split(".").at(-1) ?? "";

@@ -61,19 +61,19 @@ const mirrored = (partition: string, device: string) =>
 const refused: Readonly<Record<string, [Parameters<typeof file>[0], RegExp]>> = {
   "one mount point in two groups": [
     { g1: { a: mounted("/dev/sdb", "/srv/data") }, g2: { b: mounted("/dev/sdc", "/srv/data/") } },
-    /b\.path: the mount point \/srv\/data on server1 already belongs to a of the group g1/,
+    /b\.path: the mount point \/srv\/data on server1 already belongs to the resource "a" in the group g1/,
   ],
   "one disk in two groups": [
     { g1: { a: mounted("/dev/sdb", "/srv/a") }, g2: { b: mounted("/dev/sdb", "/srv/b") } },
-    /b\.device: the block device \/dev\/sdb on server1 already belongs to a of the group g1/,
+    /b\.device: the block device \/dev\/sdb on server1 already belongs to the resource "a" in the group g1/,
   ],
   "a partition of a mirror that is mounted without it": [
     { g1: { a: mirrored("/dev/sdb1", "/dev/drbd0") }, g2: { b: mounted("/dev/sdb1", "/srv/b") } },
-    /b\.device: the block device \/dev\/sdb1 on server1 already belongs to a of the group g1/,
+    /b\.device: the block device \/dev\/sdb1 on server1 already belongs to the resource "a" in the group g1/,
   ],
   "the device of a mirror that another group mounts": [
     { g1: { a: mirrored("/dev/sdb1", "/dev/drbd0") }, g2: { b: mounted("/dev/drbd0", "/srv/b") } },
-    /b\.device: the block device \/dev\/drbd0 on server1 already belongs to a of the group g1/,
+    /b\.device: the block device \/dev\/drbd0 on server1 already belongs to the resource "a" in the group g1/,
   ],
   "the port of a mirror that the interconnect uses": [
     { g1: { a: `${mirrored("/dev/sdb1", "/dev/drbd0")}, port: 7710` } },
@@ -81,57 +81,57 @@ const refused: Readonly<Record<string, [Parameters<typeof file>[0], RegExp]>> = 
   ],
   "one EBS volume in two groups": [
     { g1: { a: ebs("/dev/sdf") }, g2: { b: ebs("/dev/sdg") } },
-    /b\.volume: the EBS volume vol-1 already belongs to a of the group g1/,
+    /b\.volume: the EBS volume vol-1 already belongs to the resource "a" in the group g1/,
   ],
   "one VIP in two groups": [
     { g1: { a: vip("10.1.0.20") }, g2: { b: vip("10.1.0.20") } },
-    /^cluster\.yaml:13:\d+: groups\.g2\.resources\.b\.ip: the IP address 10\.1\.0\.20 already belongs to a of the group g1 \(line 9\)/,
+    /^cluster\.yaml:13:\d+: groups\.g2\.resources\.b\.ip: the IP address 10\.1\.0\.20 already belongs to the resource "a" in the group g1 \(line 9\)/,
   ],
   "one VIP twice in a group": [
     { g1: { a: vip("10.1.0.20"), b: vip("10.1.0.20") } },
-    /groups\.g1\.resources\.b\.ip: the IP address 10\.1\.0\.20 already belongs to a of the same group \(line 9\)/,
+    /groups\.g1\.resources\.b\.ip: the IP address 10\.1\.0\.20 already belongs to the resource "a" in the same group \(line 9\)/,
   ],
   "one IPv6 address in two spellings": [
     { g1: { a: vip("fd00:0::20") }, g2: { b: vip("FD00::20") } },
-    /b\.ip: the IP address fd00::20 already belongs to a/,
+    /b\.ip: the IP address fd00::20 already belongs to the resource "a"/,
   ],
   "a VIP that is a floating IP elsewhere": [
     { g1: { a: vip("10.1.0.20") }, g2: { b: floating("10.1.0.20") } },
-    /b\.ip: the IP address 10\.1\.0\.20 already belongs to a/,
+    /b\.ip: the IP address 10\.1\.0\.20 already belongs to the resource "a"/,
   ],
   "one secondary IP in two groups": [
     {
       g1: { a: `type: aws-secondary-ip, ip: 10.0.0.50, ${enis(1)}` },
       g2: { b: `type: aws-secondary-ip, ip: 10.0.0.50, ${enis(1)}` },
     },
-    /b\.ip: the IP address 10\.0\.0\.50 already belongs to a/,
+    /b\.ip: the IP address 10\.0\.0\.50 already belongs to the resource "a"/,
   ],
   "one address that only one server of each group gives": [
     {
       g1: { a: "type: floating-ip, individually: { server1: { ip: 192.0.2.7 }, server2: { ip: 192.0.2.8 } }" },
       g2: { b: "type: floating-ip, individually: { server1: { ip: 192.0.2.9 }, server2: { ip: 192.0.2.7 } }" },
     },
-    /groups\.g2\.resources\.b\.individually\.server2\.ip: the IP address 192\.0\.2\.7 already belongs to a/,
+    /groups\.g2\.resources\.b\.individually\.server2\.ip: the IP address 192\.0\.2\.7 already belongs to the resource "a"/,
   ],
   "one floating IP in groups of different servers": [
     { g1: { a: floating("192.0.2.7") }, g34: { b: floating("192.0.2.7") } },
-    /b\.ip: the IP address 192\.0\.2\.7 already belongs to a/,
+    /b\.ip: the IP address 192\.0\.2\.7 already belongs to the resource "a"/,
   ],
   "one Elastic IP in two groups": [
     { g1: { a: eip("eipalloc-1") }, g2: { b: eip("eipalloc-1", "privateIp: 10.0.0.77, ") } },
-    /b\.allocation: the Elastic IP eipalloc-1 already belongs to a of the group g1/,
+    /b\.allocation: the Elastic IP eipalloc-1 already belongs to the resource "a" in the group g1/,
   ],
   "two Elastic IPs for the first address of one ENI": [
     { g1: { a: eip("eipalloc-1") }, g2: { b: eip("eipalloc-2") } },
-    /b\.individually\.server1\.eni: the place for an Elastic IP eni-1 without privateIp already belongs to a/,
+    /b\.individually\.server1\.eni: the place for an Elastic IP eni-1 without privateIp already belongs to the resource "a"/,
   ],
   "two Elastic IPs for one private address": [
     { g1: { a: eip("eipalloc-1", "privateIp: 10.0.0.77, "), b: eip("eipalloc-2", "privateIp: 10.0.0.77, ") } },
-    /the place for an Elastic IP eni-1, privateIp 10\.0\.0\.77 already belongs to a of the same group/,
+    /the place for an Elastic IP eni-1, privateIp 10\.0\.0\.77 already belongs to the resource "a" in the same group/,
   ],
   "one DNS record in two groups, in two spellings": [
     { g1: { a: dns("db.example.com") }, g2: { b: dns("DB.example.com.") } },
-    /b\.name: the DNS record DB\.example\.com\., zone Z1, record A already belongs to a/,
+    /b\.name: the DNS record DB\.example\.com\., zone Z1, record A already belongs to the resource "a"/,
   ],
   "one DNS record that says the same on every server": [
     { g1: { a: "type: aws-dns, zone: Z1, name: db.example.com, value: 10.0.0.1" } },
@@ -139,7 +139,7 @@ const refused: Readonly<Record<string, [Parameters<typeof file>[0], RegExp]>> = 
   ],
   "one service in two groups, in two spellings": [
     { g1: { a: service("postgresql") }, g2: { b: service("postgresql.service") } },
-    /b\.service: the service postgresql\.service on server1 already belongs to a of the group g1 \(line 9\)/,
+    /b\.service: the service postgresql\.service on server1 already belongs to the resource "a" in the group g1 \(line 9\)/,
   ],
   "one ENI for all servers": [
     { g1: { a: "type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, eni: eni-1" } },
@@ -222,8 +222,11 @@ Deno.test("claims: what drop-ins claim is compared with their own kind and with 
       g2: { c: "type: other, address: 192.0.2.7, disk: sda" },
     });
     const problems = await problemsOf(both, loader);
-    assert.match(problems[0]!, /c\.address: the IP address 192\.0\.2\.7 already belongs to a of the group g1/);
-    assert.match(problems[1]!, /c\.disk: the disk sda on server1 already belongs to b of the group g1/);
+    assert.match(
+      problems[0]!,
+      /c\.address: the IP address 192\.0\.2\.7 already belongs to the resource "a" in the group g1/,
+    );
+    assert.match(problems[1]!, /c\.disk: the disk sda on server1 already belongs to the resource "b" in the group g1/);
     assert.equal(problems.length, 2);
     const apart = file({
       g1: { a: "type: mine, disk: sda" },
@@ -247,7 +250,10 @@ Deno.test("claims: a list claims each of its values, and what each server has fo
     };
     const problems = await problemsOf(file(groups), loader);
     assert.equal(problems.length, 2, problems.join("\n"));
-    assert.match(problems[0]!, /b\.ips: the IP address 10\.1\.0\.20 already belongs to a of the group g1/);
+    assert.match(
+      problems[0]!,
+      /b\.ips: the IP address 10\.1\.0\.20 already belongs to the resource "a" in the group g1/,
+    );
     assert.match(problems[1]!, /b\.nic: eni-2 is set for server1, but it is already the network interface of server2/);
   });
 });
@@ -257,10 +263,10 @@ Deno.test("claims: a drop-in that claims what nobody can compare is refused with
     [`"ip"`, /the property `claims` is "ip": it must be a list/],
     [
       `[{ what: "IP address", options: ["ip"], within: "cluster" }]`,
-      /claims\[0\]\.options has "ip", which is not an option: the type has address, disk/,
+      /`claims\[0\]\.options` contains "ip", but the plugin has no such option\. Its options are: "address", "disk"/,
     ],
-    [`[{ what: "disk", options: [], within: "server" }]`, /claims\[0\]\.options is \[\]/],
-    [`[{ what: "disk", options: ["disk"] }]`, /claims\[0\]\.within is missing: it must be "cluster" or "server"/],
+    [`[{ what: "disk", options: [], within: "server" }]`, /`claims\[0\]\.options` is \[\]/],
+    [`[{ what: "disk", options: ["disk"] }]`, /`claims\[0\]\.within` is missing: it must be "cluster" or "server"/],
     [`[{ options: ["disk"], within: "server" }]`, /claims\[0\]\.what is missing/],
   ];
   await withDropIns(
@@ -317,7 +323,7 @@ Deno.test({
         loader,
       );
       const said = problems.map((line) =>
-        /resources\.(.+?): the (.+?) already belongs to (\w+)/.exec(line)?.slice(1).join("|")
+        /resources\.(.+?): the (.+?) already belongs to the resource "(\w+)"/.exec(line)?.slice(1).join("|")
       );
       assert.deepEqual(said, [
         "e.ip|IP address 192.0.2.7|a",

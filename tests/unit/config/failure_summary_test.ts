@@ -16,7 +16,7 @@ async function summary({ resources = CHECKED, keys = "", top = `${TWO}\n${WITNES
 
 Deno.test("failure summary: a checked service restarts, fails over and pauses", async () => {
   assert.deepEqual(await summary({}), {
-    crash: "a restart, then failover within 8 s (14 s if the service hangs)",
+    crash: "a restart; if that fails, failover within 8 s of the crash (14 s if the service hangs)",
     powerLoss: "failover after 10 s",
     networkOutage:
       "runs for 6.1 s without quorum, then is paused for up to 60 s; a standby with quorum takes over after 10 s",
@@ -24,12 +24,12 @@ Deno.test("failure summary: a checked service restarts, fails over and pauses", 
 });
 
 Deno.test("failure summary: only a monitor of the service detects its crash", async () => {
-  const unwatched = "not detected by this group's monitors; add a check";
+  const unwatched = "not detected by this group's monitors; add a monitor for the service";
   assert.equal((await summary({ resources: SCRIPT })).crash, unwatched);
   assert.equal((await summary({ resources: "vip: { type: aws-vip, ip: 10.1.0.20 }" })).crash, unwatched);
   assert.match(
     (await summary({ resources: SERVICE })).crash,
-    /^detected within 1 s by dbw; .*restart.*, then failover$/,
+    /^detected within 1 s by dbw; .*restart.*; if that fails, failover$/,
   );
 });
 

@@ -35,7 +35,7 @@ Deno.test("filesystem: the time to deactivate must leave some for ending those w
     const [problem, ...others] = await problemsOf(`path: /srv/data, ${more}`);
     assert.match(
       problem ?? "",
-      /data1\.patience: lets the resource's stop wait up to .* s, and the rest of the stop needs 5 s, which together does not fit in the deactivation timeout of/,
+      /data1\.patience: this option adds up to .* s to the time needed to stop the resource, and the other steps take 5 s\. The total must be less than the deactivation timeout of/,
     );
     assert.deepEqual(others, []);
   }

@@ -285,12 +285,12 @@ Deno.test("config: a sound file may still be warned about", async () => {
   const warnings = async (count: number, quorum?: string) =>
     (await read(yaml({ servers: server(count), ...(quorum === undefined ? {} : { quorum }) }))).warnings;
   assert.deepEqual(await warnings(2, ""), [
-    "quorum: 2 servers and no extra vote: if one server fails, the other has no quorum and can't take over; add a " +
-    "vote with `baton witness`",
+    "quorum: only the 2 servers vote, so if one server fails, the other has no quorum and can't take over; run " +
+    "`baton witness` to add a witness (a vote stored in S3, DynamoDB or etcd)",
   ]);
   assert.deepEqual(await warnings(4, ""), [
-    "quorum: 4 servers and no extra vote: if 2 servers fail, the other 2 have no quorum and can't take over; add a " +
-    "vote with `baton witness`",
+    "quorum: only the 4 servers vote, so if 2 servers fail, the other 2 have no quorum and can't take over; run " +
+    "`baton witness` to add a witness (a vote stored in S3, DynamoDB or etcd)",
   ]);
   assert.deepEqual(await warnings(3), [
     "quorum: a tie-breaker adds no fault tolerance to an odd number of servers (3); remove it",
@@ -381,22 +381,26 @@ Deno.test("config: every derived time is printed with its formula", async () => 
     "self-fencing: a server that loses quorum stops its groups within 9.97 s of its last acknowledged heartbeat " +
     "(lease 5 s + tolerated agent stall 1 s + time to stop 3.97 s); if a resource does not stop, Baton takes the " +
     "emergencyStop action (shutdown)",
-    "safety: (lease 5 s + tolerated agent stall 1 s + time to stop 3.97 s) * 1.001 / 0.999 = 9.99 s <= detection 10 s",
+    "safety: (lease 5 s + tolerated agent stall 1 s + time to stop 3.97 s) * 1.001 / 0.999 (margin for clock " +
+    "drift) = 9.99 s <= detection 10 s",
     "lease renewal: even if 2 heartbeats are lost, the active server renews its 5 s lease in time, within 4.05 s (4 " +
     "heartbeat intervals of 1 s + round trip 50 ms)",
     'tie-breaker "nat": fast enough to renew the active server\'s 5 s lease; a result takes at most 3 s (check ' +
     "interval 1 s + timeout 1 s + heartbeat interval 1 s)",
-    "stop time 3.97 s: self-fencing gets 2.9 s (remove addresses 372 ms, stop scripts and services 1.7 s, kill 297 " +
-    "ms, retry 446 ms), then the shutdown gets 993 ms",
-    "self-fencing load: 1 group on server1 with 1 stop command; at 50 ms per command on a busy machine, stopping " +
-    "takes 50 ms of the available 1.7 s (enough for 34 commands)",
-    "group g: tolerates a loss of quorum for 1.9 s. Its lease (permission to run) expires 5 s after the last " +
-    "acknowledged heartbeat; the server then has 3.97 s to halt the group. A standby may take over after 10 s " +
-    "without heartbeats. Set the group's stopTime to reserve time for a graceful stop; that also lengthens the " +
-    "lease, so that the group tolerates 6.1 s without quorum",
-    "group g: if the agent on the active server dies, a standby takes over only after 10 s. A faster takeover needs " +
-    "a third server or a witness (a vote stored in S3, DynamoDB or etcd), and is turned off by `wait: always` in the " +
-    "fence section",
+    "stop time: a server has 3.97 s to stop its groups after its lease expires. The agent may use 2.9 s of that: " +
+    "372 ms to remove IP addresses, 1.7 s to run stop commands, 297 ms to kill processes, and 446 ms to retry the " +
+    "stop commands. If a resource has not stopped by then, the shutdown gets 993 ms",
+    "stop commands after a loss of quorum: server1 may have to run 1 stop command for 1 group. That takes 50 ms on " +
+    "a busy machine (50 ms each). The stop time (timing.stop) leaves 1.7 s for them, enough for 34 commands",
+    "group g: if its server loses quorum, the group runs until its lease (permission to run) expires, 5 s after " +
+    "the last acknowledged heartbeat. The server then has 3.97 s to stop the group. A standby may take over 10 s " +
+    "after that heartbeat. Renewing the lease takes time, so the group is only sure to keep running if quorum " +
+    "returns within 1.9 s. To allow more time for a graceful stop, set the group's stopTime. Any stopTime also " +
+    "lengthens the lease, so that the group runs for 6.1 s without quorum",
+    "group g: if the agent on the active server dies, a standby takes over only after 10 s. This cluster does not " +
+    "meet all three conditions for a faster takeover: (1) at least three servers, or a witness (a vote stored in " +
+    "S3, DynamoDB or etcd); (2) no tie-breaker (a ping, TCP or HTTP check); (3) no `wait: always` in the fence " +
+    "section",
     "group g: a start takes at most 60 s * (1 + 5 retries) + 15.5 s between them = 6 min 16 s",
     "group g: a stop takes at most 60 s",
     "group g: clients wait at most 7 min 18 s in a switchover: stop 60 s + voting 2.1 s + start 6 min 16 s",

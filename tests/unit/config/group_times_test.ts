@@ -34,7 +34,7 @@ Deno.test("group times: check prints them, and refuses a wait that no voter woul
   const lines = describeTiming(await read(file(SCRIPT, "stopTime: 20s,"))).join("\n");
   assert.match(
     lines,
-    /group g: tolerates a loss of quorum for 6\.1 s\. Its lease .* expires 8\.29 s .* take over after 30\.03 s .* gracefully, and gives its stop commands 20 s/,
+    /group g: if its server loses quorum, .* its lease .* expires, 8\.29 s .* gracefully, including 20 s for the stop commands\. .* take over 30\.03 s after that heartbeat\. .* if quorum returns within 6\.1 s/,
   );
   assert.match(lines, /if the active server fails: detection 31 s/);
   assert.match((await problemsOf(file(SCRIPT, "stopTime: 595s,"))).join(), /stopTime: .*set stopTime to 588s or less/);
@@ -60,7 +60,7 @@ Deno.test("group times: check promises no early release for what exists only in 
   for (const type of ["aws-eip", "aws-dns", "aws-ebs"]) {
     assert.match(
       await said(type),
-      /only after the full detection time of 10 s, .* can't deactivate the resource "vip"/,
+      /only after 10 s\. For a faster takeover, .* only the agent can deactivate the resource "vip"/,
     );
   }
 });
@@ -91,6 +91,6 @@ Deno.test("group times: on Windows a service gets that warning too", async () =>
   const [warning] = stopTimeWarnings(await real([SERVICE, FLOATING]), true);
   assert.match(
     warning,
-    /^groups\.g: db can't be paused \(suspended until quorum returns\), .* kill the service, and reboot or shut down the server .* stopTime: 30s$/,
+    /^groups\.g: Baton normally pauses a group while its server has no quorum, but can't pause the resource "db"\. .* kill the service instead, and reboot or shut down the server .* stopTime: 30s$/,
   );
 });

@@ -101,7 +101,7 @@ Deno.test("mirrored: each volume claims its device, and their number is the same
     `      md1: { type: mirror-disk, dataPartition: [/dev/a, /dev/b], mountPoint: [/a, /b]${more} }`;
   assert.match(
     await problemsOf(file([two(), "  other:", "    servers: [server1, server2]", "    resources:", mirror("md2", 1)])),
-    /block device \/dev\/drbd1 on server1 already belongs to md1/,
+    /block device \/dev\/drbd1 on server1 already belongs to the resource "md1"/,
   );
   const uneven = two(", individually: { server2: { dataPartition: /dev/a, mountPoint: /a } }");
   assert.match(await problemsOf(file([uneven])), /different numbers of volumes/);

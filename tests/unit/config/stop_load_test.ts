@@ -14,32 +14,40 @@ function file(groups: number, timing: string): string {
 
 Deno.test("check counts what one server may have to stop against the stop time, and says which detection time would do", async () => {
   const crowded = await read(file(20, "fast"));
-  const [warning] = crowded.warnings.filter((text) => text.includes("may not stop its groups"));
+  const [warning] = crowded.warnings.filter((text) => text.includes("might not stop its groups"));
   assert.match(
     warning ?? "none",
-    /^timing: a server that loses quorum may not stop its groups in time: 20 groups on server1 with 20 stop commands must stop within 642 ms\b.* That leaves 32 ms per command, .* needs about 50 ms\..*detection: 6s \}/,
+    /^timing: if server1 loses quorum, it might not stop its groups in time\. It may have to run 20 stop commands for 20 groups within 642 ms after its lease \(permission to run\) expires\. That leaves 32 ms per command, .* needs about 50 ms\..*detection: 6s \}/,
   );
   assert.ok(
     describeTiming(crowded).includes(
-      "self-fencing load: 20 groups on server1 with 20 stop commands; at 50 ms per command on a busy machine, " +
-        "stopping takes 1 s of the available 642 ms (enough for 12 commands)",
+      "stop commands after a loss of quorum: server1 may have to run 20 stop commands for 20 groups. That takes " +
+        "1 s on a busy machine (50 ms each). The stop time (timing.stop) leaves 642 ms for them, enough for 12 " +
+        "commands",
     ),
   );
   // What is asked for is enough.
   assert.deepEqual(
-    (await read(file(20, "{ detection: 6s }"))).warnings.filter((text) => text.includes("may not stop its groups")),
+    (await read(file(20, "{ detection: 6s }"))).warnings.filter((text) => text.includes("might not stop its groups")),
     [],
   );
-  assert.match((await read(file(20, "{ detection: 5s }"))).warnings.join(), /may not stop its groups.*detection: 6s/);
+  assert.match((await read(file(20, "{ detection: 5s }"))).warnings.join(), /might not stop its groups.*detection: 6s/);
 });
 
 Deno.test("few groups, or a longer timing, are no news", async () => {
   for (const [groups, timing] of [[12, "fast"], [34, "standard"]] as const) {
     const { warnings } = await read(file(groups, timing));
-    assert.deepEqual(warnings.filter((text) => text.includes("may not stop its groups")), [], `${groups} at ${timing}`);
+    assert.deepEqual(
+      warnings.filter((text) => text.includes("might not stop its groups")),
+      [],
+      `${groups} at ${timing}`,
+    );
   }
-  assert.match((await read(file(13, "fast"))).warnings.join(), /13 groups on server1 with 13 stop commands/);
-  assert.match((await read(file(35, "standard"))).warnings.join(), /may not stop its groups/);
+  assert.match(
+    (await read(file(13, "fast"))).warnings.join(),
+    /if server1 loses quorum, .* 13 stop commands for 13 groups/,
+  );
+  assert.match((await read(file(35, "standard"))).warnings.join(), /might not stop its groups/);
 });
 
 Deno.test("the longest detection time is advised where it does, and none where it does not: only more servers help", async () => {
@@ -53,6 +61,6 @@ Deno.test("the longest detection time is advised where it does, and none where i
   assert.match(advice(2_059)!, /; set timing: \{ detection: 600s \}, or spread the groups over more servers$/);
   assert.match(
     advice(2_060)!,
-    /the same could happen to the server that takes over; spread the groups over more servers$/,
+    /The server that takes over would have just as many groups to stop\. To fix this, spread the groups over more servers$/,
   );
 });

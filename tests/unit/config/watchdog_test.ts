@@ -30,8 +30,8 @@ Deno.test("watchdog: left out there is none; otherwise it is required and has th
 Deno.test("watchdog: check prints the sum that makes it sound", async () => {
   const lines = describeTiming(await read(file("{ timeout: 4s }")));
   assert.deepEqual(lines.filter((line) => line.startsWith("watchdog")), [
-    "watchdog /dev/watchdog: (lease 5 s + watchdog timeout 4 s + keepalive interval 500 ms) * 1.001 / 0.999 = 9.52 s " +
-    "<= detection 10 s; keepalive every 500 ms",
+    "watchdog /dev/watchdog: (lease 5 s + watchdog timeout 4 s + keepalive interval 500 ms) * 1.001 / 0.999 " +
+    "(margin for clock drift) = 9.52 s <= detection 10 s; keepalive every 500 ms",
   ]);
 });
 

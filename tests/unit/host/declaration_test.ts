@@ -35,17 +35,21 @@ const cases: [string, Partial<MonitorPlugin>, RegExp | undefined][] = [
   [
     "a new option that must be given",
     { options: { wait: wait!, name: name!, more: { ...option, required: true } } },
-    /has a new required option more/,
+    /the required option `more` was added/,
   ],
-  ["an option less", { options: { wait: wait! } }, /option name was removed/],
-  ["another default", { options: { wait: { ...wait!, default: "3s" }, name: name! } }, /option wait is declared diff/],
+  ["an option less", { options: { wait: wait! } }, /option `name` was removed/],
+  [
+    "another default",
+    { options: { wait: { ...wait!, default: "3s" }, name: name! } },
+    /declaration of the option `wait` has changed/,
+  ],
   [
     "another pattern",
     { options: { wait: wait!, name: { ...name!, pattern: { test: /^b/, expected: "b" } } } },
-    /option name is/,
+    /declaration of the option `name` has changed/,
   ],
-  ["a new function", { validate: () => [] }, /it has a new function validate/],
-  ["another kind", { kind: "fence" as never }, /kind is "fence" instead of "monitor"/],
+  ["a new function", { validate: () => [] }, /the function `validate` was added/],
+  ["another kind", { kind: "fence" as never }, /`kind` is now "fence" instead of "monitor"/],
 ];
 
 for (const [what, change, why] of cases) {
@@ -61,9 +65,9 @@ Deno.test("declaration: what a resource claims comes over, and a version that cl
   const claiming = declare({ claims } as never);
   assert.deepEqual(claiming.claims, claims);
   assert.equal(incompatibility(claiming, declare({ claims } as never)), undefined);
-  assert.match(incompatibility(claiming, declare())!, /claims is missing instead of \[/);
+  assert.match(incompatibility(claiming, declare())!, /`claims` is now missing instead of \[/);
 });
 
 Deno.test("declaration: a function less is told", () => {
-  assert.match(incompatibility(declare({ validate: () => [] }), declare())!, /its function validate was removed/);
+  assert.match(incompatibility(declare({ validate: () => [] }), declare())!, /the function `validate` was removed/);
 });

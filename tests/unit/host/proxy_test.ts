@@ -43,13 +43,13 @@ Deno.test("proxy: what is said is one line that does nothing to a terminal or a 
 });
 
 const wrong: [string, unknown, RegExp][] = [
-  ["check", { status: "fine", message: "" }, /did not return a result/],
-  ["check", null, /did not return a result/],
-  ["ready", undefined, /did not return a result/],
+  ["check", { status: "fine", message: "" }, /returned must have a valid status and a message/],
+  ["check", null, /returned must have a valid status and a message/],
+  ["ready", undefined, /returned must have a valid status and a message/],
   ["stop", undefined, /must return a string with evidence/],
   ["guard", [["ip", 7]], /must return an array of at most 64 commands/],
   ["guard", [[]], /must return an array of at most 64 commands/],
-  ["kill", "rm", /kill\(\) in the plugin mine must return an array/],
+  ["kill", "rm", /kill\(\) in the plugin "mine" must return an array/],
   ["read", { version: 1 }, /must return null or a record with version and text/],
   ["write", {}, /must return "conflict" or the new version of the record/],
   ["preflight", [{ status: "ok" }], /a finding without/],

@@ -164,8 +164,8 @@ Deno.test("the journal has who asked for what, from where, and what came of it",
   assert.deepEqual(reasons.map(sentenceOf), [
     'ann at 127.0.0.1 requested the operation "move" (group web, to server2) with this server\'s local token.',
     'operator at 127.0.0.1 requested the operation "confirm-stopped" (server server2) with this server\'s local ' +
-    "token, which was refused: This confirmation is not needed: no group is waiting for that server to be off, and " +
-    "cluster.yaml configures no fencing.",
+    "token, which was refused: You do not need to run baton confirm-stopped: no group is waiting for the specified " +
+    "server to be powered off, and cluster.yaml configures no fencing.",
     'operator at 127.0.0.1 requested the operation "apply" (file of 1000 characters, without a,b) with this ' +
     "server's local token, which was refused: server2: no.",
     'A client at 127.0.0.1 requested the operation "move" with no token, and was denied.',

@@ -43,8 +43,8 @@ for (const [declared, value, expected] of good) {
 }
 
 const bad: [OptionSpec, unknown, string][] = [
-  [spec("address"), "10.1.0.20/32", "must be an address without a prefix length: 10.1.0.20"],
-  [spec("address"), "FD00::20/128", "must be an address without a prefix length: fd00::20"],
+  [spec("address"), "10.1.0.20/32", "must be an address without a prefix length; write 10.1.0.20 instead"],
+  [spec("address"), "FD00::20/128", "must be an address without a prefix length; write fd00::20 instead"],
   [spec("address"), "10.1.0", 'is not an IP address such as 10.1.0.20 or fd00::20 (got "10.1.0")'],
   [spec("string"), 443, "must be a string: put quotes around it (got 443)"],
   [spec("string"), "", "is empty: set a value or remove the option"],

@@ -173,7 +173,7 @@ const refusals: [string, Record<string, string>, string, PluginKind, RegExp][] =
     { "a.ts": withMember("defaults", "{ intervalMs: '1s' }") },
     "a",
     "monitor",
-    /defaults\.intervalMs is "1s": times \(in milliseconds\) and counts must be non-negative integers/,
+    /`defaults\.intervalMs` is "1s": it must be a non-negative integer \(times are in milliseconds\)/,
   ],
   [
     "a syntax error, with its place",

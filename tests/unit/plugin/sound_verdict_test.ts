@@ -11,7 +11,7 @@ Deno.test("sound verdict: what is one stays as it is, without what does not belo
     message: "",
   });
   for (const none of [undefined, null, 1, [], {}, { status: "fine", message: "" }, { status: "normal" }]) {
-    assert.throws(() => said(none), /mine did not return a result/);
+    assert.throws(() => said(none), /the result that "mine" returned must have a valid status and a message/);
   }
 });
 

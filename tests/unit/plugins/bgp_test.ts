@@ -34,7 +34,7 @@ function verdictOf(states: readonly string[], route = ROUTE, bfd = "Up") {
 }
 
 Deno.test("bgp: one peer without the route is a warning, and all of them are an error", async () => {
-  assert.equal(await verdictOf([UP, UP]), "normal: 10.1.0.20 is announced to 10.0.0.253, 10.0.0.254");
+  assert.equal(await verdictOf([UP, UP]), "normal: 10.1.0.20 is announced over BGP to 10.0.0.253, 10.0.0.254");
   assert.match(await verdictOf([UP, DOWN]), /^warning: no BGP session with 10\.0\.0\.254 \(Active Socket: Connection/);
   assert.match(await verdictOf([DOWN]), /^error: no BGP session with .*, 10\.0\.0\.254 \(not configured\)/);
   assert.equal(await verdictOf([UP, UP], "8001 Network not found\n"), "error: BIRD does not announce 10.1.0.20");

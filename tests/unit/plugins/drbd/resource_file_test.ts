@@ -47,7 +47,7 @@ Deno.test("drbd: the file holds back writes after a loss, and never solves two h
 Deno.test("drbd: a path of the interconnect that a server lacks, or a folder that no quotes hold, is refused", () => {
   assert.throws(
     () => file(8, { interconnect: 2 }),
-    /address number 2 \(option `interconnect`\), but server1 has fewer addresses/,
+    /option `interconnect` is 2, so each server must list at least 2 IP addresses in cluster\.yaml, but server1 lists only 1/,
   );
   assert.throws(() => file(8, {}, "/var/lib/it's"), RangeError);
 });
