@@ -23,9 +23,9 @@ for (const { file, title, commands } of escalationFiles()) {
       const wanted = [script, reactivations, failovers].flatMap((count, i) => Array(Number(count)).fill(names[i]));
       assert.deepEqual(steps, wanted, command);
       // Then the final action, at one check and never again.
-      const finals = expected.filter((line) => /^ *\d+ server1 Taking the final action/.test(line)).map((line) =>
-        line.trim().split(" ")[0]
-      );
+      const finals = expected.filter((line) => /^ *\d+ server1 Taking the final recovery action/.test(line)).map((
+        line,
+      ) => line.trim().split(" ")[0]);
       assert.equal(new Set(finals).size, file.endsWith("_to_none.txt") ? 0 : 1, command);
     }
   });

@@ -22,7 +22,7 @@ const LOOK_MS = 100;
 
 /** Words that no sentence may contain. */
 const NONSENSE =
-  /undefined|null|NaN|Infinity|\[object|: $|\(\)| {2}|\.\.|this version of Baton|this version can't display|nobody/;
+  /undefined|null|NaN|Infinity|\[object|: $|\(\)| {2}|\.\.|this version of Baton|this Baton version can't display|nobody/;
 
 const told = (view: View): ToldProblem[] => problemsOf({ view }).map(tellProblem);
 

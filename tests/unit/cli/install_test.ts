@@ -15,7 +15,7 @@ Deno.test("install: it says whether a running service is adopted, restarted or m
   );
   assert.match(
     note(["postgresql"], false),
-    /must restart postgresql to take control.*stops group main on every server/,
+    /will restart postgresql along with the rest of group main.*stops group main on every server/,
   );
   assert.match(note([], false, {}), /If the application of group main is already running here/);
   assert.equal(note([], false), "");

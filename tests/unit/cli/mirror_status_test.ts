@@ -41,7 +41,7 @@ Deno.test("mirror: each side has its own amount, and the first time alone since 
   ]);
   assert.match(
     sideText(sides[0]!),
-    /^one has changed 84 KiB since the replicas were last in sync\. It began to write without replication at .*:02 .* \(epoch 2\)\.$/,
+    /^one has changed 84 KiB since the replicas were last in sync\. It began to write without replication at .*:02 .* \(the group's ownership epoch was 2\)\.$/,
   );
   assert.deepEqual(await sidesOf({ statuses: () => Promise.reject(new WorkError("no agent")) } as never, mirror), []);
 });

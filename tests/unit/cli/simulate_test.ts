@@ -39,7 +39,7 @@ Deno.test("a crash that is survived ends with 0, a link cut that both survive wi
   );
   assert.match(
     cut.text,
-    /^advice:\s+.*vip\.yaml:\d+:\s+quorum:\s[^]*with\s+a\s+witness:\s+no\s+outage,\s+no\s+split\s+brain/m,
+    /^advice:\s+.*vip\.yaml:\d+:\s+quorum:\s[^]*with\s+a\s+witness\s+\(a\s+vote\s+stored\s+in\s+S3,\s+DynamoDB\s+or\s+etcd\):\s+no\s+outage,\s+no\s+split\s+brain/m,
   );
 });
 
@@ -110,7 +110,9 @@ Deno.test("as data: times, the line of the file, and what would come of the chan
     const [advice] = question.advice;
     assert.match(lines[advice.line - 1]!, /^servers:/, "where quorum would stand");
     assert.deepEqual(advice.keyPath, ["quorum"]);
-    const witness = advice.tried.find(({ label }: { label: string }) => label === "with a witness");
+    const witness = advice.tried.find(({ label }: { label: string }) =>
+      label === "with a witness (a vote stored in S3, DynamoDB or etcd)"
+    );
     assert.ok(witness.groups[0].outageMs > 8_000 && witness.groups[0].outageMs < 12_000);
   });
 });

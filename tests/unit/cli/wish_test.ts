@@ -59,12 +59,12 @@ Deno.test("wish: one that was replaced is over at once", () => {
   const elsewhere = viewOf({ intent: { version: 4, run: true, to: "server1", by: "bob" } });
   assert.deepEqual(fate(elsewhere, { op: "move", to: "server2" }), {
     is: "over",
-    text: "a later request by bob replaced this one: move web to server1",
+    text: "your request was superseded, because bob has since asked Baton to move web to server1",
     final: true,
   });
   assert.match(
     fate(viewOf({}), { op: "move", to: "server2" }).text,
-    /a later request by alice replaced this one: start web on a server that Baton chooses/,
+    /your request was superseded, because alice has since asked Baton to start web on any server/,
   );
   assert.match(fate(viewOf({}), { op: "stop" }).text, /alice has started web in the meantime/);
   assert.deepEqual(fate({ groups: [] } as unknown as ToldView, { op: "stop" }).is, "over");

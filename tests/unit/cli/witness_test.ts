@@ -38,13 +38,13 @@ Deno.test("status: the witness shows whether it answers, and that its vote is so
   const sound = "only one side of a partition can get its vote";
   assert.deepEqual(linesOf(null), []);
   assert.deepEqual(linesOf({ ...state, reached: true }), [
-    `Witness: reachable (store, s3: responded in 12 ms); ${sound}`,
+    `Witness: reachable (name "store", type s3: responded in 12 ms); ${sound}`,
   ]);
   assert.deepEqual(linesOf({ ...state, reached: false, message: "it was denied; allow it" }), [
-    `Witness: unreachable (store, s3: it was denied; allow it); ${sound}`,
+    `Witness: unreachable (name "store", type s3: it was denied; allow it); ${sound}`,
   ]);
   assert.deepEqual(linesOf({ ...state, reached: null, message: "not asked yet", latencyMs: null }), [
-    `Witness: not contacted yet (store, s3); ${sound}`,
+    `Witness: not contacted yet (name "store", type s3); ${sound}`,
   ]);
 });
 
@@ -58,8 +58,8 @@ Deno.test("status: how long the disk takes, and what a slow one means", () => {
       slow: { kind: "disk-waits", forMs: 2_000, text: "has waited 2.0 s for its disk" },
     }),
     [
-      "Disk: this server has waited 2.0 s for its disk: this delays its quorum votes, so groups are placed on " +
-      "other servers where possible",
+      "Disk: this server has waited 2.0 s for its disk. A group can start here only after a write to this disk, " +
+      "so Baton prefers other servers",
     ],
   );
 });

@@ -295,7 +295,7 @@ Deno.test("an operator makes a monitor fail: its recovery goes its way until tha
   assert.deepEqual([done, run.state.status], [["reactivate", "reactivate"], "error"]);
   assert.match(
     said(),
-    /alice forced the monitor tcpw1 to fail[^]*alice forced this failure; the actual check result is: normal/,
+    /alice injected a test failure into the monitor tcpw1[^]*alice forced this failure; the actual check result is: normal/,
   );
   assert.equal(run.force(true, "bob"), undefined);
   judge("normal");

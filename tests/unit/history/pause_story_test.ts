@@ -32,7 +32,10 @@ Deno.test("story: each pause is an outage that ends with its resume", () => {
 Deno.test("story: a pause that ends with a kill counts from the pause", () => {
   const { story, phases } = after(...outage("60s"));
   assert.equal(story.resumed, undefined);
-  assert.match(phases, /Killing the processes of db, which Baton was holding suspended.*maxPause[^]*started app1/);
+  assert.match(
+    phases,
+    /Baton meant to pause db and resume it later, but is now killing its processes.*maxPause[^]*started app1/,
+  );
 });
 
 Deno.test("story: a takeover from a paused server is a failover", () => {

@@ -250,7 +250,7 @@ Deno.test("story: a carrier that is cut off stops by itself; its own history sho
   // Nobody knows whether clients could reach it meanwhile. Both figures are told.
   assert.match(
     storyTitle(whole),
-    /without it for 2\.0\d s\. If clients could not reach server1 either, the outage lasted up to 3\.\d\d s\.$/,
+    /without it for 2\.0\d s\. Before that, server1 was already cut off from the cluster\. If it was also cut off from clients, the outage lasted up to 3\.\d\d s\.$/,
   );
   assert.ok(Math.abs(whole.outageMs! + whole.began!.cutOffMs - known.outageMs!) < 5);
 });

@@ -25,7 +25,7 @@ Deno.test("drill: in a cluster that is well, each kind has its servers", () => {
 Deno.test("drill: refused without a reserve, with a critical problem, frozen, stopped, or drained", () => {
   const cases: [RegExp, ...string[]][] = [
     [/^drill refused: failover1 has no eligible standby; next step: /, "drain server2", "drain server3", "run 1s"],
-    [/^drill refused: failover1 is frozen/, "freeze failover1", "run 1s"],
+    [/^drill refused: failover1 is in maintenance mode \(frozen\)/, "freeze failover1", "run 1s"],
     [/^drill refused: alice has stopped failover1/, "stop failover1", "run 1s"],
     [/^drill refused: alice has drained server2 \(kernel\)/, 'drain server2 "kernel"', "run 1s"],
   ];

@@ -28,10 +28,14 @@ const CASES: Record<ProblemKind, Case> = {
   "group-stuck": ["critical", /server2 could not stop failover1/, (seen) => {
     group(seen).servers[1]!.status = "offline-failure";
   }],
-  "group-blocked": ["critical", /failover1 is blocked on server1[^]*baton unblock failover1 --yes/, (seen) => {
-    group(seen).servers[0]!.status = "offline-failure";
-    group(seen).blocked = { server: "server1", settled: true };
-  }],
+  "group-blocked": [
+    "critical",
+    /failover1 is blocked by a failed stop on server1[^]*baton unblock failover1 --yes/,
+    (seen) => {
+      group(seen).servers[0]!.status = "offline-failure";
+      group(seen).blocked = { server: "server1", settled: true };
+    },
+  ],
   "agent-restarting": ["warning", /the agent of server1 restarts[^]*fails over in 12/, (seen) => {
     group(seen).restarting = { server: "server1", leftMs: 12_000 };
   }],
@@ -51,13 +55,13 @@ const CASES: Record<ProblemKind, Case> = {
     const is = { kind: "address", name: "10.1.0.20" } as const;
     seen.troubles = [{ server: "server1", kind: "not-listening", group: "failover1", name: "tcp1", is, port: 5432 }];
   }],
-  "resource-stray": ["critical", /app1 is running on server2.*systemctl disable --now db/s, (seen) => {
+  "resource-stray": ["critical", /the resource "app1" is running on server2.*systemctl disable --now db/s, (seen) => {
     const is = { kind: "unit", name: "db" } as const;
     seen.troubles = [{ server: "server2", kind: "stray", group: "failover1", name: "app1", is }];
   }],
   "no-reserve": [
     "warning",
-    /If server1 fails, no other server can take over failover1: server2 has no route/,
+    /If server1 fails, no other server can take over failover1\. server2 has no route/,
     (seen) => {
       Object.assign(seen.preflight.readiness[1]!, { ready: false, message: "server2 has no route" });
     },
@@ -78,7 +82,7 @@ const CASES: Record<ProblemKind, Case> = {
       group(seen).preexisting = ["server2"];
     },
   ],
-  "resource-down": ["critical", /failover1 is online without its resource \w+1/, (seen) => {
+  "resource-down": ["critical", /failover1 is online, but its resource "\w+1" is not running/, (seen) => {
     group(seen).resources.at(-1)!.status = "online-failure";
   }],
   "witness-read-only": ["warning", /accepts no writes from server2.*\(5 : full\).*do not stop any server/s, (seen) => {
@@ -110,7 +114,7 @@ const CASES: Record<ProblemKind, Case> = {
   }],
   "group-frozen": [
     "warning",
-    /failover1 is frozen on server2, whose agent is unreachable.*baton thaw failover1/s,
+    /failover1 is in maintenance mode \(frozen\) on server2, whose agent is unreachable.*baton thaw failover1/s,
     (seen) => {
       const cluster = ["cluster servers=server1,server2,server3", "group failover1 servers=server2,server1,server3"];
       const frozen = ["start all", "run 5s", "freeze failover1", "run 1s", "leave server2", "run 5s"];
@@ -129,7 +133,7 @@ const CASES: Record<ProblemKind, Case> = {
   ],
   "answers-late": [
     "warning",
-    /server2 responds slowly\nIt takes 2\.0 s to acknowledge heartbeats.*after 4\.2 s/,
+    /server2 responds slowly\nserver2 takes 2\.0 s to acknowledge heartbeats.*waits 4\.2 s before it takes over/,
     (seen) => {
       other(seen).late = { tookMs: 2_000, waitsMs: 4_200 };
     },
@@ -229,7 +233,7 @@ const CASES: Record<ProblemKind, Case> = {
   }],
   "not-seen-down": [
     "warning",
-    /old may still be running[^]*Other groups may now contain resources of old, and can't start until old is known to have stopped/,
+    /old may still be running[^]*The new configuration seems to reassign resources of old to other groups\. Those groups can't start until old is known to have stopped/,
     (seen) => {
       seen.view.files = { ...NO_CHANGE, uncleared: ["old"], givers: ["old"] };
     },

@@ -13,12 +13,13 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
   ],
   [
     { kind: "state-missing", path: "/s/state.json" },
-    "The state file /s/state.json is missing. It may have held this server's most recent votes.",
+    "The state file /s/state.json is missing, so this server may have forgotten how it voted in recent elections. " +
+    "To avoid voting twice, it must catch up with the other servers before it votes again.",
   ],
   [
     { kind: "state-elsewhere", me: "server1", path: "/s/state.json", message: "was written on another machine" },
-    "/s/state.json was written on another machine. The file may be outdated, so the local server (server1) does " +
-    "not trust the votes saved in it.",
+    "/s/state.json was written on another machine. The file records how the local server (server1) last voted " +
+    "in each group's election. That record may be outdated, so Baton does not rely on it.",
   ],
   [
     { kind: "watchdog-unused", without: "group", message: "watchdog: /dev/watchdog can't be opened" },
@@ -59,7 +60,8 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
       digest: "0123456789abcdef",
       changes: { monitors: ["web"], options: [], rules: [], added: [], tieBreakers: false, witness: false },
     },
-    "The agent reloaded configuration 0123456789ab without restarting: changed checks or recovery rules of web.",
+    "The agent reloaded configuration 0123456789ab without restarting: it updated the checks or recovery rules of " +
+    "the monitor web.",
   ],
   [
     { kind: "leftovers", group: "web", me: "server1", processes: "sleep (process 7)" },
@@ -79,8 +81,8 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
   [{ kind: "more-trouble", times: 1 }, "Further interconnect errors occurred, of too many kinds to log separately."],
   [
     { kind: "drop-ins-killed", count: 5, suspects: ["a", "b", "c", "d", "e"], message: "it spins" },
-    "The process shared by 5 drop-in plugins was killed: it spins. One of the plugins a, b, c and 2 more is the " +
-    "cause, so each of them now runs in its own process.",
+    'The process shared by 5 drop-in plugins was killed: it spins. The suspected plugins are "a", "b", "c" and ' +
+    "2 more. Baton splits them between two processes to find the faulty one.",
   ],
 ];
 

@@ -34,8 +34,8 @@ Deno.test("a single server is told of a second one", () => {
 Deno.test("two servers without a further vote are told of one", () => {
   assert.deepEqual(adviceOn(whatIf(specOf("two"), [CRASH])), {
     quorum: [
-      "with a witness",
-      "with a ping, TCP or HTTP check as a tie-breaker (risk: both sides of a partition might pass it)",
+      "with a witness (a vote stored in S3, DynamoDB or etcd)",
+      "with a tie-breaker (a ping, TCP or HTTP check, which both sides of a partition might pass)",
       "with a third server",
       "with fencing",
     ],
@@ -48,8 +48,8 @@ Deno.test("a weak vote that both had: what is sound is named, and was tried", ()
   assert.deepEqual(others, []);
   assert.deepEqual(advice?.keyPath, ["quorum"]);
   assert.deepEqual(advice.tried.map(({ label }) => label), [
-    "with a witness",
-    "with a third server instead of the external quorum voter",
+    "with a witness (a vote stored in S3, DynamoDB or etcd)",
+    "with a third server instead of the quorum tie-breaker",
     "with fencing",
   ]);
   for (const { label, outcome } of advice.tried) {
@@ -59,7 +59,7 @@ Deno.test("a weak vote that both had: what is sound is named, and was tried", ()
 
 Deno.test("a vote that was lost with the link: a witness would have been lost as well, a third server not", () => {
   const question = whatIf(specOf("two-and-witness"), [{ kind: "witness-outage" }, CUT]);
-  assert.deepEqual(adviceOn(question), { quorum: ["with a third server instead of the external quorum voter"] });
+  assert.deepEqual(adviceOn(question), { quorum: ["with a third server instead of the quorum witness"] });
 });
 
 Deno.test("slow detection: the faster timings, with what they would give", () => {
@@ -92,7 +92,10 @@ Deno.test("a machine that stood still: a fence, or a timing that covers it", () 
 });
 
 Deno.test("a fence that takes long or does not work: votes that do not wait for it", () => {
-  const sound = ["with a witness", "with a third server instead of the external quorum voter"];
+  const sound = [
+    "with a witness (a vote stored in S3, DynamoDB or etcd)",
+    "with a third server instead of the quorum tie-breaker",
+  ];
   const slow = whatIf(specOf("two-and-tie-breaker-and-fence"), [CRASH]);
   assert.deepEqual(adviceOn(slow), { quorum: sound });
   const broken = whatIf(specOf("two-and-tie-breaker-and-fence"), [{ kind: "fence-fails" }, CRASH]);
