@@ -83,7 +83,7 @@ Deno.test({
       const mail = JSON.parse(starttls.lines()[1]!);
       assert.deepEqual([mail.to, mail.subject], [
         ["a@b.c", "d@e.f"],
-        "[shop] NOTICE: this is a test of the receiver starttls",
+        '[shop] NOTICE: this is a test notification for the receiver "starttls"',
       ]);
       assert.match(mail.text, /Nothing is wrong/);
     }),
@@ -123,7 +123,7 @@ Deno.test("notify: a topic of SNS, and a webhook whose URL is in Secrets Manager
     assert.match(results.noTopic, /ops2/);
     assert.match(results.noSecret, /the secret hook2/);
     assert.equal(JSON.parse(got.get("/hunter2")!).alerts[0].kind, "test");
-    assert.match(JSON.parse(got.get("/sns")!).Message, /this is a test of the receiver topic/);
+    assert.match(JSON.parse(got.get("/sns")!).Message, /this is a test notification for the receiver \\+"topic\\+"/);
     await sendTests(dir, { plain: { sns: { topic, attributes: true } } }, { ...moto.env, AWS_ENDPOINT_URL: moto.url });
     assert.equal(JSON.parse(JSON.parse(got.get("/sns")!).Message).alerts[0].kind, "test");
   }));

@@ -34,6 +34,6 @@ Deno.test("systemd: a hung service that outlasts its stop is killed and restarte
     await active.up("[ ! -e /run/hung ] && systemctl -q is-active deaf", SLOW_MS);
     const journal = await active.run("journalctl -u baton");
     assert.match(journal, /deaf did not stop within 15 s, and was killed/);
-    assert.doesNotMatch(journal, /final action|last-resort action/i);
+    assert.doesNotMatch(journal, /final (?:recovery )?action|recovery has reached its last step/i);
   });
 });

@@ -78,6 +78,9 @@ Deno.test("systemd: an administrator's work is told from a crash", async (test) 
       await guest.up("journalctl -u baton | grep -q 'web is online'", SLOW_MS);
       assert.match((await guest.try(": >/run/stuck; systemctl restart app", SLOW_MS)).err, /canceled/);
       await guest.up("systemctl -q is-active app", SLOW_MS);
-      assert.match(await guest.run("journalctl -u baton"), /waits up to 10.*app is not back after/s);
+      assert.match(
+        await guest.run("journalctl -u baton"),
+        /waits up to 10.*has waited [^\n]* \(maintenanceWait\) for [^\n]* the resource "app" to finish/s,
+      );
     }));
 });

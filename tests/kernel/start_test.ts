@@ -79,7 +79,10 @@ Deno.test("nginx: README.md, on two servers where it already runs, leads to a fa
     await a.up(CARRIES, SLOW_MS);
     await b.up(PAGE);
     assert.equal(await a.run(NGINX), pids[0]);
-    assert.match(await b.run("systemctl is-active nginx; journalctl -u baton"), /^inactive[^]*is stopped on b/);
+    assert.match(
+      await b.run("systemctl is-active nginx; journalctl -u baton"),
+      /^inactive[^]*is stopping the application in the group main on b/,
+    );
     await b.run("baton move main b --wait 180", SLOW_MS);
     await a.up(PAGE);
 

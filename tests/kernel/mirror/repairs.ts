@@ -87,7 +87,7 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
   },
   async "silent-corruption"({ cluster, carrier, standby }) {
     await standby.run(`dd if=/dev/urandom of=${PARTITION} bs=4k seek=40000 count=2 oflag=direct`);
-    assert.match(await cluster.baton(carrier, "mirror verify --yes --follow"), /\d+ KiB that differ/);
+    assert.match(await cluster.baton(carrier, "mirror verify --yes --follow"), /\d+ KiB differ between the replicas/);
     assert.match(await cluster.baton(carrier, "mirror recover --yes --follow"), /both replicas are in sync/);
     const digest = `dd if=${PARTITION} bs=4k skip=40000 count=2 iflag=direct | md5sum`;
     assert.equal(await standby.run(digest), await carrier.run(digest));
