@@ -63,7 +63,7 @@ Deno.test("apply: a server that can't start with the new file goes on with the f
     const reasons = (await cluster.answer(cluster.machine("server2"))).reasons.filter(({ code }) => code === "file");
     assert.match(
       reasons.map(({ text }) => text).join("\n"),
-      /The agent can't start here with configuration .*can't be bound/,
+      /Configuration \S+ failed on this server: .*can't be bound/,
     );
     for (const { folder } of cluster.machines) {
       assert.equal(await Deno.readTextFile(join(folder, "cluster.yaml")), cluster.file());

@@ -55,7 +55,7 @@ Deno.test("baton check prints the derived times and says what the tie-breaker is
   const sound = await baton(["check", VIP.replace("guide-", "")]);
   assert.equal(sound.status, 0);
   assert.match(sound.out, /The witness prevents split brain: only one side of a partition gets its vote/);
-  assert.doesNotMatch(sound.out, /does not prevent split brain|can get the tie-breaker's vote|baton witness/);
+  assert.doesNotMatch(sound.out, /does not prevent split brain|can't\s+prevent\s+split\s+brain|baton witness/);
 });
 
 Deno.test("check, apply and run say the file's warnings with its lines, check right under its first line", async () => {
@@ -82,9 +82,11 @@ groups:
     assert.equal(status, 0, err);
     const lines = out.replaceAll(/\n {2}(?=\S)/g, " ").split("\n");
     assert.match(lines[0]!, /^ok /);
-    assert.ok(lines[1]!.startsWith(`warning: ${path}:4: quorum: 2 servers and no extra vote`), out);
+    assert.ok(lines[1]!.startsWith(`warning: ${path}:4: quorum: only the 2 servers vote`), out);
     assert.ok(lines[2]!.startsWith(`warning: ${path}:11: groups.g.resources.app`), out);
-    assert.ok(lines[3]!.startsWith(`warning: ${path}:8: groups.g: app can't be paused`), out);
+    const unpausable =
+      `Baton normally pauses a group while its server has no quorum, but can't pause the resource "app"`;
+    assert.ok(lines[3]!.startsWith(`warning: ${path}:8: groups.g: ${unpausable}`), out);
     assert.ok(!lines.slice(4).some((line) => line.startsWith("warning")), out);
 
     const said = (err: string) => err.split("\n").filter((line) => line.startsWith("warning: "));

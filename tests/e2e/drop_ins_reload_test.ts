@@ -52,17 +52,21 @@ const SPINS = "that spins while it is loaded";
 
 const bad: [string, string, RegExp][] = [
   ["that is broken", "export default {{{", /not valid TypeScript or JavaScript/],
-  [SPINS, "for (;;);", /load did not return|was killed/],
+  [SPINS, "for (;;);", /`load`, but the call did not return|was killed/],
   [
     "without an option that was there",
     file("'new'").replace("size:", "length:"),
-    /its option size was removed; restart the/,
+    /the option `size` was removed; restart the/,
   ],
-  ["whose option means something else", file("'new'").replace("integer", "number"), /its option size is declared diff/],
+  [
+    "whose option means something else",
+    file("'new'").replace("integer", "number"),
+    /the declaration of the option `size` has changed/,
+  ],
   [
     "that has a new required option",
     file("'new'", 'more: { type: "string", required: true, description: "x" }'),
-    /has a new required/,
+    /the required option `more` was added/,
   ],
   [
     "that is of another kind",

@@ -240,7 +240,11 @@ const refusals: [string, string, RegExp][] = [
   ["a file that throws", "throw new Error('no way');", /bad\.ts:1:7 could not be loaded: no way/],
   ["a file that ends the program", "Deno.exit(0);", /bad\.ts:1:6 could not be loaded: it called exit|called exit\(0\)/],
   ["a file that never ends", "for (;;);", /was killed: .*blocked the event loop|did not return/],
-  ["a file that never has loaded", "await new Promise(() => setInterval(() => {}, 999));", /load did not return/],
+  [
+    "a file that never has loaded",
+    "await new Promise(() => setInterval(() => {}, 999));",
+    /`load`, but the call did not return/,
+  ],
 ];
 
 for (const [what, text, message] of refusals) {

@@ -123,7 +123,7 @@ story(
     standby.start();
     await site.all(
       "it says why",
-      ({ view }) => /until the configuration of \S+ contains the group too/.test(view.groups[0].waiting?.text),
+      ({ view }) => /needs shop to be in the configuration of \S+ too/.test(view.groups[0].waiting?.text),
       [standby],
     );
     assert.deepEqual([site.active, site.starts], [active, 1]);

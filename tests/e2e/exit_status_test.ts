@@ -76,5 +76,5 @@ Deno.test("baton run ends with 0 when it is stopped, with 2 for a wrong file, an
   assert.match(problem, /nonsense/);
   const [ended, said] = await exitOf({ finalAction: "stop-service" });
   assert.equal(ended, 3, said);
-  assert.match(said, /Taking the final action stop-service/);
+  assert.match(said, /Taking the final recovery action "stop-service"/);
 });

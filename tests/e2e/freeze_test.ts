@@ -57,7 +57,10 @@ Deno.test("freeze: the agent is stopped and started while the service runs, and 
     assert.equal(await one.stop(), 0);
     await pause(AWAY_MS);
     assert.equal(cluster.observer.answering(), "server1");
-    assert.match((await two.baton("status")).text, /frozen on server1, whose agent is unreachable/);
+    assert.match(
+      (await two.baton("status")).text.replaceAll(/\s+/g, " "),
+      /in maintenance mode \(frozen\) on server1, whose agent is unreachable/,
+    );
     assert.match((await two.baton("explain", "failover1")).text, /start the agent on server1/);
     one.start();
     await until("the agent goes on with the group", () => online(one));

@@ -19,6 +19,7 @@ export interface Hostile {
 const WINE_MB = ON_WINDOWS ? 150 : 0;
 const NEVER = "await new Promise(() => setInterval(() => {}, 1_000));";
 const late = /no response within [\d.]+ m?s|was killed/;
+const aborted = /Baton aborted a call to the function `check`, but the call did not return/;
 
 /** The collection. */
 export const HOSTILE: readonly Hostile[] = [
@@ -59,12 +60,12 @@ export const HOSTILE: readonly Hostile[] = [
     code: 99,
     reason: /an unhandled rejection: nobody/,
   },
-  { does: "never answers", check: NEVER, code: 6, reason: /did not return after it was aborted/ },
+  { does: "never answers", check: NEVER, code: 6, reason: aborted },
   {
     does: "ignores the abort and answers much later",
     check: "await new Promise((r) => setTimeout(r, 2_500)); return { status: 'normal', message: 'late' };",
     code: 6,
-    reason: /did not return after it was aborted/,
+    reason: aborted,
   },
   { does: "calls Deno.exit", check: `Deno.exit(0); ${NEVER}`, code: 99, reason: /called exit\(0\)/ },
   {
@@ -93,7 +94,7 @@ export const HOSTILE: readonly Hostile[] = [
     check:
       'for (;;) { for (let i = 0; i < 1_000; i++) console.log("line", i); await new Promise((r) => setTimeout(r, 0)); }',
     code: 6,
-    reason: /did not return after it was aborted/,
+    reason: aborted,
   },
   {
     does: "starts a million timers",
@@ -108,7 +109,7 @@ export const HOSTILE: readonly Hostile[] = [
       new Deno.Command(program, { args }).spawn(); ${NEVER}`,
     settings: { allow: { run: [SHELL] } },
     code: 6,
-    reason: /did not return after it was aborted/,
+    reason: aborted,
   },
   {
     does: "closes its standard input",
@@ -127,7 +128,7 @@ export const HOSTILE: readonly Hostile[] = [
     does: "writes garbage to file descriptor 1",
     check: `for (let i = 0; i < 50; i++) Deno.stdout.writeSync(crypto.getRandomValues(new Uint8Array(999))); ${NEVER}`,
     code: 6,
-    reason: /did not return after it was aborted/,
+    reason: aborted,
   },
   {
     does: "answers with a huge object",
@@ -146,7 +147,7 @@ export const HOSTILE: readonly Hostile[] = [
     does: "changes what all objects inherit",
     check: "Object.prototype.status = 'normal'; Object.prototype.message = 'polluted'; " + NEVER,
     code: 6,
-    reason: /did not return after it was aborted/,
+    reason: aborted,
   },
   { does: "recurses without end", check: "const f = () => f() + 1; return f();", code: 99, reason: /call stack/ },
   {
@@ -161,7 +162,7 @@ export const HOSTILE: readonly Hostile[] = [
     does: "answers nothing that is a verdict",
     check: "return 7;",
     code: 99,
-    reason: /did not return a result with a valid status/,
+    reason: /the result that "hostile" returned must have a valid status/,
   },
 ];
 

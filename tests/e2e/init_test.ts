@@ -149,7 +149,7 @@ Deno.test("init: the guide's EIP cluster, with names of one's own, and what the 
     const lines = (await Deno.readTextFile(join(folder, "alone.yaml"))).split("\n");
     const servers = lines.findIndex((line) => line.startsWith("servers:")) + 1;
     assert.ok(servers > 0);
-    assert.match(alone.err, new RegExp(`^warning: alone\\.yaml:${servers}: quorum: 2 servers and no extra vote`, "m"));
+    assert.match(alone.err, new RegExp(`^warning: alone\\.yaml:${servers}: quorum: only the 2 servers vote`, "m"));
   });
 });
 

@@ -51,7 +51,7 @@ Deno.test("--no-power: a server that can't stop its group stays on, says what it
     const [said] = await withheldBy(one) ?? [];
     assert.match(
       said!,
-      /app1: no response .* the final action reboot is skipped because of --no-power, so failover1 may be active/,
+      /app1: no response .* The final action "reboot" is skipped because of --no-power, so failover1 may be active/,
     );
     assert.equal((await answerOf(one)).view.groups[0]?.status, "offline-failure");
     const { text } = await one.baton("status", "-o", "wide");
@@ -90,7 +90,7 @@ Deno.test("--no-power: a fence that is only said stops nobody and confirms nothi
     await until("server2 says it", async () => ((await withheldBy(two))?.length ?? 0) > 0);
     assert.match(
       (await withheldBy(two))![0]!,
-      /^server2 did not fence server1, because of --no-power\. Fencing was due because /,
+      /^server2 needs to fence server1: .+\. Fencing was skipped because of --no-power\./,
     );
     await new Promise((resolve) => setTimeout(resolve, WATCHED_MS));
     const group = (await answerOf(two)).view.groups[0]!;

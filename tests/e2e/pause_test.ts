@@ -123,7 +123,7 @@ Deno.test("a dead man's switch that was stopped fires beside its agent, and the 
     await until("it serves under a later epoch", async () => await epochOf() > epoch && !!cluster.observer.answering());
     assert.match(
       (await server1.baton("journal")).text.replaceAll(/\s+/g, " "),
-      /the helper process that stops the group if the agent dies has done so, although the agent/,
+      /helper process got no keepalive signal from the agent in time, and stopped the group\. The agent is still/,
     );
     assert.equal(cluster.observer.overlaps, 0);
   } finally {

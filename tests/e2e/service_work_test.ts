@@ -39,7 +39,7 @@ Deno.test("service work: both servers tell of the wait, and a resource is suspen
       await says(server, "status", /is waiting for a restart or upgrade of db.*starting\s+db/s);
     }
     await set(active, "running");
-    await says(active, "status --json", /db is back after/);
+    await says(active, "status --json", /resource \\"db\\" is running again after/);
 
     assert.match(await operate("suspend", "db-check"), /includes\s+dbw/);
     assert.match(await operate("suspend", "db", "--on", active), /includes\s+db.*\s+and\s+db/);

@@ -69,7 +69,10 @@ Deno.test("truth: both servers know of a broken service, of its outage, and of a
     await Deno.writeTextFile(`${pair.folder}/${standby}/machine/services/db`, "running");
     await ready(pair, "resource-stray");
     assert.equal(await active(), true);
-    assert.match((await pair.ask(carrier, "status")).text, new RegExp(`CRITICAL: db is running on ${standby}`));
+    assert.match(
+      (await pair.ask(carrier, "status")).text,
+      new RegExp(`CRITICAL: the resource "db" is running on ${standby}`),
+    );
   } finally {
     await pair.close();
   }
