@@ -136,7 +136,7 @@ Deno.test("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE=IPv6 is obeyed by both clients
   });
   await withEnv({ ...env, AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE: "ipv5" }, async () => {
     const fault = await faultOf(createImds().instanceId({ signal }));
-    assert.match(fault.message, /ENDPOINT_MODE is ipv5/);
-    assert.match(fault.remedy, /IPv4 or IPv6/);
+    assert.match(fault.message, /ENDPOINT_MODE has the invalid value "ipv5"/);
+    assert.match(fault.remedy, /"IPv4" or "IPv6"/);
   });
 });

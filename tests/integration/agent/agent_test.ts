@@ -116,7 +116,7 @@ monitors: { port: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, i
     assert.equal(one.agent.request({ op: "leave", by: "test" }), undefined);
     const ended = await one.agent.ended;
     assert.equal(ended.status, 0);
-    assert.match(ended.reason, /test requested it/);
+    assert.match(ended.reason, /the agent's exit was requested by test/);
     assert.equal(one.os.armed, 0);
     assert.equal(one.agent.request({ op: "leave", by: "test" })?.kind, "agent-stopping");
 

@@ -77,7 +77,7 @@ Deno.test("pause: nothing is thawed without a lease", () =>
     world.leaseMs = 0;
     await order(RESUME);
     assert.deepEqual([answers, state()], [[
-      "resumed: the group's lease expired again before the paused group could resume",
+      "resumed: the group's new lease (permission to run) expired before the group was running again",
     ], ["paused", 0]]);
   }));
 
@@ -97,7 +97,7 @@ Deno.test("pause: a resource that is in the way of a takeover ends it", () =>
   whilePaused(async ({ state, answers, world, pause }) => {
     world.obstruction = "another server wants it";
     await pause;
-    assert.deepEqual([answers[0], state()], ["pause-failed: disk: another server wants it", ["stopped", 0]]);
+    assert.deepEqual([answers[0], state()], ['pause-failed: resource "disk": another server wants it', ["stopped", 0]]);
   }));
 
 Deno.test("pause: a process that a recovery script has left outside the service ends it", () =>

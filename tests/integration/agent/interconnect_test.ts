@@ -239,7 +239,10 @@ Deno.test("an isolated server sends nothing, takes nothing in, and answers nobod
   try {
     one.wire.send(heartbeatOf("server1", 1));
     two.wire.send(heartbeatOf("server2", 1));
-    await assert.rejects(ask(one, "server2"), /a failover drill has cut this server off from the cluster/);
+    await assert.rejects(
+      ask(one, "server2"),
+      /a failover drill has cut the local server \(server1\) off from the cluster/,
+    );
     await assert.rejects(ask(two, "server1"));
     assert.deepEqual([one.heard.length, two.heard.length], [0, 0]);
     isolated = false;

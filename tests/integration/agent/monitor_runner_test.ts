@@ -90,7 +90,7 @@ timerTest("what is no verdict never reaches the engine", async () => {
   for (const value of [undefined, null, 7, {}, { status: "fine", message: "" }, { status: "normal" }]) {
     const [verdict] = await verdictsOf(monitor(() => Promise.resolve(value as unknown as Verdict)), 1);
     assert.deepEqual([verdict!.status, verdict!.code], ["unknown", 99]);
-    assert.match(verdict!.message, /fake did not return a result with a valid status and a message/);
+    assert.match(verdict!.message, /the result that "fake" returned must have a valid status and a message/);
   }
 });
 

@@ -85,8 +85,8 @@ Deno.test("the end of the machine: what counts is on disk first, what does not i
     await end.carryOut({ do: "power", action: "shutdown", reason: asked("emergency-stop"), counts: false });
     await end.carryOut({ do: "power", action: "reboot", reason: asked("monitor"), counts: true });
     assert.deepEqual(done, [
-      "shutdown emergency-stop requested it with 0 noted",
-      "reboot monitor requested it with 1 noted",
+      "shutdown the agent's exit was requested by emergency-stop with 0 noted",
+      "reboot the agent's exit was requested by monitor with 1 noted",
     ]);
     const sick = { recordAction: () => new Promise<void>(() => {}) } as unknown as PowerLog;
     const watch = new Stopwatch();
@@ -97,7 +97,7 @@ Deno.test("the end of the machine: what counts is on disk first, what does not i
       counts: true,
     });
     assert.ok(watch.ownMs < 500);
-    assert.equal(done.at(-1), "reboot sick requested it with 1 noted");
+    assert.equal(done.at(-1), "reboot the agent's exit was requested by sick with 1 noted");
     const order = { do: "power", action: "shutdown", reason: asked("said"), counts: true } as const;
     await assert.rejects(
       new MachineEnd({ os, noPower: true }, log, () => []).carryOut(order),

@@ -83,7 +83,7 @@ Deno.test("report: each server tells what it sees, and one that did not answer i
   });
   const others = sections.get("Status as the other servers see it")!;
   assert.match(others, /^server3 did not respond: nobody listens there\.\n\n-- server2\n\n.*demo/);
-  assert.match(others, /-- server4\n\nThat server runs Baton 9, whose status has a different format/);
+  assert.match(others, /-- server4\n\nserver4 runs Baton 9, which uses a different status format/);
   assert.deepEqual(Object.keys(JSON.parse(sections.get("Status of all servers as JSON")!)), [
     "server1",
     "server2",

@@ -45,7 +45,7 @@ Deno.test({
     const { said, ...saw } = JSON.parse(result.stdout);
     assert.deepEqual(saw, {
       preflight: [
-        "tmpfs is not a local block device",
+        "no disk check is needed for tmpfs, which is not a local block device",
         "the agent runs in a private mount namespace, so no other service on this server would see the file system",
       ],
       before: "not-mounted",

@@ -14,6 +14,7 @@ import { createSandboxBench, type SandboxBench } from "../../conformance/sandbox
 
 const ZONE = "Z0000000000000000001";
 const NAME = "db.example.com.";
+const LABEL = "the DNS record db.example.com (type A)";
 const [OURS, THEIRS] = ["10.0.120.100", "10.0.110.100"];
 const OPTIONS = { zone: ZONE, name: "db.example.com", value: OURS };
 
@@ -86,7 +87,7 @@ Deno.test("aws-dns goes on when not all name servers have the record in time, an
   assert.equal(recordOf(one)?.values[0], OURS);
   assert.match(
     one.warnings.join(),
-    /Route 53 did not confirm within 400 ms that all name servers of Z0+1 have the record/,
+    /Route 53 did not confirm within 400 ms that the DNS record db\.example\.com has reached all name servers of the hosted zone Z0+1/,
   );
 });
 
@@ -97,7 +98,7 @@ Deno.test("aws-dns: errors inside Route 53 cost a moment and no activation, and 
   await activate(one);
   assert.equal(recordOf(one)?.values[0], OURS);
   assert.equal(one.sandbox.calls.list({ action }).length, 4);
-  assert.match(one.warnings.join(), /retrying the update of A db\.example\.com\./);
+  assert.match(one.warnings.join(), /retrying the update of the DNS record db\.example\.com \(type A\)/);
 
   say(one, THEIRS);
   one.sandbox.calls.clear();
@@ -145,13 +146,13 @@ Deno.test("aws-dns: a preflight accepts no record, or one of a server of the clu
     const context = { ...one.context(parsed(OPTIONS)), everywhere, thorough: true, inspect: () => assert.fail() };
     return (await resource.preflight!(context as never)).map(({ status, code, message }) => [status, code, message]);
   };
-  assert.deepEqual(await look(), [["ok", null, `A ${NAME} does not exist yet`]]);
+  assert.deepEqual(await look(), [["ok", null, `${LABEL} does not exist yet`]]);
   for (const value of [OURS, THEIRS]) {
     say(one, value);
-    assert.deepEqual(await look(), [["ok", null, `A ${NAME} is ${value}`]]);
+    assert.deepEqual(await look(), [["ok", null, `${LABEL} is ${value}`]]);
   }
   say(one, "192.0.2.1");
-  const foreign = `A ${NAME} is 192.0.2.1, which is not the value configured for any server of this cluster`;
+  const foreign = `${LABEL} is 192.0.2.1, which is not the value configured for any server of this cluster`;
   assert.deepEqual(await look(), [["warning", FAULT_CODES.foreign, foreign]]);
 });
 
@@ -169,9 +170,9 @@ Deno.test("aws-dns: names and values are compared as DNS does, not as text", asy
 Deno.test("aws-dns: options that make no record are refused", () => {
   const problems = (options: Record<string, unknown>) => resource.validate?.(parsed({ ...OPTIONS, ...options })) ?? [];
   assert.deepEqual(problems({}), []);
-  assert.match(problems({ value: "fd00::20" })[0]!, /needs an IPv4 address/);
-  assert.match(problems({ record: "AAAA" })[0]!, /needs an IPv6 address/);
-  assert.match(problems({ record: "CNAME" })[0]!, /needs a host name/);
+  assert.match(problems({ value: "fd00::20" })[0]!, /must be an IPv4 address/);
+  assert.match(problems({ record: "AAAA" })[0]!, /must be an IPv6 address/);
+  assert.match(problems({ record: "CNAME" })[0]!, /must be a host name/);
   assert.match(problems({ ttl: "1500ms" })[0]!, /whole number of seconds/);
 });
 
@@ -220,9 +221,9 @@ for (
       "the former record",
       THEIRS,
       "warning",
-      /returns 10\.0\.110\.100 for A db\.example\.com\. instead of 10\.0\.120\.100/,
+      /returns 10\.0\.110\.100 for the DNS record db\.example\.com \(type A\) instead of 10\.0\.120\.100/,
     ],
-    ["that there is none", null, "warning", /finds no A record for db\.example\.com\./],
+    ["that there is none", null, "warning", /can't find the DNS record db\.example\.com \(type A\)/],
   ] as const
 ) {
   Deno.test(`aws-dns: a name server that answers ${title} is ${status}`, async () => {

@@ -283,7 +283,7 @@ Deno.test("aws-ebs ends a pause when somebody asks for the volume, or EC2 can't 
   await (await context.ec2()).releaseVolume({ volumeId, instanceId }, { signal: never });
   assert.match(
     await resource.obstruction!(context) ?? "",
-    /vol-\w+ is being detached from i-\w+, or already has been \(attachment state "(busy|detaching)"\)/,
+    /the attachment of vol-\w+ to i-\w+ is in the state "(busy|detaching)", so the group can't safely resume/,
   );
   bench.hang("DescribeVolumes");
   await assert.rejects(resource.obstruction!(context));

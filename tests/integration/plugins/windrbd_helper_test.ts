@@ -105,7 +105,7 @@ Deno.test("windrbd: writes that wait go on only when they can reach neither disk
   }
   held();
   delete one.server.does[DETACH];
-  await assert.rejects(one.leave(true), /a forced detach of the local disk from DRBD had no effect/);
+  await assert.rejects(one.leave(true), /DRBD did not detach the local disk even when forced/);
   assert.deepEqual([one.server.did, one.marks()], [[DETACH], []]);
 });
 

@@ -51,7 +51,7 @@ Deno.test("a server with a frozen group keeps its file until the thaw, and says 
   withServers(async (servers) => {
     const three = servers[2]!;
     await missed(servers, () => three.groups = [{ name: "web", frozen: { server: "server3" } }]);
-    const message = "web is frozen on server3: run baton thaw web";
+    const message = "group web is in maintenance mode (frozen) on server3; to end maintenance mode, run baton thaw web";
     assert.deepEqual(three.journal, [warning({ kind: "file-not-taken-up", why: { kind: "failed", message } })]);
     assert.equal(await Deno.readTextFile(three.path), fileWith(1));
   }));

@@ -96,7 +96,7 @@ Deno.test("go back: waits for a server that has the new file and is not heard, a
     await eventually("that it waits", () => applying.view.waits !== null);
     assert.match(
       applying.view.waits!.text,
-      /^the new configuration failed on the server \(the port is taken\); .* once server2 is reachable$/,
+      /^the new configuration failed on server1 \(the port is taken\); .* once server2 is reachable$/,
     );
     assert.deepEqual(asked, []);
     heard();
