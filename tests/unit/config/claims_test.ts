@@ -267,7 +267,7 @@ Deno.test("claims: a drop-in that claims what nobody can compare is refused with
     ],
     [`[{ what: "disk", options: [], within: "server" }]`, /`claims\[0\]\.options` is \[\]/],
     [`[{ what: "disk", options: ["disk"] }]`, /`claims\[0\]\.within` is missing: it must be "cluster" or "server"/],
-    [`[{ options: ["disk"], within: "server" }]`, /claims\[0\]\.what is missing/],
+    [`[{ options: ["disk"], within: "server" }]`, /`claims\[0\]\.what` is missing/],
   ];
   await withDropIns(
     Object.fromEntries(wrong.map(([claims], index) => [`w${index}`, dropIn(claims)])),

@@ -58,7 +58,10 @@ Deno.test("the longest detection time is advised where it does, and none where i
     const fast = { detectionMs: 3_000, intervalMs: 250, leaseMs: 1_200, pauseMs: 300, stopMs: 1_000 };
     return stopLoadWarnings({ ...config, timing: fast, groups: [{ ...group!, resources }] })[0];
   };
-  assert.match(advice(2_059)!, /; set timing: \{ detection: 600s \}, or spread the groups over more servers$/);
+  assert.match(
+    advice(2_059)!,
+    /\. To fix this, set timing: \{ detection: 600s \}, or spread the groups over more servers$/,
+  );
   assert.match(
     advice(2_060)!,
     /The server that takes over would have just as many groups to stop\. To fix this, spread the groups over more servers$/,

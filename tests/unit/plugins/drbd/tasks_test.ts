@@ -107,7 +107,7 @@ Deno.test("drbd: a discard after which DRBD turns the other copy away fails, and
     return run(command);
   };
   await assert.rejects(discard({ ...context, exec: refusing }, "server2"), {
-    remedy: /create --overwrite on server2 DESTROYS/,
+    remedy: /create --overwrite on server2\. That command DESTROYS/,
   });
 });
 
