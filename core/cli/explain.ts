@@ -253,7 +253,7 @@ export function renderCode(
     "",
     `Useful commands: ${entry.commands.join("; ")}`,
     ...(entry.guide.length === 0 ? [] : [
-      "For users of NEC EXPRESSCLUSTER, the matching symptoms in chapter 7 of its guide (listed in docs/guide.md): " +
+      "NEC's EXPRESSCLUSTER guide describes this failure in chapter 7 (see docs/guide.md) with these symptoms: " +
       entry.guide.map((id) => `"${guideRow(id).symptom}"`).join(", "),
     ]),
   ].join("\n");

@@ -20,7 +20,7 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
       `When all servers have joined, Baton stops group ${name} on every server, and then starts it on one.`;
     if (services.length > 0) {
       return `${running} Baton will restart ${list(services)} along with the rest of group ${name}. Baton can't ` +
-        "take over this group while it runs, because the group also has resources such as storage or scripts. " +
+        "adopt the running service without a restart, because the group also has resources such as storage or scripts. " +
         restart;
     }
     const isUnseen = resources.some(({ address, plugin }) => !address && plugin.check === undefined);

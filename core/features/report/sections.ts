@@ -66,7 +66,7 @@ export async function collect(options: Options): Promise<{ cluster: string; sect
       const others = Object.entries(statuses).filter(([server]) => server !== me);
       return [
         ...missing.map(({ server, why }) => `${server} did not respond: ${why}.`),
-        ...others.map(([server, status]) => `-- ${server}\n\n${foreignText(status)}`),
+        ...others.map(([server, status]) => `-- ${server}\n\n${foreignText(server, status)}`),
       ].join("\n\n");
     }],
     ["Status of all servers as JSON", async () => JSON.stringify((await all()).statuses)],
@@ -120,11 +120,11 @@ function statusText(status: Status): string {
 }
 
 /** Returns the same of another server, which may run another version. */
-function foreignText(status: Status): string {
+function foreignText(server: string, status: Status): string {
   try {
     return statusText(status);
   } catch {
-    return `${status.server} runs Baton ${status.version}, which uses a different status format. See the JSON below.`;
+    return `${server} runs Baton ${status.version}, which uses a different status format. See the JSON below.`;
   }
 }
 

@@ -255,7 +255,8 @@ function fileName(name: string): string {
   if (name === "" || name === "." || name === ".." || /[/\\\0]/.test(name)) {
     throw new Fault(
       FAULT_CODES.requestFailed,
-      `${JSON.stringify(name)} can't be used as a name on a simulated machine`,
+      `${JSON.stringify(name)} is not a valid name for a service, address or device on a simulated machine: ` +
+        "the name must be usable as a file name",
       { symptom: "not-on-server" },
     );
   }

@@ -111,8 +111,8 @@ export const SERVER_WORDS: Words<Kinds> = {
       `timeout to allow for such delays. If ${me} fails, ${name} now waits ${measured(waitsMs)} before it takes over.`,
     todo: [
       `find out what is loading the CPU or the network of ${name}`,
-      `if the slow responses make ${me} lose quorum, add a witness (a vote stored in S3, DynamoDB or etcd), ` +
-      `or stop the agent on ${name}, so that the tie-breaker (a ping, TCP or HTTP check) supplies the missing vote`,
+      `if the slow responses make ${me} lose quorum, add a witness (a vote stored in S3, DynamoDB or etcd); ` +
+      `alternatively, stop the agent on ${name}, because the tie-breaker can replace only a server that is down`,
     ],
   }),
   "path-down": ({ path, address, silentMs }, { name }) => ({
