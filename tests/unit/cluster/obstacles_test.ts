@@ -38,7 +38,10 @@ Deno.test("obstacles: every server warns, and a move needs force", () => {
   const { seen, move, active } = cluster(BROKEN);
   for (const server of ["server1", "server2"]) {
     const { why, todo } = tellProblem(problemsOf(seen(server))[0]!);
-    assert.match(`${why} ${todo}`, /server2 would fail to take over g: db \(5 : missing\)\. fix db on server2/);
+    assert.match(
+      `${why} ${todo}`,
+      /server2 would fail to take over g, because the readiness check of "db" failed \(5 : missing\)\. fix db on server2/,
+    );
   }
   assert.ok("kind" in planDrill(seen(), "g", "move"));
   assert.deepEqual(moveTargets(seen(), seen().view.groups[0]!), [{ server: "server2", unfit: true }]);
