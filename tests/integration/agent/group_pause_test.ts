@@ -88,7 +88,7 @@ Deno.test("pause: a thaw by somebody else ends in a kill, after which nothing re
     await order(RESUME);
     assert.match(
       answers.join(),
-      /^pause-failed: another program resumed or stopped the paused service,self-fenced,emergency-stopped,resumed: .* killed$/,
+      /^pause-failed: another program resumed or stopped the paused service,self-fenced,emergency-stopped,resumed: Baton had already begun to kill the group's processes$/,
     );
     assert.deepEqual(state(), ["stopped", 0]);
   }));

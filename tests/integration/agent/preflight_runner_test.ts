@@ -89,7 +89,7 @@ Deno.test("an operator asks one agent about all servers: what would fail there i
       // It stands in the status, and in the journal once.
       assert.match(
         one.agent.view().preflight!.readiness[1]!.message,
-        /server2 would fail to take over failover1, because the readiness check of "db" failed \(5 : the service db is not installed/,
+        /server2 would fail to take over failover1: db \(5 : the service db is not installed/,
       );
       const lines = () => one.agent.view().reasons.filter(({ code }) => code.startsWith("preflight-"));
       assert.deepEqual(lines().map(({ code, group }) => [code, group]), [["preflight-unready", "failover1"]]);
