@@ -64,9 +64,9 @@ async function idFindings({ config, discovery, inspection, bounded }: PreflightP
     if (ids.length === 0) return [];
     // Without them, a preflight takes no interface for that of a stranger.
     await bounded(OTHERS_MS, (signal) => discovery!.findOthers(config, inspection, signal)).catch(() => {});
-    return [fine("AWS IDs", `detected ${ids.join(" in ")} for this server`)];
+    return [fine("found", `this server has ${ids.join(" in ")}`)];
   } catch (thrown) {
-    return [{ ...findingOfThrown("AWS IDs", thrown), status: "error" }];
+    return [{ ...findingOfThrown("found", thrown), status: "error" }];
   }
 }
 
