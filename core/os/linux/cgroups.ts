@@ -109,7 +109,7 @@ function isPopulated(cgroup: string): boolean {
   return read(join(cgroup, "cgroup.events")).includes("populated 1");
 }
 
-/** These files are in memory, so reading them never waits. A thread would cost many times as much. */
+/** These files are in kernel memory, so reading them needs no disk or network. A thread would cost far more. */
 function read(path: string): string {
   return attempt(() => Deno.readTextFileSync(path)) ?? "";
 }
