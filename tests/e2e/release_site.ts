@@ -37,7 +37,7 @@ ${monitors}`;
 }
 
 class Site {
-  constructor(readonly kit, readonly topology, readonly sandbox, readonly text) {}
+  constructor(readonly kit, readonly topology, readonly sandbox, readonly text, readonly executable) {}
 
   get machines() {
     return this.kit.hosts;
@@ -95,7 +95,9 @@ class Site {
       // No route of the status is in all releases.
       const sees = async () =>
         await this.#get(machine, "/api/v1/status", isReady) ?? this.#get(machine, "/status", isReady);
-      await until(`${machine.name} sees both servers ready`, sees);
+      await until(`${machine.name} sees both servers ready`, sees).catch(async (cause) => {
+        throw new Error(`${cause.message}, with ${this.executable ?? "today's code"}\n${await this.kit.logs()}`);
+      });
     }
   }
 
@@ -130,7 +132,8 @@ export async function play({ monitors = "", play }, release, executable) {
   const kit = await Cluster.on(loopback);
   const topology = vipTopology();
   const sandbox = await startSandbox(topology, { buckets: ["baton-votes-of-mine"] });
-  const site = new Site(kit, topology, sandbox, withService(`${example.trimEnd()}\n`, kit.folder, monitors));
+  const text = withService(`${example.trimEnd()}\n`, kit.folder, monitors);
+  const site = new Site(kit, topology, sandbox, text, executable);
   let outcome;
   await kit.run(async () => {
     for (const { name, mac } of topology.servers) {
