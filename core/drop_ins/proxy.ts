@@ -149,13 +149,23 @@ function sentences(type: string, value: unknown): string[] {
 }
 
 function companion(type: string, value: unknown): CompanionMonitor {
-  const { type: monitor, options } = fields(value);
+  const { type: monitor, options, everywhere, reactivations, grace, yieldsBy } = fields(value);
   if (typeof monitor !== "string") {
     throw new TypeError(
       `companion() in the plugin "${type}" must return an object whose \`type\` names a monitor type`,
     );
   }
-  return { type: monitor, options: fields(options) };
+  // Earlier releases accepted any value here, so an invalid one means the default.
+  const isCount = typeof reactivations === "number" && Number.isSafeInteger(reactivations) && reactivations >= 0;
+  const isNames = Array.isArray(yieldsBy) && yieldsBy.every((name) => typeof name === "string");
+  return {
+    type: monitor,
+    options: fields(options),
+    ...everywhere === true && { everywhere },
+    ...isCount && { reactivations },
+    ...grace === false && { grace },
+    ...isNames && { yieldsBy },
+  };
 }
 
 function fields(value: unknown): Record<string, unknown> {

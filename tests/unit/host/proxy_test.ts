@@ -95,3 +95,20 @@ Deno.test("failures: what was thrown may be anything", () => {
   assert.equal(failureOf(new Error("x".repeat(9_999))).message.length, 2_001);
   assert.equal((errorOf({ kind: "fault", message: "m", code: -1 }) as Fault).code, 99);
 });
+
+function companionOf(answer) {
+  const declaration = { kind: "resource", description: "x", options: {}, functions: ["companion"], fallback: {} };
+  return proxyOf("mine", declaration, () => Promise.resolve(answer)).remote.companion({}, "r1");
+}
+
+Deno.test("proxy: a companion keeps every setting of the contract", async () => {
+  const asked = { type: "ip", options: { a: 1 }, everywhere: true, reactivations: 0, grace: false, yieldsBy: ["a"] };
+  assert.deepEqual(await companionOf({ ...asked, more: 1 }), asked);
+});
+
+Deno.test("proxy: an invalid setting of a companion has its default, as in earlier releases", async () => {
+  for (const reactivations of [-1, 1.5, "2"]) {
+    const asked = { type: "ip", options: {}, everywhere: "no", reactivations, grace: 0, yieldsBy: [1] };
+    assert.deepEqual(await companionOf(asked), { type: "ip", options: {} });
+  }
+});
