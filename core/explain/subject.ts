@@ -240,12 +240,14 @@ function explainFence(view: AgentView, module: ModuleView): Explanation {
       ? []
       : [{ of: target, type: module.type, code, ...defined({ symptom: symptom ?? undefined }), message }]
   );
+  const checked = targets.filter(({ ready }) => ready !== null);
+  const hasFailed = checked.some(({ ready }) => ready !== "normal");
   const reasons = reasonsAbout(view, ({ code }) => code.startsWith("fence-") || code === "fencing");
   return {
     name: module.name,
     kind: "fence",
     is: `the name of the cluster's fencing method (type ${module.type}): ${module.description}`,
-    state: failures.length === 0 ? "ready" : "not ready",
+    state: hasFailed ? "not ready" : checked.length < targets.length ? "not checked yet" : "ready",
     why: targets.map(({ target, ready, message }) => `${target}: ${ready ?? "not checked yet"}; ${message}`),
     failures,
     reasons,

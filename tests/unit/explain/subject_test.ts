@@ -170,6 +170,17 @@ Deno.test("a witness, a fence and a server are explained too", () => {
   assert.match(only("server1").todo[0]!, /^bring back server2/);
 });
 
+Deno.test("fencing is ready only once the check of every target has passed", () => {
+  const stateWith = (...checks) => {
+    const view = viewOf();
+    view.fence.targets = checks.map((ready, at) => ({ target: `server${at + 2}`, ready, code: null, message: "" }));
+    return explainName(view, "fence", NOW)[0].state;
+  };
+  assert.equal(stateWith("normal", "normal"), "ready");
+  assert.equal(stateWith("normal", null), "not checked yet");
+  assert.equal(stateWith(null, "error"), "not ready");
+});
+
 Deno.test("a server that is not understood is explained by what keeps it from that, whatever the message says", () => {
   const view = viewOf();
   const server2 = view.view.servers.find(({ name }) => name === "server2")!;
