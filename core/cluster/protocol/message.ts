@@ -54,7 +54,7 @@ export interface Heartbeat {
   /**
    * True if the sender ends no machine, neither its own nor another (`--no-power`). No server decides anything by this,
    * because nobody can know whether a silent server could stop its groups. It only lets the status of one server show
-   * it for all.
+   * it for all, and a power drill be refused in advance.
    */
   noPower?: true;
   /** True if the sender, as a voter, understands `waives` and pins that expire. Left out: an earlier release. */

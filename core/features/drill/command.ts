@@ -10,7 +10,7 @@ import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../../cli/command.ts";
 import { openConfig } from "../../cli/config_file.ts";
 import { drillClient, type DrillWish, rehearse, type Rehearsed } from "./rehearsal.ts";
-import { drillText, type DrillVerdict, verdictOf } from "./text.ts";
+import { drillText, type DrillVerdict, isProbed, verdictOf } from "./text.ts";
 import { Probe } from "./probe.ts";
 import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
@@ -72,8 +72,8 @@ server, so they are also refused if:
 - the witness, the tie-breaker or fencing is not working;
 - the remaining servers would have no quorum, and the cluster has no fencing.
 
-A power drill also requires fencing, and is refused if the agent that you ask
-runs with --no-power.
+A power drill also requires fencing, and is refused if the agent that you ask,
+or the standby that would do the fencing, runs with --no-power.
 
 Exit status: 0 the outage was within the limit; 1 it was not, or the drill was
 refused; 2 usage error.`,
@@ -114,10 +114,10 @@ refused; 2 usage error.`,
 async function keepResult(
   client: AgentClient,
   { group, how, promisedMs }: DrillWish,
-  { carrier, probe }: Rehearsed,
+  rehearsed: Rehearsed,
   { outageMs, limitMs }: DrillVerdict,
 ): Promise<void> {
-  const result = { group, how, carrier, probed: probe !== null, outageMs, promisedMs, limitMs };
+  const result = { group, how, carrier: rehearsed.carrier, probed: isProbed(rehearsed), outageMs, promisedMs, limitMs };
   await client.post("drill-ended", result).catch((thrown: Error) =>
     printMessage(`warning: the drill's result could not be recorded in the history: ${thrown.message}`)
   );

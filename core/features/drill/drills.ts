@@ -200,8 +200,14 @@ export class Drills {
     const { fence, watchdog } = this.ports.config();
     if (how === "power" && fence === undefined) return { kind: "no-fence" };
     if (how === "power" && this.ports.noPower) return { kind: "no-power" };
-    const plan = planDrill(this.ports.seen(), group, how);
-    if ("kind" in plan || how === "move" || consentPower) return plan;
+    const seen = this.ports.seen();
+    const plan = planDrill(seen, group, how);
+    if ("kind" in plan) return plan;
+    const actor = actorOf(how, { server: this.ports.server, carrier: plan.carrier, to: plan.reserve[0]! });
+    if (how === "power" && seen.view.servers.some(({ name, noPower }) => name === actor && noPower)) {
+      return { kind: "actor-no-power", actor, carrier: plan.carrier };
+    }
+    if (how === "move" || consentPower) return plan;
     if (fence !== undefined) return { kind: "power", carrier: plan.carrier, by: "fence" };
     // The watchdog of an isolated agent is fed until its groups are down.
     return watchdog === undefined || how === "isolation"
@@ -228,8 +234,12 @@ export class Drills {
   /** Writes the drill down, and does the part of this server in it. */
   #doPart(part: Part): void {
     const { server, seen, spawn } = this.ports;
-    const { how, group, actor } = part;
+    const { how, group, actor, carrier } = part;
     if (actor !== server) return this.#recordPart(part);
+    // An agent of an earlier release checks only its own --no-power before it asks.
+    if (how === "power" && this.ports.noPower) {
+      throw new Error(hindranceText({ kind: "actor-no-power", actor, carrier }));
+    }
     if (how !== "power" && seen().view.groups.find(({ name }) => name === group)?.status !== "online") {
       throw new Error(`${group} is no longer online on ${server}`);
     }

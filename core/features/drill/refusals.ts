@@ -33,6 +33,8 @@ export type DrillHindrance =
   | { kind: "no-fence" }
   /** Servers run with `--no-power`, so nothing stops a machine. */
   | { kind: "no-power" }
+  /** `actor` would have to fence `carrier`, and runs with `--no-power`. */
+  | { kind: "actor-no-power"; actor: string; carrier: string }
   | { kind: "request"; why: Why };
 
 /** The servers of a drill. */
@@ -131,6 +133,9 @@ export function hindranceText(hindrance: DrillHindrance): string {
       return "cluster.yaml has no `fence` key, so Baton can't power off another server";
     case "no-power":
       return "this agent runs with --no-power, so it can't power off a server";
+    case "actor-no-power":
+      return `drill refused: ${hindrance.actor} would have to fence ${hindrance.carrier}, but its agent runs with ` +
+        "--no-power; restart that agent without --no-power";
     case "request":
       return clause(hindrance.why);
   }

@@ -5,6 +5,7 @@
  * @module
  */
 import { pause, until } from "../../base/deadline.ts";
+import { defined } from "../../base/defined.ts";
 import { duration, measured, noLess } from "../../base/durations.ts";
 import type { AgentClient } from "../../cli/agent_client.ts";
 import { printMessage, WorkError } from "../../cli/command.ts";
@@ -12,6 +13,8 @@ import type { DrillHow } from "../../cluster/reasons/drill.ts";
 import { askHistory } from "../history/client.ts";
 import type { JoinedHistory, JoinedQuery } from "../history/joined_history.ts";
 import { recordsIn } from "../history/record_schema.ts";
+import type { HistoryRecord } from "../history/story/record.ts";
+import { reasonIn } from "../history/story/serving.ts";
 import { tellStory, type Told } from "../history/story/story.ts";
 import type { DrillBegun, DrillRequest } from "./drills.ts";
 import { type MeasuredOutage, measuredOutage } from "./measured_outage.ts";
@@ -41,6 +44,8 @@ export interface Rehearsed {
   movedBack: boolean;
   /** True if the isolation ended early, because of `--max-outage`. */
   shortened: boolean;
+  /** The result of fencing in a power drill, with its evidence or error. Absent if none has been recorded. */
+  fencing?: { confirmed: boolean; message: string };
 }
 
 /** The time between two looks, in milliseconds. */
@@ -97,12 +102,13 @@ export async function rehearse(
     // An isolated server tells its part afterwards.
     const silentMs = isolationMs === null ? 0 : begunMs + isolationMs + AFTER_MS - performance.now();
     await client.waiting.for(`the isolation of ${carrier} to end`, () => pause(silentMs, signal));
-    const { told, missing } = await client.waiting.for(
+    const { told, missing, records } = await client.waiting.for(
       "the servers to send their history",
       () => until(historyOf(client, group, epoch, signal), signal),
     );
     const seen = probe === undefined ? null : measuredOutage(probe.checks);
-    return { carrier, probe: seen, told, missing, movedBack: progress.movedBack, shortened };
+    const fencing = how === "power" ? fencingOf(records, begun) : undefined;
+    return { carrier, probe: seen, told, missing, movedBack: progress.movedBack, shortened, ...defined({ fencing }) };
   } catch (thrown) {
     throw signal.aborted ? new WorkError(leftAlone(wish, progress)) : thrown;
   } finally {
@@ -123,7 +129,8 @@ function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, moved
     agent: `the failover of ${group} to ${to} continues`,
     isolation: `the failover of ${group} to ${to} continues, and the network isolation of ${carrier} expires after ` +
       measured(isolationMs ?? 0),
-    power: `the failover of ${group} to ${to} continues, and ${carrier} stays powered off until you start it`,
+    power: `the drill continues: if fencing succeeds, ${group} fails over to ${to}, and ${carrier} stays powered off ` +
+      "until you start it",
   };
   return `interrupted: ${goesOn[how]}. The outage is no longer being measured; run baton why ${group} later to see it`;
 }
@@ -183,17 +190,35 @@ async function historyOf(
   group: string,
   epoch: number,
   signal: AbortSignal,
-): Promise<Pick<Rehearsed, "told" | "missing">> {
+): Promise<Pick<Rehearsed, "told" | "missing"> & { records: HistoryRecord[] }> {
+  let records: HistoryRecord[] = [];
   const startedMs = performance.now();
   while (performance.now() - startedMs < TELL_MS) {
     const history = await client.history({ limit: RECORDS }).catch(() => undefined);
     if (history !== undefined) {
-      const told = tellStory(recordsIn(history.records), history.server, { group, nowMs: history.nowMs });
-      if (told.story?.drill && (told.story.to?.epoch ?? 0) > epoch) return { told, missing: history.missing };
+      records = recordsIn(history.records);
+      const told = tellStory(records, history.server, { group, nowMs: history.nowMs });
+      if (told.story?.drill && (told.story.to?.epoch ?? 0) > epoch) return { told, missing: history.missing, records };
     }
     await pause(LOOK_MS, signal);
   }
-  return { told: null, missing: [] };
+  return { told: null, missing: [], records };
+}
+
+/** Returns the result of fencing since the latest drill, as recorded by the standby that fences in a power drill. */
+function fencingOf(records: readonly HistoryRecord[], { carrier, to }: DrillBegun): Rehearsed["fencing"] {
+  const reasons = records.filter(({ server }) => server === to).map(reasonIn);
+  const start = reasons.findLastIndex((reason) => reason?.kind === "drill");
+  let failed: Rehearsed["fencing"];
+  for (const reason of start < 0 ? [] : reasons.slice(start)) {
+    if (reason?.kind === "fence-confirmed" && reason.peer === carrier) {
+      return { confirmed: true, message: reason.message };
+    }
+    if (reason?.kind === "fence-unconfirmed" && reason.peer === carrier) {
+      failed = { confirmed: false, message: reason.failure.message };
+    }
+  }
+  return failed;
 }
 
 // The agent as a drill asks it. Each request throws a `WorkError` when it is refused.

@@ -20,9 +20,15 @@ export interface DrillVerdict {
   passed: boolean;
 }
 
+/** Returns whether the probe's result counts. If fencing failed and nothing failed over, it measured no failover. */
+export function isProbed({ probe, told, fencing }: Rehearsed): boolean {
+  return probe !== null && (told !== null || fencing?.confirmed !== false);
+}
+
 /** Returns whether the outage was within the promise, and within `--max-outage`. */
-export function verdictOf({ promisedMs, maxOutageMs }: DrillWish, { probe, told }: Rehearsed): DrillVerdict {
-  const measuredMs = probe === null ? told?.story?.outageMs ?? null : probe.outageMs;
+export function verdictOf({ promisedMs, maxOutageMs }: DrillWish, rehearsed: Rehearsed): DrillVerdict {
+  const { probe, told } = rehearsed;
+  const measuredMs = isProbed(rehearsed) ? probe!.outageMs : told?.story?.outageMs ?? null;
   const outageMs = measuredMs && Math.round(measuredMs);
   const limitMs = Math.min(promisedMs, maxOutageMs ?? Infinity);
   return { outageMs, limitMs, passed: outageMs !== null && outageMs <= limitMs };
@@ -61,7 +67,7 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): 
         "can't be undone.",
       ]
       : []),
-    ...(how === "power" ? [`${carrier} is powered off. Start it again.`] : []),
+    ...(how === "power" ? [powerText(rehearsed)] : []),
   ];
   const verdict = `${passed ? style.good("passed") : style.bad("failed")}: ${limit} an outage of at most ` +
     `${noLess(limitMs)}. ${found}.`;
@@ -69,4 +75,11 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): 
     ...(story ? [renderTold(told!, missing, group, style), ""] : []),
     ...[...paragraphs, verdict].flatMap((text) => wrapped(text, "")),
   ].join("\n");
+}
+
+function powerText({ carrier, fencing }: Rehearsed): string {
+  if (fencing?.confirmed) return `${carrier} is powered off. Start it again.`;
+  const error = fencing === undefined ? "" : ` (${fencing.message})`;
+  return `Fencing has not confirmed that ${carrier} is off${error}. Check the state of ${carrier}, and start it ` +
+    "again if it is off.";
 }

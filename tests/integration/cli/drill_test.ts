@@ -40,7 +40,7 @@ function agent() {
     history: () => Promise.resolve({ server: "server1", nowMs: Date.now(), records: cluster.records, missing: [] }),
     waiting: new Waiting(true),
   } as unknown as Parameters<typeof rehearse>[0];
-  return { client, asked, seen };
+  return { client, asked, seen, cluster };
 }
 
 Deno.test("drill: a group that stays down for too long is moved back, once", async () => {
@@ -155,4 +155,20 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
       await Deno.remove(dir, { recursive: true });
     }
   },
+});
+
+Deno.test("drill: the result of fencing comes from this drill, not from an earlier one", async () => {
+  const drill = info({ kind: "drill", group: "web", by: "ann", how: "power", carrier: "server1", forMs: null });
+  const confirmed = info({ kind: "fence-confirmed", peer: "server1", message: "off" });
+  const failed = info({ kind: "fence-unconfirmed", peer: "server1", failure: { message: "denied" } });
+  const fencingAfter = async (...reasons: typeof drill[]) => {
+    const { client, seen, cluster } = agent();
+    for (const reason of reasons) cluster.recorders.get("server2")!.reason(reason);
+    const begin = client.drill;
+    client.drill = (asked) => begin(asked).finally(() => Object.assign(seen, { epoch: 2, online: true }));
+    return (await rehearse(client, { ...WISH, how: "power" }, undefined, NEVER)).fencing;
+  };
+  assert.deepEqual(await fencingAfter(drill, confirmed, drill, failed), { confirmed: false, message: "denied" });
+  assert.deepEqual(await fencingAfter(drill, failed, confirmed), { confirmed: true, message: "off" });
+  assert.equal(await fencingAfter(drill, confirmed, drill), undefined);
 });

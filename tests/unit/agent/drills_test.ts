@@ -18,10 +18,11 @@ servers: { server1: { interconnect: 10.0.0.1 }, server2: { interconnect: 10.0.0.
 groups: { failover1: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
 `;
 
-/** The drills of three servers. `done` has what became of them. */
-async function cluster() {
+/** The drills of three servers. `done` has what became of them. The agent of `noPower` runs with `--no-power`. */
+async function cluster({ noPower = "" } = {}) {
   const config = await fromText(FILE, pluginLoader({ builtIns, dropInDirs: [] }));
   const world = new World(clusterOf("three", 1), 1);
+  for (const machine of world.machines) machine.noPower = machine.name === noPower;
   world.startAll();
   world.run(12_000);
   const done: string[] = [];
@@ -49,7 +50,7 @@ async function cluster() {
       new Drills({
         server: name,
         config: () => config,
-        noPower: false,
+        noPower: name === noPower,
         nowMs: () => clock.nowMs,
         after: () => new Promise((resolve) => setTimeout(() => resolve(true), 0)),
         seen: () => ({ view: toldView(engine!.view()) }),
@@ -192,4 +193,20 @@ Deno.test("drills: nobody isolates a server for longer than a failover takes", a
   assert.equal(isolations[1], isolations[0]);
   clock.nowMs += OVER_MS;
   await assert.rejects(hand(carrier, { ...part, group: "shop" }), /there is no group shop; the groups are failover1/);
+});
+
+Deno.test("drills: a power drill is refused if the server that would fence runs with --no-power", async () => {
+  const { begin, hand, done, config, carrier, other, third } = await cluster({ noPower: "server2" });
+  assert.equal(other, "server2");
+  config.fence = { type: "aws-stop", wait: "auto", timeoutMs: 1_000 } as typeof config.fence;
+  const refusal = /server2 would have to fence server1, but its agent runs with --no-power/;
+  for (const on of [carrier, third]) {
+    for (const dryRun of [true, false]) {
+      assert.match(JSON.stringify(await begin(on, { how: "power", consentPower: true, dryRun })), refusal);
+    }
+  }
+  // An agent of an earlier release sends the request without checking.
+  const part = { group: "failover1", how: "power", by: "ann", carrier, actor: other, isolationMs: 0 };
+  await assert.rejects(hand(other, part), refusal);
+  assert.deepEqual(done, []);
 });

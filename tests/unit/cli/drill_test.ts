@@ -112,3 +112,14 @@ Deno.test("drill: what can't be meant is refused before anybody is asked", async
     );
   }
 });
+
+Deno.test("drill: a server is reported as powered off only if fencing has confirmed it", () => {
+  const wish: DrillWish = { ...WISH, how: "power" };
+  const told = (more: Partial<Rehearsed>) => drillText(wish, rehearsed(more), styleFor(false)).replaceAll(/\s+/g, " ");
+  assert.match(told({ fencing: { confirmed: true, message: "off" } }), /server1 is powered off\. Start it again\./);
+  assert.match(told({}), /Fencing has not confirmed that server1 is off\. Check/);
+  const fencing = { confirmed: false, message: "access denied" };
+  const failed = told({ fencing, told: null, probe: measuredOutage(checks("...")) });
+  assert.doesNotMatch(failed, /is powered off/);
+  assert.match(failed, /access denied.* failed: baton check promises/, "an undisturbed service proves nothing");
+});
