@@ -15,6 +15,13 @@ export const SERVICE_STOP_MS = 600_000;
 /** The pause before an agent that has failed is started again, in milliseconds. */
 export const SERVICE_RESTART_MS = 2_000;
 
+/** A service of the agent that `baton install` did not create, such as that of a package. */
+export interface ForeignService {
+  /** The file that defines it. */
+  path: string;
+  isRunning: boolean;
+}
+
 /** Makes the agent a service of this machine. Failures are `Fault`s. */
 export interface ServiceInstaller {
   /** The command with which an operator starts the service. */
@@ -23,4 +30,6 @@ export interface ServiceInstaller {
   install(command: readonly [string, ...string[]], signal: AbortSignal): Promise<void>;
   /** Stops the service in order, and removes it. Returns false if there is none. */
   uninstall(signal: AbortSignal): Promise<boolean>;
+  /** Returns the service if `uninstall` would leave it alone. Absent: there can be no such service. Never rejects. */
+  foreign?(signal: AbortSignal): Promise<ForeignService | undefined>;
 }

@@ -5,6 +5,7 @@
  */
 import type { RunningServices } from "../../agent/groups/preexisting.ts";
 import type { View } from "../../cluster/view.ts";
+import { type ForeignService, SERVICE_NAME } from "../../os/service_manager.ts";
 import { list } from "../../sentences/words.ts";
 
 /** Returns a sentence for each group of which something runs, or may run, at a first installation. */
@@ -47,4 +48,15 @@ export function removalNotes({ me, groups }: View): string[] {
       ? `Stopping ${name} here; ${list(standbys)} can take it over.`
       : `Stopping ${name} here. No standby is eligible to take it over, so its service will be down.`;
   });
+}
+
+/** Returns the result of `baton uninstall`. */
+export function removalText(wasRemoved: boolean, foreign: ForeignService | undefined): string {
+  if (wasRemoved) {
+    return `the service ${SERVICE_NAME} was stopped and removed; the configuration, key, state and data are kept`;
+  }
+  if (foreign === undefined) return `there is no service ${SERVICE_NAME} to remove`;
+  return `the service ${SERVICE_NAME} was not removed${foreign.isRunning ? " and is still running" : ""}, because ` +
+    `baton install did not create its unit ${foreign.path}. If you installed a .deb or .rpm package, remove the ` +
+    "package: apt remove baton, or dnf remove baton";
 }

@@ -27,7 +27,7 @@ import { printDone } from "../../cli/result.ts";
 import { trustFile } from "../../cli/trust.ts";
 import { Waiting } from "../../cli/waiting.ts";
 import { preflightAlone } from "../preflight/command.ts";
-import { adoptionNotes, reinstallationNotes, removalNotes } from "./announce.ts";
+import { adoptionNotes, reinstallationNotes, removalNotes, removalText } from "./announce.ts";
 import { closeFirewall, openFirewall } from "./firewall.ts";
 import { placeExecutable, placeFile } from "./places.ts";
 
@@ -124,16 +124,15 @@ Exit status: 0 success, even if not installed; 1 failure; 2 usage error.`,
     needExecutable("uninstall");
     const signal = AbortSignal.timeout(SERVICE_STOP_MS + INSTALL_MS);
     const status = await AgentClient.find(options, true).then((client) => client.status()).catch(() => undefined);
-    for (const note of status ? removalNotes(status.view) : []) printMessage(note);
+    const foreign = await INSTALLER.foreign?.(signal);
+    // The agent of a package keeps running, so no group stops.
+    for (const note of status && !foreign ? removalNotes(status.view) : []) printMessage(note);
     const found = await new Waiting(options.boolean("json")).for(
       "the agent to stop",
       () => INSTALLER.uninstall(signal),
     );
     if (Deno.build.os === "windows") await Promise.all([closeFirewall(signal), setInPath(dirname(SYSTEM_FILE), false)]);
-    const text = found
-      ? `the service ${SERVICE_NAME} was stopped and removed; the configuration, key, state and data are kept`
-      : `there is no service ${SERVICE_NAME} to remove`;
-    printDone(options, { about: SERVICE_NAME, state: "done", text });
+    printDone(options, { about: SERVICE_NAME, state: "done", text: removalText(found, foreign) });
     return 0;
   },
 };

@@ -7,7 +7,13 @@ import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { rename } from "../../base/held_files.ts";
 import { checked, exec } from "../exec.ts";
 import { readIfThere } from "../machine_files.ts";
-import { SERVICE_NAME, SERVICE_RESTART_MS, SERVICE_STOP_MS, type ServiceInstaller } from "../service_manager.ts";
+import {
+  type ForeignService,
+  SERVICE_NAME,
+  SERVICE_RESTART_MS,
+  SERVICE_STOP_MS,
+  type ServiceInstaller,
+} from "../service_manager.ts";
 import { removeBars } from "./unit_bar.ts";
 
 const PATH = `/etc/systemd/system/${SERVICE_NAME}.service`;
@@ -89,7 +95,19 @@ export const SYSTEMD: ServiceInstaller = {
     await checked(["systemctl", "daemon-reload"], { signal });
     return isOurs;
   },
+  async foreign(signal) {
+    const show = ["systemctl", "show", "--property=LoadState,ActiveState,FragmentPath", SERVICE_NAME] as const;
+    // If systemd is missing, `uninstall` says so.
+    return foreignUnitIn(await checked(show, { signal }).catch(() => ""));
+  },
 };
+
+/** Returns the unit in the output of `systemctl show`, unless it is missing or is the one that `install` writes. */
+export function foreignUnitIn(shown: string): ForeignService | undefined {
+  const path = /^FragmentPath=(.+)$/m.exec(shown)?.[1];
+  if (path === undefined || path === PATH || !/^LoadState=loaded$/m.test(shown)) return undefined;
+  return { path, isRunning: !/^ActiveState=(?:inactive|failed)$/m.test(shown) };
+}
 
 /** Throws if the unit is not for this process to change. */
 async function isInstalled(): Promise<boolean> {

@@ -1,8 +1,9 @@
 /** The announcements of an installation, and its checks of the machine. */
 import assert from "node:assert/strict";
-import { adoptionNotes, removalNotes } from "../../../core/features/install/announce.ts";
+import { adoptionNotes, removalNotes, removalText } from "../../../core/features/install/announce.ts";
 import { isHiddenFromSudo } from "../../../core/features/install/places.ts";
 import { powerOffFindings } from "../../../core/features/preflight/cloud.ts";
+import { foreignUnitIn } from "../../../core/os/linux/systemd_unit.ts";
 import { withIds } from "../../../core/aws/own_interfaces.ts";
 
 Deno.test("install: it says whether a running service is adopted, restarted or may be there unseen", () => {
@@ -60,4 +61,18 @@ Deno.test("discovery: of two interfaces with interconnect addresses, clients use
     isPrimary: !device,
   }));
   assert.equal(withIds({ eni: "eni-auto" }, all, ["10.0.1.9", "10.0.0.9"]).eni, "eni-0");
+});
+
+Deno.test("uninstall: it names the unit of a package, and says how to remove it", () => {
+  const shown = (path, active, load = "loaded") => `LoadState=${load}\nActiveState=${active}\nFragmentPath=${path}\n`;
+  const packaged = "/usr/lib/systemd/system/baton.service";
+  assert.match(
+    removalText(false, foreignUnitIn(shown(packaged, "active"))),
+    /not removed and is still running.*\/usr\/lib\/systemd\/system\/baton\.service.*apt remove baton/,
+  );
+  assert.match(removalText(false, foreignUnitIn(shown(packaged, "inactive"))), /not removed, because.*apt remove/);
+  assert.equal(foreignUnitIn(shown("/etc/systemd/system/baton.service", "active")), undefined);
+  assert.equal(foreignUnitIn(shown("/dev/null", "inactive", "masked")), undefined);
+  assert.match(removalText(false, foreignUnitIn(shown("", "inactive", "not-found"))), /there is no service baton/);
+  assert.match(removalText(true, undefined), /stopped and removed/);
 });
