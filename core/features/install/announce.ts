@@ -5,6 +5,7 @@
  */
 import type { RunningServices } from "../../agent/groups/preexisting.ts";
 import type { View } from "../../cluster/view.ts";
+import type { GroupConfig } from "../../config/config.ts";
 import { type ForeignService, SERVICE_NAME } from "../../os/service_manager.ts";
 import { list } from "../../sentences/words.ts";
 
@@ -40,14 +41,27 @@ export function reinstallationNotes(found: readonly RunningServices[]): string[]
 }
 
 /** Returns a sentence for each group that is up on this server when its agent is removed. */
-export function removalNotes({ me, groups }: View): string[] {
+export function removalNotes({ me, groups }: View, configured: readonly GroupConfig[] = []): string[] {
   return groups.filter(({ carrier }) => carrier === me).map(({ name, servers, frozen }) => {
-    if (frozen !== undefined) return `${name} is frozen (maintenance mode), and keeps running here without Baton.`;
+    if (frozen !== undefined) {
+      const warning = mirrorWarning(configured.find((group) => group.name === name), me);
+      return `${name} is frozen (maintenance mode), and keeps running here without Baton.${warning}`;
+    }
     const standbys = servers.filter((server) => server.name !== me && server.ready).map((server) => server.name);
     return standbys.length > 0
       ? `Stopping ${name} here; ${list(standbys)} can take it over.`
       : `Stopping ${name} here. No standby is eligible to take it over, so its service will be down.`;
   });
+}
+
+/** DRBD holds all writes after the loss of the other replica, and only the active server's agent releases them. */
+function mirrorWarning(group: GroupConfig | undefined, me: string): string {
+  const mirror = group?.resources.find(({ type, options }) =>
+    type === "mirror-disk" && options.get(me)?.mode === "sync"
+  );
+  return mirror === undefined ? "" : ` Warning: without an agent on this server, all writes to the synchronous ` +
+    `mirror ${mirror.name} will block as soon as the standby disconnects, which also happens when Baton is ` +
+    "uninstalled on the standby. Install and start Baton here again, and move the data off the mirror first.";
 }
 
 /** Returns the result of `baton uninstall`. */

@@ -126,7 +126,11 @@ Exit status: 0 success, even if not installed; 1 failure; 2 usage error.`,
     const status = await AgentClient.find(options, true).then((client) => client.status()).catch(() => undefined);
     const foreign = await INSTALLER.foreign?.(signal);
     // The agent of a package keeps running, so no group stops.
-    for (const note of status && !foreign ? removalNotes(status.view) : []) printMessage(note);
+    if (status && !foreign) {
+      // An invalid configuration must not prevent the removal.
+      const config = await openConfig(undefined).catch(() => undefined);
+      for (const note of removalNotes(status.view, config?.groups)) printMessage(note);
+    }
     const found = await new Waiting(options.boolean("json")).for(
       "the agent to stop",
       () => INSTALLER.uninstall(signal),

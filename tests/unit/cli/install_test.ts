@@ -76,3 +76,15 @@ Deno.test("uninstall: it names the unit of a package, and says how to remove it"
   assert.match(removalText(false, foreignUnitIn(shown("", "inactive", "not-found"))), /there is no service baton/);
   assert.match(removalText(true, undefined), /stopped and removed/);
 });
+
+Deno.test("uninstall: it warns that a frozen group's synchronous mirror needs the agent", () => {
+  const notes = (mode, more = {}) => {
+    const resources = [{ name: "md", type: "mirror-disk", options: new Map([["a", { mode }]]) }];
+    const groups = [{ name: "db", carrier: "a", servers: [], frozen: {}, ...more }];
+    return removalNotes({ me: "a", groups }, [{ name: "db", resources }]).join("\n");
+  };
+  assert.match(notes("sync"), /all writes to the synchronous mirror md will block.*uninstalled on the standby/);
+  for (const text of [notes("async"), notes("sync", { frozen: undefined }), notes("sync", { carrier: "b" })]) {
+    assert.doesNotMatch(text, /mirror/);
+  }
+});
