@@ -45,8 +45,8 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
       type: "string",
       default: "never",
       oneOf: ["never", "failover"],
-      description: "when to take an EBS snapshot of the volume; failover: after the active server has failed, " +
-        "before the new active server attaches the volume",
+      description: "when to take an EBS snapshot of the volume; with the value `failover`, Baton takes a snapshot " +
+        "after the active server fails and before the new active server attaches the volume",
     },
   },
   defaults: { activateTimeoutMs: 180_000, deactivateTimeoutMs: 60_000, activateRetries: 1 },
@@ -109,7 +109,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
     const state = attachments.find(({ instanceId }) => instanceId === instance)?.state ?? "detached";
     return state === "attached"
       ? undefined
-      : `the attachment of ${volume} to ${instance} is in the state "${state}", so the group can't safely resume`;
+      : `EC2 reports the volume ${volume} as "${state}" instead of "attached" on ${instance}`;
   },
 
   preflight: (context) => ebsPreflight(context, true),

@@ -65,7 +65,13 @@ function placeFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedI
   const place = privateIp ?? eni.privateIps[0];
   if (privateIp !== undefined && !eni.privateIps.includes(privateIp)) {
     if (comesWithGroup(context)) {
-      return [fine(name, `an aws-secondary-ip resource in the group assigns ${privateIp} to ${eni.id}`)];
+      return [
+        fine(
+          name,
+          `the private address ${privateIp} is not on ${eni.id} yet, which is expected: an aws-secondary-ip resource ` +
+            "will assign the address before Baton associates the Elastic IP",
+        ),
+      ];
     }
     return [broken(
       name,
@@ -99,7 +105,10 @@ function comesWithGroup({ options: { privateIp }, below = [] }: PreflightContext
 
 function holderFinding({ name, options, everywhere }: PreflightContext<AwsEipOptions>, eip: ElasticIp): Finding {
   if (eip.eniId === undefined) {
-    return fine(name, `${options.allocation} (${eip.publicIp}) is not associated with any network interface`);
+    return fine(
+      name,
+      `${options.allocation} (${eip.publicIp}) is free to use: it is not associated with any network interface`,
+    );
   }
   if (!isStranger(eip.eniId, { everywhere })) {
     return fine(name, `${options.allocation} (${eip.publicIp}) is associated with ${eip.eniId}`);
@@ -123,8 +132,8 @@ async function publicFinding(context: PreflightContext<AwsEipOptions>, eni: Insp
   if (eni.allocationId === options.allocation) {
     return fine(
       name,
-      `the EC2 API is reachable from ${eni.id} through the Elastic IP; to also test access without the Elastic IP, ` +
-        "repeat this check while this server is a standby",
+      `${eni.id} reaches the EC2 API through the Elastic IP. A standby has to reach the API without that address, ` +
+        "so repeat this check while this server is a standby",
     );
   }
   if (eni.publicIp !== undefined) {

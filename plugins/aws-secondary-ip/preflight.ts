@@ -47,7 +47,9 @@ async function holderFinding(
   vpcId: string,
 ): Promise<Finding> {
   const holder = await (await context.ec2()).interfaceWithAddress({ vpcId, ip }, { signal });
-  if (holder === null) return fine(name, `${ip} is not assigned to any network interface`);
+  if (holder === null) {
+    return fine(name, `the secondary IP address ${ip} is free to use: no network interface (ENI) in the VPC has it`);
+  }
   if (!isStranger(holder.id, { everywhere: all })) return fine(name, `${ip} is assigned to ${holder.id}`);
   return broken(
     name,

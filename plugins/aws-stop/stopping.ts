@@ -149,9 +149,12 @@ export class AwsFence {
       return await this.#logState(seen);
     }
     if (answer.kind !== "accepted") {
-      throw new Fault(FAULT_CODES.internal, "EC2 treated a real stop request as a dry run", {
-        symptom: "answer-strange",
-      });
+      throw new Fault(
+        FAULT_CODES.internal,
+        `EC2 did not confirm the request to stop ${this.#instance} (server ${target}), and unexpectedly responded ` +
+          "as if to a dry run. The instance may still be running; check its state in the EC2 console",
+        { symptom: "answer-strange" },
+      );
     }
     this.#told = true;
     this.#nextTellMs = performance.now() + this.againMs;

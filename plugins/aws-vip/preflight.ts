@@ -37,7 +37,7 @@ async function checkCidrs({ name, options: { ip, vpc }, signal, ...context }: Pr
   const cidrs = await (await context.ec2()).vpcCidrs(vpc, { signal });
   const block = cidrs.find((cidr) => cidrContains(cidr, ip));
   return block === undefined
-    ? [fine(name, `${ip} is outside ${cidrs.join(", ")}, the CIDR blocks of ${vpc}`)]
+    ? [fine(name, `the VIP ${ip} is outside the address range of ${vpc} (${cidrs.join(", ")}), as required`)]
     : [broken(
       name,
       FAULT_CODES.address,
@@ -94,7 +94,10 @@ async function checkCloud(context: PreflightContext<AwsVipOptions>, changes: boo
 function sourceDestFinding({ name, options }: PreflightContext<AwsVipOptions>, eni: InspectedInterface): Finding {
   if (!eni.sourceDestCheck) return fine(name, `the source/destination check of ${eni.id} is off`);
   if (options.sourceDestCheck === "disable") {
-    return fine(name, `the source/destination check of ${eni.id} is on; Baton will turn it off at activation`);
+    return fine(
+      name,
+      `the source/destination check of ${eni.id} is on; Baton will turn it off when it moves the VIP to this server`,
+    );
   }
   return broken(
     name,
@@ -146,7 +149,12 @@ function routeFindings(
     if (hasRoute(table, options.ip)) continue;
     const step = stepOf(options, table, options.tables);
     if (step === "create") {
-      findings.push(fine(name, `${table.id} has no route for ${block}; Baton will add it at activation`));
+      findings.push(
+        fine(
+          name,
+          `${table.id} has no route for ${block}; Baton will add the route when it moves the VIP to this server`,
+        ),
+      );
     } else if (step === "refused" && options.createRoute === true) findings.push(gatewayFinding(name, table, block));
     // When the activation changes nothing here, the question is whether clients need the route.
     else if (step === "refused" || clientsMiss(options, table, named)) {

@@ -32,8 +32,8 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
       type: "string",
       oneOf: ["warn", "disable"],
       default: "warn",
-      description: "what to do if the network interface's source/destination check is on at activation: warn, or " +
-        "turn the check off",
+      description: "what Baton does if it moves the VIP to a network interface whose source/destination check is " +
+        "enabled: `warn` logs a warning, and `disable` turns the check off",
     },
   },
   defaults: { activateTimeoutMs: 60_000, deactivateTimeoutMs: 10_000, activateRetries: 3 },

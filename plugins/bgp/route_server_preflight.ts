@@ -75,11 +75,11 @@ function serverFindings(context: Context, { id, state, asn, persistsRoutes, tabl
     asn !== peerAsn && error(context, `${id} has the ASN ${asn}, but peerAsn is ${peerAsn}`, `set peerAsn to ${asn}`),
     persistsRoutes && warning(
       context,
-      `the route server ${id} persists routes, so it may keep the route to a failed server`,
-      `aws ec2 modify-route-server --route-server-id ${id} --persist-routes disable`,
+      `the route server ${id} has route persistence enabled, so it may keep the route to a failed server`,
+      `to disable persistence, run: aws ec2 modify-route-server --route-server-id ${id} --persist-routes disable`,
     ),
     tableIds.length === 0 &&
-    error(context, `${id} does not propagate routes to any route table`, propagate(id, "TABLE")),
+    error(context, `${id} does not propagate routes to any route table`, `run: ${propagate(id, "TABLE")}`),
   ].filter((finding) => finding !== false);
 }
 
@@ -98,8 +98,9 @@ function noPeer(context: Context, { id, ip }: Endpoint): Finding {
   const { source, asn, bfd } = context.options;
   return error(
     context,
-    `the endpoint ${id} (${ip}) has no available BGP peer for ${source ?? "an address of this server"}`,
-    `aws ec2 create-route-server-peer --route-server-endpoint-id ${id} --peer-address ${source ?? "ADDRESS"} ` +
+    `${source ?? "this server"} is not an available BGP peer of the route server endpoint ${id} (${ip})`,
+    `to add the peer, run${source ? "" : " this command with this server's private IP address as ADDRESS"}: ` +
+      `aws ec2 create-route-server-peer --route-server-endpoint-id ${id} --peer-address ${source ?? "ADDRESS"} ` +
       `--bgp-options PeerAsn=${asn},PeerLivenessDetection=${bfd ? "bfd" : "bgp-keepalive"}`,
   );
 }
@@ -151,7 +152,8 @@ function wayFindings(
     eni.sourceDestCheck && error(
       context,
       `the source/destination check of ${eni.id} is on, so packets for the virtual address are dropped`,
-      `aws ec2 modify-network-interface-attribute --network-interface-id ${eni.id} --no-source-dest-check`,
+      "to turn the check off, run: " +
+        `aws ec2 modify-network-interface-attribute --network-interface-id ${eni.id} --no-source-dest-check`,
     ),
     source === undefined && eni.subnetId !== endpoint.subnetId &&
     error(

@@ -64,7 +64,7 @@ function exchange({ url, body, token, tls }: EtcdRequest, signal: AbortSignal): 
         parts.push(part);
         if (length <= MAX_BYTES) return;
         request.destroy();
-        reject(new Error(`the response is longer than ${MAX_BYTES} bytes`));
+        reject(new Error(`the response is longer than ${MAX_BYTES} bytes, the most that Baton accepts`));
       });
       response.on("end", () => {
         const text = Buffer.concat(parts).toString();

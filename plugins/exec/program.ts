@@ -36,8 +36,8 @@ export const EXEC_OPTIONS: OptionSpecs = {
   },
   with: {
     type: "map",
-    description: "options to pass to the program, as environment variables (an option named queue becomes " +
-      "BATON_OPTION_QUEUE) and as JSON on standard input",
+    description: "key-value pairs that the program receives both as environment variables and as JSON on standard " +
+      "input; for example, the key `queue` becomes the variable BATON_OPTION_QUEUE",
   },
   ...STATUS_OPTIONS,
 };

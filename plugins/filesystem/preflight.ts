@@ -53,7 +53,8 @@ async function deviceFinding(context: PreflightContext<MountedOptions>): Promise
     if (finding.symptom !== "not-on-server" || bringer === undefined) return finding;
     return fine(
       name,
-      `${device} is not present yet; the group's ${bringer.type} resource starts earlier and may provide it`,
+      `the disk ${device} is not on this server yet. Baton starts the group's ${bringer.type} resource before ` +
+        "mounting the file system, and that resource may provide the disk",
     );
   }
 }

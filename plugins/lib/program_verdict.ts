@@ -36,7 +36,9 @@ export function statusProblems(lists: StatusLists): string[] {
   return all.flatMap(({ list, status }, index) => {
     const other = all.slice(0, index).find((each) => each.status === status);
     if (other === undefined) return [];
-    const where = other.list === list ? `twice in ${list}` : `in ${other.list} and in ${list}`;
+    const where = other.list === list
+      ? `twice in the option \`${list}\``
+      : `in both the options \`${other.list}\` and \`${list}\``;
     return [`the exit status ${status} is listed ${where}; list it only once`];
   });
 }

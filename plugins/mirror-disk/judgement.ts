@@ -47,8 +47,8 @@ export function judge(state: MirrorState | undefined, twoHistories = false): Jud
 
 const TWO_HISTORIES: [MirrorStatus, string] = [
   "abnormal",
-  "split brain: each replica has writes that the other lacks, so they stay disconnected until an operator discards " +
-  "one server's writes",
+  "a split brain has left each replica with writes that the other lacks. The replicas stay disconnected until you " +
+  "discard one server's writes",
 ];
 
 /** Returns the state with what is to be said of it. */
@@ -90,8 +90,8 @@ function saidOf(state: MirrorState): [MirrorStatus, string] {
   if (peer.differingKiB > 0) {
     return [
       "abnormal",
-      `${peer.differingKiB} KiB differ between the replicas, although DRBD marks both as up to date; ` +
-      "the group can't fail over until you run baton mirror recover",
+      `${peer.differingKiB} KiB differ between the replicas, although DRBD marks both as up to date. ` +
+      "The group can't fail over until you run `baton mirror recover`",
     ];
   }
   return ["normal", "both replicas are in sync"];

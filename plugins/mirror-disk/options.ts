@@ -84,14 +84,15 @@ export const MIRROR_DISK_OPTIONS: OptionSpecs = {
     type: "string",
     orList: true,
     pattern: MOUNT_POINT,
-    description: "the directory or drive where the mirror is mounted; required unless fileSystem is none",
+    description: "the directory or drive where the mirror is mounted; required unless `fileSystem: none` is set",
   },
   fileSystem: {
     type: "string",
     default: "ext4",
     pattern: { test: /^[a-z0-9]+$/, expected: "a file system type that mount supports, such as ext4 or xfs" },
     description:
-      "the file system type; on Windows ntfs or refs; none provides a raw device, for example for LVM or iSCSI",
+      "the file system type (on Windows, `ntfs` or `refs`); set the value `none` to get a raw device without a " +
+      "file system, for example for LVM or iSCSI",
   },
   mountOptions: {
     type: "string",
@@ -174,11 +175,11 @@ export function optionProblems(options: MirrorDiskOptions): string[] {
   const { clusterPartition, device, mountPoint } = options;
   if (isRaw(options) && isForWindows(options)) return ["on Windows, fileSystem must be ntfs or refs"];
   if (isRaw(options) && (mountPoint !== undefined || options.fsck || options.mountOptions !== "defaults")) {
-    return ["nothing is mounted with fileSystem: none, so remove mountPoint, mountOptions and fsck"];
+    return ["nothing is mounted with `fileSystem: none`, so remove `mountPoint`, `mountOptions` and `fsck`"];
   }
   if (!isRaw(options) && mountPoint === undefined) {
     return [
-      "mountPoint is missing; set it to the directory or drive on which to mount the mirror, or set fileSystem: none",
+      "mountPoint is missing; set it to the directory or drive on which to mount the mirror, or set `fileSystem: none`",
     ];
   }
   const uneven = Object.entries({ clusterPartition, mountPoint, device: Array.isArray(device) ? device : undefined })

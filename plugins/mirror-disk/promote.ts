@@ -44,7 +44,10 @@ export async function promote(context: ActivateContext<MirrorDiskOptions>): Prom
   // The connection was cut for this. Clients wait meanwhile, so the result is left to the agent's next `bringUp`.
   const { status, stderr } = await context.exec(["drbdadm", "connect", name]);
   if (status !== 0) {
-    log.warn(`the mirror "${name}" could not start connecting to the other server yet: ${stderr.trim()}`);
+    log.warn(
+      `Baton could not reconnect the mirror "${name}" to the remote server, and will try again. ` +
+        `The output of drbdadm was "${stderr.trim()}"`,
+    );
   }
 }
 

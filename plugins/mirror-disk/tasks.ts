@@ -67,9 +67,9 @@ export const MIRROR_TASKS: Readonly<
   },
   recover: {
     will: () =>
-      "Reattaches this server's disk and reconnects the two replicas. The outdated replica receives the missing " +
-      "writes, and any blocks that a verification found to differ. This does not resolve a split brain: for that, " +
-      "use --discard with the server whose writes you want to discard.",
+      "Baton will reattach this server's disk and reconnect the two replicas. The outdated replica will receive the " +
+      "missing writes, and any blocks that a verification found to differ. This does not resolve a split brain: " +
+      "for that, use --discard with the server whose writes you want to discard.",
     async run(context) {
       await forget(context, DISK_FAILED_FILE);
       await forget(context, TWO_HISTORIES_FILE);
@@ -81,22 +81,22 @@ export const MIRROR_TASKS: Readonly<
   },
   verify: {
     will: () =>
-      "Compares both replicas block by block while they are in use. This takes a long time, and puts load on the " +
-      "disks and the network.",
+      "Baton will compare both replicas block by block while they are in use. This takes a long time, and puts load " +
+      "on the disks and the network.",
     async run(context) {
       await reach(context, ["verify"], ({ peer }) => /^Verify/.test(peer.replication));
       return "the verification is running; the mirror's monitor will report any differences";
     },
   },
   pause: {
-    will: () => "Suspends the resynchronization of the outdated replica. New writes still go to both servers.",
+    will: () => "Baton will suspend resynchronizing the mirror. New writes will still go to both servers.",
     async run(context) {
       const state = await reach(context, ["pause-sync"], ({ peer }) => peer.paused);
       return isCopying(state) ? "the resynchronization is suspended" : "future resynchronizations are suspended";
     },
   },
   resume: {
-    will: () => "Resumes the resynchronization of the outdated replica.",
+    will: () => "Baton will resume resynchronizing the mirror, from the current replica to the outdated one.",
     async run(context) {
       await reach(context, ["resume-sync"], ({ peer }) => !peer.paused);
       return "resynchronization is no longer suspended";
@@ -104,7 +104,8 @@ export const MIRROR_TASKS: Readonly<
   },
   resize: {
     will: () =>
-      "Grows the mirror to fill its partitions after both have been enlarged. The file system is not resized.",
+      "Baton will grow the mirror to fill its partitions. Both partitions must already have been enlarged. The file " +
+      "system is not resized.",
     async run(context) {
       const before = await readState(context);
       // DRBD reports success when one of the partitions is still small.
@@ -204,10 +205,15 @@ async function refuseHalfCopy(context: Context): Promise<void> {
   for (const volume of eachVolume(context)) {
     const { data, metadata } = await systemOf(context).inspect(volume);
     if (!metadata?.isUsed && data.signatures.length === 0) continue;
-    throw new Fault(FAULT_CODES.mirror, `no file system was created: ${data.path} contains data or a partial replica`, {
-      symptom: "has-data",
-      remedy: "if the partition holds an intact file system that you want to keep, repeat the command with " +
-        "--keep-data. Otherwise, reattach the volume that has the complete replica, or restore a backup",
-    });
+    throw new Fault(
+      FAULT_CODES.mirror,
+      `Baton did not create a file system, because ${data.path} already holds data, possibly an incomplete replica`,
+      {
+        symptom: "has-data",
+        remedy:
+          "if the data is an intact file system, repeat the command with --keep-data to keep it. If the data is " +
+          "incomplete, restore a backup, or reattach a volume that still has a complete copy",
+      },
+    );
   }
 }

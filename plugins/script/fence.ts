@@ -38,8 +38,9 @@ const script: FencePlugin<ScriptOptions> = {
     },
     machine: {
       type: "string",
-      description: "a value that identifies this server to the fence program, such as its power outlet; passed as " +
-        "BATON_TARGET_MACHINE",
+      description:
+        "a value, set per server, that tells the fence program which machine to power off, such as a power " +
+        "outlet; the program receives the target server's value in BATON_TARGET_MACHINE",
     },
   },
   defaults: { intervalMs: 300_000, timeoutMs: 300_000 },

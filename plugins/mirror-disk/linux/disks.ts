@@ -183,9 +183,10 @@ async function startedAtBoot(context: MirrorContext): Promise<Finding[]> {
   return [doubtful(
     context.name,
     FAULT_CODES.autostart,
-    "the service drbd is enabled at boot, and takes down all mirrors when it stops",
+    "the systemd service `drbd` is enabled at boot. Baton starts its mirrors without that service, and stopping " +
+      "the service takes down all mirrors",
     // To stop it would take down the mirrors that run now.
-    "run systemctl disable drbd (without --now); the agent starts the mirror itself",
+    "run `systemctl disable drbd`, without `--now`",
   )];
 }
 

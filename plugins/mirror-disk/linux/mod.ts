@@ -77,7 +77,7 @@ async function doubts({ name, options, files }: MirrorContext): Promise<Finding[
   )
     .map((path) =>
       doubt(
-        `${path} may refer to a different volume after the next boot`,
+        `the mirror "${name}" uses ${path}, which may refer to a different volume after the next boot`,
         "use the volume's path under /dev/disk/by-id instead",
       )
     );
@@ -158,7 +158,8 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
     if (partition === undefined || await files.stat(partition) !== null) continue;
     found.push([
       `the partition ${partition} does not exist on this server`,
-      "correct dataPartition, or this server's value for it under the key `individually`",
+      "correct the mirror's option `dataPartition` in cluster.yaml. If the path differs between servers, set it " +
+      "per server under the key `individually`",
     ]);
   }
   const volumes = isRaw(options) ? [] : volumesIn(options);

@@ -69,7 +69,7 @@ export async function installShutdownUnit(context: MirrorContext): Promise<void>
   memory.set(WARNED, warned.add(name));
   const why = result?.stderr.trim() ?? "systemd-run is missing";
   log.warn(
-    `can't start ${unit} (${why}). Without that unit, whenever this server shuts down, writes on the other ` +
-      `server block until DRBD times out`,
+    `can't start ${unit} (${why}). That unit disconnects the mirror when ${context.server} shuts down. ` +
+      `Without the unit, a shutdown of ${context.server} blocks writes on the active server until DRBD times out`,
   );
 }

@@ -174,7 +174,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
     if (partition === undefined || await volumeNamed(context, partition)) continue;
     found.push([
       `the partition ${partition} does not exist on this server`,
-      "correct dataPartition; mountvol lists the GUIDs",
+      "set the mirror's option `dataPartition` to an existing drive letter or volume GUID. Run `mountvol` to list them",
     ]);
   }
   return found;
