@@ -29,9 +29,10 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     meaning: "Another server is reachable, but answers heartbeats too slowly to count towards quorum. Its CPU is " +
       "overloaded, or the network is slow. The active server keeps quorum with the vote of a tie-breaker (a ping, " +
       "TCP or HTTP check). To prevent split brain, a failover to the slow server now takes longer.",
-    todo: "Find out what is loading the slow server's CPU or network. A slow server delays failover only if quorum " +
-      "relies on a ping, TCP or HTTP check (a tie-breaker). To avoid the delay, use a witness (a vote stored in S3, " +
-      "DynamoDB or etcd) instead.",
+    todo: "Find out what is loading the slow server's CPU or network. The extra failover delay is needed " +
+      "because both servers can pass a ping, TCP or HTTP check at the same time. To avoid the delay, replace " +
+      "that check with a witness (a vote stored in S3, DynamoDB or etcd), which votes for only one server at " +
+      "a time.",
   },
   "peer-unclear": {
     meaning: "Packets that appear to come from another server are unreadable or implausible. Baton ignores their " +
@@ -40,8 +41,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "`baton status` shows the cause. If the server is off, run `baton confirm-stopped SERVER --yes`.",
   },
   "peer-left": {
-    meaning: "Another server has left the cluster gracefully. If its vote was needed for quorum, the departing " +
-      "server gave a proxy vote to a remaining server.",
+    meaning: "Another server has left the cluster gracefully. If its vote is needed to keep quorum, a " +
+      "remaining server now votes on its behalf.",
   },
   "peer-died": {
     meaning: "The agent on another server has died. That server's dead man's switch (a helper process that outlives " +
@@ -211,14 +212,16 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "released": { meaning: "The group has stopped completely on this server, and another server may now acquire it." },
   "lease-lost": {
     meaning: "This server's lease (its time-limited permission to run groups) expired before a majority of the " +
-      "voters renewed it, so the server pauses or stops its groups (self-fencing).",
-    todo: "Check the network between the servers and the tie-breaker, and find out whether the machine stalled.",
+      "voters renewed it, so the server pauses or stops its groups to prevent split brain.",
+    todo: "Check that this server can reach the other servers. If cluster.yaml has entries under `quorum`, " +
+      "check that it can reach their targets too. Also find out whether the machine stalled.",
   },
   "paused": {
     meaning: "This server has lost quorum and its lease has expired, so Baton has suspended the group's processes " +
       "and removed its IP addresses. The group resumes if quorum returns within `maxPause` and no other server has " +
       "taken it over.",
-    todo: "Restore the network between the servers, or to the witness.",
+    todo: "Restore this server's connection to the other servers, or to the witness (a vote stored in S3, " +
+      "DynamoDB or etcd).",
   },
   "resumed": { meaning: "The paused group is running again, with the same processes and connections." },
   "pause-ended": {
@@ -228,17 +231,20 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
       "`maxPause`.",
   },
   "cleanup-failed": {
-    meaning: "This server has killed the group's processes and removed its addresses (self-fencing), but the cleanup " +
-      "(running the stop commands) failed, so no other server can take over yet. Baton retries the cleanup. If the " +
-      "cleanup keeps failing while a standby is waiting to take over, Baton takes the action set in " +
-      "`deactivation.finalAction`.",
+    meaning: "Baton had to force the group to stop on this server, so it killed the group's processes and " +
+      "removed the group's IP addresses. The group's stop commands then failed, so no other server can take " +
+      "over yet. Baton retries the stop commands. If they keep failing while a standby is waiting to take " +
+      "over, Baton takes the action set in `deactivation.finalAction`.",
     todo: "Fix the cause that the message reports, such as a busy mount or a process that hangs in the kernel.",
   },
-  "emergency-stopped": { meaning: "Self-fencing succeeded: the group has stopped completely on this server." },
+  "emergency-stopped": {
+    meaning: "Baton had to force the group to stop on this server. The group has now stopped completely.",
+  },
   "emergency-stop-failed": {
-    meaning: "Self-fencing failed: the group did not stop in time after its lease expired. Baton then takes the " +
-      "action set by the key `emergencyStop` (by default, it powers the server off). However, if a majority confirms " +
-      "that no other server has acquired the group, this server retries the stop instead.",
+    meaning: "This server's permission to run the group (its lease) expired, and the forced stop of the group " +
+      "did not finish in time. Baton then takes the action set by the key `emergencyStop` (by default, it " +
+      "powers the server off). However, if a majority confirms that no other server has acquired the group, " +
+      "this server retries the stop instead.",
     todo: "Find out what hung or overloaded the machine. The group must stop within the stop time that `baton check " +
       "--verbose` prints.",
   },
@@ -317,16 +323,15 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "failback": { meaning: "The group is failing back to a preferred server." },
   "leaving": { meaning: "This server's agent is shutting down gracefully." },
   "vote-given": {
-    meaning: "A server that is shutting down has given a proxy vote to a remaining server. The remaining server now " +
-      "votes for both, so that the cluster keeps quorum.",
+    meaning: "A server is shutting down gracefully, so a remaining server now votes on its behalf to keep " +
+      "quorum.",
   },
   "vote-held": {
-    meaning: "Another server has shut down gracefully and has given the local server a proxy vote. The local server " +
-      "now votes for both, so that the cluster keeps quorum.",
+    meaning: "Another server stopped gracefully, so the local server now votes on its behalf to keep quorum.",
   },
   "vote-returned": {
-    meaning: "A server has rejoined the cluster and votes for itself again. This ends the proxy vote that it gave " +
-      "to another server at shutdown to preserve quorum.",
+    meaning: "A server has rejoined the cluster and casts its own quorum vote again. While it was stopped, " +
+      "another server voted on its behalf to keep quorum.",
   },
   "broken": {
     meaning: "The agent has hit an internal error, caused by a bug in Baton or by a problem with the machine. The " +

@@ -82,9 +82,8 @@ function explainServer(view: AgentView, server: ServerView): Explanation {
         : []),
       ...(votes.length > 1
         ? [
-          `${name} has ${votes.length} quorum votes, because it holds a proxy vote for ` +
-          `${votes.filter((vote) => vote !== name).join(" and for ")}. A server gives a proxy vote when it shuts ` +
-          "down gracefully, so that the cluster keeps quorum.",
+          `${name} has ${votes.length} quorum votes. ${votes.filter((vote) => vote !== name).join(" and ")} stopped ` +
+          `gracefully, so ${name} now votes on ${votes.length > 2 ? "their" : "its"} behalf to keep quorum.`,
         ]
         : []),
       ...(carries.length > 0 ? [`${name} is the active server for ${carries.join(", ")}.`] : []),

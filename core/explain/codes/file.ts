@@ -179,8 +179,9 @@ export const FILE_SENSE: CodeEntry = {
         "to 0) and remove its script",
     },
     {
-      what: "cluster.yaml defines both a witness (a vote stored in S3, DynamoDB or etcd) and a tie-breaker (a vote " +
-        "for reaching a ping, TCP or HTTP target). A cluster can use only one or the other.",
+      what: "cluster.yaml defines both a witness (a vote stored in S3, DynamoDB or etcd) and a tie-breaker " +
+        "(a ping, TCP or HTTP check). Each adds an external quorum vote, and a cluster can use only one of the " +
+        "two kinds.",
       check: "look at the entries under `quorum`",
       remedy: "under `quorum`, keep only one kind of entry: either the witness (a vote stored in S3, DynamoDB or " +
         "etcd) or the tie-breakers (ping, TCP or HTTP checks)",

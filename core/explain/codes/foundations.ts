@@ -83,9 +83,10 @@ export const ROUTE_ROW: CodeEntry = {
 /** 49: ours. */
 export const CONDITIONS: CodeEntry = {
   code: 49,
-  title: "the witness store does not enforce conditional writes",
-  meaning: "The witness store accepts conditional writes but ignores their conditions, so the witness could vote for " +
-    "both sides of a network partition. Do not use this store.",
+  title: "the store used for quorum does not enforce conditional writes",
+  meaning: "The cluster uses an external store, such as an S3 bucket, as a quorum vote (the witness). This " +
+    "store accepts conditional writes but ignores their conditions, so both sides of a network partition " +
+    "could get its vote. Do not use this store.",
   from: ["quorum s3", "quorum dynamodb", "quorum etcd"],
   causes: [
     {

@@ -43,7 +43,8 @@ export const TIMEOUT: CodeEntry = {
     {
       what: "A script, a service or a drop-in plugin takes longer than its timeout.",
       symptoms: ["too-slow"],
-      check: "run the script or operation by hand and time it; `baton status --json` shows how long each check took",
+      check: "run the script or operation by hand and time it. If it is a monitor's health check, `baton " +
+        "status --json` shows how long the last run took",
       remedy: "speed it up, or increase its `timeout`; a resource has separate timeouts under the keys " +
         "`activation` and `deactivation`",
     },
@@ -63,7 +64,7 @@ export const TIMEOUT: CodeEntry = {
         "confirm-stopped SERVER --yes`",
     },
     {
-      what: "The witness store does not respond.",
+      what: "The external store that provides a quorum vote (the witness: S3, DynamoDB or etcd) does not respond.",
       symptoms: ["store-silent"],
       area: "stores",
       check: "test the store's endpoint from this server, and verify that a trusted CA signed its certificate",

@@ -9,10 +9,9 @@ import { downText } from "../../sentences/file.ts";
 
 const REACH: Readonly<Record<Change["reach"], string>> = {
   nothing: "The change has no effect on the cluster, and nothing restarts.",
-  live: "No agent and no group restarts: the running agents apply the new configuration immediately.",
-  groups:
-    "No agent restarts. Each changed group moves once, to a server that has the new configuration, or restarts in " +
-    "place. Other groups keep running.",
+  live: "The agents apply the new configuration immediately, without restarting themselves or any group.",
+  groups: "No agent restarts are needed. To pick up its new settings, each changed group either moves to " +
+    "another server once or restarts in place. Other groups keep running.",
   agent: "The agents restart one at a time, standbys first. An active server moves its groups away before it restarts.",
 };
 
@@ -25,7 +24,10 @@ export function describeChange(before: ClusterConfig, after: ClusterConfig): str
     ...named("Changed monitors", change.monitors),
     ...named("Changed groups", change.groups),
     ...(change.tieBreakers
-      ? ["The tie-breakers change: each server switches to the new ones as soon as it can reach them."]
+      ? [
+        "This change affects the ping, TCP or HTTP checks that count towards quorum (tie-breakers). Each " +
+        "server starts using the new checks as soon as it can reach their targets.",
+      ]
       : []),
     ...named("Added servers (copy cluster.yaml and the cluster key to them, then start their agents)", change.added),
     ...named("Removed servers (their groups move away and their agents exit)", change.gone),
@@ -35,9 +37,9 @@ export function describeChange(before: ClusterConfig, after: ClusterConfig): str
     ),
     ...(change.givers.length > 0
       ? [
-        `The change removes a resource from group ${change.givers.join(", ")} and adds one to group ` +
-        `${change.heirs.join(", ")}. The two might be the same resource, so ${change.givers.join(", ")} must ` +
-        `stop before ${change.heirs.join(", ")} can start.`,
+        `The change may move a resource from group ${change.givers.join(", ")} to group ` +
+        `${change.heirs.join(", ")}. To keep that resource from running twice, Baton stops group ` +
+        `${change.givers.join(", ")} before it starts group ${change.heirs.join(", ")}.`,
       ]
       : []),
     ...(change.timing ? ["The new timing settings take effect while the groups keep running."] : []),

@@ -172,7 +172,7 @@ export class ConfigStore {
       const committed = await this.#preparedAs(applied);
       if (committed === undefined) {
         throw new Error(
-          `${this.#preparedPath} no longer contains the new configuration that was staged there for the commit`,
+          `the staged copy of the configuration (${this.#preparedPath}) is missing or has changed`,
         );
       }
       const old = await this.#onDisk();

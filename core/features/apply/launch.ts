@@ -106,14 +106,17 @@ async function runCommitted<Result>(starts: Starts<Result>, startup: Startup, tr
     }
   }
   const why = startFailureText(rejected.why);
-  printToStderr(`error: the agent can't start with the applied configuration: ${why}; using the previous one`);
+  printToStderr(
+    `error: the agent failed to start with the new configuration: ${why}. Retrying with the previous ` +
+      "configuration.",
+  );
   try {
     return await starts.run({ ...startup, rejected });
   } catch (thrown) {
     if (starts.isOver) throw thrown;
     throw new WorkError(
-      `the agent can't start with the applied configuration: ${why}; ` +
-        `the previous configuration also fails: ${firstLineOf(thrown)}`,
+      `the agent failed to start with the new configuration: ${why}. ` +
+        `The previous configuration also failed: ${firstLineOf(thrown)}`,
     );
   }
 }

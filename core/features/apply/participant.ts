@@ -272,7 +272,7 @@ export class Applying {
     if (applied.generation <= versions.applied.generation) {
       if (isSame(versions.version.applied)) return;
       throw new Error(
-        `${this.host.server} skipped this change, because it already has configuration generation ` +
+        `another change has superseded this one, and ${this.host.server} already has generation ` +
           `${versions.applied.generation}`,
       );
     }
@@ -446,8 +446,8 @@ export class Applying {
       const config = await versions.check(version);
       if (!config.servers.some(({ name }) => name === this.host.server)) {
         throw new Error(
-          `${this.host.server} has been removed from the cluster, according to the newer configuration on ` +
-            `${server}; stop the agent on ${this.host.server} permanently`,
+          `this configuration came from ${server}, and removes the local server (${this.host.server}) from ` +
+            `the cluster. Stop the agent on ${this.host.server} permanently`,
         );
       }
       // The other servers may present the same edit on top of the fetched version.

@@ -29,7 +29,11 @@ const OUTCOME = z.object({
     z.number().check(z.describe("the new cluster (protocol) version, if this change raises it")),
   ),
   changed: z.boolean().check(
-    z.describe("false if the request set `ifChangedSince` and all servers already had this configuration"),
+    z.describe(
+      "true if the configuration was applied; false if it was skipped because all servers already had " +
+        "it. Baton skips an identical configuration only if the request includes the optional field " +
+        "`ifChangedSince`",
+    ),
   ),
 }).check(
   z.meta({ id: "ApplyOutcome", description: "The configuration is committed, and the agents are applying it." }),

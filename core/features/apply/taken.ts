@@ -99,20 +99,22 @@ export async function taken(
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
   const open = order.filter((server) => !done.has(server));
-  const within = `within ${duration(waitMs)}`;
+  const waited = duration(waitMs);
   if (open.length === 0 && down.length === 0) {
     throw new WorkError(
-      `all servers use the new configuration, but it did not take full effect ${within}.${last}`,
+      `all servers have received the new configuration, but the change is still not complete after ${waited}.${last}`,
       FAULT_CODES.refused,
       { results },
     );
   }
   if (open.length > 0) {
-    const message = `all servers have the new configuration, but ${open.join(", ")} did not apply it ${within}.${last}`;
+    const message = `all servers have received the new configuration, but after ${waited} it is still not in use on ` +
+      `${open.join(", ")}.${last}`;
     throw new WorkError(message, FAULT_CODES.refused, { results });
   }
   throw new WorkError(
-    `all servers use the new configuration, but ${down.join(", ")} did not come online ${within}: see \`baton status\``,
+    `all servers use the new configuration, but ${down.join(", ")} did not come online within ${waited}. ` +
+      "See `baton status`",
     FAULT_CODES.refused,
     { results },
   );

@@ -102,14 +102,14 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
   if (id !== undefined) {
     refuse(
       `the configuration refers to ${id}, which is not part of the new stack; remove this ID, and add the ` +
-        "new one later with baton apply",
+        "new one later with `baton apply`",
     );
   }
   const secret = [...secretOptions(config)].find((name) => all.some((options) => options[name] !== undefined));
   if (secret !== undefined) {
     refuse(
       `the option "${secret}" in cluster.yaml holds a secret, which would be exposed in the EC2 user data; ` +
-        "remove the option, and add it later with baton apply",
+        "remove the option, and add it later with `baton apply`",
     );
   }
   const told = notify.find(({ to }) =>
@@ -128,7 +128,7 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
   if (odd !== undefined) refuse(`${JSON.stringify(odd)} is not a valid service name`);
   if (layout.dataVolumes.length > 0) {
     refuse(
-      "a mirror disk must be set up manually (install DRBD, run baton mirror create); use --instances " +
+      "a mirror disk must be set up manually (install DRBD, run `baton mirror create`); use --instances " +
         "instead of --install",
     );
   }
@@ -136,8 +136,9 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
     isNewNetwork && layout.allocations.length > 0 && layout.servers.some(({ secondaries }) => secondaries.length === 0)
   ) {
     refuse(
-      "a server that does not hold the Elastic IP would have no Internet access for downloads; set the privateIp " +
-        "option of the aws-eip resource to a secondary address of each server, so that each gets its own public IP",
+      "a server that does not hold the Elastic IP would have no Internet access for downloads. In the " +
+        "aws-eip resource, set `privateIp` to a secondary private address of each server. The Elastic IP then " +
+        "uses that address, and the template attaches a permanent public IP to each server's primary address",
     );
   }
 }

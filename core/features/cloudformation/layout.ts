@@ -250,8 +250,9 @@ export function refuseImpossible({ servers, nats, serverSubnets, allocations, be
   if (shut) {
     throw new WorkError(
       `while ${shut.name} does not hold the Elastic IP, it has no public IP and can't reach ${beyond.join(", ")}. ` +
-        "Set the privateIp option of the aws-eip resource to a secondary address of each server, so that each " +
-        "server gets its own public IP, or use --network existing",
+        "In the aws-eip resource, set `privateIp` to a secondary private address of each server. The " +
+        "Elastic IP then uses that address, and the template attaches a permanent public IP to each server's " +
+        "primary address. Alternatively, use --network existing",
       FAULT_CODES.output,
     );
   }

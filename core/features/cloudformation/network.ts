@@ -47,8 +47,8 @@ const ROWS_COMMENT =
 never change these routes through CloudFormation while the cluster is running.`;
 const TABLES_COMMENT = `Route tables. ${ROWS_COMMENT}`;
 const ENDPOINT_COMMENT =
-  `VPC endpoints. A server that does not hold the Elastic IP has no public address but must still reach the AWS APIs,
-and access to the witness must not depend on a NAT.`;
+  `VPC endpoints. They let a server reach the AWS APIs while it has no Elastic IP, and thus no public address.
+If the cluster uses S3 or DynamoDB as a quorum vote (the witness), they also make that store reachable without a NAT.`;
 
 function vpcAndSubnets(layout: Layout, publicSubnets: readonly Subnet[], isPublic: boolean): Section["entries"] {
   const entries: Section["entries"] = {

@@ -42,10 +42,10 @@ export function routeServersOf(resources: readonly ResourceConfig[], servers: re
       const beside = servers.find(({ subnet }) => cidrContains(subnet.block, address));
       if (beside === undefined) {
         throw new WorkError(
-          `the BGP peer ${address} is not in any server subnet. The template creates a route server endpoint for ` +
-            `each peer, in that peer's subnet. In cluster.yaml, set the peer to any address in ` +
-            `${server.subnet.block} for now; after creating the stack, replace it with the endpoint address from ` +
-            "the stack's outputs",
+          `the BGP peer ${address} is not in any server subnet. The peer will be a route server endpoint ` +
+            "that the stack creates, so its real address is not known yet. In cluster.yaml, enter any address in " +
+            `${server.subnet.block} as a placeholder, which selects the endpoint's subnet. After you create the ` +
+            "stack, replace the placeholder with the real address from the stack's outputs",
           FAULT_CODES.output,
         );
       }

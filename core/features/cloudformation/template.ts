@@ -188,7 +188,8 @@ function parameters(layout: Layout, options: Options): Section[] {
     network[`RouteTable${at}`] = {
       Type: "String",
       AllowedPattern: "^rtb-[0-9a-f]+$",
-      Description: "Route table of the clients or servers, to which the route for the virtual IP is added",
+      Description: "ID of a route table that needs a route to the virtual IP. Every route table used by a client " +
+        "subnet or a server subnet needs this route",
     };
   }
   if (layout.gatewayEndpoints.length > 0) Object.assign(network, ENDPOINT_TABLES);

@@ -156,7 +156,7 @@ export function witnessTemplate(config: ClusterConfig): Template {
   const bucket = witnessBucket(config);
   if (bucket === undefined) {
     throw new WorkError(
-      "the configuration has no witness in an AWS S3 bucket; add one with baton witness",
+      "the configuration has no witness in an AWS S3 bucket; add one with `baton witness`",
       FAULT_CODES.output,
     );
   }

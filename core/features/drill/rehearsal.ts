@@ -96,7 +96,7 @@ export async function rehearse(
     const begunMs = performance.now();
     const what = `${group} to serve clients again (at most ${
       noLess(wish.promisedMs)
-    }, according to baton check --verbose)`;
+    }, according to \`baton check --verbose\`)`;
     await client.waiting.for(what, () => untilBack(client, wish, { epoch, carrier, probe, progress, signal }));
     await probe?.stop();
     // An isolated server tells its part afterwards.
@@ -119,7 +119,9 @@ export async function rehearse(
 /** Says what goes on, and what does not happen any more, after somebody has ended the command. */
 function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, movedBack }: Progress): string {
   if (!asked) return `interrupted before the drill of ${group} began: nothing was done`;
-  if (begun === null) return `interrupted: the drill of ${group} may have begun; baton status shows where the group is`;
+  if (begun === null) {
+    return `interrupted: the drill of ${group} may have begun; \`baton status\` shows where the group is`;
+  }
   const { carrier, to, isolationMs } = begun;
   const unlimited = maxOutageMs === null
     ? ""
@@ -132,7 +134,8 @@ function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, moved
     power: `the drill continues: if fencing succeeds, ${group} fails over to ${to}, and ${carrier} stays powered off ` +
       "until you start it",
   };
-  return `interrupted: ${goesOn[how]}. The outage is no longer being measured; run baton why ${group} later to see it`;
+  return `interrupted: ${goesOn[how]}. This command no longer measures the outage. ` +
+    `To see how long the outage lasted, run \`baton why ${group}\` later`;
 }
 
 /** A group as the asked agent sees it. */

@@ -9,7 +9,7 @@ import { ms, text } from "../../http/fields.ts";
 const MAX_OUTAGE_MS = 3_600_000;
 
 const BEGUN = z.object({
-  carrier: text("the active server, which gives up the group"),
+  carrier: text("the server on which the group is running when the drill begins"),
   to: text("the standby that is expected to take over"),
   isolationMs: z.nullable(ms("how long the active server is isolated; null if it is not")),
   shortened: z.boolean().check(
@@ -95,12 +95,17 @@ const drillEnded = route({
       z.maxLength(256),
       z.describe("the server that was active before the drill"),
     ),
-    probed: z.boolean().check(z.describe("true: a probe measured the outage; false: it was taken from the history")),
+    probed: z.boolean().check(
+      z.describe(
+        "the source of `outageMs`. true: measured by probing the service during the drill; false: " +
+          "calculated from the cluster's event history",
+      ),
+    ),
     outageMs: z.nullable(z.number().check(z.minimum(0), z.maximum(MAX_RESULT_MS))).check(
       z.describe("the length of the outage, in milliseconds; null if unknown"),
     ),
     promisedMs: time("the worst-case outage that `baton check --verbose` prints, in milliseconds"),
-    limitMs: time("the longest outage with which the drill passes, in milliseconds"),
+    limitMs: time("the maximum allowed outage, in milliseconds; the drill fails if the outage is longer"),
   },
   answers: { 200: json("The result was recorded.", z.object({}).check(z.meta({ description: "An empty object." }))) },
   handle({ agent, by, body: { group, how, carrier, probed, outageMs, promisedMs, limitMs } }) {

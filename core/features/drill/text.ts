@@ -46,7 +46,7 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): 
   const paragraphs = [
     ...(story ? [] : [
       `The drill's timeline is not available on this server. ` +
-      `To see it, run baton why ${group} later or on another server.`,
+      `To see it, run \`baton why ${group}\` later or on another server.`,
     ]),
     ...(probe === null ? [] : [
       `${
@@ -63,8 +63,8 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): 
     ...(shortened ? ["The isolation was lifted early because of --max-outage."] : []),
     ...(tooLong && (how === "agent" || how === "power")
       ? [
-        "The drill was not ended at the --max-outage limit, because killing an agent or powering off a server " +
-        "can't be undone.",
+        `This drill ${how === "agent" ? "kills the agent on" : "powers off"} ${carrier}, which Baton can't undo. ` +
+        "Baton therefore could not cut the outage short at the --max-outage limit.",
       ]
       : []),
     ...(how === "power" ? [powerText(rehearsed)] : []),

@@ -14,15 +14,16 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
   return found.flatMap(({ group: { name, servers, resources }, services, isAdoptable }) => {
     const running = `${list(services)} ${services.length === 1 ? "is" : "are"} running here.`;
     if (isAdoptable) {
-      return `${running} Baton leaves the service running until all servers have joined. Then the first server ` +
-        `(in the order ${list(servers)}) that is running the service adopts it without a restart, and Baton stops ` +
-        "it on the other servers.";
+      return `${running} Baton leaves the service running until all servers have joined. Baton then takes ` +
+        "control of the service without restarting it. If the service is running on several servers, Baton " +
+        `keeps it on only one (order of preference: ${servers.join(", ")}) and stops it on the others.`;
     }
     const restart =
       `When all servers have joined, Baton stops group ${name} on every server, and then starts it on one.`;
     if (services.length > 0) {
       return `${running} Baton will restart ${list(services)} along with the rest of group ${name}. Baton can't ` +
-        "adopt the running service without a restart, because the group also has resources such as storage or scripts. " +
+        "take control of the service without a restart, because the group also has resources such as storage or " +
+        "scripts. " +
         restart;
     }
     const isUnseen = resources.some(({ address, plugin }) => !address && plugin.check === undefined);
@@ -35,8 +36,9 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
 /** Returns a sentence for each running service that the agent of an earlier installation will stop. */
 export function reinstallationNotes(found: readonly RunningServices[]): string[] {
   return found.filter(({ services }) => services.length > 0).map(({ group, services }) =>
-    `Baton adopts a running service only at the first installation. This is a reinstallation, so Baton stops ` +
-    `${list(services)} now. The cluster then decides where group ${group.name} runs.`
+    `Baton stops ${list(services)} now, as part of group ${group.name}. The cluster then decides ` +
+    "which server runs that group. Only a first installation leaves services running, and this is a " +
+    "reinstallation."
   );
 }
 

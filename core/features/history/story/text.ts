@@ -75,7 +75,7 @@ export function beginningText({ group, began, from, because }: Story): string[] 
           "so the group was stopped.",
         ];
       }
-      return [`The agent on ${server} hung, so its dead man's switch (a watchdog process) stopped ${group}.`];
+      return [`The agent on ${server} hung, so its dead man's switch (a helper process) stopped ${group}.`];
     case "failed":
     case "stopped":
       // Without its history, only the fact is known.
@@ -84,7 +84,8 @@ export function beginningText({ group, began, from, because }: Story): string[] 
         reason.kind === "suspended"
           ? `The machine of ${server} was suspended for ${measured(reason.forMs)}.`
           : reason.kind === "repaired"
-          ? `Clients could not reach ${group} through its resource ${reason.resource}. ${quoted(reason.failure)}`
+          ? `Clients could not reach ${group}, because the resource "${reason.resource}" was not working. ` +
+            quoted(reason.failure)
           : sentenceOf(reason)
       );
     default:
@@ -149,7 +150,7 @@ function actionText({ kind, cause, server, resource, failure, reason }: Phase, {
         return `${reason.monitor} on ${server} detected that ${group} was not serving clients.`;
       }
       if (reason?.kind === "peer-died") {
-        return `The dead man's switch (a watchdog process) on ${former} stopped ${group} ` +
+        return `The dead man's switch (a helper process) on ${former} stopped ${group} ` +
           "and notified the other servers.";
       }
       if (reason?.kind === "restart-expired") return `${server} waited for the agent on ${former} to return.`;
@@ -162,11 +163,13 @@ function actionText({ kind, cause, server, resource, failure, reason }: Phase, {
       return `The agent on ${server} started.`;
     case "votes": {
       if (reason?.kind === "resumed") return `Quorum returned, and ${server} resumed ${group} without a restart.`;
-      if (reason?.kind !== "won") return `${server} acquired ${group} with a majority of the votes.`;
+      if (reason?.kind !== "won") return `${server} was elected to run group ${group} by a majority of the voters.`;
       const { votes, total, epoch } = reason;
-      return `${server} acquired ${group} with the votes of ${
-        list(voters(votes))
-      } (${votes.length} of ${total} votes, epoch ${epoch}).`;
+      const names = voters(votes).map((voter) => voter === server ? "itself" : voter)
+        .map((voter) => voter.replace("the witness", "$& (a vote stored in S3, DynamoDB or etcd)"))
+        .map((voter) => voter.replace("the tie-breaker", "$& (a ping, TCP or HTTP check)"));
+      return `${server} was elected to run group ${group} by ${votes.length} of ${total} voters: ${list(names)}. ` +
+        `The group's ownership counter (epoch) is now ${epoch}.`;
     }
     case "start":
       if (resource === undefined) return `${server} finished starting ${group}.`;
