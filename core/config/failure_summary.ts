@@ -58,15 +58,15 @@ function onCrash(group: GroupConfig, own: readonly MonitorConfig[]): string {
 }
 
 function onPowerLoss(config: ClusterConfig, group: GroupConfig): string {
-  if (group.servers.length < 2) return "down until its only server returns";
-  if (group.failover !== "auto") return "down until an operator starts it (failover: manual)";
-  if (!survivesLoss(config, group)) return "no failover, because the standby has no quorum";
-  const fenced = waitsForFence(config) ? ", once the fence has stopped the server" : "";
+  if (group.servers.length < 2) return "the group has no standby, and is down until that server returns";
+  if (group.failover !== "auto") return "the group is down until an operator starts it (`failover: manual`)";
+  if (!survivesLoss(config, group)) return "the group can't fail over, because the standby has no quorum";
+  const fenced = waitsForFence(config) ? ", but only once fencing confirms that the server is off" : "";
   return `failover after ${duration(groupTiming(config, group).detectionMs)}${fenced}`;
 }
 
 function onNetworkOutage(config: ClusterConfig, group: GroupConfig, isWindows: boolean): string {
-  if (config.servers.length < 2) return "keeps running, because a single server always has quorum";
+  if (config.servers.length < 2) return "the group keeps running, because a single server always has quorum";
   const times = groupTiming(config, group);
   const fencing = times.stopTimeMs > 0
     ? `gets ${duration(times.stopTimeMs)} to stop`

@@ -83,18 +83,16 @@ export function stopTimeWarnings(config: ClusterConfig, isWindows = Deno.build.o
     if (unpausable.length === 0) return [];
     const machine = config.emergencyStop === "stop-service"
       ? ""
-      : ", and reboot or shut down the server if the stop takes too long";
-    const named = `resource${unpausable.length === 1 ? "" : "s"} ${
-      unpausable.map((one) => `"${one.name}"`).join(", ")
-    }`;
-    return `groups.${name}: Baton normally pauses a group while its server has no quorum, but can't pause the ` +
-      `${named}. Baton may kill the service instead${machine}. To allow a graceful stop, set the group's stopTime ` +
-      "to the time that the stop needs, for example stopTime: 30s";
+      : " If stopping the group takes too long, Baton reboots or shuts down the server.";
+    return `groups.${name}: if the active server loses quorum, Baton must stop this group quickly, because ` +
+      `${namesOf(unpausable)} can't be paused until quorum returns. Baton may have to kill the service.${machine} ` +
+      "To allow time for a graceful stop, set the group's `stopTime`, for example `stopTime: 30s`";
   });
 }
 
 function namesOf(resources: readonly ResourceConfig[]): string {
-  return resources.map(({ name }) => name).join(", ");
+  const names = resources.map(({ name }) => `"${name}"`).join(", ");
+  return names && `the resource${resources.length === 1 ? "" : "s"} ${names}`;
 }
 
 /** Returns the stop time that is enough to kill a group; undefined if the file states its times, which then hold. */
@@ -139,57 +137,62 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
     : group.maxPauseMs !== undefined && Deno.build.os !== "windows"
     ? [
       "pause the group's processes",
-      `. A paused group resumes if quorum returns within ${duration(group.maxPauseMs)}. Baton can't pause a ` +
-      "systemd unit that runs a container or a kernel service; set stopTime for a group with such a unit",
+      `. Paused processes resume if quorum returns within ${duration(group.maxPauseMs)} of the pause. Baton can't ` +
+      "pause a systemd unit that runs a container or a kernel service. If the group has such a unit, set " +
+      "`stopTime` to give the unit time to stop",
     ]
     : killsFirst
     ? [
       "kill the group's processes",
-      ". For a graceful stop, set stopTime. Baton can't kill a container that a systemd unit starts, so a group " +
-      "with such a unit gets a shorter lease and more time to stop",
+      ". For a graceful stop, set `stopTime`. These times do not apply if a systemd unit in the group starts a " +
+      "container, which Baton can't kill. Baton then shortens the lease to leave more time for stopping the unit",
     ]
-    : ["stop the group", `. To allow more time for a graceful stop, set the group's stopTime${gain(config, times)}`];
-  return `group ${group.name}: if its server loses quorum, the group runs until its lease (permission to run) ` +
-    `expires, ${duration(leaseMs)} after the last acknowledged heartbeat. The server then has ${duration(stopMs)} ` +
-    `to ${halt}. A standby may take over ${duration(detectionMs)} after that heartbeat. Renewing the lease takes ` +
-    `time, so the group is only sure to keep running if quorum returns within ${noMore(blipMs(times))}${more}`;
+    : [
+      "stop the group",
+      `. To allow more time for a graceful stop, set the group's \`stopTime\`${gain(config, times)}`,
+    ];
+  return `group ${group.name}: the group tolerates ${noMore(blipMs(times))} without quorum. In a longer outage, ` +
+    `its lease (permission to run) can expire. The active server then has ${duration(stopMs)} to ${halt}. Counted ` +
+    `from that server's last acknowledged heartbeat, the lease expires after ${duration(leaseMs)}, and a standby ` +
+    `may take over after ${duration(detectionMs)}${more}`;
 }
 
 /** Returns the line about the wait after the death of a carrier's agent; undefined if no other server would follow. */
 export function describeRelease(config: ClusterConfig, group: GroupConfig): string | undefined {
   if (group.servers.length < 2 || !survivesLoss(config, group)) return undefined;
-  const head = `group ${group.name}: if the agent on the active server dies, a standby`;
+  const head = `group ${group.name}: if the agent on the active server dies,`;
   const wait = duration(groupTiming(config, group).detectionMs);
   if (group.mirrored) {
-    return `${head} takes over only after ${wait}. The group's data is mirrored, and the mirror needs that long to ` +
-      "declare the other server lost";
+    return `${head} a standby takes over only after ${wait}. The group's data is mirrored, and the mirror needs ` +
+      "that long to declare the other server lost";
   }
   if (!isReleasedBySwitch(clusterPart(config), group)) {
-    return `${head} takes over only after ${wait}. This cluster does not meet all three conditions for a faster ` +
-      "takeover: (1) at least three servers, or a witness (a vote stored in S3, DynamoDB or etcd); (2) no " +
+    return `${head} a standby takes over only after ${wait}. This cluster does not meet all three conditions for a ` +
+      "faster takeover: (1) at least three servers, or a witness (a vote stored in S3, DynamoDB or etcd); (2) no " +
       "tie-breaker (a ping, TCP or HTTP check); (3) no `wait: always` in the fence section";
   }
   const cloud = having(group.resources, ({ needsAgent }) => needsAgent)[0] ??
     group.resources.find(({ plugin }) => isDropIn(plugin));
   if (cloud) {
-    return `${head} takes over only after ${wait}. For a faster takeover, a helper process would have to stop ` +
-      `the group without the agent. But only the agent can ` +
-      `${isDropIn(cloud.plugin) ? "verify the stop of" : "deactivate"} the resource "${cloud.name}"`;
+    return `${head} a standby takes over only after ${wait}. A faster takeover is not possible, because Baton needs ` +
+      `the agent to ${isDropIn(cloud.plugin) ? "verify the stop of" : "deactivate"} the resource "${cloud.name}"`;
   }
   const programs = namesOf(
     having(group.resources, (one) => (one.programs || one.fencedBy === "processes") && !one.probed),
   );
   const checked = namesOf(having(group.resources, ({ probed }) => probed));
-  const seen = programs && `; the processes of resource ${programs} stay in their cgroup (no container, no su)`;
-  const said = checked && `; the monitor action of resource ${checked} reports "not running"`;
-  return `${head} takes over as soon as a helper process has stopped the group. Requirements: the group uses no ` +
-    `drop-in plugin${seen}${said}. Otherwise the standby takes over after ${wait}`;
+  const seen = programs &&
+    `. The stop can't be confirmed if a process of ${programs} has left its cgroup (through a container or su)`;
+  const said = checked && `. After the stop, the monitor action of ${checked} must report "not running"`;
+  return `${head} a helper process that Baton runs on that server stops the group. A standby takes over as soon as ` +
+    `the stop is confirmed, or else after ${wait}${seen}${said}`;
 }
 
 function gain(config: ClusterConfig, now: Timing): string {
   const then = groupTiming(config, { stopTimeMs: 1 });
   return then.leaseMs > now.leaseMs
-    ? `. Any stopTime also lengthens the lease, so that the group runs for ${noMore(blipMs(then))} without quorum`
+    ? `. Setting \`stopTime\` also lengthens the lease. The group then tolerates ${noMore(blipMs(then))} without ` +
+      `quorum instead of ${noMore(blipMs(now))}`
     : "";
 }
 

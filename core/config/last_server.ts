@@ -14,39 +14,43 @@ const KEYS = {
   monitor: {
     ...CHOICE,
     default: "act",
-    description: "whether a failed monitor may trigger its finalAction (such as a reboot) on the last server " +
-      "that can run the groups. act: yes; keep: no, keep the server running and only report the failure",
+    description: "whether a failed monitor may trigger its `finalAction` (such as a reboot) on the last " +
+      "server that can run the groups. The value `act` allows the action. With the value `keep`, Baton leaves the " +
+      "server running and only reports the failure",
   },
   activation: {
     ...CHOICE,
     default: "act",
-    description: "whether a failed resource start may trigger its finalAction (such as a reboot) on the last server " +
-      "that can run the groups. act: yes; keep: no, keep the server running and only report the failure",
+    description: "whether a failed resource start may trigger its `finalAction` (such as a reboot) on the last " +
+      "server that can run the groups. The value `act` allows the action. With the value `keep`, Baton leaves the " +
+      "server running and only reports the failure",
   },
   deactivation: {
     ...CHOICE,
     default: "act",
-    description: "whether a failed resource stop may trigger its finalAction (such as a reboot) on the last server " +
-      "that can run the groups. act: yes; keep: no, keep the server running and only report the failure",
+    description: "whether a failed resource stop may trigger its `finalAction` (such as a reboot) on the last " +
+      "server that can run the groups. The value `act` allows the action. With the value `keep`, Baton leaves the " +
+      "server running and only reports the failure",
   },
 } as const satisfies ShapeKeys;
 
 const SECTION: SectionShape<typeof KEYS> = {
   form: "section",
   description: "whether Baton may take a final action (such as a reboot) on the last server that can run the " +
-    "groups, set separately for a failed monitor, a failed start and a failed stop. act: yes; keep: no, only " +
-    "report the failure",
+    "groups. Set it separately for a failed monitor, a failed start and a failed stop. The value `act` allows the " +
+    "action. With the value `keep`, Baton only reports the failure",
   keys: KEYS,
 };
 
 export const LAST_SERVER_SHAPE = {
   form: "word-or-section",
   description: "what to do with a final action (the last step of a recovery, such as a reboot) if no other server " +
-    "could run the groups. act (default): carry it out, but reboot instead of shutting down; keep: only report it",
+    "could run the groups. With the value `act` (the default), Baton takes the action, but reboots instead of " +
+    "shutting down. With the value `keep`, Baton only reports the action",
   word: {
     ...CHOICE,
     description: "what to do with a final action (such as a reboot) if no other server could run the groups. " +
-      "act: carry it out; keep: only report it",
+      "With the value `act`, Baton takes the action. With the value `keep`, Baton only reports the action",
   },
   section: SECTION,
 } as const satisfies WordOrSectionShape;

@@ -81,8 +81,8 @@ export async function readPerServer(request: PerServerRequest, context: FileCont
     const everywhere = missing.length === servers.length;
     const message = everywhere
       ? `is missing: ${description}`
-      : `is missing for ${missing.join(", ")}; set it here for all servers, or for one server under the key ` +
-        `\`individually.${missing[0]}\` (${description})`;
+      : `is missing for ${missing.join(", ")} (meaning of the key: ${description}). Set the key here for all ` +
+        `servers, or under \`individually.${missing[0]}\` for ${missing[0]} alone`;
     context.problems.add(at.missing(name), message);
   }
   reportSharedValues(request, result, context);
@@ -124,8 +124,8 @@ function readIndividually(request: PerServerRequest, context: FileContext): Map<
     }
     if (!request.servers.includes(server)) {
       context.warnings.push(
-        `${place.keyPath}: these options for ${server} have no effect, because the enclosing entry applies only to ` +
-          request.servers.join(", "),
+        `${place.keyPath}: these options for ${server} have no effect, because ${request.at.place.keyPath} runs ` +
+          `only on ${request.servers.join(", ")}`,
       );
     }
     const written = new Map<string, Cursor>();

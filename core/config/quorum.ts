@@ -22,7 +22,8 @@ const KEYS = {
   type: {
     type: "string",
     required: true,
-    description: "type of the tie-breaker or witness: a built-in type, or the name of a drop-in plugin",
+    description: "type of this external quorum vote, such as `s3` (a vote stored in S3) or `ping` (a reachability " +
+      "check). Use a built-in type or the name of a drop-in plugin",
   },
   interval: {
     type: "duration",
@@ -37,8 +38,9 @@ const KEYS = {
     min: 50,
     max: 60_000,
     description: "timeout for one request. Default for a tie-breaker (a ping, TCP or HTTP check): the heartbeat " +
-      "interval. Default for a witness (a vote stored in S3, DynamoDB or etcd): a quarter of timing.lease. The " +
-      "plugin may have a shorter default. A witness's vote is accepted even if it arrives after the timeout",
+      "interval. Default for a witness (a vote stored in S3, DynamoDB or etcd): a quarter of `timing.lease`. " +
+      "Some types have a shorter default. A request to a witness is reported as failed after the timeout, but Baton " +
+      "still uses a late response",
   },
   individually: INDIVIDUALLY_SHAPE,
 } as const satisfies ShapeKeys;
@@ -159,9 +161,10 @@ function readTieBreaker(
   if (intervalMs + timeoutMs + timing.intervalMs >= timing.leaseMs) {
     context.problems.add(
       entry.placeOf("interval") ?? entry.placeOf("timeout") ?? place,
-      `this check is too slow to keep a server's quorum: its interval (${duration(intervalMs)}), its timeout ` +
-        `(${duration(timeoutMs)}) and one heartbeat (${duration(timing.intervalMs)}) must add up to less than ` +
-        `timing.lease (${duration(timing.leaseMs)}); set both interval and timeout to ${duration(timing.intervalMs)}`,
+      `the result of this check could expire before the next result arrives, so a server could lose quorum. The ` +
+        `check's interval (${duration(intervalMs)}), its timeout (${duration(timeoutMs)}) and one heartbeat ` +
+        `(${duration(timing.intervalMs)}) must add up to less than \`timing.lease\` (${duration(timing.leaseMs)}). ` +
+        `Set both \`interval\` and \`timeout\` to ${duration(timing.intervalMs)}`,
       FAULT_CODES.fileTimes,
     );
   }

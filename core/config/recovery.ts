@@ -109,8 +109,9 @@ function scriptOf(
 const KEYS = {
   target: {
     type: "string",
-    description: "what the recovery acts on: the name of a group or resource, all groups, or LocalServer (the server " +
-      "itself); default: for a monitor that belongs to a resource, that resource; otherwise LocalServer",
+    description: "what the recovery acts on. Use the name of a group or resource, the literal value `all groups`, or " +
+      "`LocalServer` (the server itself). For a monitor that belongs to a resource, the default is that resource. " +
+      "For other monitors, the default is `LocalServer`",
   },
   script: SCRIPT_SHAPE,
   reactivations: {
@@ -118,15 +119,15 @@ const KEYS = {
     min: 0,
     max: 99,
     description: "how many times Baton restarts the group or resource on the same server before a failover. " +
-      "Default: up to 3, or 0 if `target` is LocalServer (the server itself). With the default, Baton restarts " +
-      "only a service that has passed its check since it last started",
+      "Default: 3, or 0 if `target` is `LocalServer` (the server itself). If this key is not set and a restart does " +
+      "not make the service healthy, Baton skips the remaining restarts and fails over",
   },
   failovers: {
     type: "integer",
     min: 0,
     max: 99,
     description: "how many failovers Baton tries before it gives up and takes the action set in `finalAction`. " +
-      "Default: 1, or 0 if `target` is LocalServer (the server itself)",
+      "Default: 1, or 0 if `target` is `LocalServer` (the server itself)",
   },
   before: BEFORE_SHAPE,
   ...RECOVERY_KEYS,

@@ -52,9 +52,10 @@ export function describeRecovery(monitor: MonitorConfig, groups: readonly GroupC
   const bound = `monitor ${name}: a service whose checks time out fails over within ${noLess(totalMs)} ` +
     `(${parts.join(" + ")}); one whose checks fail immediately, within ${noLess(promptMs)}. Both times exclude the ` +
     "service's stop and start commands";
-  const longer = `monitor ${name}: if the service is slow to start, failover can take up to ${noLess(fullMs)}, ` +
-    "because Baton first restarts the service locally and waits for the check to pass. Baton normally waits " +
+  const longer = `monitor ${name}: in the worst case, failover takes ${noLess(fullMs)}. Before a failover, Baton ` +
+    "restarts the service locally and waits for the check to pass. This wait is normally limited to " +
     `${RESTART_BUDGET.factor} times the service's usual start time (at least ${duration(RESTART_BUDGET.leastMs)}). ` +
-    "It waits longer if it has not yet measured a start, or if the service still appears to be starting";
+    "The worst case can occur if Baton has not yet measured that start time, or if the service still appears to " +
+    "be starting";
   return fullMs > totalMs ? [bound, longer] : [bound];
 }

@@ -50,16 +50,17 @@ const ACTIVATION_KEYS = {
   finalAction: {
     type: "string",
     oneOf: ["none", "continue", "stop-group", "stop-service", "shutdown", "reboot"],
-    description: "what to do when the resource fails to start and no failovers are left. none (default): leave the " +
-      "started resources running; continue: skip this resource and start the next; stop-service: stop the Baton " +
-      "agent",
+    description: "what to do when the resource fails to start and no failovers are left. The value `none` (the " +
+      "default) leaves the started resources running. `continue` skips this resource and starts the next. " +
+      "`stop-service` stops the Baton agent",
   },
   onTimeout: {
     type: "string",
     oneOf: ["fail", "stop-service", "shutdown", "reboot"],
     default: "fail",
     description:
-      "what to do when the start times out. fail: treat it as a failed start; stop-service: stop the Baton agent",
+      "what to do when the start times out. The value `fail` treats the timeout as a failed start. The value " +
+      "`stop-service` stops the Baton agent",
   },
 } as const satisfies ShapeKeys;
 
@@ -80,16 +81,17 @@ const DEACTIVATION_KEYS = {
     oneOf: ["none", "stop-service", "shutdown", "reboot"],
     default: "shutdown",
     description:
-      "what to do if the resource fails to stop; stop-service stops the Baton agent. The default, shutdown, " +
-      "is skipped for a resource that has never been online: Baton then only blocks the group from starting on any " +
-      "server",
+      "what to do if the resource fails to stop. The value `shutdown` (the default) shuts down the server. The value " +
+      "`stop-service` stops the Baton agent. By default, Baton skips the shutdown if the resource has never been " +
+      "online, and only blocks the group from starting on any server",
   },
   onTimeout: {
     type: "string",
     oneOf: ["fail", "stop-service", "shutdown", "reboot"],
     default: "fail",
     description:
-      "what to do when the stop times out. fail: treat it as a failed stop; stop-service: stop the Baton agent",
+      "what to do when the stop times out. The value `fail` treats the timeout as a failed stop. The value " +
+      "`stop-service` stops the Baton agent",
   },
 } as const satisfies ShapeKeys;
 
@@ -108,7 +110,7 @@ const DEACTIVATION: SectionShape<typeof DEACTIVATION_KEYS> = {
 /** Settings of the companion monitor. */
 export const COMPANION: SectionShape<typeof COMMON_MONITOR_KEYS> = {
   form: "section",
-  description: "settings and type options of the monitor that Baton adds automatically for this resource",
+  description: "settings of the monitor that Baton adds automatically for this resource",
   open: true,
   later: ["successes"],
   keys: COMMON_MONITOR_KEYS,

@@ -42,8 +42,8 @@ export async function readTyped<const Keys extends ShapeKeys, Kind extends Plugi
     if (clash !== undefined) {
       context.problems.add(
         typeAt.place,
-        `the type ${type} declares the option ${clash}, which is a reserved key of every ${kind}; rename the option ` +
-          "in the plugin",
+        `the plugin "${type}" declares an option named \`${clash}\`, but Baton reserves that key for every ${kind}; ` +
+          "rename the option in the plugin",
         FAULT_CODES.fileType,
       );
     }

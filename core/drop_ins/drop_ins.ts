@@ -246,7 +246,7 @@ export class DropIns {
     const [type = ""] = cell.types;
     const first = this.#types.get(type);
     if (!first) {
-      throw new Error("internal error: a process for drop-in plugins was requested, but no plugin is assigned to it");
+      throw new Error("internal error: Baton tried to start a plugin process, but found no drop-in plugin to run");
     }
     return await this.#startFor(first, cell);
   }

@@ -13,10 +13,16 @@ export const HEAD_BYTES = 16;
 
 const LENGTH_BYTES = 4;
 
+function tooLong(bytes: number): RangeError {
+  return new RangeError(
+    `a message between the drop-in plugin and the agent has ${bytes} bytes; the limit is ${MAX_FRAME_BYTES} bytes`,
+  );
+}
+
 /** Encodes a message. Throws a `RangeError` when it is too long. */
 export function encodeFrame(message: unknown, head: Uint8Array = new Uint8Array(0)): Uint8Array {
   const text = new TextEncoder().encode(JSON.stringify(message));
-  if (text.length > MAX_FRAME_BYTES) throw new RangeError(`a message of ${text.length} bytes is too long`);
+  if (text.length > MAX_FRAME_BYTES) throw tooLong(text.length);
   const bytes = new Uint8Array(head.length + LENGTH_BYTES + text.length);
   bytes.set(head);
   new DataView(bytes.buffer).setUint32(head.length, text.length);
@@ -46,7 +52,7 @@ export class FrameReader {
       const from = this.head.length + LENGTH_BYTES;
       if (this.#bytes.length < from) return;
       const length = new DataView(this.#bytes.buffer, this.#bytes.byteOffset).getUint32(this.head.length);
-      if (length > MAX_FRAME_BYTES) throw new RangeError(`a message of ${length} bytes is too long`);
+      if (length > MAX_FRAME_BYTES) throw tooLong(length);
       if (this.#bytes.length < from + length) return;
       const text = new TextDecoder("utf-8", { fatal: true }).decode(this.#bytes.subarray(from, from + length));
       this.#bytes = this.#bytes.slice(from + length);

@@ -195,9 +195,9 @@ export class HostPipe {
     );
     clearTimeout(timer);
     if (!this.#over) {
-      const how = signal ? `it was killed by ${signal}` : `it exited with status ${code}`;
+      const how = signal ? `it received the signal ${signal}` : `it exited with status ${code}`;
       const why = TRAPS.includes(code >>> 0) || signal === "SIGTRAP" || signal === "SIGILL"
-        ? ", which usually means that it ran out of memory"
+        ? " (the usual cause is a lack of memory)"
         : "";
       this.#broke(how + why);
     }

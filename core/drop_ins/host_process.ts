@@ -200,7 +200,7 @@ export class HostProcess {
       const off = onAbort("the abort of a drop-in call", signal, abort);
       this.#send(message(id), () => {
         settle();
-        const message = `the options of ${type} are too large to pass to the drop-in plugin's process`;
+        const message = `the options for the drop-in plugin "${type}" are too large to send to its process`;
         reject(new Fault(FAULT_CODES.internal, message, { symptom: "plugin-failed" }));
       });
     });
@@ -249,7 +249,12 @@ export class HostProcess {
     const context = this.#pending.get(ask.call)?.context;
     const abort = new AbortController();
     try {
-      if (!context) throw new Error("the plugin call that made this request has already finished");
+      if (!context) {
+        throw new Error(
+          "a function of the drop-in plugin has already ended, but code that it started is still calling Baton; " +
+            "check the function for a missing `await`",
+        );
+      }
       if (this.#asked.size >= MAX_ASKED) {
         throw new Error(`too many concurrent requests from drop-in plugins: ${MAX_ASKED} are still pending`);
       }
@@ -282,14 +287,14 @@ export class HostProcess {
 /** Returns the error for a caller whose host has ended. */
 function lostError(type: string, reason: string, aborted: unknown): unknown {
   if (aborted !== undefined) return lateError(type, reason, aborted);
-  const message = `the process of the drop-in plugin ${type} was killed: ${reason}`;
+  const message = `the process of the drop-in plugin "${type}" was killed: ${reason}`;
   return new Fault(FAULT_CODES.internal, message, { symptom: "plugin-failed", uncertain: true });
 }
 
 /** Returns the error for a caller that stops waiting. */
 function lateError(type: string, reason: string, aborted: unknown): unknown {
   if (!isTimeout(aborted)) return aborted;
-  return new Fault(FAULT_CODES.timeout, `Timeout occurred: ${aborted.message}; drop-in plugin ${type}: ${reason}`, {
+  return new Fault(FAULT_CODES.timeout, `Timeout occurred: ${aborted.message}; drop-in plugin "${type}": ${reason}`, {
     symptom: "too-slow",
     uncertain: true,
   });

@@ -85,7 +85,10 @@ function rawValue(cursor: Cursor, shape: OptionSpec & ValueShape, context: ReadC
   if (cursor.form === "scalar") return shape.single ? [cursor.scalar] : cursor.scalar;
   if (cursor.broken) return undefined;
   if (cursor.form === "nothing") {
-    context.problems.add(cursor.place, `has no value; remove the key, or set it: ${shape.description}`);
+    context.problems.add(
+      cursor.place,
+      `has no value; set a value or remove the key (meaning of the key: ${shape.description})`,
+    );
     return undefined;
   }
   if (cursor.form === "map" && shape.type === "map") return rawMap(cursor, context);

@@ -76,9 +76,9 @@ function mirrorActions({ group }: MonitorSummary, { server: me, groups, servers 
     ...(groups.find(({ name }) => name === group)?.candidates ?? []).map((discard) =>
       action(
         `Discard the writes that only ${discard} has`,
-        `Data that exists only on ${discard} will be lost. If ${discard} is up, run this action in its ` +
-          "console first. In either case, run it in the other server's console, to confirm that the other server " +
-          "has the data to keep.",
+        `Data that exists only on ${discard} will be lost. The other server keeps its data. If ${discard} is up, ` +
+          `run this action twice: first in the console of ${discard}, then in the console of the other server. If ` +
+          `${discard} is down, run the action only in the console of the other server.`,
         // A server that loses and runs has taken the snapshot itself.
         {
           discard,

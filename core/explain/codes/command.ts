@@ -73,8 +73,8 @@ export const REFUSED: CodeEntry = {
   from: ["command line", "agent"],
   causes: [
     {
-      what: "The group, server or monitor does not exist, has to wait before the operation can proceed, or is " +
-        "already in the requested state.",
+      what: "The group, server or monitor does not exist, or is already in the requested state. The operation may " +
+        "also be blocked for now, for example because the target server is not ready.",
       check: "run `baton status`, and `baton explain NAME` with the name from the error message",
       remedy: "resolve whatever blocks the operation, and then try again",
     },
