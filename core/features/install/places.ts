@@ -26,8 +26,8 @@ export async function placeFile(path: string): Promise<string[]> {
   const other = await neighbourOf(config);
   if (other !== undefined && from !== HOME) {
     throw new UsageError(
-      `${path} depends on ${other}, which this command does not copy: copy the whole directory to ${HOME}, and ` +
-        "run the command there",
+      `${path} depends on ${other}, which this command does not copy. Copy ${path} and all the files ` +
+        `that it uses to ${HOME}, then run the command again in ${HOME}`,
     );
   }
   const key = relative(from, config.keyFile);

@@ -29,7 +29,10 @@ export interface Typist {
 export async function recoverApart({ config, server, url }: Typist, asked: MirrorRecovery): Promise<string> {
   const group = config.groups.find(({ name }) => name === asked.group);
   if (group === undefined || mirroredIn(group) === undefined) {
-    throw new Refused(409, `there is no group ${asked.group} with a mirror disk`);
+    throw new Refused(
+      409,
+      `the group "${asked.group}" ${group === undefined ? "does not exist" : "has no mirror disk"}`,
+    );
   }
   const args = [
     ...["mirror", "recover", group.name, "--json", asked.dryRun ? "--dry-run" : "--yes"],

@@ -143,10 +143,10 @@ const MISSING: Readonly<Record<string, string>> = {
   hideIt: "--hide PROGRAM",
   hang: "--hang PROGRAM",
   crashHalfway: "a test of your own, because how to interrupt an activation halfway depends on your plugin",
-  isOff: "a disposable server, because this fencing test may power it off",
-  turnOff: "a disposable server, because this fencing test may power it off",
-  neverStops: "a disposable server, because this fencing test may power it off",
-  forbid: "a disposable server, because this fencing test may power it off",
+  isOff: "a spare server that the test may power off",
+  turnOff: "a spare server that the test may power off",
+  neverStops: "a spare server that the test may power off",
+  forbid: "a spare server that the test may power off",
 };
 
 function declared(look: () => void): CaseResult {

@@ -7,7 +7,7 @@ export default {
       name: "plugin",
       task: "extend",
       before: "schema",
-      summary: "create, test and list plugins (your own types)",
+      summary: "create, test and list plugins, such as custom monitors",
       load: async () => (await import("./command.ts")).plugin,
     },
   ],

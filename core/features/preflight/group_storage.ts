@@ -75,7 +75,7 @@ async function excused(
   return {
     ...finding,
     status: "unknown",
-    message: `${finding.message}; this is expected if the files exist only while the resource "${suspect}" is online`,
+    message: `${finding.message}. This is expected if the files exist only while the resource "${suspect}" is online`,
     remedy: `otherwise, ${finding.remedy}`,
   };
 }

@@ -127,7 +127,11 @@ async function spaceFinding(what: string, folder: string): Promise<Finding> {
     if (free < WANTED_BYTES) return doubtful(what, FAULT_CODES.stateFolder, shown, remedy);
     return fine(what, `the state directory is writable, ${shown}`);
   } catch (error) {
-    return unclear(what, FAULT_CODES.stateFolder, `the free space can't be determined (${(error as Error).message})`);
+    return unclear(
+      what,
+      FAULT_CODES.stateFolder,
+      `can't determine the free space in the state directory: ${(error as Error).message}`,
+    );
   }
 }
 
@@ -138,7 +142,9 @@ async function keyFinding(path: string): Promise<Finding> {
   try {
     const hiding = await hidingCommand(path);
     const length = (await Deno.readTextFile(path)).trim().length;
-    if (hiding !== undefined) return broken(what, FAULT_CODES.key, "other users can read the cluster key", hiding);
+    if (hiding !== undefined) {
+      return broken(what, FAULT_CODES.key, "other users can read the cluster key", `to fix this, run: ${hiding}`);
+    }
     if (length < KEY_CHARACTERS) {
       return broken(
         what,
@@ -153,8 +159,10 @@ async function keyFinding(path: string): Promise<Finding> {
     return broken(
       what,
       FAULT_CODES.key,
-      missing ? "the cluster key file does not exist" : `the cluster key can't be read (${(error as Error).message})`,
-      `create one with \`baton key > ${path}\`, and copy it to every server`,
+      missing ? "the cluster key file does not exist" : `can't read the cluster key: ${(error as Error).message}`,
+      missing
+        ? `create one with \`baton key > ${path}\`, and copy it to every server`
+        : "make sure that the agent's user can read this file, and run the check as that user",
     );
   }
 }

@@ -75,7 +75,7 @@ function silenceFinding(news: PeerNews, server: string, why: string): Finding {
       server,
       FAULT_CODES.path,
       `${server} did not respond (${why}), so ${unknown}`,
-      `check whether its agent is running: run baton status on ${server}`,
+      `run baton status on ${server} to see whether its agent is running`,
     );
   }
   return doubtful(

@@ -77,7 +77,7 @@ async function carryOut(parts: PreflightParts, { name, group, withinMs, work }: 
   } catch (thrown) {
     const late = isTimeout(thrown);
     const finding = late
-      ? unclear(name, FAULT_CODES.timeout, `the check did not finish in time: ${thrown.message}`)
+      ? unclear(name, FAULT_CODES.timeout, `the preflight check of "${name}" did not finish in time: ${thrown.message}`)
       : findingOfThrown(name, thrown);
     return [{ ...finding, group }];
   }
@@ -226,7 +226,9 @@ export async function recordFindings(
     text = (await witness?.plugin.read(context, key))?.text;
   } catch (thrown) {
     const finding = findingOfThrown(context.name, thrown);
-    return [{ ...finding, status: "unknown", message: `the witness record ${key} can't be read: ${finding.message}` }];
+    const message = `can't read the record ${key} from the witness (a vote stored in S3, DynamoDB or etcd): ` +
+      finding.message;
+    return [{ ...finding, status: "unknown", message }];
   }
   if (text === undefined) return [];
   const read = readRecord(text);

@@ -75,14 +75,14 @@ function historyFindings(stateDir: string, version: string): Finding[] {
 /** `version` has made the preflight. If it is this one, it goes on with its own files. */
 function unread(subject: string, thrown: unknown, version: string): Finding[] {
   if (thrown instanceof Deno.errors.PermissionDenied && version === VERSION) return [];
-  const message = `can't verify that this version of Baton can use the files in the agent's state directory: ` +
+  const message = `can't check whether this version of Baton can use the files in the agent's state directory: ` +
     (thrown as Error).message;
   return [
     unclear(
       subject,
       FAULT_CODES.stateFolder,
       message,
-      "to check the files in the agent's state directory, run the command again as the user that runs the agent",
+      "to check these files, run the command again as the user that runs the agent",
     ),
   ];
 }

@@ -70,7 +70,7 @@ export async function unitFindings(
     return judgedUnit(unit, propertiesIn(stdout), longestMs);
   } catch (error) {
     return [
-      unclear(unit, FAULT_CODES.unit, `the unit's settings can't be read from systemd (${(error as Error).message})`),
+      unclear(unit, FAULT_CODES.unit, `can't read the unit's settings from systemd: ${(error as Error).message}`),
     ];
   }
 }
@@ -85,8 +85,8 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
       doubtful(
         unit,
         FAULT_CODES.unit,
-        `${line}: ${message}`,
-        `set ${right} in ${unit}, then run systemctl daemon-reload`,
+        `with \`${line}\`, ${message}`,
+        `set \`${right}\` in ${unit}, then run systemctl daemon-reload`,
       ),
     );
   if (kill === "control-group" || kill === "mixed") {
@@ -126,17 +126,17 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   if (RESTARTS.includes(restart) && !prevents.split(/\s+/).includes(FINAL_ACTION)) {
     says(
       `Restart=${restart}`,
-      `when the agent exits deliberately after a failure (finalAction: stop-service, exit status ${FINAL_ACTION}), ` +
-        "systemd restarts it immediately, which causes a restart loop",
+      `when the agent exits deliberately after a failure (\`finalAction: stop-service\`, exit status ` +
+        `${FINAL_ACTION}), systemd restarts it immediately, which causes a restart loop`,
       `RestartPreventExitStatus=${FINAL_ACTION}`,
     );
   }
   if (user !== undefined && user !== "" && user !== "root") {
     says(
       `User=${user}`,
-      "without root, the dead man's switch (a helper process that stops the groups if the agent dies) can't " +
-        "leave the agent's cgroup, so systemctl kill would kill both, and the groups would keep running here while " +
-        "another server takes them over",
+      "the helper process that stops the groups if the agent dies can't leave the agent's cgroup. As a result, " +
+        "`systemctl kill` would kill the helper together with the agent. The groups would then keep running here " +
+        "while another server takes them over",
       "User=root",
     );
   }
@@ -144,7 +144,7 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
     fine(
       unit,
       "the unit settings are correct: systemd stops the agent without killing its child processes, gives it " +
-        "enough time to stop, and does not restart it after a deliberate exit (finalAction: stop-service)",
+        "enough time to stop, and does not restart it after a deliberate exit (`finalAction: stop-service`)",
     ),
   ];
 }

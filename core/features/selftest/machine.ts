@@ -125,13 +125,14 @@ async function deadMan({ os, folder, signal }: Context): Promise<string> {
   const tied = stdout.slice("armed".length).trim();
   return "the dead man's switch (a helper process that stops the groups if the agent dies) reacted " +
     `${measured(performance.now() - diedMs)} after a test process died` +
-    (tied && `. However, killing the whole Baton service would kill this helper too. Cause: ${tied}`);
+    (tied && ". However, killing the whole Baton service would kill this helper too, because Baton could not move " +
+        `the helper out of the service's cgroup or job object. Details: ${tied}`);
 }
 
 async function pace({ folder }: Context): Promise<string> {
   const found = await measurePace([folder]);
   const seen = `a synced disk write took up to ${measured(found.writeMs)}, and timers fired up to ` +
-    `${measured(found.lateMs)} late; this machine can sustain a detection time of ${duration(bornMs(found))} or more`;
+    `${measured(found.lateMs)} late; this machine needs a detection time of at least ${duration(bornMs(found))}`;
   expect(bornMs(found) <= STANDARD_MS, `${seen}, so it is too slow for the setting \`timing: standard\``);
   return seen;
 }

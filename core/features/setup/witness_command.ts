@@ -76,8 +76,8 @@ function refuseNeedless({ witness, servers }: ClusterConfig, path: string): void
   }
   if (servers.length % 2 === 1) {
     throw new WorkError(
-      `${path} has ${servers.length} servers: an odd number of votes can't tie, so a witness adds nothing; ` +
-        "remove the entries under the key quorum instead",
+      `${path} has ${servers.length} servers. An odd number of votes can't tie, so the cluster needs no witness or ` +
+        "other additional vote. If the file has a `quorum` section, remove that section",
       FAULT_CODES.output,
     );
   }
@@ -86,7 +86,7 @@ function refuseNeedless({ witness, servers }: ClusterConfig, path: string): void
 function refuseForm(path: string, lines: string): never {
   throw new WorkError(
     `${path} is not block-style YAML (one key per line), so it can't be edited automatically. Remove the keys ` +
-      `tieBreaker and survivor, and set the key quorum to { ${lines.split("\n").at(-2)!.trim()} }`,
+      `\`tieBreaker\` and \`survivor\`, and set the key \`quorum\` to { ${lines.split("\n").at(-2)!.trim()} }`,
     FAULT_CODES.output,
   );
 }

@@ -108,16 +108,17 @@ function faultsOf(option: string, value: string, config: ClusterConfig): Fault[]
     case "third-vote":
       if (config.quorum.length === 0 && !config.witness) {
         throw new UsageError(
-          "--third-vote simulates an unreachable quorum witness or tie-breaker, but cluster.yaml defines neither " +
-            "(it has no quorum section)",
+          "--third-vote makes the external quorum vote (a witness or a tie-breaker) unreachable, but cluster.yaml " +
+            "has no `quorum` section",
         );
       }
       return [value === "all" ? { kind: "tie-breaker" } : { kind: "tie-breaker", servers: [server(value)] }];
     case "witness-outage":
       if (!config.witness) {
         throw new UsageError(
-          "--witness-outage: cluster.yaml has no witness (a vote stored in S3, DynamoDB or etcd); to simulate the " +
-            "loss of a tie-breaker (a ping, TCP or HTTP check), use --third-vote all",
+          "--witness-outage requires a witness (a vote stored in S3, DynamoDB or etcd), but cluster.yaml has none. " +
+            "If the cluster gets a vote from a ping, TCP or HTTP check, use `--third-vote all`, which makes that " +
+            "check fail on all servers",
         );
       }
       return [{ kind: "witness-outage" }];

@@ -67,7 +67,7 @@ export class Sessions {
     }
     if (caller.right !== "operate" || authorized(`Bearer ${headers.get("Baton-Proof")}`, session.proof)) return caller;
     const denial = () =>
-      new Refused(403, "the session's Baton-Proof header is missing or invalid; log in to the console again");
+      new Refused(403, "the request has no valid CSRF token (HTTP header `Baton-Proof`); log in to the console again");
     return { ...caller, right: "view", denial };
   }
 }

@@ -63,8 +63,9 @@ export function mirrorRemarks({ mirror, quorum }: Pick<InitPlan, "mirror" | "quo
     "The mirror disk needs the DRBD packages and the directory /data on both servers. Their security groups must " +
     "allow TCP port 7788 between them.",
     ...(quorum.type === "s3" ? [] : [
-      "Only a witness records which replica of the mirror disk is current. Without a witness, after both servers " +
-      "were down, the first server to start waits for the other. Add a witness with baton witness.",
+      "After both servers have been down, the first server to start must wait for the other, because it can't tell " +
+      "which replica of the mirror disk is current. To avoid this wait, run `baton witness`. That command adds a " +
+      "witness (a quorum vote stored in S3), which also records which replica is current.",
     ]),
   ];
 }

@@ -234,7 +234,7 @@ async function askVip(
   show: (text: string) => void,
 ): Promise<string> {
   const routed = survey.routedAddresses(vpc.id);
-  if (routed.length > 0) show(`  route tables already have a route for ${routed.join(", ")}`);
+  if (routed.length > 0) show(`  Possible virtual IPs, already in the route tables of ${vpc.id}: ${routed.join(", ")}`);
   return await prompter.ask({
     option: "ip",
     text: `Virtual IP address, outside ${vpc.blocks.join(", ")}`,
@@ -315,8 +315,9 @@ function witnessPlace(survey: Survey, vpc: string, servers: readonly PlannedServ
   const there = tables.filter(({ routes }) => routes.some(({ target }) => target.startsWith("vpce-")));
   const roles = [...new Set(servers.flatMap(({ instance }) => instance.profile ?? []))];
   const remarks = there.length === 0 ? [] : [
-    `${there.map(({ id }) => id).join(", ")}: a route to a VPC endpoint already exists. If that endpoint ` +
-    "is for S3, omit the route table from the stack parameter EndpointTables.",
+    `A route to a VPC endpoint already exists in ${there.map(({ id }) => id).join(", ")}. If that endpoint is for ` +
+    "S3, the route table needs no second one. In that case, leave the table out of `EndpointTables` when you run " +
+    "the `aws cloudformation deploy` command that creates the S3 bucket and endpoint for the cluster.",
   ];
   return { place: { vpc, tables: tables.map(({ id }) => id), ...(roles.length > 0 ? { roles } : {}) }, remarks };
 }

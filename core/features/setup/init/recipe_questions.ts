@@ -102,8 +102,8 @@ async function askAddress(
 async function askVote(prompter: Prompter, cluster: string, servers: number): Promise<string | undefined> {
   const how = await prompter.ask({
     option: "quorum",
-    text: "Additional vote for quorum: s3 or etcd:URL (a witness, which only one side of a network partition can " +
-      "win), ping:ADDRESS (a tie-breaker, which both sides might reach), or none (for an odd number of servers)",
+    text: "Additional vote for quorum: s3 or etcd:URL (prevents split brain), ping:ADDRESS (split brain is possible " +
+      "if both sides of a network partition can ping the address), or none (for an odd number of servers)",
     suggestion: servers % 2 === 1 ? "none" : "s3",
     problem: (answer) =>
       /^(?:s3|none|etcd:https?:\/\/[\w.:[\]-]+\/?)$/.test(answer) || (/^ping:/.test(answer) && isIPv4(answer.slice(5)))

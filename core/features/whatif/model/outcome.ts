@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { TIE_BREAKER_VOTE } from "../../../cluster/votes/vote_names.ts";
+import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../../../cluster/votes/vote_names.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
 import { list } from "../../../sentences/words.ts";
 import { clause, voters } from "../../../sentences/why.ts";
@@ -160,6 +160,8 @@ function twoCarriers(spans: readonly Both[], group: string, { trace, runMs }: To
   };
 }
 
+const WITNESS_TEXT = "the witness (a vote stored in S3, DynamoDB or etcd)";
+
 type Base = Pick<GroupOutcome, "group" | "before" | "after" | "stopped" | "two" | "waits" | "down">;
 
 function decision(
@@ -184,9 +186,9 @@ function decision(
   const keeper = after[0]!;
   const votes = stage.world.machine(keeper).engine?.view().votes;
   return votes
-    ? `${keeper} keeps ${group}: it has the votes of ${
-      list(voters(votes.visible))
-    } (${votes.visible.length} of ${votes.total} votes).`
+    ? `${keeper} keeps running ${group}. ${keeper} has ${votes.visible.length} of ${votes.total} quorum votes, from ${
+      list(voters(votes.visible.map((vote) => vote === WITNESS_VOTE ? WITNESS_TEXT : vote)))
+    }.`
     : `${keeper} still serves ${group}, although its agent is not running.`;
 }
 

@@ -122,8 +122,8 @@ export function wordsOf(fault: Fault): string {
       return `the agent on ${fault.server} hangs for ${duration(fault.forMs)}`;
     case "tie-breaker":
       return fault.servers
-        ? `${list(fault.servers)} can't reach the quorum witness or tie-breaker`
-        : "no server can reach the quorum witness or tie-breaker";
+        ? `${list(fault.servers)} can't reach the external quorum vote`
+        : "no server can reach the external quorum vote";
     case "witness-outage":
       return "witness is down";
     case "fence-fails":

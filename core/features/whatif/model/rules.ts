@@ -85,7 +85,10 @@ const noMajority: Rule = (question, _outcome, group) => {
       ...(alone ? [remedies.tieBreaker(question)] : []),
       remedies.anotherServer(question),
       ...remedies.elsewhere(question),
-      ...(spec.fence ? [] : [remedies.fence(question, "auto")]),
+      ...(spec.fence ? [] : [{
+        ...remedies.fence(question, "auto"),
+        label: "with fencing, which lets a server take over after it has powered off the other",
+      }]),
     ],
   };
 };
@@ -99,7 +102,7 @@ const standstill: Rule = (question, _outcome, { two }) => {
     ? [remedies.withTiming(
       question,
       timingFor(10 * longestMs),
-      `with timing: { detection: ${10 * longestMs / 1_000}s }, which tolerates a stall of ${duration(longestMs)}`,
+      `with \`timing: { detection: ${10 * longestMs / 1_000}s }\`, which tolerates a stall of ${duration(longestMs)}`,
     )]
     : [];
   return {
@@ -145,7 +148,9 @@ const fenceStuck: Rule = (question, _outcome, group) => {
   return {
     keyPath: ["fence"],
     near: [],
-    text: "the failover waits until fencing confirms that the server is off, or until you run `baton confirm-stopped`",
+    text: "the failover waits until fencing confirms that the server is off, or until you run " +
+      "`baton confirm-stopped`. This wait is needed only if quorum alone can't rule out a split brain, or if you " +
+      "set `fence.wait: always`",
     remedies: soundVotes(question),
   };
 };
@@ -155,7 +160,7 @@ const failoverByHand: Rule = (question, _outcome, group) => {
   return {
     ...keyOf(group, "failover"),
     text: "failover is manual, so the group stays down until an operator starts the group on another server",
-    remedies: [remedies.group(question, group.group, "with failover: auto", { failover: "auto" })],
+    remedies: [remedies.group(question, group.group, "with `failover: auto`", { failover: "auto" })],
   };
 };
 
@@ -164,7 +169,7 @@ const startedByHand: Rule = (question, outcome, group) => {
   return {
     ...keyOf(group, "startup"),
     text: "the group does not start with the cluster; the simulation started it manually before the first fault",
-    remedies: [remedies.group(question, group.group, "with startup: auto", { startup: "auto" })],
+    remedies: [remedies.group(question, group.group, "with `startup: auto`", { startup: "auto" })],
     certain: true,
   };
 };
@@ -202,9 +207,12 @@ const unwell: Rule = (question, _outcome, group) => {
   if (!group.down || monitor === undefined || !healthy) return undefined;
   return {
     ...keyOf(group, "healthy"),
-    text: `the monitor "${monitor}" is failing on every remaining server`,
+    text: `the group may run only where the monitor "${monitor}" passes, but that monitor is failing on every ` +
+      "remaining server",
     remedies: [
-      remedies.group(question, group.group, "with `otherwise: any`", { healthy: { ...healthy, otherwise: "any" } }),
+      remedies.group(question, group.group, "with `otherwise: any`, which starts the group anyway", {
+        healthy: { ...healthy, otherwise: "any" },
+      }),
     ],
   };
 };
@@ -215,8 +223,9 @@ const nobodySurvives: Rule = (question, _outcome, group) => {
   return {
     keyPath: ["survivor"],
     near: ["quorum"],
-    text: "after a split brain, the group stays down until an operator starts it",
-    remedies: [{ label: `with survivor: ${first}`, question: remedies.withSpec(question, { survivor: first }) }],
+    text: "after a split brain, the group stays down until an operator starts it. The setting `survivor` names a " +
+      "server on which the group restarts automatically",
+    remedies: [{ label: `with \`survivor: ${first}\``, question: remedies.withSpec(question, { survivor: first }) }],
   };
 };
 
@@ -245,11 +254,13 @@ const slowStop: Rule = (question, { trace }, group) => {
   return {
     keyPath: ["timing"],
     near: ["emergencyStop"],
-    text: `stopping the groups takes ${measured(needMs)}, but a server that has lost its lease has only ${
-      measured(spec.timing.stopMs * EMERGENCY_STOP_SHARE)
-    } to stop them; after that, it takes the action set by emergencyStop (${spec.emergencyStop})`,
+    text:
+      `stopping the groups takes ${measured(needMs)}, but a server that has lost its lease has only ${
+        measured(spec.timing.stopMs * EMERGENCY_STOP_SHARE)
+      } to stop them. After that, the server takes its emergency action (\`emergencyStop: ${spec.emergencyStop}\`). ` +
+      "A longer detection time leaves more time to stop the groups",
     remedies: [
-      remedies.withTiming(question, timingFor(detectionMs), `with timing: { detection: ${detectionMs / 1_000}s }`),
+      remedies.withTiming(question, timingFor(detectionMs), `with \`timing: { detection: ${detectionMs / 1_000}s }\``),
     ],
     certain: true,
   };
@@ -265,7 +276,7 @@ const staysOff: Rule = (question, { trace }, group) => {
     text: "a server that cannot stop its groups in time during self-fencing takes itself down (`emergencyStop`), " +
       "and stays down until an operator starts it",
     remedies: [{
-      label: "with emergencyStop: reboot",
+      label: "with `emergencyStop: reboot`",
       question: remedies.withSpec(question, { emergencyStop: "reboot" }),
     }],
   };
@@ -309,7 +320,7 @@ function soundVotes(question: Question): Remedy[] {
     question: remedies.withSpec(remedy.question, { fence: { wait: "auto" } }),
   });
   const sound = spec.witness || spec.servers.length % 2 === 1;
-  if (sound) return spec.fence?.wait === "always" ? [auto({ label: "with fence.wait: auto", question })] : [];
+  if (sound) return spec.fence?.wait === "always" ? [auto({ label: "with `fence.wait: auto`", question })] : [];
   return [auto(remedies.witness(question)), auto(remedies.anotherServer(question))];
 }
 
