@@ -203,7 +203,8 @@ baton confirm-stopped SERVER --yes`,
   "reset": operation({
     id: "resetGroup",
     summary: "clear a group's recorded errors and recovery progress",
-    description: "Use this after a repair. The group is not started, stopped or moved.",
+    description: "Clears the errors recorded for the group on all servers, so that those servers may run the group " +
+      "again. Use this after a repair. The call itself does not start, stop or move the group.",
     fields: { group },
     dryRun: true,
     request: ({ group }, by) => ({ op: "reset", group, by }),
@@ -459,7 +460,7 @@ command. The group then starts again, unless you have stopped it.`,
       consent: {
         help: "confirm that you have verified that no part of the group\nis running on that server",
         refusal: ({ group }) =>
-          `Baton cannot verify this confirmation: any part of ${group} that is still running may become active on ` +
+          `Baton cannot verify that ${group} has stopped. Any part that is still running may become active on ` +
           "two servers at once. Make sure that the group has completely stopped, then repeat the command with --yes",
       },
       on: "the server that handles the request; default: the server\non which the group is blocked",
@@ -488,7 +489,7 @@ command. The group then starts again, unless you have stopped it.`,
 Every server must run a release that supports it. No group stops or moves.
 
 Afterwards, no server can be downgraded to an earlier release.`,
-      dryRun: "change nothing; show whether the version can be raised",
+      dryRun: "change nothing; show whether the cluster can switch to\nthe newest protocol version",
       on: null,
       waitsFor: "version",
       exit: `0 accepted, or the cluster already uses that version;

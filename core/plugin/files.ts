@@ -46,7 +46,9 @@ async function readText(path: string, signal: AbortSignal): Promise<string> {
   const { isFile, size } = await Deno.stat(path);
   // A pipe or a device may never end, and reports a size of 0.
   if (!isFile) throw new Error("it is not a regular file");
-  if (size > MAX_READ_BYTES) throw new Error(`its size of ${size} bytes exceeds the limit of ${MAX_READ_BYTES} bytes`);
+  if (size > MAX_READ_BYTES) {
+    throw new RangeError(`its size of ${size} bytes exceeds the limit of ${MAX_READ_BYTES} bytes`);
+  }
   return await Deno.readTextFile(path, { signal });
 }
 
@@ -75,6 +77,6 @@ function fileFault(path: string, error: unknown): Fault {
   return new Fault(FAULT_CODES.internal, `${path} can't be accessed: ${said}`, {
     ...details,
     symptom: "file-unusable",
-    remedy: "check its permissions",
+    remedy: error instanceof RangeError ? "use a smaller file" : "check the file's type and permissions",
   });
 }

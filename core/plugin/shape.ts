@@ -107,8 +107,8 @@ function shapeProblem(type: string, kind: PluginKind, plugin: unknown): string |
 /** Checks the members that depend on the kind of vote. */
 function voteProblem(plugin: Record<string, unknown>): string | undefined {
   if (plugin.vote !== "weak" && plugin.vote !== "sound") {
-    return `the property \`vote\` is ${show(plugin.vote)}: it must be "weak" (a reachability check, such as ping) or ` +
-      '"sound" (a store that grants its vote to only one server, such as S3)';
+    return `the property \`vote\` is ${show(plugin.vote)}: if the plugin only checks reachability (like ping), ` +
+      'set `vote: "weak"`. If the plugin stores a vote that only one server can hold (like S3), set `vote: "sound"`';
   }
   const [needed, others] = plugin.vote === "weak"
     ? [["probe"], ["read", "write", "prepare"]]
@@ -143,8 +143,9 @@ function optionsProblem(options: unknown): string | undefined {
       if (!sound) return `${at}.pattern must have \`test\` (a regular expression) and \`expected\` (its description)`;
     }
     if (spec.distinct !== undefined && typeof spec.distinct !== "boolean" && typeof spec.distinct !== "string") {
-      return `${at}.distinct is ${show(spec.distinct)}: it must be true (each server needs its own value) or false. ` +
-        'In place of true, you can give a label for error messages, such as "network interface"';
+      return `${at}.distinct is ${show(spec.distinct)}: it must be a boolean or a string. Use \`true\` if each ` +
+        'server needs its own value for this option. Use a category name, such as "network interface", if the ' +
+        "value must also differ from other options in that category";
     }
     if (spec.oneOf !== undefined && !Array.isArray(spec.oneOf)) return `${at}.oneOf must be a list of values`;
     for (const limit of ["min", "max", "deactivationRestMs"] as const) {
@@ -154,18 +155,21 @@ function optionsProblem(options: unknown): string | undefined {
   return undefined;
 }
 
+const CLAIMS = "The `claims` property lists items that two resources must not share";
+
 /** Checks the claims. A claim that can't be compared would let two resources take the same thing. */
 function claimsProblem(claims: unknown, options: unknown): string | undefined {
   if (claims === undefined) return undefined;
-  if (!Array.isArray(claims)) return `the property \`claims\` is ${show(claims)}: it must be a list`;
+  if (!Array.isArray(claims)) return `the property \`claims\` is ${show(claims)}: it must be a list. ${CLAIMS}`;
   for (const [index, claim] of claims.entries()) {
     const at = `claims[${index}]`;
     if (!isRecord(claim)) {
-      return `${at} is ${show(claim)}: it must be an object with the keys \`what\`, \`options\` and \`within\``;
+      return `${at} is ${show(claim)}: it must be an object with the keys \`what\`, \`options\` and \`within\`. ` +
+        CLAIMS;
     }
     if (typeof claim.what !== "string" || claim.what === "") {
-      return `\`${at}.what\` is ${show(claim.what)}: it must be a label for the thing that two resources can't ` +
-        'share, such as "IP address"';
+      return `\`${at}.what\` is ${show(claim.what)}: it must name the type of item, such as "IP address". ` +
+        CLAIMS;
     }
     if (!Array.isArray(claim.options) || claim.options.length === 0) {
       return `\`${at}.options\` is ${show(claim.options)}: it must list at least one option name, such as "ip". ` +
@@ -174,10 +178,12 @@ function claimsProblem(claims: unknown, options: unknown): string | undefined {
     const strange = claim.options.find((name) => typeof name !== "string" || !Object.hasOwn(options as object, name));
     if (strange !== undefined) {
       return `\`${at}.options\` contains ${show(strange)}, but the plugin has no such option. Its options are: ` +
-        Object.keys(options as object).map(show).join(", ");
+        `${Object.keys(options as object).map(show).join(", ")}. ${CLAIMS}. ` +
+        "Each entry names the plugin options that identify the item";
     }
     if (claim.within !== "cluster" && claim.within !== "server") {
-      return `\`${at}.within\` is ${show(claim.within)}: it must be "cluster" or "server"`;
+      return `\`${at}.within\` is ${show(claim.within)}: it must be "cluster" (the item is unique in the ` +
+        `cluster) or "server" (unique on each server). ${CLAIMS}`;
     }
   }
   return undefined;

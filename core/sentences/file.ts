@@ -55,7 +55,7 @@ const waits = (me: string): Wording<FileWaits> => ({
   "moves": ({ groups }) =>
     `${me} is moving ${list(groups.map(({ group, to }) => `${group} to ${to}`))} before it switches to the new ` +
     "configuration; if the move gets stuck, run `baton move`, or revert the configuration change",
-  "stops": ({ groups }) => `the agent is stopping ${list(groups)} for a restart with the new configuration`,
+  "stops": ({ groups }) => `${me} is stopping ${named("group", groups)} before it switches to the new configuration`,
   "stop-elsewhere": ({ groups }) =>
     "the new configuration changes how quorum is counted, which is safe only while all groups are down; " +
     `${me} is waiting for the other servers to stop ${list(groups)}`,
@@ -81,7 +81,8 @@ const waits = (me: string): Wording<FileWaits> => ({
     `a drop-in plugin can't be used, so the agent keeps the last applied version of the plugin: ${message}`,
   "failed": ({ message }) => message,
   "rejected": ({ failure, rollback }) =>
-    `the new configuration failed on ${me} (${startFailureText(failure)}); ` +
+    `the new configuration failed on ${me} (${startFailureText(failure)}), ` +
+    `so ${me} went back to the previous one. ` +
     rollbackText(rollback, me),
 });
 
@@ -98,21 +99,21 @@ export function startFailureText(failure: StartFailure): string {
 
 /** Returns the author of a rollback: the server that asks for it, and why. */
 export function rollbackAuthor(server: string, generation: number, failure: StartFailure): string {
-  return `${server} as a rollback, after generation ${generation} failed there: ${startFailureText(failure)}`;
+  return `${server} to undo generation ${generation}, which had failed on ${server} (${startFailureText(failure)})`;
 }
 
 function rollbackText(rollback: Rollback, me: string): string {
   switch (rollback.kind) {
     case "begun":
-      return "all servers are rolling back to the previous configuration";
+      return "The other servers are rolling back too";
     case "not-twice":
-      return `${me} has gone back to the previous one; apply a configuration that works on all servers`;
+      return "Apply a configuration that works on all servers";
     case "unheard":
-      return `all servers will roll back to the previous configuration once ${rollback.server} is reachable`;
+      return `The other servers will roll back too, once ${rollback.server} is reachable`;
     case "no-majority":
-      return `all servers will roll back to the previous configuration once ${me} has quorum`;
+      return `Rolling back the other servers requires quorum, so it will begin once ${me} has quorum`;
     case "failed":
-      return `the rollback of all servers to the previous configuration failed: ${rollback.message}`;
+      return `The agent on ${me} could not roll back the other servers: ${rollback.message}`;
   }
 }
 
@@ -144,7 +145,8 @@ const OBSTACLES: Wording<FileObstacles> = {
   "file-behind": ({ generation }) =>
     `this server does not have configuration generation ${generation}: apply the change on a server that has it`,
   "later-file": ({ generation, servers }) =>
-    `${list(servers)} may have the newer configuration generation ${generation}: ${untilHeard(servers)}`,
+    `${list(servers)} ${servers.length === 1 ? "is" : "are"} unreachable, and may have a newer configuration ` +
+    `(generation ${generation}) than the local server. ${untilHeard(servers)}`,
   "not-seen-down": ({ groups }) =>
     `${list(groups)} may still be running on a server that uses the previous configuration: ` +
     `wait until \`baton status\` no longer reports this`,
@@ -186,9 +188,9 @@ const OBSTACLES: Wording<FileObstacles> = {
       `a current replica of the group's data. First move ${group} to a server that stays. ${last}`;
   },
   "has-to-move": ({ groups, restart }) => {
-    const what = restart ? "agents on active servers must restart" : "changed groups must move";
-    const where = groups.map(({ group, server }) => `${group} on ${server}`).join(", ");
-    return `${what} (${where}): allow this with --allow-restart`;
+    const what = restart ? "an agent restart" : "a switchover";
+    const where = list(groups.map(({ group, server }) => `the group ${group} on ${server}`));
+    return `the change requires ${what}, which would interrupt ${where}. To allow this, add --allow-restart`;
   },
   "returns-with-old-file": ({ absent, why }) =>
     `${why === "timing" ? "all servers must change their timing settings together" : downText(why)}, ` +
@@ -196,8 +198,10 @@ const OBSTACLES: Wording<FileObstacles> = {
     startFirst(absent),
   "no-votes-yet": ({ added, absent, inSight, needed, total }) =>
     `the change adds ${list(added)} while ${list(absent)} ${absent.length === 1 ? "is" : "are"} down. ` +
-    `A new server can't vote until it has asked ${list(absent)} which groups are running there. ` +
-    `Only ${inSight} of ${total} votes would be available, and quorum requires ${needed}, so every group would stop: ` +
+    `Until ${list(absent)} ${absent.length === 1 ? "is" : "are"} back, ${list(added)} can't vote either, ` +
+    "because a new server must first contact all existing servers. " +
+    `That leaves ${inSight} of ${total} votes, and quorum requires ${needed}, so every group would stop. ` +
+    "To avoid this, " +
     startFirst(absent),
 };
 
@@ -207,7 +211,7 @@ export function obstacleText(obstacle: FileObstacle): string {
 }
 
 function untilHeard(servers: readonly string[]): string {
-  return `start Baton there, or add --gone ${servers.join()} if that machine will never return`;
+  return `Start Baton on ${list(servers)}, or add --gone ${servers.join()} if that machine will never return`;
 }
 
 function startFirst(servers: readonly string[]): string {

@@ -23,10 +23,10 @@ export function obstacleText({ kind, group = "the group", name, code, message }:
 export function obstacleRemedy({ kind, group, name }: Obstacle, server: string): string {
   switch (kind) {
     case "start":
-      return `fix ${name} on ${server}, then run: baton reset ${group}`;
+      return `fix the problem with "${name}" on ${server}, then run: baton reset ${group}`;
     case "preflight":
-      return `fix ${name} on ${server}: baton check --here on that server shows how, ` +
-        "and clears the problem once the check passes";
+      return `run baton check --here on ${server} to see how to fix "${name}". ` +
+        "After the fix, run the command again to clear this problem";
     case "vote":
       return `restore access from ${server} to "${name}"; to diagnose it, run baton check --here on ${server}`;
     case "write":

@@ -69,13 +69,16 @@ function outageText({ began, outageMs, from, without }: Titled): string {
   }
   if (outageMs <= 0) return "Clients saw no outage.";
   const { how, laterMs, cutOffMs } = began;
-  const lasted = `Clients were without it for`;
-  if (laterMs === null || laterMs >= outageMs) return `${lasted} at most ${exactly(outageMs)}.`;
-  const least = laterMs === 0 ? "" : `${exactly(outageMs - laterMs)} to `;
-  const less = how === "silent" ? `, or less if ${from.server} kept serving while cut off from the cluster` : "";
+  if (laterMs === null || laterMs >= outageMs) return `The outage lasted at most ${exactly(outageMs)}.`;
+  const lasted = laterMs === 0
+    ? `Clients were without it for ${exactly(outageMs)}.`
+    : `The outage lasted between ${exactly(outageMs - laterMs)} and ${exactly(outageMs)}.`;
+  const less = how === "silent"
+    ? ` The outage was shorter if ${from.server} kept serving clients while cut off from the cluster.`
+    : "";
   const more = cutOffMs === 0
     ? ""
-    : ` Before that, ${from.server} was already cut off from the cluster. If it was also cut off from clients, ` +
-      `the outage lasted up to ${exactly(outageMs + cutOffMs)}.`;
-  return `${lasted} ${least}${exactly(outageMs)}${less}.${more}`;
+    : ` However, ${from.server} lost contact with the cluster before the group went down. ` +
+      `If clients also lost access to ${from.server} then, the outage lasted up to ${exactly(outageMs + cutOffMs)}.`;
+  return `${lasted}${less}${more}`;
 }

@@ -10,17 +10,17 @@ export const PAUSE_CLAUSES: Wording<PauseWhys> = {
   "pause-expired": ({ limitMs }) => `quorum did not return within ${measured(limitMs)} (maxPause)`,
   "pause-unconfirmed": ({ withinMs }) =>
     `quorum returned, but the cluster did not approve resuming the group within ${measured(withinMs)}`,
-  "pause-failed": ({ failure }) => `the group could not be kept paused while quorum was lost ${quoted(failure)}`,
+  "pause-failed": ({ failure }) => `quorum was lost, and the attempt to pause the group failed ${quoted(failure)}`,
   "resume-failed": ({ failure }) =>
-    `quorum returned, but Baton could not bring the suspended group back into service ${quoted(failure)}`,
+    `the group was paused during a loss of quorum, and then failed to resume ${quoted(failure)}`,
   "claimed-elsewhere": ({ epoch }) => `another server has begun to take over the group (epoch ${epoch})`,
   "cleanup-failed": ({ group, failure }) =>
     `${group} was halted by force (its processes killed or paused), but its stop commands then failed ${
       quoted(failure)
     }`,
   "may-resume": ({ server, leftMs }) =>
-    `${server} may have suspended the group's processes when it lost quorum, and gets ${measured(leftMs)} more ` +
-    "to resume them before another server takes over",
+    `${server} may have lost quorum and paused the group instead of stopping it. ` +
+    `Failover is delayed for another ${measured(leftMs)}, in case ${server} resumes the group`,
 };
 
 /** Returns the sentences of the journal. */
@@ -30,8 +30,11 @@ export function pauseSentences(clause: (why: Why) => string): Wording<PauseHappe
       `${group} is paused. It resumes if quorum returns within ${measured(limitMs)} and no other server takes it over.`,
     "resumed": ({ group, forMs }) => `${group} has resumed after ${measured(forMs)}: no other server had taken over.`,
     "pause-ended": ({ group, why }) =>
-      `After the loss of quorum, Baton meant to pause ${group} and resume it later, but is now killing its ` +
-      `processes. Reason: ${clause(why)}.`,
+      `Baton is killing the processes of ${group}` +
+      (why.kind === "pause-failed" || why.kind === "resume-failed"
+        ? ""
+        : " instead of keeping them paused after the loss of quorum") +
+      `. Reason: ${clause(why)}.`,
     "cleanup-failed": ({ why, inMs }) => `${clause(why)}. Baton tries again in ${measured(inMs)}.`,
   };
 }

@@ -23,10 +23,17 @@ const ACCEPTED = z.object({
   on: z.optional(text("the server that performs the operation")),
   took: z.optional(
     z.object({
-      startMs: z.nullable(ms("how long the group's latest start took; null if there was none")),
-      stopMs: z.nullable(ms("how long the group's latest stop took; null if there was none")),
+      startMs: z.nullable(
+        ms("null if no start of the group has been timed yet; otherwise the duration of the last start"),
+      ),
+      stopMs: z.nullable(
+        ms("null if no stop of the group has been timed yet; otherwise the duration of the last stop"),
+      ),
     }).check(
-      z.describe("for a dry run of a group operation: how long the group took to start and stop on its active server"),
+      z.describe(
+        "the group's most recent start and stop durations, measured earlier on its active server; " +
+          "returned only for a dry run of a group operation",
+      ),
     ),
   ),
 }).check(z.meta({ id: "Accepted", description: "The agent accepted the operation; the status shows its progress." }));

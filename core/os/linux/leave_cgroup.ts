@@ -64,18 +64,22 @@ export async function leaveCgroup(pid: number, parts: CgroupParts = {}): Promise
         if (target !== place.mount) await Deno.mkdir(target).catch(() => {});
         const failure = await write(join(target, "cgroup.procs"), String(pid));
         if (failure === undefined && await out()) return true;
-        failures.push(`a move to ${target} ${failure === undefined ? "had no effect" : `failed: ${failure}`}`);
+        failures.push(
+          `moving the helper to the cgroup ${target} ${failure === undefined ? "had no effect" : `failed: ${failure}`}`,
+        );
       }
       return false;
     }),
   );
   if (!left.includes(false) || await hasEnded(proc, pid)) return undefined;
   if ((parts.uid ?? Deno.uid()) !== 0) {
-    failures.push("a move through systemd requires root");
+    failures.push("asking systemd to move the helper requires root");
   } else if (await Deno.stat(systemd).then(() => true, () => false)) {
     const failure = await askSystemd(pid, await unitOf(proc), parts);
     if (failure === undefined && await movedSoon(pid, proc)) return undefined;
-    failures.push(`a move through systemd ${failure === undefined ? "had no effect" : `failed: ${failure}`}`);
+    failures.push(
+      `asking systemd to move the helper ${failure === undefined ? "had no effect" : `failed: ${failure}`}`,
+    );
   }
   // A group that was soon down again needs its switch no more.
   return await hasEnded(proc, pid) ? undefined : failures.join("; ");

@@ -189,7 +189,9 @@ export class Systemd implements ServiceControl {
     await this.#updateFences(service, before, signal, "starting");
     signal.throwIfAborted();
     if (this.#isFenced(service)) {
-      throw new Error(`the service ${service} was still starting when Baton paused or killed it (self-fencing)`);
+      throw new Error(
+        `the start of the service ${service} was aborted by an emergency stop (for example, after a loss of quorum)`,
+      );
     }
     if (killFenced(before).length > 0) {
       await this.stopService(service, signal);

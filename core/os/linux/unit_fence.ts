@@ -30,7 +30,7 @@ import { kernelHas, lateDelegation, type Target, targetsOf, whyUnfenceable } fro
 
 /** The intervals at which a fence polls the kernel and systemd, and the timeout for the latter. */
 const [KERNEL_POLL_MS, SYSTEMD_POLL_MS, SYSTEMD_TIMEOUT_MS] = [50, 2_000, 10_000];
-const UNEXAMINED = "Baton has not yet inspected the service's systemd units";
+const UNEXAMINED = "Baton does not know yet which processes belong to the service";
 
 /** The questions that a fence has for systemd. */
 export interface UnitSource {
@@ -123,7 +123,7 @@ export class UnitFence implements ServiceFence {
       return await Promise.race(watches);
     } catch (error) {
       signal.throwIfAborted();
-      return `the service can't be kept paused: ${error instanceof Error ? error.message : error}`;
+      return `error while monitoring the paused processes: ${error instanceof Error ? error.message : error}`;
     } finally {
       ended.abort();
     }

@@ -117,7 +117,9 @@ export class LinuxVolumes implements Volumes {
   }
 
   async copies({ name, number }: BlockDevice, signal: AbortSignal): Promise<string[]> {
-    const unsure = [...this.#unsure.values()].includes(name) ? ["a mount command that has not finished"] : [];
+    const unsure = [...this.#unsure.values()].includes(name)
+      ? ["an earlier mount attempt that is stuck in the kernel"]
+      : [];
     const found = [...unsure, ...await this.#processes(listCopies(number), signal)];
     if (found.length > 0 || !await this.#isAtWork(basename(name))) return found;
     return ["the kernel, which is still flushing writes"];

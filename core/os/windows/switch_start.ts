@@ -26,8 +26,8 @@ import { spawn } from "./spawn.ts";
 
 /** The time for each answer of a switch, in milliseconds. A virus scanner reads a new executable first. */
 const ANSWER_MS = 30_000;
-const TIED = "the agent's Windows job object does not allow child processes to break away; on Windows, run the " +
-  "agent as the service that `baton install` creates";
+const TIED = "the agent's Windows job object does not let child processes run outside the job. Run the " +
+  "agent as the Windows service that `baton install` creates";
 
 /** The pipes to a switch. */
 interface Pipes {
