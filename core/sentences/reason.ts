@@ -19,6 +19,7 @@ import { RECOVERY_SENTENCES } from "./recovery.ts";
 import { SERVICE_SENTENCES } from "./service.ts";
 import { SWITCH_SENTENCES } from "./switch.ts";
 import { carriersText, clause, comingText, fenceClause, predicate, STEPS, stepText, voters } from "./why.ts";
+import { WITNESS_STORE } from "./witness.ts";
 import { capital, inSentences, list, quoted, sentence, worded, type Wording } from "./words.ts";
 import { RESTART_SENTENCES } from "./restart.ts";
 
@@ -96,7 +97,9 @@ const COPY_SENTENCES: Wording<
       : `The replicas on ${list(current)} have the current data of ${group}.`,
   "goes-on-without": ({ group, without, votes }) =>
     `Writes to the mirrored data of ${group} continue without the replica on ${list(without)}. ` +
-    `That replica is now marked as outdated (quorum votes: ${list(voters(votes))}).`,
+    `A majority has agreed to mark that replica as outdated. The votes came from ${
+      list(voters(votes).map((voter) => voter === "the witness" ? WITNESS_STORE : voter))
+    }.`,
 };
 
 const TOKENS: Readonly<Record<Credentials, string>> = {
@@ -105,7 +108,7 @@ const TOKENS: Readonly<Record<Credentials, string>> = {
   operate: "the token `operate`",
   none: "no token",
   wrong: "an invalid token",
-  blocked: "a token that was not checked (the address is blocked for sending too many invalid tokens)",
+  blocked: "a token",
 };
 
 /** The sentences about requests to the API. */
@@ -121,6 +124,7 @@ const ACCESS_SENTENCES: Wording<
   },
   "operation-denied": ({ operation, from, token, unrecorded }) =>
     `A client at ${from} requested the operation "${operation}" with ${TOKENS[token]}, and was denied.` +
+    (token === "blocked" ? " That address is blocked, because it sent too many invalid tokens." : "") +
     (unrecorded === 0 ? "" : ` ${unrecorded} earlier denied requests were not logged.`),
   "tokens-refused": ({ from, count, forMs }) =>
     `${from} sent more than ${count} invalid API tokens within a minute. ` +
@@ -195,27 +199,31 @@ const SENTENCES: Wording<Happenings> = {
   "granted": ({ peer, group, epoch }) => `The local server voted for ${peer} to run ${group} (epoch ${epoch}).`,
   "refused": ({ peer, group, asked, why }) =>
     why.kind === "no-memory"
-      ? `${why.server} abstained when ${peer} requested votes to run ${group} (epoch ${asked}): ${clause(why)}.`
+      ? `${why.server} abstained when ${peer} requested votes to run ${group} (epoch ${asked}). ` +
+        `${why.server} is new or has lost its saved state, so it must learn the cluster's state from ` +
+        `${list(why.unheard)} before it can vote.`
       : `The local server voted against letting ${peer} run ${group} (epoch ${asked}): ${clause(why)}.`,
   "vote-given": ({ me, to }) =>
-    `${me} is leaving the cluster, and gives ${to} a proxy vote so that the remaining servers keep quorum. ` +
-    `${to} votes on behalf of ${me} until ${me} returns.`,
+    `${me} is leaving the cluster. To keep quorum, ${to} votes on behalf of ${me} until ${me} returns.`,
   "vote-given-forgotten": ({ me, to }) =>
-    `${me} gave ${to} a proxy vote before it last left the cluster, but has no saved record of doing so. ` +
-    `${me} does not count toward quorum until ${to} gives up the proxy vote.`,
+    `When ${me} last left the cluster, it asked ${to} to vote on its behalf. ` +
+    `${me} has lost its record of that request, and has just learned of it from another server. ` +
+    `${me} does not count toward quorum until ${to} stops voting on its behalf.`,
   "vote-given-unconfirmed": ({ me, to }) =>
-    `${me} is leaving the cluster and offered ${to} a proxy vote, but ${to} did not confirm it. ` +
-    "The remaining servers may lose quorum.",
+    `${me} is leaving the cluster, and asked ${to} to vote on its behalf to keep quorum. ` +
+    `${to} did not confirm, so the remaining servers may lose quorum.`,
   "vote-kept": ({ me, unheard }) =>
-    `The other servers may lose quorum when ${me} leaves, because ${me} can't give them a proxy vote. ` +
-    `${me} started without saved state, and has not been in contact with ${list(unheard)} since.`,
+    `The other servers may lose quorum when ${me} leaves. Normally, one of them would vote on behalf of ${me}. ` +
+    `But ${me} has no vote to pass on: it started without saved state, and can't vote until it has learned ` +
+    `the cluster's state from ${list(unheard)}.`,
   "vote-held": ({ me, votes }) =>
-    `${me} now holds a proxy vote for ${list(votes)}, which left the cluster. This preserves quorum.`,
+    `${list(votes)} stopped gracefully, so ${me} now votes on ${votes.length === 1 ? "its" : "their"} behalf ` +
+    "to keep quorum.",
   "vote-not-taken": ({ me, peer, group }) =>
-    `${peer} is leaving the cluster and offers ${me} a proxy vote. ${me} can't accept it yet, ` +
+    `${peer} is leaving the cluster, and asks ${me} to vote on its behalf to keep quorum. ${me} can't accept yet, ` +
     `because the two disagree about which server should run ${group}.`,
   "vote-returned": ({ to, peer }) =>
-    `${to} ${peer ? "has rejoined and " : ""}casts its own vote again; the proxy vote has ended.`,
+    `${to} ${peer ? "has rejoined and " : ""}counts toward quorum again with its own vote.`,
 
   // Fences.
   "fencing": ({ me, peer, why }) => `${me} is fencing ${peer}: ${fenceClause(why, peer)}.`,
@@ -224,7 +232,7 @@ const SENTENCES: Wording<Happenings> = {
   "fence-confirmed": ({ peer, message }) => sentence(`${peer} is confirmed to be off: ${message}`),
   "terminated": ({ peer, instance }) => `${peer} is confirmed to be off: ${instance} is terminated.`,
   "fence-confirmed-by": ({ peer, by }) =>
-    `${by} has confirmed that ${peer} is off; this server trusts that without verification.`,
+    `${by} has confirmed that ${peer} is off. Baton accepts this confirmation without verifying it.`,
   "fence-unconfirmed": ({ peer, failure }) => `Fencing could not confirm that ${peer} is off. ${quoted(failure)}`,
 
   // Groups.
@@ -233,7 +241,8 @@ const SENTENCES: Wording<Happenings> = {
     `The application in the group ${group} was started outside Baton, and is running on ${me}. Baton leaves it ` +
     "untouched until the agents of all servers are up and can agree on where it should run.",
   "preexisting-adopted": ({ group, me }) =>
-    `${me} adopts the running application in the group ${group} without a restart.`,
+    `The application of the group ${group} was already running on ${me}. ` +
+    "Baton now manages the application, without restarting it.",
   "preexisting-stopped": ({ group, me }) =>
     `Baton is stopping the application in the group ${group} on ${me}. The application must run on only one ` +
     "server, and Baton has chosen another server.",
@@ -251,8 +260,8 @@ const SENTENCES: Wording<Happenings> = {
     `${me} acquired ${group} (epoch ${epoch}): ${clause(why)}; votes: ${list(voters(votes))}, ` +
     `${votes.length} of ${total}.`,
   "epoch-raised": ({ me, group, epoch, peer }) =>
-    `${me} keeps running ${group}, and raises the group's epoch (election term) to ${epoch}. ` +
-    `This supersedes an obsolete election that ${peer} still had on record.`,
+    `${me} keeps running ${group}. ${peer} had an outdated record of which server runs the group. ` +
+    `To override that record, ${me} has raised the group's epoch (election term) to ${epoch}.`,
   "activated": ({ resource }) => `Started the resource ${resource}.`,
   "activation-failed": ({ resource, failure, next, tries }) =>
     `Failed to start the resource ${resource}. ${quoted(failure)}` +
@@ -282,16 +291,19 @@ const SENTENCES: Wording<Happenings> = {
     `Split brain: ${group} is active on two servers, ${carriersText(carriers)}. ` +
     `${stops === null ? "Both are" : `${stops} is`} stopping it.`,
   "start-wait": ({ group, wait, withinMs, starts }) => {
-    const missing = wait.kind === "starts-after" ? `${wait.group}, which ${comingText(wait.on)}` : clause(wait);
+    const missing = wait.kind === "starts-after"
+      ? `the group ${wait.group}, which ${comingText(wait.on)}`
+      : clause(wait);
     return starts
-      ? `${group} has waited ${measured(withinMs)} for ${missing}. ${group} starts anyway.`
-      : `${group} has given up after waiting ${measured(withinMs)} for ${missing}. ` +
+      ? `Baton has waited ${measured(withinMs)} for ${missing}. Baton now starts the group ${group} anyway.`
+      : `Baton has canceled the start of the group ${group} after waiting ${measured(withinMs)} for ${missing}. ` +
         `${group} will not start automatically. Fix the cause, then run: baton start ${group}`;
   },
   "stop-wait": ({ group, after }) =>
     `${group} will stop once ${list(after)} ${after.length === 1 ? "is" : "are"} down.`,
   "stop-wait-over": ({ group, after, withinMs }) =>
-    `${group} has waited ${measured(withinMs)} for ${list(after)} to stop, and stops anyway.`,
+    `The group${after.length === 1 ? "" : "s"} ${list(after)} did not stop within ${measured(withinMs)}. ` +
+    `Baton now stops the group ${group} without waiting any longer.`,
   "move-waits": ({ group, to, is }) =>
     `${group} can't move to ${to}, which ${is === null ? "is unable to run it" : predicate(is)}.`,
   "intents-ended": (facts) => clause({ kind: "intents-ended", ...facts }),
@@ -308,13 +320,15 @@ const SENTENCES: Wording<Happenings> = {
     `New timing settings apply to ${group}: after ${measured(leaseMs)} without confirmation from a majority ` +
     `(the lease time), the server must stop the group within ${measured(stopMs)}.`,
   "not-retimed": ({ group, failure }) =>
-    `The changed timing settings of cluster.yaml can't be applied to ${group} yet: ${failure.message}.`,
+    `The new timing settings in cluster.yaml do not apply to the group ${group} yet. ` +
+    `Baton could not pass them to the group's helper process, and will retry. Error: ${sentence(failure.message)}`,
   "timing-changed": ({ generation }) => `All servers now use the timing of configuration generation ${generation}.`,
   "replacement-waits": ({ peer }) =>
     `A new machine is using the server name ${peer}. It can't vote until the old machine is confirmed to be gone.`,
   "replaced": ({ peer }) => `${peer} now runs on a new machine.`,
   "version-raised": ({ version, by }) =>
-    `${by} raised the cluster version to ${version}: servers can no longer be downgraded to an earlier release.`,
+    `${by} raised the cluster protocol version to ${version}. ` +
+    "Servers can no longer be downgraded to an earlier release.",
   "emergency-stop-relaxed": ({ group }) =>
     `The emergency stop of ${group} is no longer urgent: a majority has confirmed that no other server runs the ` +
     "group. Baton finishes stopping the group with the normal stop timeouts.",
@@ -406,12 +420,13 @@ const SENTENCES: Wording<Happenings> = {
     `Skipped recovery for monitor ${monitor}: monitor "${other}" has already triggered a recovery of the same target.`,
   "recovery-unreachable": ({ monitor, skipped }) =>
     skipped === null
-      ? `Skipped recovery for monitor ${monitor}: its target is not active on this server.`
-      : `Skipped the ${STEPS[skipped]} for monitor ${monitor}: its target is no longer active on this server.`,
+      ? `Skipped recovery for monitor ${monitor}: the group or resource to recover is not active on this server.`
+      : `Skipped the ${STEPS[skipped]} that monitor ${monitor} triggered: ` +
+        "the group or resource to recover is no longer active on this server.",
   "recovery-not-needed": ({ monitor, skipped }) =>
-    `Skipped the ${STEPS[skipped]} for monitor ${monitor}: the monitor is normal again.`,
+    `Skipped the ${STEPS[skipped]} that monitor ${monitor} triggered: the monitor is normal again.`,
   "recovery-suspended": ({ monitor, skipped }) =>
-    `Skipped the ${STEPS[skipped]} for monitor ${monitor}: the monitor is suspended.`,
+    `Skipped the ${STEPS[skipped]} that monitor ${monitor} triggered: the monitor is suspended.`,
   "recovery-frozen": ({ monitor, group }) =>
     `Skipped recovery for monitor ${monitor}: ${group} is in maintenance mode (frozen).`,
   "failover-skipped": ({ group, why }) => `Skipped the failover of ${group}: ${clause(why)}.`,
@@ -420,10 +435,8 @@ const SENTENCES: Wording<Happenings> = {
   "final-action": ({ action, instead, why }) =>
     instead === undefined
       ? `Taking the final recovery action "${action}": ${clause(why)}.`
-      : `Taking the final recovery action "${action}": ${
-        clause(why)
-      }. The configured action "${instead}" is not used, ` +
-        "because no other server is known to be able to take over.",
+      : `Taking the final recovery action "${action}" instead of the configured "${instead}", ` +
+        `because no other server is known to be able to take over. The action is needed because ${clause(why)}.`,
   "final-action-suppressed": ({ action, because, why }) =>
     `Baton skipped the final action "${action}", although ${clause(why)}. Reason for skipping: ${clause(because)}.`,
   "final-action-withheld": ({ action, why }) =>
@@ -504,7 +517,8 @@ const SENTENCES: Wording<Happenings> = {
     `The mirror disk "${name}" is no longer configured for this server, so it was stopped. ` +
     "Its data is still on the disk.",
   "mirror-not-removed": ({ name, failure }) =>
-    `The mirror disk "${name}" is no longer configured for this server, but is still running. ${quoted(failure)}`,
+    `The mirror disk "${name}" is no longer configured for this server, but Baton failed to stop it. ` +
+    quoted(failure),
   "leftovers": ({ group, me, processes }) =>
     `${group} is down on ${me}, but processes that were started for it are still running: ${processes}. ` +
     "If that is not intended, make the stop script stop them.",
@@ -549,7 +563,7 @@ const SENTENCES: Wording<Happenings> = {
   "packet-not-sent": ({ what, address, message, times }) =>
     `A ${what} at ${address} could not be sent: ${message}${repeated(times)}.`,
   "more-trouble": ({ times }) =>
-    `Further interconnect errors occurred, of too many kinds to log separately${repeated(times)}.`,
+    `Some interconnect errors were not logged, because too many different errors are occurring${repeated(times)}.`,
 };
 
 /** Returns a line of the journal as a sentence. */

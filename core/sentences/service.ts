@@ -25,11 +25,12 @@ export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
   "maintenance-over": ({ resource, outcome, waitedMs }) =>
     ({
       back: `The resource "${resource}" is running again after ${measured(waitedMs)}; Baton did not have to intervene.`,
-      failed: `An external restart or upgrade of the resource "${resource}" finished after ${measured(waitedMs)}, ` +
-        "but the resource has not come back.",
-      timeout: `Baton has waited ${measured(waitedMs)} (maintenanceWait) for an external restart or upgrade of the ` +
-        `resource "${resource}" to finish. From now on, failed checks trigger recovery again.`,
-      dropped: `Baton has stopped waiting for an external restart or upgrade of ${resource} to finish, ` +
+      failed: `The resource "${resource}" was being restarted or upgraded outside Baton's control. ` +
+        `That work ended after ${measured(waitedMs)}, but the resource still fails its checks.`,
+      timeout: `The resource "${resource}" is being restarted or upgraded outside Baton's control. Baton has waited ` +
+        `${measured(waitedMs)} (\`maintenanceWait\`) for that to finish. ` +
+        "From now on, failed checks trigger recovery again.",
+      dropped: `Baton is no longer waiting for the restart or upgrade of the resource "${resource}" to finish, ` +
         "because the resource was stopped or paused, or its monitors were suspended.",
     })[outcome],
 };

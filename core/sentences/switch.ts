@@ -10,9 +10,10 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
     `Emergency stop (self-fencing) of ${group}: Baton's helper process got no keepalive signal from the agent in ` +
     "time, and stopped the group. The agent is still running, so find out what delayed or blocked its signals.",
   "switch-tied": ({ group, message }) =>
-    `A helper process stops ${group} if the agent dies. This helper can't leave the agent's cgroup or job object, ` +
-    "so both could be killed at once (systemctl kill, out of memory). The group would then keep running here " +
-    `while another server takes over. Run the agent as root, or see baton check --here. Cause: ${sentence(message)}`,
+    `Baton could not separate a helper process from the agent, so both could be killed together. The helper's job ` +
+    `is to stop the group ${group} if the agent dies. If both are killed, the group keeps running here while ` +
+    `another server takes over. Cause: ${sentence(message)} On Linux, run the agent as root. ` +
+    "For details, run: baton check --here",
   "switch-lost": ({ group, message }) =>
     `Baton's helper process for ${group} was killed, and an attempt to restart it failed (${message}). ` +
     "While no helper is running, the group would not be stopped if the agent died or hung. " +
@@ -24,10 +25,9 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
     `If the agent dies, Baton can't verify that ${group} has stopped here, so a standby must wait for the full ` +
     `heartbeat timeout before it takes over. Cause: ${blindnessClause(resource, blindness)}.`,
   "lease-shortened": ({ group, resource, blindness }) =>
-    `Baton can't kill ${group} instantly, because ${blindnessClause(resource, blindness)}. ` +
-    "If quorum is lost, the group therefore needs extra time to stop before a standby takes over. " +
-    "To gain that time, Baton stops the group after a shorter network interruption than usual. " +
-    "To make the standby wait longer instead, set stopTime on the group.",
+    `The group ${group} now has less tolerance for network outages. Cause: ${blindnessClause(resource, blindness)}. ` +
+    "If quorum is lost, Baton therefore can't kill the group instantly, and must begin stopping it earlier. " +
+    "To keep the usual tolerance, set `stopTime` on the group. A standby then waits longer before it takes over.",
   "members-awaited": ({ resource, processes }) =>
     `The stop of ${resource} has finished, and Baton is waiting for its processes to exit: ${processes}. ` +
     "If they are meant to keep running, set `leftovers: keep` on the resource.",

@@ -10,7 +10,7 @@ import { about, duration, noLess, noMore } from "../base/durations.ts";
 export function timingText(problem: TimingProblem): string {
   switch (problem.kind) {
     case "not-positive":
-      return `${problem.key} is ${problem.value}: it must be a number of milliseconds above 0`;
+      return `\`timing.${problem.key.replace(/Ms$/, "")}\` is ${problem.value} ms, but must be greater than 0`;
     case "two-carriers": {
       const { timing: { leaseMs, pauseMs, stopMs, detectionMs }, neededMs } = problem;
       return `this timing allows a split brain: (lease ${duration(leaseMs)} + tolerated pause ` +

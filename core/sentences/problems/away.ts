@@ -27,7 +27,7 @@ export function votesTodo(votes: MissingVotes): string[] {
   const steps = [
     ...away.map((one) => bringBack(one, me)),
     ...unconfirmed.map((server) =>
-      `make sure that packets from ${me} reach ${server}, which sends heartbeats but acknowledges none`
+      `${server} does not acknowledge the heartbeats of ${me}; make sure that packets from ${me} reach ${server}`
     ),
     ...without.map((server) =>
       `${server} is reachable, but can't vote at the moment; to see why, run baton status there`
@@ -109,9 +109,11 @@ type Kinds = "server-drained" | "monitor-suspended" | "maintenance-wait";
 export const MAINTENANCE_WORDS: Words<Kinds> = {
   "server-drained": ({ by, reason, known, left }, { name }) => ({
     what: `${by} has drained ${name}${inBrackets(reason)}`,
-    why: `${known ? "" : `${name} may not have received the request yet. `}${
+    why: `${known ? "" : `The drain request may not have reached ${name} yet. `}${
       left.length === 0
-        ? "It runs no groups, and will not take over any."
+        ? known
+          ? `${name} runs no groups, and will not take over any.`
+          : `Once the request arrives, ${name} will not take over any group. No group runs there now.`
         : left.map(({ group, why }) =>
           why === null ? `${group} is moving to another server.` : `${group} stays for now: ${clause(why)}.`
         ).join(" ")
@@ -129,8 +131,8 @@ export const MAINTENANCE_WORDS: Words<Kinds> = {
   }),
   "monitor-suspended": ({ by, reason, leftMs, unheard }, { name }) => ({
     what: `${by} has suspended the monitor ${name}${inBrackets(reason)}`,
-    why: `Failures of its target go undetected. ${
-      leftMs === null ? "It stays suspended until you resume it." : `It resumes in ${measured(leftMs)}.`
+    why: `A suspended monitor detects no failures. ${
+      leftMs === null ? "The suspension lasts until you end it." : `The suspension ends in ${measured(leftMs)}.`
     }${
       unheard.length === 0
         ? ""

@@ -72,7 +72,9 @@ export const GROUP_WORDS: Words<Kinds> = {
     what: `${name} is running on ${list(servers)}, but Baton does not manage it yet`,
     why: "The service was already running when Baton was installed. Once Baton runs on all servers, it will " +
       `take control of the service on ${servers[0]} without a restart, and stop it on any other server.`,
-    todo: [`on each server that does not run Baton yet: baton install --now`],
+    todo: [
+      `Baton can manage ${name} only once all servers run Baton; on each remaining server, run: baton install --now`,
+    ],
   }),
   "group-stuck": ({ server }, { name }) => ({
     what: `${server} could not stop ${name}`,
@@ -174,6 +176,8 @@ function frozenWords(facts: Frozen, group: string): Told {
     what: `${group} is ${over ? "still " : ""}in maintenance mode (frozen) on ${server}`,
     why: `${asked} In this mode, recovery and failover are disabled, ` +
       `and ${group} keeps running even if the agent of ${server} is stopped.${forgetful}`,
-    todo: over ? [thaw, `to be reminded later: baton freeze ${group} --for 1h`] : [thaw],
+    todo: over
+      ? [thaw, `to keep ${group} frozen and postpone this warning by an hour: baton freeze ${group} --for 1h`]
+      : [thaw],
   };
 }

@@ -23,7 +23,8 @@ export const MONITOR_WORDS: Words<Kinds> = {
     const there = server === undefined ? "" : ` on ${server}`;
     if (kept) {
       const cause = kept === "refused"
-        ? "The check's credentials are rejected, or it does not trust the service's certificate"
+        ? "Either the service rejects the monitor's credentials, or the monitor does not trust the service's " +
+          "certificate. This suggests a misconfigured monitor rather than an outage"
         : "The check still fails after recovery and may itself be faulty";
       return {
         what: `the monitor ${name} is in error${there}`,
@@ -64,7 +65,8 @@ export const MONITOR_WORDS: Words<Kinds> = {
     todo: [
       `on every server, make the service listen on ${address.includes(":") ? "::" : "0.0.0.0"} ` +
       `(PostgreSQL: listen_addresses = '*'), then restart it on ${server}`,
-      `or bind it to ${address}, and allow binding before the address is added: ` +
+      `if the service must listen only on ${address}, bind the service to that address, ` +
+      "and allow binding before the address is added: " +
       `sysctl net.${address.includes(":") ? "ipv6" : "ipv4"}.ip_nonlocal_bind=1`,
     ],
   }),
@@ -81,8 +83,8 @@ export const MONITOR_WORDS: Words<Kinds> = {
   "failback-waits": ({ to, monitor, passesMs }, { name }) => ({
     what: `the failback of ${name} to ${to} is on hold`,
     why: monitor === null
-      ? `${name} has failed on ${to}. Baton can't verify on a standby that the cause is fixed, ` +
-        "and an unverified failback would interrupt a working service. The failback waits until you run baton reset."
+      ? `${name} failed on ${to} earlier. While ${name} runs elsewhere, Baton can't test whether ${to} is fixed. ` +
+        "To avoid interrupting a working service, the failback waits until you run baton reset."
       : `The monitor ${monitor} must first pass${passesMs === null ? "" : ` for ${duration(passesMs)}`}.`,
     todo: [
       monitor === null

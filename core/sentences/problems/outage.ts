@@ -33,7 +33,8 @@ export function outageWords(cause: Outage, group: string): Told {
           "and are waiting for an operator.",
         todo: [
           "compare the data of the service on both servers: each may have changes that the other lacks",
-          `start it on the server with the data to keep: baton move ${group} SERVER`,
+          `choose the server whose data you want to keep, then run baton move ${group} SERVER, ` +
+          "which starts the group on that server",
         ],
       };
     case "given-up":
@@ -123,8 +124,9 @@ export function firstStartWords(votes: MissingVotes, group: string): Told {
   const missing = list(unheard);
   return {
     what: `${group} is waiting for ${missing}`,
-    why: `${unheard.length === 1 ? missing : `One of ${missing}`} may be running ${group}. A server that is new ` +
-      `or has lost its saved state can't rule that out, so the cluster must first make contact with ${missing}.`,
+    why: `${unheard.length === 1 ? missing : `One of ${missing}`} may be running ${group}. ` +
+      `${votes.me} can't rule that out, because ${votes.me} is new or has lost its saved state. ` +
+      `${votes.me} must first make contact with ${missing}.`,
     todo: votesTodo(votes),
   };
 }
@@ -137,8 +139,8 @@ function discardTodo(choices: readonly Discard[], group: string): string[] {
   if (others.length === 0) {
     const { keeps, gives } = first;
     return [
-      `${gives} might have writes that ${keeps} lacks. As a last resort, discard those writes. Run this command on ` +
-      `${gives} (skip if it is down), then on ${keeps}: ${command(gives)}`,
+      `${gives} might have writes that ${keeps} lacks. As a last resort, discard those writes: ` +
+      `run ${command(gives)} on both servers, ${gives} first. If ${gives} is down, run the command only on ${keeps}`,
     ];
   }
   return [
@@ -189,7 +191,7 @@ function onItsWay(
         `so Baton can't rule out that ${group} is running on ${list(empty.unseen)}.`,
       todo: [
         ...away.map((one) => bringBack(one, "the other servers")),
-        ...empty.unseen.map((one) => `or ${confirmOff(one)}`),
+        ...empty.unseen.map((one) => `if ${one} does not come back, ${confirmOff(one)}`),
       ],
     };
   }

@@ -2,6 +2,7 @@
 import { measured } from "../../base/durations.ts";
 import { obstacleRemedy, obstacleText } from "../obstacle.ts";
 import { predicate, told } from "../why.ts";
+import { WITNESS_STORE } from "../witness.ts";
 import { list, quoted, sentence } from "../words.ts";
 import { bringBack, confirmOff, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import type { Words } from "./told.ts";
@@ -50,16 +51,19 @@ export const SERVER_WORDS: Words<Kinds> = {
     ],
   }),
   "witness-read-only": ({ servers, obstacle }) => ({
-    what: `the witness accepts no writes from ${list(servers)}`,
+    what: `${WITNESS_STORE} accepts no writes from ${list(servers)}`,
     why: sentence(
       `If a server fails or is stopped, the witness's vote will not be available for quorum: ` +
         `${servers[0]} ${obstacleText(obstacle)}`,
     ),
-    todo: [obstacleRemedy(obstacle, list(servers)), "do not stop any server until the witness accepts writes again"],
+    todo: [
+      obstacleRemedy(obstacle, list(servers)),
+      `do not stop any server until ${WITNESS_STORE} accepts writes again`,
+    ],
   }),
   "witness-untested": ({ servers, obstacle }) => ({
-    what: `writes to the witness are not tested on ${list(servers)}`,
-    why: `${sentence(`${servers[0]} ${obstacleText(obstacle)}`)} If that store (S3, DynamoDB or etcd) became full or ` +
+    what: `${list(servers)} can't test write access to ${WITNESS_STORE}`,
+    why: `${sentence(`${servers[0]} ${obstacleText(obstacle)}`)} If that store became full or ` +
       "read-only, Baton would not notice until a failover needed the witness's vote.",
     todo: [obstacleRemedy(obstacle, list(servers))],
   }),
@@ -107,12 +111,14 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "answers-late": ({ me, tookMs, waitsMs }, { name }) => ({
     what: `${name} responds slowly`,
-    why: `${name} takes ${measured(tookMs)} to acknowledge heartbeats from ${me}. Baton extends the heartbeat ` +
-      `timeout to allow for such delays. If ${me} fails, ${name} now waits ${measured(waitsMs)} before it takes over.`,
+    why: `${name} takes ${measured(tookMs)} to acknowledge heartbeats from ${me}. ` +
+      "Baton has therefore extended the heartbeat timeout in both directions. " +
+      `As a side effect, a failover from ${me} to ${name} now starts only after ${measured(waitsMs)}.`,
     todo: [
       `find out what is loading the CPU or the network of ${name}`,
-      `if the slow responses make ${me} lose quorum, add a witness (a vote stored in S3, DynamoDB or etcd); ` +
-      `alternatively, stop the agent on ${name}, because the tie-breaker can replace only a server that is down`,
+      `if the slow responses make ${me} lose quorum, add a witness (a vote stored in S3, DynamoDB or etcd), ` +
+      `or stop the agent on ${name}. A tie-breaker (a ping, TCP or HTTP check) counts toward quorum only when ` +
+      `${name} is down, not when it is slow`,
     ],
   }),
   "path-down": ({ path, address, silentMs }, { name }) => ({
@@ -137,14 +143,15 @@ export const SERVER_WORDS: Words<Kinds> = {
     todo: ["finish the upgrade on all servers"],
   }),
   "version-can-rise": ({ uses, couldUse }) => ({
-    what: `the cluster version is ${uses}, but all servers support version ${couldUse}`,
+    what: `the cluster protocol version is ${uses}, but all servers support version ${couldUse}`,
     why: "Until you raise it, each server can be downgraded to its previous release, " +
       "and features that need the new version are disabled.",
     todo: ["when you are sure that you will not downgrade: baton raise-version"],
   }),
   "server-too-old": ({ speaks, uses }, { name }) => ({
-    what: `${name} supports only cluster version ${speaks}, but the cluster uses ${uses}`,
-    why: "It votes and runs groups by the rules of its older release, without the guarantees of the newer version.",
+    what: `the Baton release on ${name} supports only cluster protocol version ${speaks}, but the cluster uses ${uses}`,
+    why:
+      `${name} votes and runs groups by the rules of its older release, without the guarantees of the newer protocol.`,
     todo: [`upgrade Baton on ${name}`],
   }),
   "server-removed": ({ generation }, { name }) => ({
@@ -160,14 +167,15 @@ export const SERVER_WORDS: Words<Kinds> = {
       servers.length === 0
         ? "start Baton on a server that has that configuration"
         : `start Baton on ${servers.join(" or ")}, which may have that configuration`,
-      "or, if the server that has that configuration will never return: baton apply FILE --gone SERVER",
+      "if the server that has that configuration will never return: baton apply FILE --gone SERVER",
     ],
   }),
   "not-seen-down": ({ blocks }, { name }) => ({
     what: `${name} may still be running somewhere under a previous configuration`,
     why: blocks
-      ? `The new configuration seems to reassign resources of ${name} to other groups. ` +
-        `Those groups can't start until ${name} is known to have stopped.`
+      ? `Resources were removed from ${name} in cluster.yaml, and resources were added to other groups. ` +
+        "To make sure that no resource runs twice, " +
+        `those groups can't start until Baton has confirmed that ${name} has stopped.`
       : `Until ${name} is known to have stopped under that configuration, you can't add or remove servers.`,
     todo: [
       "make sure that a majority of the servers run the latest configuration, " +
