@@ -21,7 +21,7 @@ import { ago, measured } from "../base/durations.ts";
 import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";
 import { obstacleRemedy, obstacleText } from "./obstacle.ts";
 import { PAUSE_CLAUSES } from "./pause.ts";
-import { inSentences, list, quoted, worded, type Wording } from "./words.ts";
+import { capital, inSentences, list, quoted, worded, type Wording } from "./words.ts";
 import { RESTART_CLAUSES } from "./restart.ts";
 
 const TIE_BREAKER = "the tie-breaker (a ping, TCP or HTTP check)";
@@ -35,7 +35,10 @@ const CLAUSES: Wording<Whys> = {
     blocked
       ? `stopping ${group} still fails ${quoted(failure)}`
       : `startup cleanup failed to stop the parts of ${group} that a previous agent left running ${quoted(failure)}`,
-  "chosen": ({ placement, before }) => clause(placement) + (before === null ? "" : `; ${clause(before)}`),
+  "chosen": ({ placement, before }) =>
+    before !== null && placement.kind === "next"
+      ? inSentences([clause(placement), clause(before)])
+      : clause(placement) + (before === null ? "" : `; ${clause(before)}`),
   "start-failed": ({ resource, failure }) => `the resource ${resource} failed to start ${quoted(failure)}`,
   "stop-failed": ({ resource, failure }) => `the resource ${resource} failed to stop ${quoted(failure)}`,
   "left-over": ({ group, failure }) => `part of ${group} is still running ${quoted(failure)}`,
@@ -47,6 +50,8 @@ const CLAUSES: Wording<Whys> = {
       : by.kind === "dual-active"
       ? `the group was stopped after a split brain between ${list(by.carriers.map(({ server }) => server))}, ` +
         "and stays down until an operator starts it"
+      : by.kind === "final-action" || by.kind === "start-failed" || by.kind === "start-wait"
+      ? `the group stays down until an operator starts it. The cause is ${asker(by)}`
       : `the group must stay down because of ${asker(by)}`,
   "moved": ({ by, to }) => `${asker(by)} moved the group to ${to}`,
   "asked-again": ({ by }) => `${asker(by)} repeated the request`,
@@ -73,8 +78,8 @@ const CLAUSES: Wording<Whys> = {
   "frozen": ({ group, server }) => `${group} is frozen on ${server}, so no other server may run it`,
   "adopted": () => "at that time the agent started, and found the group already running in maintenance mode (frozen)",
   "not-adopted": ({ failure }) =>
-    "the agent restarted during maintenance mode (frozen), and found the group only partly running " +
-    `${quoted(failure)}. Baton stops such a group completely`,
+    "the agent restarted while the group was in maintenance mode, and found the group only partly running " +
+    `${quoted(failure)}. Baton therefore decided to stop the whole group`,
   "adoption-waits": ({ group, thawed }) =>
     `the agent is checking whether every resource of the group ${group} is still running` +
     (thawed ? ". If the check is inconclusive, the agent will restart the group" : ""),
@@ -84,51 +89,59 @@ const CLAUSES: Wording<Whys> = {
     `so far: ${votes.length === 0 ? "none" : `${votes.length} (${voters(votes).join(", ")})`}`,
   "thaw-waits": ({ group, missing = [], voteAt }) =>
     voteAt !== undefined
-      ? `${group} can't leave maintenance mode (frozen) without quorum. ${voteAt} must return first, ` +
-        `because ${voteAt} still holds a proxy vote for the local server`
-      : `${group} can't leave maintenance mode (frozen) until a majority confirms the group's active server` +
-        (missing.length > 0 ? ` (no confirmation yet from ${list(missing)})` : "") +
-        ". The helper process that stops the group after an agent crash must also be ready",
+      ? `${group} can't leave maintenance mode (frozen) until ${voteAt} is back. The local server stopped gracefully ` +
+        `earlier, and let ${voteAt} vote on its behalf. Quorum is missing until ${voteAt} returns that vote`
+      : missing.length > 0
+      ? `${group} can't leave maintenance mode (frozen) until the active server has quorum. ` +
+        `There is no vote from ${list(missing)} yet`
+      : `${group} leaves maintenance mode (frozen) once Baton has re-enabled two safeguards: the quorum check, ` +
+        "and a helper process that stops the group if the agent crashes",
   "pin-ended": ({ group }) =>
     "while this server was unreachable, an operator or fencing reported it as powered off. That report allows " +
     `another server to take over ${group} even in maintenance mode (frozen), so the group must not run here`,
   "file-changes": () => "the active server is applying a new configuration",
   "not-whole": ({ resources }) => `${list(resources)} ${resources.length === 1 ? "is" : "are"} not up`,
   "unseen": ({ resource }) =>
-    "the agent may be restarted during maintenance, and could not determine afterwards whether the resource " +
-    `${resource} is still running; add a monitor with that resource as its target`,
+    `Baton has no way to check whether the resource "${resource}" is running. That check is required in case the ` +
+    "agent restarts during maintenance. Add a monitor with that resource as its target",
   "needs-its-agent": ({ server }) =>
-    `maintenance mode allows the agent to be stopped, which is unsafe on ${server}: its watchdog has nowayout ` +
-    "set, or its operating system provides no way to detect a reboot",
+    `the agent on ${server} can't be stopped safely for maintenance. Either the watchdog has \`nowayout\` set and ` +
+    "would reset the machine, or the operating system has no boot ID to tell an agent restart from a reboot",
 
   // The reasons for which a claim is withdrawn.
   "outvoted": () => "another server has acquired the group in the meantime",
   "not-agreed": ({ withinMs }) => `a majority did not agree within ${measured(withinMs)}`,
   "not-wanted": () => "a stop of the group has been requested",
   "steps-aside": ({ server, is, better }) =>
-    `${server} ${predicate(is)}, and ${better} can acquire the group immediately`,
+    `a takeover must first be recorded on the local disk, but ${server} ${predicate(is)}. ` +
+    `${better} can take over without that delay`,
 
   // The reasons for which a server does not claim a group.
   "manual-startup": () => "the group must be started manually (startup: manual)",
   "manual-failover": () => "automatic failover is disabled for the group (failover: manual)",
   "not-its-server": ({ server }) =>
-    `one of the servers in the group's server list must start the group (${server} is not in that list)`,
+    `another server must start the group, because the local server (${server}) is not configured to run it`,
   "server": ({ server, is }) =>
     `${server} ${predicate(is.kind === "promised" && is.holder === server ? { ...is, holder: "itself" } : is)}`,
-  "carried": ({ server, status }) => `${server} is the group's active server (group status: ${status})`,
+  "carried": ({ server, status }) =>
+    `the local server can run the group only after the active server, ${server}, releases it ` +
+    `(group status on ${server}: ${status})`,
   "epochs-ended": ({ epoch }) =>
     `the epoch has reached its maximum (${epoch}), so the saved state must be corrupt: stop all agents, ` +
     "and remove the state directory on each server",
   "to-clear": () =>
-    "Baton is making sure that no server still runs the group after a configuration change, and will not start it",
+    "the configuration has changed, so Baton briefly locks the group to verify that no server still runs it with " +
+    "the old configuration. This check does not start the group",
   "awaits-givers": ({ groups }) =>
-    `a configuration change may have moved a resource from ${list(groups)} to this group, ` +
-    `so Baton must first confirm that ${list(groups)} ${groups.length === 1 ? "has" : "have"} stopped`,
+    `Baton must first confirm that the ${groups.length === 1 ? "group" : "groups"} ${list(groups)} ` +
+    `${groups.length === 1 ? "has" : "have"} stopped. After a configuration change, this check prevents a ` +
+    "reassigned resource from running in two groups at once",
   "other-witness": ({ servers }) =>
     `${list(servers)} might still be using the quorum settings of the previous configuration`,
   "witness-later-file": ({ generation }) =>
-    `the witness refuses its vote, because the local server does not have configuration generation ${generation} yet`,
-  "move-held": ({ group, why }) => `${group} stays where it is, because it could not start again: ${clause(why)}.`,
+    `${WITNESS} counts only after the newer configuration (generation ${generation}) has been applied locally`,
+  "move-held": ({ group, why }) =>
+    `The group ${group} was not moved, because it would be unable to start after the move. Reason: ${clause(why)}.`,
   "claim-pause": () => "the server is backing off after a failed attempt to acquire the group",
   "comes-before": ({ server, group, for: what, leftMs }) => {
     const todo =
@@ -139,7 +152,8 @@ const CLAUSES: Wording<Whys> = {
   "preexisting-elsewhere": ({ server }) =>
     `${server} must first adopt or stop the service that ran there before Baton was installed`,
   "comes-before-soon": ({ server }) => `${server} is preferred for the group, and may be ready shortly`,
-  "starts-after": ({ group, on }) => `the group starts after ${group}, which ${comingText(on)}`,
+  "starts-after": ({ group, on }) =>
+    `the group is configured to start only after the group ${group}, which ${comingText(on)}`,
   "awaits-monitors": ({ monitors }) =>
     `the group has started, but the checks of ${list(monitors)} must pass before it is online`,
   "stops-after": ({ groups }) =>
@@ -152,10 +166,11 @@ const CLAUSES: Wording<Whys> = {
       noFurther(server, leftMs)
     }`,
   "lease-late": ({ server, group, leftMs }) =>
-    `${server} may be overloaded, because it is slow to renew its lease on another group (${group}). ` +
+    `${server} may be overloaded, because its periodic quorum check for another group (${group}) is late. ` +
     noFurther(server, leftMs),
   "fencing": ({ servers }) => servers.map(fenceWait).join("; "),
-  "drains-after": ({ group }) => `${group} is being moved first, and is not online elsewhere yet`,
+  "drains-after": ({ group }) =>
+    `groups leave a drained server one at a time, and the group ${group} is not online on its new server yet`,
   "no-other-able": ({ before }) =>
     before.length === 0
       ? "no other server is configured for the group"
@@ -172,8 +187,8 @@ const CLAUSES: Wording<Whys> = {
   "first": ({ server }) => `${server} is first in the group's server list`,
   "never-carried": () => "Baton has not run the group on any server yet",
   "carried-before": ({ server, epoch }) => `the group previously ran on ${server} (epoch ${epoch})`,
-  "not-carried": () => "no server is running the group",
-  "released": ({ server, epoch }) => `${server} has released the group (epoch ${epoch})`,
+  "not-carried": () => "the group is not running on any server",
+  "released": ({ server, epoch }) => `the group was last held by ${server}, which has released it (epoch ${epoch})`,
 
   // The reasons for which votes are missing.
   "too-few-agree": ({ votes, total, needed, third }) =>
@@ -182,11 +197,12 @@ const CLAUSES: Wording<Whys> = {
       (votes.length === 0 ? "none" : `only the vote${votes.length === 1 ? "" : "s"} of ${list(voters(votes))}`),
       ...third.map(clause),
     ]),
-  "never-confirmed": ({ needed, total }) => `fewer than ${needed} of ${total} votes have confirmed the lease`,
+  "never-confirmed": ({ needed, total }) =>
+    `the local server did not get quorum. It needs ${needed} of ${total} votes to run the group`,
   "last-confirmed": ({ needed, total, agoMs, limitMs, absent }) =>
     inSentences([
-      `no majority (${needed} of ${total} votes) has renewed the lease in the last ${measured(agoMs)} ` +
-      `(limit ${measured(limitMs)})`,
+      `the local server has had no quorum for ${measured(agoMs)} (limit ${measured(limitMs)})`,
+      `It needs ${needed} of ${total} votes to keep running the group`,
       ...absent.map(clause),
     ]),
   "holds-itself": ({ holder, epoch }) =>
@@ -199,7 +215,7 @@ const CLAUSES: Wording<Whys> = {
   "vote-forgotten": ({ unheard }) =>
     `it is new or has lost its saved state, so it must first learn the cluster's state from ${list(unheard)}`,
   "vote-given": ({ to }) =>
-    `it gave ${to} a proxy vote during an earlier absence, and ${to} has not given up the proxy vote yet`,
+    `it stopped gracefully earlier, and let ${to} vote on its behalf. ${to} has not returned that vote yet`,
   "no-tie-breaker": () => "there is no tie-breaker",
   "tie-breaker-lost": () => "the tie-breaker is unreachable",
   "tie-breaker-reached": ({ agoMs }) =>
@@ -208,35 +224,38 @@ const CLAUSES: Wording<Whys> = {
     `${TIE_BREAKER} adds a vote only after it has been reachable for ${measured(ofMs)} ` +
     `(${measured(forMs)} so far)`,
   "tie-breaker-other-times": ({ server }) =>
-    `the tie-breaker's vote does not count while the cluster.yaml of ${server} has different timing settings`,
+    `${TIE_BREAKER} adds a vote only if all servers use the same timing settings. ` +
+    `The settings in the cluster.yaml of ${server} differ`,
   "tie-breaker-not-silent": ({ server, silentMs, ofMs }) =>
-    `${TIE_BREAKER} stands in for ${server} only after ${server} has been unreachable for ` +
+    `${TIE_BREAKER} adds a vote only after ${server} has been unreachable for ` +
     `${measured(ofMs)} (${measured(silentMs)} so far)`,
   "tie-breaker-restarted": ({ server, whom }) =>
-    `${TIE_BREAKER} only stands in for a server that is down, and ${server} is up. ` +
-    `${server} has restarted, but receives no heartbeats from ${whom}`,
+    `the vote of ${server} is missing, because ${server} has restarted and receives no heartbeats from ${whom}. ` +
+    noVoteWhileUp(server),
   "tie-breaker-unclear": ({ server, unclear }) =>
-    `${TIE_BREAKER} only stands in for a server that is down, and ${server} is up. ` +
-    `The vote of ${server} is missing because its packets can't be read (${unclearText(unclear)})`,
+    `the vote of ${server} is missing, because its packets can't be read (${unclearText(unclear)}). ` +
+    noVoteWhileUp(server),
   "fence-unclear": ({ server, unclear }) =>
-    `${server} sends unreadable packets (${unclearText(unclear)}). Baton does not fence a server for that, ` +
-    "so the group can't start until this is fixed",
+    `the group can't start until ${server} either communicates normally or is fenced. ${server} is up, but sends ` +
+    `unreadable packets (${unclearText(unclear)}). Baton does not fence in this case, so you must fix the cause`,
   "no-witness": () => "there is no witness",
   "witness-lost": ({ message }) => `the witness is unreachable: ${message}`,
   "witness-empty": ({ group, unseen, differs }) =>
-    `${WITNESS} is not initialized for this group. To initialize it, ` +
+    `${WITNESS} does not count yet, because that storage has no record of this group. Baton creates the record ` +
     (differs
-      ? `Baton needs ${group} to be in the configuration of ${list(unseen)} too`
-      : `Baton needs ${list(unseen)} to be reachable`),
+      ? `only once ${group} is in the configuration of ${list(unseen)} too`
+      : `only after contacting ${list(unseen)}, to make sure that the group is not running there`),
   "witness-forgot": ({ group, agoMs }) =>
-    `${WITNESS} lost its data for ${group} ${ago(agoMs)}. ` +
-    "The witness votes again once any previous active server has had time to stop the group",
+    `${WITNESS} does not count yet. The stored record of which server runs ${group} went missing ${ago(agoMs)}. ` +
+    "Another server might still be running the group, so Baton gives that server time to stop it",
   "witness-waits": ({ holder, epoch, silentMs, ofMs }) =>
-    `${WITNESS} still votes for ${holder}, from an earlier election (epoch ${epoch}). ` +
-    `That vote expires after ${measured(ofMs)} without contact from ${holder} (${measured(silentMs)} so far)`,
+    `${WITNESS} is still assigned to ${holder}, the last active server (epoch ${epoch}). ` +
+    `That vote becomes free if ${holder} does not renew it for ${measured(ofMs)} (${measured(silentMs)} so far)`,
   "witness-knows": ({ holder, epoch }) =>
-    `the witness now votes for ${holder ?? "no server"} as the active server (election epoch ${epoch})`,
-  "witness-silent": () => "the witness has not renewed the lease either",
+    holder === null
+      ? `${WITNESS} is no longer assigned to any server (election epoch ${epoch})`
+      : `${WITNESS} has meanwhile been claimed by ${holder} to take over the group (election epoch ${epoch})`,
+  "witness-silent": () => `${WITNESS} could not be counted either`,
 
   // The reasons for which another server is stopped.
   ...fenceClauses("the server to be fenced"),
@@ -282,8 +301,8 @@ const CLAUSES: Wording<Whys> = {
     `no saved cluster state, and ${server} may have the only copy. Start the agent of ${server} once, ` +
     "so that it can share that state.",
   "vote-is-away": ({ holder }) =>
-    `Confirming that ${holder} is off does not restore quorum, because ${holder} still holds a proxy vote for the ` +
-    `server that received this command. To end the proxy vote, start ${holder}, ` +
+    `Confirming that ${holder} is off does not restore quorum. The local server stopped gracefully earlier, and let ` +
+    `${holder} vote on its behalf. Only ${holder} can return that vote. Start ${holder}, ` +
     `or join a replacement instance to the cluster under the name ${holder}.`,
   "nothing-waits": () =>
     "You do not need to run baton confirm-stopped: no group is waiting for the specified server to be powered off, " +
@@ -298,9 +317,7 @@ const CLAUSES: Wording<Whys> = {
     [
       `Not every server is known to support cluster version ${version}.`,
       ...(old.length === 0 ? [] : [`Upgrade Baton on ${list(old)}.`]),
-      ...(unheard.length === 0
-        ? []
-        : [`Start the agent of ${list(unheard)}: it has been unreachable since this agent started.`]),
+      ...(unheard.length === 0 ? [] : [`Baton can't reach ${list(unheard)} to check. Start the agent there.`]),
     ].join(" "),
   "unknown-server": ({ server, servers }) => `There is no server ${server}; the servers are ${servers.join(", ")}.`,
   "requests-ended": ({ of, version }) => ended(of, version),
@@ -354,19 +371,20 @@ const CONDITIONS: Wording<Conditions> = {
   "has-other-file": ({ group }) => `has a different cluster.yaml that does not contain ${group}`,
   "has-no-vote": ({ why }) =>
     `does not count toward quorum: ${
-      why === null ? "it gave another server a proxy vote when it left the cluster" : clause(why)
+      why === null ? "it stopped gracefully, and let another server vote on its behalf" : clause(why)
     }`,
   "sees-minority": ({ votes, total, needed }) =>
     `has no quorum: it can reach only ${votesText(votes, total)} and needs ${needed}`,
   "sweeping": ({ group }) =>
-    `is still checking that nothing of ${group} is left running from before the last agent start`,
+    `is still doing its startup cleanup for the group ${group}, to make sure that nothing of ${group} is left running`,
   "stuck": ({ why }) => `could not stop the group: ${clause(why)}`,
   "cools-down": ({ forMs }) => `failed to start the group and will not retry for ${measured(forMs)}`,
   "excluded": ({ group, groups, rule }) =>
     `runs ${list(groups)}; the exclusion rule "${rule}" forbids running ${group} on the same server`,
   "crowded": ({ groups, rule }) =>
-    `runs ${list(groups)}, and the exclusion rule "${rule}" prefers not to add this group to the same server`,
-  "unwell": ({ monitor }) => `reports an error from the monitor ${monitor}`,
+    `already runs ${list(groups)}, which should preferably not share a server with this group ` +
+    `(exclusion rule "${rule}")`,
+  "unwell": ({ monitor }) => `reports that its monitor "${monitor}" is failing`,
   "unchecked": ({ monitor }) => `has not passed the checks of its monitor "${monitor}" yet`,
   "drained": ({ by, reason }) => `was drained by ${by}${reason === null ? "" : ` (${reason})`}`,
   "unfit": ({ obstacle }) => obstacleText(obstacle),
@@ -382,17 +400,17 @@ const CONDITIONS: Wording<Conditions> = {
     `${current.length === 1 ? "alone " : ""}${since === undefined ? "" : `since ${since} `}(epoch ${epoch})`,
   "copy-lacks": () => "has a replica that was missing data earlier and is not yet confirmed to be fully resynchronized",
   "copy-doubted": () =>
-    "has lost its saved state and can't tell whether its replica is complete, " +
-    "and the other replica is disconnected or was replaced",
+    "has lost its saved state, so it needs the other replica to verify that its own is complete. " +
+    "The other replica is either disconnected or on a new volume that may lack the original data",
   "copies-apart": () => "is not connected to another replica, and there is no record yet of which replica is current",
   "copy-unsure": ({ peer }) =>
     `can't determine whether ${peer} has newer mirror data, and is waiting for ${peer} to become reachable`,
   "copy-unremembered": ({ peer }) =>
     `can't determine whether ${peer} has newer mirror data, because ${peer} has lost its saved state`,
   "copy-forgotten": ({ votes, needed }) =>
-    "can't rule out that another server has newer mirror data. " +
-    `That check needs the saved state of ${needed} quorum members, but ` +
-    (votes.length === 0 ? "none is available" : `only that of ${list(voters(votes))} is available`),
+    "can't rule out that another server has newer mirror data. Each quorum member records which replica is current. " +
+    `Baton needs the records of ${needed} members, but ` +
+    (votes.length === 0 ? "can read none" : `can read only those of ${list(voters(votes))}`),
   "disk-waits": ({ forMs }) => `has been waiting ${measured(forMs)} for a disk write`,
   "disk-took": ({ tookMs }) => `took ${measured(tookMs)} for its latest disk write`,
   "answered-late": ({ byMs }) => `is overloaded or has a slow network (heartbeat round trip: ${measured(byMs)})`,
@@ -413,7 +431,9 @@ const ASKERS: Wording<Askers> = {
   "start-wait": ({ group, withinMs }) =>
     `a timeout (the group ${group} must start first, but was not online within ${measured(withinMs)})`,
   "freeze-refused": ({ server, why }) => `Baton (${server} refused maintenance mode, because ${clause(why)})`,
-  "dual-active": ({ carriers }) => `the detection of a split brain between ${carriersText(carriers)}`,
+  "dual-active": ({ carriers }) =>
+    `Baton (after a split brain between ${list(carriers.map(({ server }) => server))}, ` +
+    `which both ran the group, in election terms ${list(carriers.map(({ epoch }) => String(epoch)))})`,
 };
 
 /** Returns the author of a wish for a group. */
@@ -461,7 +481,8 @@ function fenceClauses(target: string): Wording<Pick<Whys, "to-take-over" | "carr
     "to-take-over": ({ group }) => `${group} can't fail over until ${target} is powered off`,
     "carried-and-silent": ({ group }) => `${target} was running ${group} and is unreachable`,
     "might-fence": ({ server, group }) =>
-      `${target} is unreachable, and might itself fence ${server} to take over ${group}`,
+      `${target} is unreachable. The aim is to power off ${target} before it can fence ${server} ` +
+      `and take over ${group}`,
   };
 }
 
@@ -475,6 +496,10 @@ function ended(of: string, version: number): string {
   return `No further requests for ${of} can be accepted: the request counter has reached its maximum ` +
     `(${version}), so the saved state must be corrupt. Stop all agents, ` +
     "and remove the state directory on each server.";
+}
+
+function noVoteWhileUp(server: string): string {
+  return `${capital(TIE_BREAKER)} would add a vote only if ${server} were down`;
 }
 
 function noFurther(server: string, leftMs: number): string {

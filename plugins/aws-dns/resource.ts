@@ -56,7 +56,8 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
     delete: {
       type: "boolean",
       default: false,
-      description: "delete the DNS record when the group is stopped, if the record still has this server's value",
+      description:
+        "delete the DNS record when the group is stopped on a server, if the record still points to that server",
     },
   },
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 30_000, activateRetries: 3 },

@@ -59,7 +59,8 @@ async function keyFinding(context: PreflightContext<AwsEbsOptions>, volume: stri
     return doubtful(
       context.name,
       FAULT_CODES.requestFailed,
-      `this server may be unable to attach ${volume}, which is encrypted: ${(thrown as Error).message}`,
+      `this server may be unable to attach the encrypted volume ${volume}, because a test request for its KMS key ` +
+        `failed (${(thrown as Error).message})`,
       `if ${arn} is a customer managed key, add it to aws.kmsKeys, then give the IAM role the policy that ` +
         "`baton iam-policy` prints",
     );
@@ -113,6 +114,6 @@ export function ebsChanges({ volume, instance, snapshot }: AwsEbsOptions): Permi
   return [...moves, {
     action: "ec2:CreateSnapshot",
     resources: [ec2Arn(`volume/${volume}`), snapshots],
-    purpose: "taking a snapshot during a failover",
+    purpose: "taking a snapshot of the EBS volume during a failover",
   }];
 }
