@@ -22,9 +22,7 @@ export function runNamed(place: string, work: () => void): void {
   } catch (thrown) {
     const said = thrown instanceof Error ? thrown.message : String(thrown);
     reportError(
-      new CallbackError(`unexpected exception in Baton's code (internal label for bug reports: "${place}"): ${said}`, {
-        cause: thrown,
-      }),
+      new CallbackError(`unexpected exception in the callback named "${place}": ${said}`, { cause: thrown }),
     );
   }
   const endedMs = performance.now();

@@ -159,8 +159,9 @@ function describeVote({ quorum, tieBreaker, witness, fence }: ClusterConfig): st
   return [
     ...together,
     fence !== undefined
-      ? "Every failover waits for fencing, by design. The tie-breaker (a ping, TCP or HTTP check) can't prevent " +
-        "split brain, because both sides of a partition may reach it."
+      ? "Fencing prevents split brain: a standby takes over only after the unreachable server is confirmed off. " +
+        "The tie-breaker (a ping, TCP or HTTP check) alone would not be enough, because both sides of a partition " +
+        "may reach it."
       : "The tie-breaker does not prevent split brain: if both sides of a partition can reach it, both may run a " +
         "group until they reconnect.",
   ];

@@ -253,7 +253,7 @@ export function renderCode(
     "",
     `Useful commands: ${entry.commands.join("; ")}`,
     ...(entry.guide.length === 0 ? [] : [
-      "NEC's EXPRESSCLUSTER guide describes this failure in chapter 7 (see docs/guide.md) with these symptoms: " +
+      "For users migrating from NEC EXPRESSCLUSTER, chapter 7 of Baton's docs/guide.md lists this failure as: " +
       entry.guide.map((id) => `"${guideRow(id).symptom}"`).join(", "),
     ]),
   ].join("\n");

@@ -72,7 +72,7 @@ export function healthOf(status: Status, group?: string): Health {
   const wanted = view.groups.filter(({ name }) => group === undefined || name === group);
   if (group !== undefined && wanted.length === 0) {
     const groups = view.groups.map(({ name }) => name).join(", ");
-    const line = `BATON UNKNOWN: ${cluster} has no group ${group}; its groups: ${groups || "none"}`;
+    const line = `BATON UNKNOWN: cluster "${cluster}" has no group ${group}; its groups: ${groups || "none"}`;
     return { line, exit: EXIT.unknown, verdict: "unknown", problems: [] };
   }
   const all = problemsOf(status);
@@ -90,7 +90,7 @@ export function healthOf(status: Status, group?: string): Health {
       first.todo[0]
     }`
     : group === undefined
-    ? `${cluster} has no problems, as seen from ${server}`
+    ? `cluster "${cluster}" has no problems, as seen from ${server}`
     : `${group} is ${wanted[0]!.carrier === null ? stopped : `online on ${wanted[0]!.carrier}`}`;
   const { visible, total, majority } = view.votes;
   const count = (severity: string) => problems.filter((problem) => problem.severity === severity).length;

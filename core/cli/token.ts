@@ -20,6 +20,8 @@ import { writePrivate } from "../base/private_files.ts";
 /** The longest text that is read for a token, in characters. */
 const MAX_INPUT = 1_024;
 
+const ACCESS = { view: "read-only", operate: "read-write" } as const;
+
 /** `baton token`. */
 export const token: Command = {
   help: `baton token view|operate [-c FILE] [--stdin | --remove] [--json]
@@ -59,13 +61,13 @@ Commands on this server need no token if they run as root or the agent's user.`,
     const { stateDir } = await openConfig(options.string("config"));
     if (options.boolean("remove")) {
       await save(stateDir, right, undefined);
-      const text = `the ${right} token was revoked, and stops working within seconds`;
+      const text = `the ${ACCESS[right]} API token was revoked, and stops working within seconds`;
       printResult(options, { right, token: null, text }, () => text);
       return 0;
     }
     const text = options.boolean("stdin") ? await readToken(right) : newToken(right);
     await save(stateDir, right, text);
-    const works = `the ${right} token becomes valid within seconds`;
+    const works = `the ${ACCESS[right]} API token becomes valid within seconds`;
     // A person who has typed the token in has it already.
     if (options.boolean("stdin")) printResult(options, { right, text: works }, () => works);
     else {
@@ -83,7 +85,9 @@ async function readToken(right: TokenRight): Promise<string> {
     if (text.length > MAX_INPUT) break;
   }
   if (isToken(text.trim(), right)) return text.trim();
-  throw new UsageError(`standard input does not contain a token created by baton token ${right}`);
+  throw new UsageError(
+    `standard input does not contain a ${ACCESS[right]} API token; to create one, run \`baton token ${right}\``,
+  );
 }
 
 /** Replaces the file in one step. Root may do this for an agent with an account of its own. */

@@ -14,8 +14,8 @@ export const CLUSTER_KEYS = {
     type: "string",
     oneOf: ["stop-service", "shutdown", "reboot"],
     default: "shutdown",
-    description: "action to take if self-fencing can't stop the groups in time after their lease has expired; " +
-      "stop-service stops the Baton agent",
+    description: "what a server does if it must stop its groups (for example, after losing quorum) but can't stop " +
+      "them in time; `stop-service` stops the Baton agent",
   },
   maxPowerActions: {
     type: "integer",
@@ -56,9 +56,9 @@ export const GROUP_KEYS = {
     type: "string",
     oneOf: ["stable", "priority", "last"],
     default: "stable",
-    description: "how a failover chooses the server. stable: the one with the fewest errors, then the first in the " +
-      "servers list; priority: the first in that list; last: the one that ran the group last, or like stable if " +
-      "that server has errors",
+    description: "how a failover chooses the server. `stable`: the server with the fewest errors, then the first in " +
+      "`servers`. `priority`: the first in `servers`. `last`: the server that ran the group most recently; if " +
+      "that server has errors, `stable` applies",
   },
 } as const;
 
@@ -68,21 +68,22 @@ export const RECOVERY_KEYS = {
     type: "string",
     oneOf: ["stable", "priority"],
     default: "stable",
-    description: "how a failover chooses the server. stable: the one with the fewest errors, then the first in the " +
-      "servers list; priority: the first in that list",
+    description: "how a failover chooses the server. `stable`: the server with the fewest errors, then the first in " +
+      "`servers`. `priority`: the first in `servers`",
   },
   finalAction: {
     type: "string",
     oneOf: ["none", "stop-resource", "stop-group", "stop-service", "shutdown", "reboot"],
     default: "none",
     description: "action to take when all other recovery steps have failed; " +
-      "stop-resource also stops the resources listed after it; stop-service stops the Baton agent",
+      "`stop-resource` also stops the resources listed after it; `stop-service` stops the Baton agent",
   },
   onUnknown: {
     type: "string",
     oneOf: ["ignore", "warn", "recover"],
     default: "warn",
-    description: "what to do if a check can't determine the status of its target; recover: treat it as an error",
+    description: "what to do if a check can't determine the status of its target. With `recover`, an " +
+      "unknown status counts as a failed check",
   },
   onTimeout: {
     type: "string",
@@ -129,8 +130,8 @@ export const START_AFTER_KEYS = {
   sameServer: {
     type: "boolean",
     default: false,
-    description:
-      "true: wait for the other group only if it starts on the same server; false: wait for it on any server",
+    description: "`true`: this group waits only if the other group is starting on the same server. `false`: this " +
+      "group always waits until the other group is online somewhere in the cluster",
   },
   onTimeout: {
     type: "string",

@@ -14,6 +14,7 @@ export const AGENT_KEYS = {
   statusNeedsToken: {
     type: "boolean",
     default: false,
-    description: "require a token to read the status endpoint, even from this machine (see baton token view)",
+    description: "require a token to read the status endpoint, even from this machine. The command " +
+      "`baton token view` creates a read-only token",
   },
 } as const satisfies ShapeKeys;

@@ -268,8 +268,8 @@ function refusals(before: ClusterConfig, after: ClusterConfig): string[] {
   if (before.stateDir !== after.stateDir) {
     found.push(
       "state: the state directory records the quorum votes that the server has cast, so its path can't change " +
-        "while the agent is running. On one server at a time, stop the agent, move the directory, and edit " +
-        "cluster.yaml there",
+        "while the agent is running. On one server at a time, stop the agent, move the directory, and set the " +
+        "new path in that server's cluster.yaml",
     );
   }
   for (const { name, resources } of after.groups.filter(isMirrored)) {

@@ -139,8 +139,8 @@ const KEYS = {
   tieBreaker: {
     type: "string",
     oneOf: ["any", "all"],
-    description: "all tie-breakers together provide one quorum vote; this key sets how many of them a server must " +
-      "reach to get that vote: any (at least one) or all; default: any",
+    description: "how many tie-breakers (the ping, TCP or HTTP checks under `quorum`) a server must reach to get one " +
+      "extra quorum vote: `any` (at least one) or `all`; default: `any`",
   },
   fence: FENCE_SHAPE,
   exclusions: EXCLUSIONS_SHAPE,

@@ -111,8 +111,8 @@ async function readCompanion(
   if (serversOfTarget(recovery.target, groups) === undefined) {
     context.problems.add(
       (section?.written.get("recovery") ?? resource.typeAt).place,
-      "the target must be a group or resource, because this monitor runs only on the server where the target " +
-        `is active; set recovery.target to the group ${config.group} or one of its resources`,
+      "in a resource's own monitor, `recovery.target` must be a group or a resource; set it to the group " +
+        `${config.group} or one of that group's resources`,
       FAULT_CODES.fileSense,
     );
   }

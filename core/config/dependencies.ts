@@ -46,9 +46,9 @@ const STOP_KEYS = {
   at: {
     type: "strings",
     single: true,
-    description: "occasions on which this group waits for the listed groups before it stops: group (an operator " +
-      "stops this group), server (the agent on its server shuts down), cluster (the whole cluster shuts down); " +
-      "default: cluster",
+    description: "the kinds of stop in which this group waits for the listed groups: `group` (an operator stops " +
+      "this group), `server` (the agent on its server shuts down), `cluster` (the whole cluster shuts down); " +
+      "default: `cluster`",
   },
   timeout: {
     ...TIMEOUT,
@@ -58,7 +58,8 @@ const STOP_KEYS = {
 
 const STOP: SectionShape<typeof STOP_KEYS> = {
   form: "section",
-  description: "which groups to wait for before stopping, on which occasions, and for how long",
+  description: "which groups must stop before this group, how long to wait for them, and for which kinds of stop " +
+    "(operator request, agent shutdown or cluster shutdown)",
   keys: STOP_KEYS,
 };
 

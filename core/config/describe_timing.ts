@@ -41,18 +41,20 @@ export function describeTiming(config: ClusterConfig): string[] {
     `action (${config.emergencyStop})`,
     `safety: (${holder}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} (margin for clock drift) = ` +
     `${duration(safeDetectionMs(config.timing))} <= detection ${duration(detectionMs)}`,
-    `lease renewal: even if ${LOST_HEARTBEATS} heartbeats are lost, the active server renews its ` +
-    `${duration(leaseMs)} lease in time, within ${duration(worstConfirmationMs(config.timing))} ` +
-    `(${2 + LOST_HEARTBEATS} heartbeat intervals of ${duration(intervalMs)} + round trip ${duration(ROUND_TRIP_MS)})`,
+    `lease renewal: the active server renews its ${duration(leaseMs)} lease within ` +
+    `${duration(worstConfirmationMs(config.timing))}, even if ${LOST_HEARTBEATS} heartbeats are lost ` +
+    `(${duration(intervalMs)} until the next heartbeat + ${duration(intervalMs)} until its acknowledgment + ` +
+    `${duration(LOST_HEARTBEATS * intervalMs)} for the lost heartbeats + round trip ${duration(ROUND_TRIP_MS)})`,
     ...config.quorum.map((tieBreaker) =>
-      `tie-breaker "${tieBreaker.name}": fast enough to renew the active server's ${duration(leaseMs)} lease; a ` +
-      `result takes at most ${duration(tieBreaker.intervalMs + tieBreaker.timeoutMs + intervalMs)} (check interval ` +
+      `tie-breaker "${tieBreaker.name}" (a ping, TCP or HTTP check): a result takes at most ` +
+      `${duration(tieBreaker.intervalMs + tieBreaker.timeoutMs + intervalMs)} (check interval ` +
       `${duration(tieBreaker.intervalMs)} + timeout ${duration(tieBreaker.timeoutMs)} + heartbeat interval ` +
-      `${duration(intervalMs)})`
+      `${duration(intervalMs)}). That is fast enough: an active server that relies on this check for quorum needs ` +
+      `a result every ${duration(leaseMs)}`
     ),
     ...describeWitness(config),
     ...(config.watchdog === undefined ? [] : [describeWatchdog(config.timing, config.watchdog)]),
-    describeEmergencyStop(config),
+    ...describeEmergencyStop(config),
     ...describeStopLoad(config),
     ...describeRouteLoad(config),
     ...config.groups.flatMap((group) => describeGroup(config, group)),
@@ -64,23 +66,28 @@ function describeWitness({ witness, timing: { leaseMs } }: ClusterConfig): strin
   if (witness === undefined) return [];
   const { name, timeoutMs } = witness;
   return [
-    `witness "${name}": fast enough to renew the active server's ${duration(leaseMs)} lease; one read and one ` +
-    `write take at most ${duration(2 * timeoutMs)} (timeout ${duration(timeoutMs)} each)`,
+    `witness "${name}": one read and one write take at most ${duration(2 * timeoutMs)} (timeout ` +
+    `${duration(timeoutMs)} each). That is fast enough: an active server that relies on the witness for quorum ` +
+    `must renew its lease every ${duration(leaseMs)}`,
   ];
 }
 
 /** Describes the shares of the stop time, that is, the time a stop script really gets after the lease has ended. */
-function describeEmergencyStop({ timing: { stopMs }, emergencyStop: action }: ClusterConfig): string {
+function describeEmergencyStop({ timing: { stopMs }, emergencyStop: action }: ClusterConfig): string[] {
   const wholeMs = emergencyStopMs(Math.floor(stopMs * EMERGENCY_STOP_SHARE), action);
   const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(wholeMs);
   const rest = action === "stop-service"
-    ? `the agent gets ${noMore(endMs(stopMs))} to exit, and a separate helper process gets ` +
-      `${noMore(switchMs(stopMs, action))} to stop what is still running`
-    : `the ${action} gets ${noMore(powerMs(stopMs))}`;
-  return `stop time: a server has ${duration(stopMs)} to stop its groups after its lease expires. The agent may ` +
-    `use ${noMore(wholeMs)} of that: ${noMore(addressesMs)} to remove IP addresses, ${noMore(stopsMs)} to run stop ` +
-    `commands, ${noMore(killMs)} to kill processes, and ${noMore(againMs)} to retry the stop commands. If a ` +
-    `resource has not stopped by then, ${rest}`;
+    ? `a helper process takes over (\`emergencyStop: ${action}\`). The agent has ${noMore(endMs(stopMs))} to exit, ` +
+      `and the helper has ${noMore(switchMs(stopMs, action))} to stop the resource`
+    : `Baton ${action === "reboot" ? "reboots" : "shuts down"} the machine (\`emergencyStop: ${action}\`), and ` +
+      `allows ${noMore(powerMs(stopMs))} for that`;
+  return [
+    `stop time: a server has ${duration(stopMs)} to stop its groups after its lease expires. The agent tries first, ` +
+    `for up to ${noMore(wholeMs)}. If a resource is still running after that, ${rest}`,
+    `stop steps: in an emergency stop, the agent has ${noMore(addressesMs)} to remove IP addresses, ` +
+    `${noMore(stopsMs)} to run stop commands, ${noMore(killMs)} to kill processes, and ${noMore(againMs)} to retry ` +
+    "the stop commands",
+  ];
 }
 
 function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
@@ -95,8 +102,8 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
   return [
     describeGroupTimes(config, group),
     ...[describeRelease(config, group) ?? []].flat(),
-    `group ${group.name}: a start takes at most ${sumOfAttempts(activationOf(group))}`,
-    `group ${group.name}: a stop takes at most ${sumOfAttempts(deactivationOf(group))}`,
+    `group ${group.name}: a start takes at most ${sumOfAttempts(group, activationOf(group))}`,
+    `group ${group.name}: a stop takes at most ${sumOfAttempts(group, deactivationOf(group))}`,
     ...(others
       ? [
         `group ${group.name}: clients wait at most ${noLess(moveMs)} in a switchover: stop ${
@@ -117,14 +124,14 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
   ];
 }
 
-function sumOfAttempts(steps: readonly Attempts[]): string {
-  const sum = steps.map(attempts).join(" + ");
-  return steps.length === 1 && steps[0]!.retries === 0 ? sum : `${sum} = ${noLess(attemptsMs(steps))}`;
+function sumOfAttempts({ resources }: GroupConfig, steps: readonly Attempts[]): string {
+  const parts = steps.map((step, index) => `resource "${resources[index]!.name}" (${attempts(step)})`);
+  return [noLess(attemptsMs(steps)), parts.join(" + ")].filter(Boolean).join(": ");
 }
 
 function attempts({ timeoutMs, retries }: Attempts): string {
-  if (retries === 0) return duration(timeoutMs);
-  return `${duration(timeoutMs)} * (1 + ${retries} retries) + ${duration(pausesMs(retries))} between them`;
+  if (retries === 0) return `timeout ${duration(timeoutMs)}`;
+  return `${retries + 1} attempts * timeout ${duration(timeoutMs)} + retry delay ${duration(pausesMs(retries))}`;
 }
 
 function describeMonitor({ name, plugin, intervalMs, timeoutMs, retries, startDelayMs }: MonitorConfig): string {

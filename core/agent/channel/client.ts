@@ -124,7 +124,7 @@ export class Client {
     const hello = await sealer.seal(key, "hello", [cluster, server], { from: me });
     const authorization = Buffer.from(hello).toString("base64url");
     const soon = AbortSignal.any([signal, AbortSignal.timeout(to.greetingMs)]);
-    const greeting = await request(to, "GET", authorization, null, soon);
+    const greeting = await request(me, to, "GET", authorization, null, soon);
     const ticket = await sealer.open(key, "greeting", [cluster, server, me, digest(hello)], greeting);
     if (typeof ticket !== "string") throw new Answered(FORGED);
     return ticket;
@@ -155,7 +155,7 @@ export class Client {
 
   async #post(to: Destination, key: Uint8Array, { ticket, sealed }: Letter, signal: AbortSignal): Promise<Reply> {
     const { cluster, me, sealer } = this.parts;
-    const answer = await request(to, "POST", ticket, sealed, signal);
+    const answer = await request(me, to, "POST", ticket, sealed, signal);
     const reply = await sealer.open(key, "answer", [cluster, to.server, me, digest(sealed)], answer);
     if (reply === undefined) throw new Answered(FORGED);
     return reply as Reply;
@@ -186,15 +186,16 @@ interface Destination {
 }
 
 const FORGED = "the response was not encrypted with this cluster's key, or was modified in transit";
-const REFUSALS: Readonly<Record<number, string>> = {
-  [STATUS.key]: "the remote server rejects the local server's cluster key: the key files differ",
-  [STATUS.stranger]: "the remote server's cluster.yaml does not list the local server",
+const refusals = (me: string, server: string): Readonly<Record<number, string>> => ({
+  [STATUS.key]: `${server} rejects the cluster key of ${me}: the key files differ`,
+  [STATUS.stranger]: `${server} rejects the request, because its cluster.yaml does not list ${me}`,
   [STATUS.ticket]: "the connection broke before a response arrived, so the request may or may not have been executed",
-};
+});
 
 /** Sends a request. Resolves with the body of a 200. */
 async function request(
-  { endpoint, from }: Destination,
+  me: string,
+  { server, endpoint, from }: Destination,
   method: "GET" | "POST",
   authorization: string,
   body: Uint8Array<ArrayBuffer> | null,
@@ -205,7 +206,9 @@ async function request(
     .catch((error) =>
       Promise.reject(error instanceof TooLarge ? new Answered(`the response exceeds ${MAX_ANSWER_BYTES} bytes`) : error)
     );
-  if (status !== 200) throw new Answered(REFUSALS[status] ?? `the remote server responded with HTTP status ${status}`);
+  if (status !== 200) {
+    throw new Answered(refusals(me, server)[status] ?? `${server} responded with HTTP status ${status}`);
+  }
   return bytes;
 }
 

@@ -492,11 +492,11 @@ export class GroupSwitch {
     if (stop.length > 0 && stopMs < MIN_COMMAND_MS && !timing.stopTimeMs && !timing.killsFirst) {
       throw new Fault(
         FAULT_CODES.internal,
-        `the helper process that stops group ${name} if the agent dies would have only ${measured(stopsMs)} for ` +
-          `${stop.length} stop commands, or ${measured(stopMs)} each`,
+        `the \`timing\` settings leave too little time to stop group ${name} if the agent dies. The group's ` +
+          `${stop.length} stop commands would have to finish within ${measured(stopsMs)}, or ${measured(stopMs)} each`,
         {
           symptom: "safeguard-failed",
-          remedy: `each stop command needs at least ${duration(MIN_COMMAND_MS)}: increase \`timing: { detection }\`, ` +
+          remedy: `each stop command needs at least ${duration(MIN_COMMAND_MS)}: increase \`timing.detection\`, ` +
             "or put fewer resources in the group",
         },
       );

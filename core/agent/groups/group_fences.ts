@@ -58,7 +58,7 @@ export class GroupFences {
   /** Returns why a service can't be paused; undefined if it can. */
   unpausable(resource: ResourceConfig): string | undefined {
     const fence = this.of(resource);
-    return fence ? fence.unpausable : "Baton can't pause services on this operating system";
+    return fence ? fence.unpausable : "pausing a service is not supported on this operating system";
   }
 
   /** Returns why the resource is not fenced afterwards; undefined if it is. */
@@ -71,7 +71,7 @@ export class GroupFences {
       if (how === "kill") {
         return fence?.kill()
           ? undefined
-          : "killing the service's processes is not enough to guarantee that it has stopped";
+          : "Baton could not confirm that the service has stopped, and must assume that it is still running";
       }
       const unpausable = this.unpausable(resource);
       if (!fence || unpausable !== undefined) return unpausable;
@@ -85,7 +85,7 @@ export class GroupFences {
 
   #remove(ip: string): string | undefined {
     const dropped = this.os.dropAddress?.(ip);
-    if (!dropped) return "the IP address must be removed at once, which Baton can't do on this operating system";
+    if (!dropped) return "pausing a group that has an IP address is not supported on this operating system";
     // A second pause may begin before the first was resumed.
     if (dropped.nics.length > 0) this.#dropped.set(ip, dropped);
     return undefined;
@@ -101,7 +101,9 @@ export class GroupFences {
    * addresses: during the pause, the neighbors' requests for them went unanswered.
    */
   resume(): (signal: AbortSignal) => Promise<void> {
-    if (this.#wasKilled) throw new Error("Baton had already begun to kill the group's processes");
+    if (this.#wasKilled) {
+      throw new Error("it was too late, because an emergency stop can't be undone once it has begun");
+    }
     const dropped = [...this.#dropped];
     for (const [, address] of dropped) address.restore();
     for (const fence of this.#frozen) fence.thaw();

@@ -619,10 +619,12 @@ export class GroupOrders {
     if (!this.#guard.hasFired) await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.arm(within));
     signal.throwIfAborted();
     if (!(this.contexts.leaseLeftMs(name) > 0)) {
-      throw new Error("the group's new lease (permission to run) expired before the group was running again");
+      throw new Error(
+        `${this.contexts.server}'s permission to run the group expired again before the group could resume`,
+      );
     }
     if (!this.#guard.resume()) {
-      throw new Error("a helper process, Baton's safeguard against a hung agent, has already begun to stop the group");
+      throw new Error("the agent seemed to hang, so a helper process has already begun to stop the group");
     }
     this.#letGo();
     this.extras.watchdog?.fenced(name, false);

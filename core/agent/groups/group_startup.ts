@@ -95,7 +95,7 @@ async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<b
     if (nowMs > deadlineAtMs + ownMs + 2 * usualMs) break;
     if (nowMs > failsAtMs && !parts.frozen) {
       failsAtMs = nowMs + SWEEP_AGAIN_MS;
-      const message = "a helper process of the previous agent is still stopping the group";
+      const message = "the previous agent left a helper process to stop the group, and that process has not finished";
       parts.handle({ type: "swept", group, failure: { code: FAULT_CODES.timeout, message } });
     }
     await switches.outlived(group, POSTPONE_MS, signal);
@@ -167,7 +167,7 @@ async function see(resource: ResourceConfig, parts: InspectionParts): Promise<Fa
     if (!bad && silent) {
       if (++unknown === UNKNOWNS) reportUnseen(resource.name, failureOf(silent));
       if (unknown >= UNKNOWNS && thawed()) {
-        return failureOf(silent, `the resource "${resource.name}" counts as down, because its state is unknown: `);
+        return failureOf(silent, `Baton can't check the resource "${resource.name}", so it counts as down. Cause: `);
       }
     }
     if (!await elapsed(AGAIN_MS, signal)) signal.throwIfAborted();
@@ -192,8 +192,8 @@ function looks(resource: ResourceConfig, { config, contexts, signal }: Inspectio
       status: "unknown",
       code: FAULT_CODES.internal,
       symptom: "baton-failed",
-      message: "only a monitor can check this resource, but no monitor on this server names the resource in " +
-        "recovery.target",
+      message: "no monitor on this server is assigned to the resource. To assign a monitor, set its " +
+        "`recovery.target` to the resource",
     }]);
   }
   return Promise.all(

@@ -89,7 +89,7 @@ export class GroupStops {
       },
       fence: (name, how) =>
         how === "remove" && this.parts.starts.has(name)
-          ? "the resource's start is still in progress"
+          ? "this resource is still starting, so it can't be paused"
           : this.parts.fences.fence(this.#resource(name), how),
       run: (step, limit, done) => {
         const failed = (cause: unknown) => done({ message: messageOf(cause), cause });
@@ -228,9 +228,7 @@ export class GroupStops {
     const { group, context, contexts: { os }, mark, switchHasFired, hasRecoveryScripts } = this.parts;
     const left = mark && hasRecoveryScripts() ? await bounded(signal, SEARCH_MS, (own) => os.marked(mark, own), 0) : [];
     if (left.length > 0) {
-      return `a recovery script left processes outside the group's services, and Baton can't pause them: ${
-        named(left)
-      }`;
+      return `a recovery script started processes that Baton can't pause: ${named(left)}`;
     }
     for (; !switchHasFired(); await pause(CHECK_EVERY_MS, signal)) {
       for (const resource of group().resources.filter(({ plugin }) => plugin.obstruction)) {
@@ -239,7 +237,7 @@ export class GroupStops {
         if (why !== undefined) return `resource "${resource.name}": ${why}`;
       }
     }
-    return "a helper process, Baton's safeguard against a hung agent, has already begun to stop the group";
+    return "the agent seemed to hang, so a helper process has already begun to stop the group";
   }
 
   #resource(name: string): ResourceConfig {

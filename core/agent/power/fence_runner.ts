@@ -177,7 +177,8 @@ export class FenceRunner {
       if (this.isolated()) {
         throw internal(
           "unreachable",
-          "this server does not fence others during or just after a drill that cuts it off from the cluster",
+          `${this.contexts.server} did not try to fence ${server}, because a failover drill is isolating ` +
+            `${this.contexts.server} or has only just ended`,
         );
       }
       if (this.noPower) throw internal("no-power", `${server} was not fenced, because this agent runs with --no-power`);

@@ -236,11 +236,12 @@ export class Watchdog {
     const [problem] = watchdogProblems(this.timing, timeoutMs);
     if (problem === undefined) return;
     const remedy = noWayOut
-      ? "The device has nowayout, so set its timeout when its driver is loaded (softdog: soft_margin=SECONDS)"
-      : "Set the device's timeout with wdctl -s SECONDS, or use another device";
+      ? "Set the device's timeout when you load its driver (softdog: `soft_margin=SECONDS`), because the driver's " +
+        "`nowayout` option is on"
+      : "Set the device's timeout with `wdctl -s SECONDS`, or use another device";
     throw new WatchdogError(
-      `watchdog: the device ${device} has its own timeout of ${duration(timeoutMs)}, not the configured ` +
-        `${duration(writtenMs)}, so ${problem}. ${remedy}`,
+      `watchdog: cluster.yaml specifies a timeout of ${duration(writtenMs)}, but the device ${device} is actually ` +
+        `set to ${duration(timeoutMs)}. ${remedy}. With the device's current timeout, ${problem}`,
     );
   }
 }

@@ -170,7 +170,7 @@ export class StateFile {
   async save(state: DurableState): Promise<void> {
     if (this.#closed) {
       throw new StateError(
-        `a write to the state directory ${this.dir} was requested after the agent had stopped using it`,
+        `the agent can't save its state in ${this.dir}, because the agent is already shutting down`,
       );
     }
     this.#saves += 1;
@@ -347,8 +347,9 @@ export function elsewhere(then: MachineFacts, here: MachineFacts): string | unde
   if (kind && then[kind[0]] !== here[kind[0]]) {
     const [name, how] = kind;
     return name === "instance"
-      ? `was written on instance ${then.instance}, but the local instance is ${here.instance}`
-      : `was written on another machine (${how})`;
+      ? `may come from an old image or snapshot: it was written on EC2 instance ${then.instance}, and this server ` +
+        `is ${here.instance}`
+      : `may come from an old image or snapshot: it was written on another machine (${how})`;
   }
   const [before, now] = [then.volumes ?? [], here.volumes ?? []];
   if (before.length > 0 && now.length > 0 && !before.some((volume) => now.includes(volume))) {

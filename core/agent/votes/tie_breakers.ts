@@ -93,7 +93,7 @@ export class TieBreakers {
       await drop();
       signal.throwIfAborted();
       throw new Error(
-        `the new tie-breakers are unreachable from this server (${heard.said}), so the previous ones stay in use`,
+        `${this.contexts.server} can't reach the new tie-breakers (${heard.said}), so the previous ones stay in use`,
       );
     }
     const take = () => {

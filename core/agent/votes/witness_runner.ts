@@ -113,7 +113,7 @@ export class WitnessRunner {
     const queue = this.#queues.get(command.group) ?? { waiting: 0, ended: Promise.resolve() };
     this.#queues.set(command.group, queue);
     if (queue.waiting > MAX_WAITING) {
-      const message = `${MAX_WAITING} witness requests for ${command.group} are already queued`;
+      const message = `responses are so slow that ${MAX_WAITING} requests for group ${command.group} are still waiting`;
       // The answer must not come within the step that asks.
       return soon("the answer of a witness", () => this.#answer(command, { kind: "unreached", message }));
     }
@@ -194,7 +194,8 @@ export class WitnessRunner {
     const { version, text } = (found ?? {}) as Record<string, unknown>;
     if (!isVersion(version) || typeof text !== "string") {
       throw new TypeError(
-        `the witness plugin ${type} did not return the fields version and text when reading the record ${key}`,
+        `the witness plugin "${type}" returned an invalid result for a read of the record ${key}. ` +
+          "The result must have the fields `version` and `text`",
       );
     }
     const read = readRecord(text);
@@ -229,7 +230,8 @@ export class WitnessRunner {
     const { version } = (written ?? {}) as Record<string, unknown>;
     if (!isVersion(version)) {
       throw new TypeError(
-        `the witness plugin ${type} wrote the record ${key}, but did not return the record's new version ID`,
+        `the witness plugin "${type}" returned an invalid result for a write to the record ${key}. ` +
+          "The result must have the field `version`",
       );
     }
     this.isWriteDenied = false;

@@ -63,7 +63,9 @@ function votes({ view: { votes, tieBreaker, disk }, tieBreakers, witness }: Stat
   const lines = [`Votes: ${votes.quorum ? style.good(text) : style.bad(text)}`];
   if (tieBreaker) {
     const state = tieBreaker.reached ? style.good("reachable") : style.warn("unreachable");
-    lines.push(`Tie-breaker: ${state} (${tieBreaker.message}); both sides of a partition could get its vote`);
+    lines.push(
+      `Tie-breaker: ${state} (${tieBreaker.message}); by design, a tie-breaker alone can't rule out split brain`,
+    );
     // A single one has the same message as all of them together.
     if (tieBreakers.length > 1) lines.push(...tieBreakers.map((tieBreaker) => renderTieBreaker(tieBreaker, style)));
   }
@@ -75,8 +77,8 @@ function votes({ view: { votes, tieBreaker, disk }, tieBreakers, witness }: Stat
 function renderDisk({ lastMs, slow }: ToldView["disk"], style: Style): string[] {
   if (slow !== null) {
     return [
-      `Disk: ${style.warn(`this server ${slow.text}`)}. A group can start here only after a write to this ` +
-      "disk, so Baton prefers other servers",
+      `Disk: ${style.warn(`this server ${slow.text}`)}. Starting a group requires a write to Baton's ` +
+      "state directory, so Baton prefers servers with faster disks",
     ];
   }
   return lastMs === null
@@ -126,7 +128,7 @@ function file({ file, server }: Status, style: Style): string[] {
     ...(file.waits !== null && !here ? [style.warn(`  ${server}: ${file.waits.text}`)] : []),
     ...differ.map((other) => {
       const has = other.digest === file.digest
-        ? "has this configuration, but still runs the previous one"
+        ? "has received the new configuration, but has not switched to it yet"
         : "has a different configuration";
       const which = other.digest === file.digest
         ? ""
